@@ -35,34 +35,34 @@ type Command struct {
 //
 // Pdeathsig also fires when the thread ends that started the command. Go only ends threads
 // whose goroutine has locked them, and no such goroutine starts commands.
-func newCommand(ctx context.Context, words []string) (*Command, error) {
-	program, err := exec.LookPath(words[0])
-	if err != nil && len(words) == 1 && strings.ContainsAny(words[0], " \t\n") {
+func newCommand(ctx context.Context, argv []string) (*Command, error) {
+	program, err := exec.LookPath(argv[0])
+	if err != nil && len(argv) == 1 && strings.ContainsAny(argv[0], " \t\n") {
 		return nil, fmt.Errorf(
 			"there is no program %q: to run a whole command line, use --shell, "+
 				"or in a hook the three words sh, -c and the line",
-			bounded(words[0]))
+			truncateWarning(argv[0]))
 	}
 
 	if err != nil {
 		return nil, err
 	}
 
-	cmd := exec.CommandContext(ctx, program, words[1:]...)
-	cmd.Args[0] = words[0]
+	cmd := exec.CommandContext(ctx, program, argv[1:]...)
+	cmd.Args[0] = argv[0]
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 
 	return &Command{
 		Cmd:    cmd,
-		Name:   filepath.Base(words[0]),
+		Name:   filepath.Base(argv[0]),
 		exited: make(chan struct{}),
 	}, nil
 }
 
-// checkedPipes is put before scripts for shells other than bash. Without pipefail, half a dump
+// requirePipefail is put before scripts for shells other than bash. Without pipefail, half a dump
 // would be stored as a successful backup.
-const checkedPipes = `(set -o pipefail) 2>/dev/null || { echo "this shell ignores failed parts of a pipe: install bash" >&2; exit 2; }
+const requirePipefail = `(set -o pipefail) 2>/dev/null || { echo "this shell ignores failed parts of a pipe: install bash" >&2; exit 2; }
 set -o pipefail
 `
 
@@ -84,15 +84,15 @@ func (c *Command) Start() error {
 		}
 
 		// Scripts that write to /dev/stderr open the pipe again, so their user must own it.
-		as := c.SysProcAttr.Credential
+		credential := c.SysProcAttr.Credential
 		pipe, ok := (*stream).(*os.File)
-		if ok && as != nil {
-			_ = pipe.Chown(int(as.Uid), int(as.Gid)) // most commands work without it
+		if ok && credential != nil {
+			_ = pipe.Chown(int(credential.Uid), int(credential.Gid)) // most commands work without it
 		}
 	}
 
 	if err := c.Cmd.Start(); err != nil {
-		return explain(err, c.Path, c.user)
+		return explainStartError(err, c.Path, c.user)
 	}
 
 	return nil
@@ -108,8 +108,8 @@ func (c *Command) Exited() bool {
 	}
 }
 
-// notFound is the exit code of shells and env when they don't find a program.
-const notFound = 127
+// exitNotFound is the exit code of shells and env when they don't find a program.
+const exitNotFound = 127
 
 // Wait waits for the command to exit. A successful command may leave a process running, as ssh
 // does to keep its connection.
@@ -122,7 +122,7 @@ func (c *Command) Wait() error {
 		out.finish(deadline)
 	}
 
-	if err != nil && c.ProcessState.ExitCode() == notFound && isCRLF(c.Path) {
+	if err != nil && c.ProcessState.ExitCode() == exitNotFound && isCRLF(c.Path) {
 		return fmt.Errorf("%w: %w", err, errCRLF(c.Path))
 	}
 
@@ -141,10 +141,10 @@ func (c *Command) Run() error {
 const maxLines = 20
 
 // Lines returns the last lines of the command's output for the log of the run.
-func (c *Command) Lines(wrote ...*Tail) (log []string) {
-	for _, tail := range wrote {
+func (c *Command) Lines(tails ...*Tail) (log []string) {
+	for _, tail := range tails {
 		for _, line := range tail.lines() {
-			log = append(log, bounded(c.Name+": "+line))
+			log = append(log, truncateWarning(c.Name+": "+line))
 		}
 	}
 

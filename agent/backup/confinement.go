@@ -24,7 +24,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 		return nil
 	}
 
-	resolved, err := resolve(dir)
+	resolved, err := resolveLinks(dir)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 	}
 
 	for _, folder := range c.Folders {
-		permitted, err := resolve(folder)
+		permitted, err := resolveLinks(folder)
 		if err == nil && options.Within(resolved, []string{permitted}) {
 			return nil
 		}
@@ -48,15 +48,15 @@ func (c *Confinement) Check(dir string, origin bool) error {
 		resolved, access.DataWrite, strings.Join(c.Folders, ", "))
 }
 
-// resolve follows the links in the part of a path that exists.
-func resolve(path string) (string, error) {
+// resolveLinks follows the links in the part of a path that exists.
+func resolveLinks(path string) (string, error) {
 	resolved, err := filepath.EvalSymlinks(path)
 	missing := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 	if !missing || filepath.Dir(path) == path {
 		return resolved, err
 	}
 
-	parent, err := resolve(filepath.Dir(path))
+	parent, err := resolveLinks(filepath.Dir(path))
 
 	return filepath.Join(parent, filepath.Base(path)), err
 }

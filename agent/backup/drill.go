@@ -17,16 +17,16 @@ import (
 	"bcm/fsm"
 )
 
-// maxDrill limits the data that a drill restores, in bytes, so that it doesn't fill the node's
+// maxDrillBytes limits the data that a drill restores, in bytes, so that it doesn't fill the node's
 // disk.
-const maxDrill = 1 << 30
+const maxDrillBytes = 1 << 30
 
 // drill restores a sample of a snapshot into a scratch directory, compares it with the data
 // that the engine reads directly from the storage, bypassing the caches of this node, and signs
 // the result.
 func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (out fsm.Outcome, err error) {
 	if o.Snapshot == "" || o.Files < 1 {
-		return out, fmt.Errorf("%w: no snapshot, or no number of files", errOrder)
+		return out, fmt.Errorf("%w: no snapshot, or no number of files", errIncompleteOrder)
 	}
 	if r.scratch == "" {
 		return out, fmt.Errorf("%w: this node has no scratch directory for restore drills", ErrTarget)
@@ -47,8 +47,8 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 		repo:     repo,
 		snapshot: SnapshotID(o.Snapshot),
 		dir:      dir,
-		most:     maxDrill,
-		seen:     make(map[string][]Entry),
+		maxBytes: maxDrillBytes,
+		listings: make(map[string][]Entry),
 	}
 
 	d.meter = NewMeter("drill", ev)
@@ -67,7 +67,7 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 		Took:       time.Since(begun),
 		Files:      d.files,
 		Bytes:      d.bytes,
-		Mismatches: int64(len(d.wrong)),
+		Mismatches: int64(len(d.mismatches)),
 	}
 	if report.Signature, report.Certificate, err = r.identity.Sign(report.Signed()); err != nil {
 		return out, err
@@ -77,14 +77,14 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	out.Stats = fsm.Stats{
 		Files:    d.files,
 		Bytes:    d.bytes,
-		Warnings: int64(len(d.wrong)),
+		Warnings: int64(len(d.mismatches)),
 	}
 
-	out.Warnings = warningTexts(d.wrong)
-	r.list(&out, d.wrong)
-	if len(d.wrong) > 0 {
+	out.Warnings = warningTexts(d.mismatches)
+	r.attachWarnings(&out, d.mismatches)
+	if len(d.mismatches) > 0 {
 		err = fmt.Errorf("%w: %d of %d files were not restored correctly, the first: %s",
-			ErrCorrupt, len(d.wrong), d.files+int64(len(d.wrong)), d.wrong[0])
+			ErrCorrupt, len(d.mismatches), d.files+int64(len(d.mismatches)), d.mismatches[0])
 	}
 
 	return out, err
@@ -96,64 +96,64 @@ type drill struct {
 	repo     Repo
 	snapshot SnapshotID
 	dir      string
-	most     int64
+	maxBytes int64
 	meter    *Meter
-	seen     map[string][]Entry // directories that were listed already
+	listings map[string][]Entry // directories that were listed already
 
 	files, bytes int64
-	wrong        []Warning
+	mismatches   []Warning
 }
 
 // run restores and compares the wanted number of files, or all if there are fewer. The ID of
 // the drill determines which.
 func (d *drill) run(ctx context.Context, id string, wanted int) error {
-	total, err := d.count(ctx)
+	total, err := d.countFiles(ctx)
 	if err != nil {
 		return err
 	}
 
-	left := d.most
-	for i, rank := range draws(id, total, wanted) {
-		name, entry, err := d.find(ctx, rank)
+	remaining := d.maxBytes
+	for i, rank := range drawRanks(id, total, wanted) {
+		name, entry, err := d.fileByRank(ctx, rank)
 		if err != nil {
 			return err
 		}
-		if name == "" || entry.Size > left {
+		if name == "" || entry.Size > remaining {
 			continue
 		}
 
-		left -= entry.Size
+		remaining -= entry.Size
 		d.meter.AddTotal(1, entry.Size)
 		d.meter.Item(name)
 
-		if err := d.try(ctx, name, filepath.Join(d.dir, fmt.Sprint(i))); err != nil {
+		if err := d.checkFile(ctx, name, filepath.Join(d.dir, fmt.Sprint(i))); err != nil {
 			return err
 		}
 
 		d.meter.Done(1, entry.Size)
-		if d.files+int64(len(d.wrong)) == int64(wanted) {
+		if d.files+int64(len(d.mismatches)) == int64(wanted) {
 			break
 		}
 	}
 
-	if total > 0 && d.files == 0 && len(d.wrong) == 0 {
-		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most", ErrTarget, d.most)
+	if total > 0 && d.files == 0 && len(d.mismatches) == 0 {
+		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most", ErrTarget, d.maxBytes)
 	}
 
 	return nil
 }
 
-// draws returns different numbers below total in a random order determined by id. It returns
+// drawRanks returns different numbers below total in a random order determined by id. It returns
 // more than wanted, because not every file can be used.
-func draws(id string, total int64, wanted int) []int64 {
+func drawRanks(id string, total int64, wanted int) []int64 {
 	seed := sha256.Sum256([]byte(id))
-	dice := rand.New(rand.NewPCG(binary.BigEndian.Uint64(seed[:]), binary.BigEndian.Uint64(seed[8:])))
-	most := min(int64(wanted)*4, total)
-	drawn := make(map[int64]bool, most)
+	random := rand.New(rand.NewPCG(binary.BigEndian.Uint64(seed[:]), binary.BigEndian.Uint64(seed[8:])))
+	limit := min(int64(wanted)*4, total)
+	drawn := make(map[int64]bool, limit)
 
-	list := make([]int64, 0, most)
-	for int64(len(list)) < most {
-		n := dice.Int64N(total)
+	list := make([]int64, 0, limit)
+	for int64(len(list)) < limit {
+		n := random.Int64N(total)
 		for drawn[n] { // take the next free one; this is quick, as either few numbers or all are drawn
 			n = (n + 1) % total
 		}
@@ -166,20 +166,20 @@ func draws(id string, total int64, wanted int) []int64 {
 }
 
 func (d *drill) list(ctx context.Context, dir string) ([]Entry, error) {
-	if entries, ok := d.seen[dir]; ok {
+	if entries, ok := d.listings[dir]; ok {
 		return entries, nil
 	}
 
 	entries, err := d.engine.Browse(ctx, d.repo, d.snapshot, dir)
 	if err == nil {
-		d.seen[dir] = entries
+		d.listings[dir] = entries
 	}
 
 	return entries, err
 }
 
-// weight returns how many files an entry contains.
-func weight(e Entry) int64 {
+// fileCount returns how many files an entry contains.
+func fileCount(e Entry) int64 {
 	switch {
 	case e.Mode.IsDir():
 		return e.Files
@@ -190,18 +190,18 @@ func weight(e Entry) int64 {
 	return 0
 }
 
-func (d *drill) count(ctx context.Context) (total int64, err error) {
+func (d *drill) countFiles(ctx context.Context) (total int64, err error) {
 	entries, err := d.list(ctx, "/")
 	for _, e := range entries {
-		total += weight(e)
+		total += fileCount(e)
 	}
 	return total, err
 }
 
-// find returns the file with the given rank in the order of the tree. It skips directories by
+// fileByRank returns the file with the given rank in the order of the tree. It skips directories by
 // their number of files, so it reads only those on the path to the file. If these numbers are
 // wrong, it may return no file.
-func (d *drill) find(ctx context.Context, rank int64) (string, Entry, error) {
+func (d *drill) fileByRank(ctx context.Context, rank int64) (string, Entry, error) {
 	dir := "/"
 descend:
 	for {
@@ -211,7 +211,7 @@ descend:
 		}
 
 		for _, e := range entries {
-			n := weight(e)
+			n := fileCount(e)
 			switch {
 			case rank >= n:
 				rank -= n
@@ -227,9 +227,9 @@ descend:
 	}
 }
 
-// try restores one file and compares it. A damaged or different file is added to d.wrong; an
+// checkFile restores one file and compares it. A damaged or different file is added to d.wrong; an
 // error means that the comparison wasn't possible.
-func (d *drill) try(ctx context.Context, name, to string) error {
+func (d *drill) checkFile(ctx context.Context, name, to string) error {
 	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{
 		Dir:       to,
 		Overwrite: fsm.Never,
@@ -237,7 +237,7 @@ func (d *drill) try(ctx context.Context, name, to string) error {
 	}, nil)
 
 	if errors.Is(err, ErrCorrupt) {
-		d.wrong = append(d.wrong, Warning{Path: name, Reason: err.Error()})
+		d.mismatches = append(d.mismatches, Warning{Path: name, Reason: err.Error()})
 		return nil
 	}
 
@@ -245,19 +245,19 @@ func (d *drill) try(ctx context.Context, name, to string) error {
 		return err
 	}
 
-	restored, size, err := sumOfOnly(to)
+	restored, size, err := checksumOnlyFile(to)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrTarget, err)
 	}
 
-	stored, err := d.stored(ctx, name)
+	stored, err := d.storedChecksum(ctx, name)
 	switch {
 	case errors.Is(err, ErrCorrupt):
-		d.wrong = append(d.wrong, Warning{Path: name, Reason: err.Error()})
+		d.mismatches = append(d.mismatches, Warning{Path: name, Reason: err.Error()})
 	case err != nil:
 		return err
 	case !bytes.Equal(restored, stored):
-		d.wrong = append(d.wrong, Warning{
+		d.mismatches = append(d.mismatches, Warning{
 			Path:   name,
 			Reason: "the restored file differs from the one in the repository",
 		})
@@ -269,11 +269,11 @@ func (d *drill) try(ctx context.Context, name, to string) error {
 	return os.RemoveAll(to)
 }
 
-// stored returns the checksum of a file, read from the storage without a cache.
-func (d *drill) stored(ctx context.Context, name string) ([]byte, error) {
-	past := d.repo
-	past.CacheDir = ""
-	f, err := d.engine.Open(ctx, past, d.snapshot, name)
+// storedChecksum returns the checksum of a file, read from the storage without a cache.
+func (d *drill) storedChecksum(ctx context.Context, name string) ([]byte, error) {
+	uncached := d.repo
+	uncached.CacheDir = ""
+	f, err := d.engine.Open(ctx, uncached, d.snapshot, name)
 	if err != nil {
 		return nil, err
 	}
@@ -283,9 +283,9 @@ func (d *drill) stored(ctx context.Context, name string) ([]byte, error) {
 	return sum.Sum(nil), errors.Join(err, f.Close())
 }
 
-// sumOfOnly returns the checksum and size of the only file in a directory. Its name on disk may
+// checksumOnlyFile returns the checksum and size of the only file in a directory. Its name on disk may
 // differ from the one in the snapshot.
-func sumOfOnly(dir string) (sum []byte, size int64, err error) {
+func checksumOnlyFile(dir string) (sum []byte, size int64, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, 0, err

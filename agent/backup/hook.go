@@ -16,7 +16,7 @@ import (
 // hooks runs the commands before and after one backup.
 type hooks struct {
 	order   fsm.Order
-	conduct fsm.TaskOptions
+	options fsm.TaskOptions
 	runner  Runner
 	log     []string // their output and results
 }
@@ -24,10 +24,10 @@ type hooks struct {
 func hooksOf(o fsm.Order) *hooks {
 	h := &hooks{order: o, runner: runnerOf(o)}
 	if o.Conduct != nil {
-		h.conduct = *o.Conduct
+		h.options = *o.Conduct
 	}
-	if h.conduct.HookLimit == 0 {
-		h.conduct.HookLimit = fsm.DefaultHookLimit
+	if h.options.HookLimit == 0 {
+		h.options.HookLimit = fsm.DefaultHookLimit
 	}
 
 	return h
@@ -35,13 +35,13 @@ func hooksOf(o fsm.Order) *hooks {
 
 // before runs the command before the backup. If it fails, the backup fails.
 func (h *hooks) before(ctx context.Context) error {
-	return h.run(ctx, "the command before the backup", h.conduct.Pre, "running")
+	return h.run(ctx, "the command before the backup", h.options.Pre, "running")
 }
 
 // after runs the command after the backup, also when the backup failed or was cancelled, and
 // adds the log of both commands to the outcome. It returns a warning if the command failed.
 func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (failed *Warning) {
-	if len(h.conduct.Post) == 0 {
+	if len(h.options.Post) == 0 {
 		out.Log = append(out.Log, h.log...)
 		return nil
 	}
@@ -71,7 +71,7 @@ func (h *hooks) after(ctx context.Context, out *fsm.Outcome, failure error) (fai
 // cleanUp runs the command after the backup. It gets its full time even if ctx has ended: a service
 // doesn't start faster because its backup was cancelled.
 func (h *hooks) cleanUp(ctx context.Context, status fsm.Status) *result.Cleanup {
-	if err := h.run(context.WithoutCancel(ctx), "the command after the backup", h.conduct.Post, status); err != nil {
+	if err := h.run(context.WithoutCancel(ctx), "the command after the backup", h.options.Post, status); err != nil {
 		return &result.Cleanup{Error: strings.ToValidUTF8(err.Error(), "\uFFFD")}
 	}
 
@@ -80,18 +80,18 @@ func (h *hooks) cleanUp(ctx context.Context, status fsm.Status) *result.Cleanup 
 
 // run runs a command and logs its output. The command and its child processes are killed when
 // the limit is reached.
-func (h *hooks) run(ctx context.Context, what string, command []string, status fsm.Status) error {
+func (h *hooks) run(ctx context.Context, label string, command []string, status fsm.Status) error {
 	if len(command) == 0 {
 		return nil
 	}
 
-	limit := h.conduct.HookLimit
+	limit := h.options.HookLimit
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %s and was killed", limit))
 	defer cancel()
 
 	cmd, err := h.runner.Command(ctx, command)
 	if err != nil {
-		return fmt.Errorf("%s: %w", what, err)
+		return fmt.Errorf("%s: %w", label, err)
 	}
 
 	cmd.Env = append(cmd.Env, "BCM_BACKUP="+h.order.ID, "BCM_TASK="+h.order.Task, "BCM_CLIENT="+h.order.Client,
@@ -100,7 +100,7 @@ func (h *hooks) run(ctx context.Context, what string, command []string, status f
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	begin := time.Now()
 	err = cmd.Run()
-	h.note(what, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
+	h.logResult(label, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
 
 	switch {
 	case err == nil:
@@ -109,20 +109,20 @@ func (h *hooks) run(ctx context.Context, what string, command []string, status f
 		err = context.Cause(ctx)
 	}
 
-	if reason := reasonIn(stdout.lines(), stderr.lines()); reason != "" {
-		return fmt.Errorf("%s, %s: %w: %s", what, cmd.Name, err, reason)
+	if reason := failureReason(stdout.lines(), stderr.lines()); reason != "" {
+		return fmt.Errorf("%s, %s: %w: %s", label, cmd.Name, err, reason)
 	}
 
-	return fmt.Errorf("%s, %s: %w", what, cmd.Name, err)
+	return fmt.Errorf("%s, %s: %w", label, cmd.Name, err)
 }
 
-// note adds the result and the output of a command to the log.
-func (h *hooks) note(what string, cmd *Command, took time.Duration, err error, said ...*Tail) {
+// logResult adds the result and the output of a command to the log.
+func (h *hooks) logResult(label string, cmd *Command, took time.Duration, err error, tails ...*Tail) {
 	end := "succeeded"
 	if err != nil {
 		end = err.Error()
 	}
 
-	h.log = append(h.log, fmt.Sprintf("%s, %s, %s after %s", what, cmd.Name, end, took))
-	h.log = append(h.log, cmd.Lines(said...)...)
+	h.log = append(h.log, fmt.Sprintf("%s, %s, %s after %s", label, cmd.Name, end, took))
+	h.log = append(h.log, cmd.Lines(tails...)...)
 }

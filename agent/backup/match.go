@@ -17,12 +17,12 @@ func MatchName(wanted string) (func(name string) bool, error) {
 		return nil, fmt.Errorf("%w: nothing to look for", ErrQuery)
 	}
 
-	wanted = folded(wanted)
+	wanted = normalizeName(wanted)
 	_, err := path.Match(wanted, "")
 	isPattern := err == nil && strings.ContainsAny(wanted, "*?[")
 
 	return func(name string) bool {
-		name = folded(name)
+		name = normalizeName(name)
 		if strings.Contains(name, wanted) { // the brackets may also be part of the name
 			return true
 		}
@@ -35,9 +35,9 @@ func MatchName(wanted string) (func(name string) bool, error) {
 	}, nil
 }
 
-// folded returns a normal form of a name in lower case. macOS stores accents as separate
+// normalizeName returns a normal form of a name in lower case. macOS stores accents as separate
 // characters, and old systems use Latin-1.
-func folded(name string) string {
+func normalizeName(name string) string {
 	if !utf8.ValidString(name) {
 		var b strings.Builder
 		for len(name) > 0 {

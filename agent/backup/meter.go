@@ -19,7 +19,7 @@ type Meter struct {
 	errors                         atomic.Int64
 	phase, item                    atomic.Pointer[string]
 
-	ev      Events
+	events  Events
 	stop    chan struct{}
 	stopped sync.WaitGroup
 	failure error // a panic of ev
@@ -27,12 +27,12 @@ type Meter struct {
 
 // NewMeter returns a meter that reports to ev until [Meter.Stop]. ev may be nil.
 func NewMeter(phase string, ev Events) *Meter {
-	m := &Meter{ev: ev, stop: make(chan struct{})}
+	m := &Meter{events: ev, stop: make(chan struct{})}
 	m.Phase(phase)
 	m.Item("")
 
 	if ev != nil {
-		m.stopped.Go(m.tell)
+		m.stopped.Go(m.reportLoop)
 	}
 
 	return m
@@ -86,7 +86,7 @@ func (m *Meter) Stop() {
 	}
 }
 
-func (m *Meter) tell() {
+func (m *Meter) reportLoop() {
 	defer panics.Recover(func(err error) { m.failure = err })
 
 	ticker := time.NewTicker(meterPeriod)
@@ -94,9 +94,9 @@ func (m *Meter) tell() {
 	for {
 		select {
 		case <-ticker.C:
-			m.ev(m.event())
+			m.events(m.event())
 		case <-m.stop:
-			m.ev(m.event())
+			m.events(m.event())
 			return
 		}
 	}

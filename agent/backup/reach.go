@@ -9,8 +9,8 @@ import (
 	"bcm/pki"
 )
 
-// errNowhere is returned for a repository without a storage address.
-var errNowhere = errors.New("no storage has the repository")
+// errNoStorageAddress is returned for a repository without a storage address.
+var errNoStorageAddress = errors.New("no storage has the repository")
 
 // Reach opens access to repositories on the storage nodes. Create it with [NewReach]; it may be
 // copied.
@@ -32,14 +32,14 @@ func (r Reach) Repo(a fsm.RepositoryAccess) (Repo, error) {
 		return Repo{}, fmt.Errorf("repository %s: %w: its password is missing", a.Namespace, ErrWrongKey)
 	}
 	if len(a.Storages) == 0 || a.Storages[0].Address == "" || a.Storages[0].ID == "" {
-		return Repo{}, fmt.Errorf("repository %s: %w", a.Namespace, errNowhere)
+		return Repo{}, fmt.Errorf("repository %s: %w", a.Namespace, errNoStorageAddress)
 	}
 
-	at := a.Storages[0]
+	storage := a.Storages[0]
 	repo := Repo{
 		Namespace: a.Namespace,
-		URLs:      []string{"https://" + at.Address},
-		HTTP:      r.peers.Client(at.ID),
+		URLs:      []string{"https://" + storage.Address},
+		HTTP:      r.peers.Client(storage.ID),
 		Password:  a.Password,
 		CacheDir:  r.cacheDir,
 	}

@@ -19,8 +19,8 @@ import (
 )
 
 var (
-	errKind  = errors.New("a backup manager can't execute this kind of order")
-	errOrder = errors.New("the order is incomplete")
+	errUnknownKind     = errors.New("a backup manager can't execute this kind of order")
+	errIncompleteOrder = errors.New("the order is incomplete")
 )
 
 // Config configures the role. All fields except the directories are required.
@@ -81,15 +81,15 @@ func (r *Role) Name() string { return r.name }
 
 // Do executes an order.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
-	do := map[fsm.OrderKind]func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error){
+	execute := map[fsm.OrderKind]func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error){
 		fsm.BackupOrder: r.backup, fsm.RestoreOrder: r.restore, fsm.VerifyOrder: r.verify, fsm.ForgetOrder: r.forget,
 		fsm.PruneOrder: r.prune, fsm.DrillOrder: r.drill,
 	}[o.Kind]
-	if do == nil {
-		return fsm.Outcome{}, fmt.Errorf("%w: %q", errKind, o.Kind)
+	if execute == nil {
+		return fsm.Outcome{}, fmt.Errorf("%w: %q", errUnknownKind, o.Kind)
 	}
 	if o.Repository == nil {
-		return fsm.Outcome{}, fmt.Errorf("%w: no repository", errOrder)
+		return fsm.Outcome{}, fmt.Errorf("%w: no repository", errIncompleteOrder)
 	}
 
 	repo, err := r.reach.Repo(*o.Repository)
@@ -98,7 +98,7 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	}
 
 	repo.Fence = o.Fence
-	out, err := do(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
+	out, err := execute(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
 	return out, OnNode(err, r.node)
 }
 
@@ -107,17 +107,17 @@ func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 	h := hooksOf(o)
 	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
 	if failure := h.after(ctx, &out, err); failure != nil {
-		r.warner(o)(*failure)
+		r.warningLogger(o)(*failure)
 		all = append(all, *failure)
 	}
 
-	r.list(&out, all)
+	r.attachWarnings(&out, all)
 	return out, err
 }
 
-// overtime is how long a backup may exceed the maximum runtime of its task. The managers stop it
+// runtimeGrace is how long a backup may exceed the maximum runtime of its task. The managers stop it
 // earlier, unless the node is cut off from them.
-const overtime = 10 * time.Second
+const runtimeGrace = 10 * time.Second
 
 // prepareAndStore runs the command before the backup, and then the backup. A panic becomes an
 // error, so that the command after the backup still runs.
@@ -126,11 +126,11 @@ func (r *Role) prepareAndStore(
 ) (out fsm.Outcome, all []Warning, err error) {
 	defer panics.Recover(func(caught error) { err = caught })
 
-	limit := h.conduct.MaxRuntime
+	limit := h.options.MaxRuntime
 	tooLong := fmt.Errorf("stopped: it took longer than %s, the most that its task allows", limit)
 	if limit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, limit+overtime, tooLong)
+		ctx, cancel = context.WithTimeoutCause(ctx, limit+runtimeGrace, tooLong)
 		defer cancel()
 	}
 
@@ -147,7 +147,7 @@ func (r *Role) prepareAndStore(
 // store makes a backup. It creates the repository if there is none yet.
 func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
 	if o.Source == nil {
-		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errOrder)
+		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errIncompleteOrder)
 	}
 
 	opt := BackupOptions{
@@ -159,7 +159,7 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		Full:     o.Level == fsm.Full,
 		Recheck:  r.recheck,
 		Commands: runnerOf(o),
-		Warn:     r.warner(o),
+		Warn:     r.warningLogger(o),
 	}
 
 	if o.Conduct != nil {
@@ -200,7 +200,7 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 // restore restores the files that the order names.
 func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	if o.Restore == nil || o.Snapshot == "" {
-		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errOrder)
+		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errIncompleteOrder)
 	}
 
 	target := Target{
@@ -212,7 +212,7 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
 		Exact:        o.Restore.Exact,
 		DryRun:       o.Restore.DryRun,
-		Warn:         r.warner(o),
+		Warn:         r.warningLogger(o),
 	}
 	if o.Restore.Confined {
 		target.Confinement = &r.confinement
@@ -230,18 +230,18 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 		Changes:  stats.Changes,
 	}
 
-	r.list(&out, stats.Problems)
+	r.attachWarnings(&out, stats.Problems)
 	return out, err
 }
 
 // verify verifies one snapshot, or all if the order names none.
 func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	opt := VerifyOptions{Percent: float64(o.Percent), Warn: r.warner(o)}
+	opt := VerifyOptions{Percent: float64(o.Percent), Warn: r.warningLogger(o)}
 	if o.Snapshot != "" {
 		opt.Snapshots = []SnapshotID{SnapshotID(o.Snapshot)}
 	}
 
-	opt.Expected = expectedBy(o)
+	opt.Expected = expectedSnapshots(o)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
 		report.Hit = opt.Expected
@@ -262,7 +262,7 @@ func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 		Hit:      hit,
 	}
 
-	r.list(&out, report.Problems)
+	r.attachWarnings(&out, report.Problems)
 	return out, err
 }
 
@@ -270,7 +270,7 @@ func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 // repository doesn't exist.
 func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fsm.Outcome, error) {
 	if o.Snapshot == "" {
-		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errOrder)
+		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errIncompleteOrder)
 	}
 
 	_, err := r.engine.Forget(ctx, repo, Retention{}, SnapshotID(o.Snapshot))
@@ -282,8 +282,8 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 	return fsm.Outcome{}, err
 }
 
-// expectedBy returns the snapshots that the repository of an order should have.
-func expectedBy(o fsm.Order) (ids []SnapshotID) {
+// expectedSnapshots returns the snapshots that the repository of an order should have.
+func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
 	for _, id := range o.Expected {
 		ids = append(ids, SnapshotID(id))
 	}
@@ -293,7 +293,7 @@ func expectedBy(o fsm.Order) (ids []SnapshotID) {
 // prune deletes the data that no snapshot uses any more. It succeeds if the repository doesn't
 // exist.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, expectedBy(o)...)
+	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, expectedSnapshots(o)...)
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Warn("nothing to prune: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		err = nil

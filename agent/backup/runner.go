@@ -38,16 +38,16 @@ func (r Runner) Format(out fmt.State, _ rune) {
 func (r Runner) Tail() *Tail {
 	t := &Tail{}
 	for _, s := range r.Secrets {
-		t.hide(s.Value)
+		t.addSecret(s.Value)
 	}
 	return t
 }
 
-// equip sets the environment and the user of a command.
-func (r Runner) equip(cmd *exec.Cmd) error {
+// configure sets the environment and the user of a command.
+func (r Runner) configure(cmd *exec.Cmd) error {
 	cmd.Env = os.Environ()
 	if r.User != "" {
-		if err := r.become(cmd); err != nil {
+		if err := r.switchUser(cmd); err != nil {
 			return err
 		}
 	}
@@ -59,9 +59,9 @@ func (r Runner) equip(cmd *exec.Cmd) error {
 	return nil
 }
 
-// become makes a command run with the user's ID, groups and home directory, and with only a few
+// switchUser makes a command run with the user's ID, groups and home directory, and with only a few
 // harmless variables of the agent's environment.
-func (r Runner) become(cmd *exec.Cmd) error {
+func (r Runner) switchUser(cmd *exec.Cmd) error {
 	u, err := account.User(r.User)
 	if errors.Is(err, account.ErrUnknown) {
 		return fmt.Errorf("there is no user %s on this node; check the name with: getent passwd %[1]s", r.User)
@@ -126,30 +126,30 @@ func credentialOf(u *user.User, id uint32) (*syscall.Credential, error) {
 }
 
 // Command returns a command for a program and its arguments. It is killed when ctx ends.
-func (r Runner) Command(ctx context.Context, words []string) (*Command, error) {
-	cmd, err := newCommand(ctx, words)
+func (r Runner) Command(ctx context.Context, argv []string) (*Command, error) {
+	cmd, err := newCommand(ctx, argv)
 	if err != nil {
 		return nil, err
 	}
 
 	cmd.user = r.User
-	return cmd, r.equip(cmd.Cmd)
+	return cmd, r.configure(cmd.Cmd)
 }
 
 // Script returns a command that runs a script in bash, or in sh if there is no bash. The script
 // fails when any part of a pipe fails.
 func (r Runner) Script(ctx context.Context, script string) (*Command, error) {
 	script = strings.ReplaceAll(script, "\r\n", "\n")
-	words := []string{"/bin/bash", "-o", "pipefail", "-c", script}
-	if _, err := exec.LookPath(words[0]); err != nil {
-		words = []string{"sh", "-c", checkedPipes + script}
+	argv := []string{"/bin/bash", "-o", "pipefail", "-c", script}
+	if _, err := exec.LookPath(argv[0]); err != nil {
+		argv = []string{"sh", "-c", requirePipefail + script}
 	}
 
-	return r.Command(ctx, words)
+	return r.Command(ctx, argv)
 }
 
-// explain turns an error from starting a command into one that says what to do about it.
-func explain(err error, program, user string) error {
+// explainStartError turns an error from starting a command into one that says what to do about it.
+func explainStartError(err error, program, user string) error {
 	interpreter, isScript := strings.CutPrefix(firstLine(program), "#!")
 	switch {
 	case errors.Is(err, os.ErrNotExist) && isCRLF(program):

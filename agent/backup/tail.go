@@ -20,8 +20,8 @@ type Tail struct {
 	longest int // length of the longest secret
 }
 
-// hide adds a secret to mask. Each line of a secret with several lines is masked on its own.
-func (t *Tail) hide(secret string) {
+// addSecret adds a secret to mask. Each line of a secret with several lines is masked on its own.
+func (t *Tail) addSecret(secret string) {
 	for line := range strings.Lines(secret) {
 		if line = strings.TrimRight(line, "\r\n"); line != "" {
 			t.secrets = append(t.secrets, line)

@@ -19,9 +19,9 @@ type Throttle struct {
 	limits []fsm.Bandwidth
 	zones  []*time.Location
 
-	mu      sync.Mutex
-	bucket  *rate.Limiter // nil while there is no limit
-	changes time.Time     // when to evaluate the limits again
+	mu         sync.Mutex
+	bucket     *rate.Limiter // nil while there is no limit
+	nextChange time.Time     // when to evaluate the limits again
 }
 
 // NewThrottle returns a throttle for the limits, or nil if there are none.
@@ -48,7 +48,7 @@ func (t *Throttle) Take(ctx context.Context, limit int) (int, error) {
 		return limit, ctx.Err()
 	}
 
-	bucket := t.now()
+	bucket := t.currentBucket()
 	if bucket == nil {
 		return limit, ctx.Err()
 	}
@@ -67,32 +67,32 @@ const (
 	maxBurst         = 1 << 20
 )
 
-// now returns the bucket for the limits that apply now.
-func (t *Throttle) now() *rate.Limiter {
+// currentBucket returns the bucket for the limits that apply now.
+func (t *Throttle) currentBucket() *rate.Limiter {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	now := time.Now()
-	if now.Before(t.changes) {
+	if now.Before(t.nextChange) {
 		return t.bucket
 	}
 
-	least, rest := int64(0), time.Hour // at most an hour, in case the clock is changed
+	lowestRate, untilChange := int64(0), time.Hour // at most an hour, in case the clock is changed
 	for i := range t.limits {
-		bytes, stays := t.limits[i].At(now, t.zones[i])
-		rest = min(rest, stays)
-		if bytes > 0 && (least == 0 || bytes < least) {
-			least = bytes
+		bytes, validFor := t.limits[i].At(now, t.zones[i])
+		untilChange = min(untilChange, validFor)
+		if bytes > 0 && (lowestRate == 0 || bytes < lowestRate) {
+			lowestRate = bytes
 		}
 	}
 
-	t.changes = now.Add(rest)
-	burst := int(min(max(least/bucketsPerSecond, 1), maxBurst))
+	t.nextChange = now.Add(untilChange)
+	burst := int(min(max(lowestRate/bucketsPerSecond, 1), maxBurst))
 	switch {
-	case least == 0:
+	case lowestRate == 0:
 		t.bucket = nil
-	case t.bucket == nil || t.bucket.Limit() != rate.Limit(least):
-		t.bucket = rate.NewLimiter(rate.Limit(least), burst)
+	case t.bucket == nil || t.bucket.Limit() != rate.Limit(lowestRate):
+		t.bucket = rate.NewLimiter(rate.Limit(lowestRate), burst)
 	}
 
 	return t.bucket

@@ -19,34 +19,34 @@ const (
 // warningTexts returns the first warnings as text of limited length. Each has a part of the reason:
 // the API takes texts without one for warnings of the managers.
 func warningTexts(all []Warning) []string {
-	words := make([]string, 0, min(len(all), maxWarnings))
+	texts := make([]string, 0, min(len(all), maxWarnings))
 	for _, w := range all[:min(len(all), maxWarnings)] {
 		if len(w.String()) > maxWarningBytes {
 			w.Path = w.Path[:min(len(w.Path), maxWarningBytes*2/3)]
 		}
-		words = append(words, bounded(w.String()))
+		texts = append(texts, truncateWarning(w.String()))
 	}
 
-	return words
+	return texts
 }
 
-// bounded cuts a text to the maximum length of a warning.
-func bounded(text string) string {
+// truncateWarning cuts a text to the maximum length of a warning.
+func truncateWarning(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxWarningBytes)], "\uFFFD")
 }
 
-// warner returns a function that logs the warnings of a run on this node, because an outcome
+// warningLogger returns a function that logs the warnings of a run on this node, because an outcome
 // has no room for all of them. They are logged as info: the log writes a repeated warning only
 // once.
-func (r *Role) warner(o fsm.Order) func(Warning) {
+func (r *Role) warningLogger(o fsm.Order) func(Warning) {
 	return func(w Warning) {
 		r.log.Info("warning of a run", "kind", o.Kind, "run", o.ID, "attempt", o.Attempt, "path",
 			w.Path, "reason", w.Reason)
 	}
 }
 
-// list adds the compressed list of all warnings to an outcome.
-func (r *Role) list(out *fsm.Outcome, all []Warning) {
+// attachWarnings adds the compressed list of all warnings to an outcome.
+func (r *Role) attachWarnings(out *fsm.Outcome, all []Warning) {
 	if len(all) == 0 {
 		return
 	}
@@ -56,7 +56,7 @@ func (r *Role) list(out *fsm.Outcome, all []Warning) {
 	for i, w := range all {
 		paths[i] = warninglist.Warning{Path: w.Path, Reason: w.Reason}
 		if w.Missing {
-			missing = append(missing, bounded(w.Path))
+			missing = append(missing, truncateWarning(w.Path))
 		}
 	}
 

@@ -43,7 +43,7 @@ func User(name string) (*user.User, error) {
 		return u, nil
 	}
 
-	fields, err := Users.named(name, homeField)
+	fields, err := Users.lookUpFields(name, homeField)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (d Database) ID(name string) (uint32, error) {
 		return parseID(g.Gid)
 	}
 
-	fields, err := d.named(name, idField)
+	fields, err := d.lookUpFields(name, idField)
 	if err != nil {
 		return 0, err
 	}
@@ -141,8 +141,8 @@ func (d Database) localName(id string) string {
 	return ""
 }
 
-// named returns the fields of the line with a name. They include the field with the index last.
-func (d Database) named(name string, last int) ([]string, error) {
+// lookUpFields returns the fields of the line with a name. They include the field with the index last.
+func (d Database) lookUpFields(name string, last int) ([]string, error) {
 	out, err := getent(string(d), name)
 	if err != nil {
 		return nil, err

@@ -29,10 +29,10 @@ type List struct {
 // New reads the patterns of a source with the given roots.
 func New(patterns []string, roots []Root) (*List, error) {
 	l := &List{roots: roots}
-	for _, typed := range patterns {
-		p, err := parse(typed, roots)
+	for _, original := range patterns {
+		p, err := parse(original, roots)
 		if err != nil {
-			return nil, fmt.Errorf("exclude %q is not a valid pattern: %w", typed, err)
+			return nil, fmt.Errorf("exclude %q is not a valid pattern: %w", original, err)
 		}
 		l.patterns = append(l.patterns, p)
 	}
@@ -48,8 +48,8 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 		return false
 	}
 
-	rel = normal(rel)
-	whole := path.Join(root, rel)
+	rel = normalize(rel)
+	fullPath := path.Join(root, rel)
 
 	var last *pattern
 	for _, p := range l.patterns {
@@ -58,30 +58,30 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 		}
 
 		if last != nil || !p.exception {
-			p.matched.CompareAndSwap(nil, &whole)
+			p.matched.CompareAndSwap(nil, &fullPath)
 			last = p
 		}
 	}
 
 	if last == nil {
-		l.noteMisses(root, rel, whole, dir)
+		l.recordMisses(root, rel, fullPath, dir)
 		return false
 	}
 
 	return !last.exception
 }
 
-// noteMisses records the patterns with which another program would have left out an entry.
-func (l *List) noteMisses(root, rel, whole string, dir bool) {
+// recordMisses records the patterns with which another program would have left out an entry.
+func (l *List) recordMisses(root, rel, fullPath string, dir bool) {
 	for _, p := range l.patterns {
 		if p.foreign == nil || p.dirOnly && !dir {
 			continue
 		}
-		if p.missed.Load() != nil || !p.foreign.match(whole) {
+		if p.missed.Load() != nil || !p.foreign.match(fullPath) {
 			continue
 		}
 		if !p.matchesParent(root, rel) { // otherwise an exception has kept the folder on purpose
-			p.missed.Store(&whole)
+			p.missed.Store(&fullPath)
 		}
 	}
 }
@@ -98,12 +98,12 @@ func (p *pattern) matchesParent(root, rel string) bool {
 }
 
 // WholePaths returns the patterns that are read as whole paths.
-func (l *List) WholePaths() (typed []string) {
+func (l *List) WholePaths() (original []string) {
 	for _, p := range l.patterns {
-		if len(p.whole) > 0 {
-			typed = append(typed, p.typed)
+		if len(p.wholePaths) > 0 {
+			original = append(original, p.original)
 		}
 	}
 
-	return typed
+	return original
 }

@@ -34,9 +34,9 @@ var foreignSyntax = []struct {
 
 // Advice says what to write instead of a pattern in the syntax of another program. It returns ""
 // for all other patterns.
-func Advice(typed string) string {
+func Advice(original string) string {
 	for _, s := range foreignSyntax {
-		if s.form.MatchString(trim(typed)) {
+		if s.form.MatchString(trim(original)) {
 			return s.advice
 		}
 	}
@@ -53,18 +53,18 @@ func (l *List) Notes() []string {
 
 		switch {
 		case note != "" && len(notes) < maxExplained:
-			notes = append(notes, fmt.Sprintf("exclude %q %s", p.typed, note))
+			notes = append(notes, fmt.Sprintf("exclude %q %s", p.original, note))
 		case p.matched.Load() == nil:
-			unused = append(unused, p.typed)
+			unused = append(unused, p.original)
 		case note != "":
-			different = append(different, p.typed)
+			different = append(different, p.original)
 		}
 	}
 
 	return slices.Concat(
 		notes,
-		listed("excludes that left out nothing: ", unused),
-		listed("more excludes that other programs read differently: ", different),
+		wrapList("excludes that left out nothing: ", unused),
+		wrapList("more excludes that other programs read differently: ", different),
 	)
 }
 
@@ -73,8 +73,8 @@ func (l *List) explain(p *pattern) string {
 	matched, missed := p.matched.Load(), p.missed.Load()
 
 	switch {
-	case matched == nil && Advice(p.typed) != "":
-		return "left out nothing: " + Advice(p.typed)
+	case matched == nil && Advice(p.original) != "":
+		return "left out nothing: " + Advice(p.original)
 	case matched == nil && p.exception:
 		return "included nothing again: it must follow the exclude, and can't reach into an excluded folder; " +
 			"exclude FOLDER/* instead of FOLDER"
@@ -117,10 +117,10 @@ func (p *pattern) difference() string {
 	}
 }
 
-// listed returns as many lines with a heading as the patterns need.
-func listed(heading string, patterns []string) (lines []string) {
-	for _, typed := range patterns {
-		quoted := strconv.Quote(strings.TrimSpace(typed))
+// wrapList returns as many lines with a heading as the patterns need.
+func wrapList(heading string, patterns []string) (lines []string) {
+	for _, original := range patterns {
+		quoted := strconv.Quote(strings.TrimSpace(original))
 		last := len(lines) - 1
 		if last < 0 || len(lines[last])+len(quoted) > maxListBytes {
 			lines = append(lines, heading+quoted)

@@ -15,35 +15,35 @@ var slashes = regexp.MustCompile(`//+`)
 
 // pattern is an exclude, and what it has matched so far.
 type pattern struct {
-	typed     string
+	original  string
 	text      string // without the marks for the next two fields
 	exception bool   // it includes files again
 	dirOnly   bool
 
-	name     *glob            // if it has no slash
-	relative *glob            // if it begins in each root
-	whole    map[string][]way // if it is a whole path; by the path of the root
-	foreign  *glob            // the whole paths that other programs may match; nil if they are the same
+	name       *glob                     // if it has no slash
+	relative   *glob                     // if it begins in each root
+	wholePaths map[string][]prefixedGlob // if it is a whole path; by the path of the root
+	foreign    *glob                     // the whole paths that other programs may match; nil if they are the same
 
 	matched atomic.Pointer[string] // the first path
 	missed  atomic.Pointer[string] // the first path in the backup that only foreign matches
 }
 
-// way matches the paths below a root, each with a prefix.
-type way struct {
+// prefixedGlob matches the paths below a root, each with a prefix.
+type prefixedGlob struct {
 	prefix string
 	*glob
 }
 
 // parse reads a pattern for a source with the given roots.
-func parse(typed string, roots []Root) (*pattern, error) {
-	p := &pattern{typed: typed, whole: map[string][]way{}}
-	p.text = slashes.ReplaceAllString(normal(trim(typed)), "/")
+func parse(original string, roots []Root) (*pattern, error) {
+	p := &pattern{original: original, wholePaths: map[string][]prefixedGlob{}}
+	p.text = slashes.ReplaceAllString(normalize(trim(original)), "/")
 	p.text, p.exception = strings.CutPrefix(p.text, "!")
 	p.text, p.dirOnly = strings.CutSuffix(p.text, "/")
 
 	for _, root := range roots {
-		if err := p.addWays(root); err != nil {
+		if err := p.addWholePaths(root); err != nil {
 			return nil, err
 		}
 	}
@@ -54,7 +54,7 @@ func parse(typed string, roots []Root) (*pattern, error) {
 	switch {
 	case !strings.Contains(p.text, "/"):
 		p.name, err = compile(p.text, strict)
-	case len(p.whole) == 0, p.exception: // in doubt, a file stays in the backup
+	case len(p.wholePaths) == 0, p.exception: // in doubt, a file stays in the backup
 		p.relative, err = compile(strings.TrimPrefix(inRoot, "/"), strict)
 	}
 
@@ -89,13 +89,13 @@ func trim(text string) string {
 	return strings.TrimLeftFunc(text, unicode.IsSpace)
 }
 
-// normal composes letters such as "ü". Macs store them as two characters, and both look the same.
-func normal(text string) string { return norm.NFC.String(text) }
+// normalize composes letters such as "ü". Macs store them as two characters, and both look the same.
+func normalize(text string) string { return norm.NFC.String(text) }
 
-// addWays adds the ways in which the pattern, as a whole path, leads into a root.
-func (p *pattern) addWays(root Root) error {
+// addWholePaths adds the ways in which the pattern, as a whole path, leads into a root.
+func (p *pattern) addWholePaths(root Root) error {
 	for _, folder := range root.Names() {
-		prefix := strings.TrimSuffix(normal(folder), "/") + "/"
+		prefix := strings.TrimSuffix(normalize(folder), "/") + "/"
 		text, literal := strings.CutPrefix(p.text, prefix)
 
 		switch {
@@ -105,7 +105,7 @@ func (p *pattern) addWays(root Root) error {
 			continue // it also makes sense as a relative pattern
 		case literal:
 			prefix = ""
-		case len(p.whole[root.Path]) > 0:
+		case len(p.wholePaths[root.Path]) > 0:
 			continue // in "/srv/*/cache", the star doesn't mean the snapshot /srv/.bcm
 		case !leadsInto(p.text, prefix):
 			continue
@@ -116,7 +116,7 @@ func (p *pattern) addWays(root Root) error {
 			return err
 		}
 
-		p.whole[root.Path] = append(p.whole[root.Path], way{prefix, g})
+		p.wholePaths[root.Path] = append(p.wholePaths[root.Path], prefixedGlob{prefix, g})
 	}
 
 	return nil
@@ -164,6 +164,6 @@ func (p *pattern) match(root, rel string, dir bool) bool {
 	case p.relative != nil && p.relative.match(rel):
 		return true
 	default:
-		return slices.ContainsFunc(p.whole[root], func(w way) bool { return w.match(w.prefix + rel) })
+		return slices.ContainsFunc(p.wholePaths[root], func(w prefixedGlob) bool { return w.match(w.prefix + rel) })
 	}
 }

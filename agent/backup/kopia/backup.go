@@ -34,7 +34,7 @@ func (e *Engine) Backup(
 ) (backup.Snapshot, error) {
 	meter := backup.NewMeter("upload", ev)
 	defer meter.Stop()
-	return abandonable(ctx, e, "source", func() (backup.Snapshot, error) { return e.backup(ctx, r, s, o, meter) })
+	return runAbandonable(ctx, e, "source", func() (backup.Snapshot, error) { return e.backup(ctx, r, s, o, meter) })
 }
 
 // backup does the work of Backup. It returns only when everything has stopped.
@@ -54,8 +54,8 @@ func (e *Engine) backup(
 	op, inner, end := provider.Start(ctx, r, e.opt.Grace)
 	defer end()
 
-	inner = logged(blob.WithPacer(inner, o.Throttle.Take), e.opt.Log)
-	h, err := e.acquire(inner, r, written)
+	inner = withLogger(blob.WithPacer(inner, o.Throttle.Take), e.opt.Log)
+	h, err := e.acquire(inner, r, modeWritable)
 	if err != nil {
 		return backup.Snapshot{}, err
 	}
@@ -85,7 +85,7 @@ func (e *Engine) backup(
 		b.warnings.AddWarning(w)
 	}
 
-	return b.make(inner, h)
+	return b.run(inner, h)
 }
 
 // sourceInfo returns kopia's key for the snapshots of the same data.
@@ -118,12 +118,12 @@ type backupRun struct {
 	healer   *healer // nil if the storage has lost no data
 }
 
-// make makes the snapshot and stores it.
-func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error) {
-	var man *snapshot.Manifest
+// run makes the snapshot and stores it.
+func (b *backupRun) run(ctx context.Context, h *handle) (backup.Snapshot, error) {
+	var manifest *snapshot.Manifest
 	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.Uploaded},
 		func(ctx context.Context, direct repo.DirectRepositoryWriter) error {
-			w, err := b.healing(ctx, direct)
+			w, err := b.chooseWriter(ctx, direct)
 			if err != nil {
 				return err
 			}
@@ -131,20 +131,20 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 				w = provider.FlushEarly(w, b.meter.Written)
 			}
 
-			man, err = b.upload(ctx, w)
+			manifest, err = b.upload(ctx, w)
 			return err
 		})
 
-	b.tellHealed()
-	err = writing(ctx, err)
-	if man == nil {
+	b.reportHealing()
+	err = classifyWrite(ctx, err)
+	if manifest == nil {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
 		}
 		return backup.Snapshot{Notes: b.src.Notes(false)}, err
 	}
 
-	snap := manifests.Describe(man)
+	snap := manifests.Describe(manifest)
 	snap.NewBytes = b.meter.Written()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
 	snap.Missing = len(b.src.Missing)
@@ -165,17 +165,17 @@ func (b *backupRun) make(ctx context.Context, h *handle) (backup.Snapshot, error
 // upload reads the source and saves the manifest. It returns no manifest if there is nothing
 // worth saving.
 func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snapshot.Manifest, error) {
-	stored, err := b.stored(ctx, w)
+	stored, err := b.storedManifests(ctx, w)
 	if err != nil {
 		return nil, err
 	}
 
-	previous := b.previous(stored)
+	previous := b.previousRoots(stored)
 	defer b.estimate(ctx, previous)()
 
 	tags := manifests.Tags(b.opt)
-	man, err := b.read(ctx, w, previous)
-	for pass := 1; err == nil && man.IncompleteReason == ""; pass++ {
+	manifest, err := b.readSource(ctx, w, previous)
+	for pass := 1; err == nil && manifest.IncompleteReason == ""; pass++ {
 		folder, moved := b.src.Moved(ctx)
 		if !moved {
 			break
@@ -190,7 +190,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		b.engine.opt.Log.Info(
 			"files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
 		b.warnings.Reset(b.src.Missing)
-		man, err = b.read(ctx, w, append([]*tree.Entry{tree.Root(man)}, previous...))
+		manifest, err = b.readSource(ctx, w, append([]*tree.Entry{tree.Root(manifest)}, previous...))
 	}
 
 	switch failure := b.op.Failed(); {
@@ -198,31 +198,31 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		return nil, failure
 	case err != nil && ctx.Err() != nil:
 		return nil, provider.Classify(context.Cause(ctx))
-	case provider.OfDisk(err):
+	case provider.IsDiskError(err):
 		return nil, provider.Classify(err)
 	case err != nil: // all other errors come from the source
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
-	case man.IncompleteReason != "" && !b.op.Stopping():
-		return nil, fmt.Errorf("%w: %s", errStopped, man.IncompleteReason)
-	case man.IncompleteReason != "" && b.src.Stream:
+	case manifest.IncompleteReason != "" && !b.op.Stopping():
+		return nil, fmt.Errorf("%w: %s", errStopped, manifest.IncompleteReason)
+	case manifest.IncompleteReason != "" && b.src.Stream:
 		return nil, nil
 	}
 
-	man.Tags = tags
-	b.correct(man)
-	if err := manifests.SetSourcePaths(man.Tags, b.src.Paths); err != nil {
+	manifest.Tags = tags
+	b.correctStats(manifest)
+	if err := manifests.SetSourcePaths(manifest.Tags, b.src.Paths); err != nil {
 		return nil, err
 	}
 
 	b.meter.Phase("save")
-	return man, b.save(ctx, w, man)
+	return manifest, b.save(ctx, w, manifest)
 }
 
 // maxPasses is how often a source is read if files are moved during the backup.
 const maxPasses = 3
 
-// read reads the source once.
-func (b *backupRun) read(
+// readSource reads the source once.
+func (b *backupRun) readSource(
 	ctx context.Context,
 	w repo.RepositoryWriter,
 	previous []*tree.Entry,
@@ -239,7 +239,7 @@ func (b *backupRun) read(
 		Warnings: b.warnings.All,
 	}
 	if b.healer != nil {
-		o.Whole = b.healer.whole
+		o.Intact = b.healer.isIntact
 	}
 
 	root, into, err := b.src.Begin(ctx, w, o)
@@ -300,18 +300,18 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	}
 }
 
-// correct replaces kopia's statistics with those of this package: kopia doesn't know which
+// correctStats replaces kopia's statistics with those of this package: kopia doesn't know which
 // files are unchanged, and counts deleted ones as errors.
-func (b *backupRun) correct(man *snapshot.Manifest) {
-	if b.src.Stream || man.RootEntry == nil || man.RootEntry.DirSummary == nil {
+func (b *backupRun) correctStats(manifest *snapshot.Manifest) {
+	if b.src.Stream || manifest.RootEntry == nil || manifest.RootEntry.DirSummary == nil {
 		return
 	}
 
 	stored, unchanged := b.src.Files()
-	man.Stats.NonCachedFiles = int32(stored)
-	man.Stats.CachedFiles = int32(unchanged)
+	manifest.Stats.NonCachedFiles = int32(stored)
+	manifest.Stats.CachedFiles = int32(unchanged)
 	list, count := b.warnings.All()
-	sum := man.RootEntry.DirSummary
+	sum := manifest.RootEntry.DirSummary
 	sum.FatalErrorCount = 0
 	sum.IgnoredErrorCount = int(count)
 
@@ -321,9 +321,9 @@ func (b *backupRun) correct(man *snapshot.Manifest) {
 	}
 }
 
-// previous returns the roots of the snapshots to continue from: the last complete one and all
+// previousRoots returns the roots of the snapshots to continue from: the last complete one and all
 // incomplete ones since.
-func (b *backupRun) previous(stored []*snapshot.Manifest) []*tree.Entry {
+func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 	var last *snapshot.Manifest
 	for _, m := range stored {
 		if m.IncompleteReason == "" && (last == nil || m.StartTime.After(last.StartTime)) {
@@ -344,24 +344,24 @@ func (b *backupRun) previous(stored []*snapshot.Manifest) []*tree.Entry {
 
 // save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
 // those of earlier attempts of the run.
-func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snapshot.Manifest) error {
+func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
 	if err := w.Refresh(ctx); err != nil {
 		return provider.ClassifyRead(err)
 	}
 
-	stored, err := b.stored(ctx, w)
+	stored, err := b.storedManifests(ctx, w)
 	if err != nil {
 		return err
 	}
-	if _, err := snapshot.SaveSnapshot(ctx, w, man); err != nil {
+	if _, err := snapshot.SaveSnapshot(ctx, w, manifest); err != nil {
 		return provider.ClassifyRead(err)
 	}
-	if man.IncompleteReason != "" {
+	if manifest.IncompleteReason != "" {
 		return nil
 	}
 
 	for _, m := range stored {
-		if m.IncompleteReason != "" || b.mine(m) {
+		if m.IncompleteReason != "" || b.isOwnSnapshot(m) {
 			if err := w.DeleteManifest(ctx, m.ID); err != nil {
 				return provider.ClassifyRead(err)
 			}
@@ -371,16 +371,16 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, man *snap
 	return nil
 }
 
-// stored returns the stored manifests of the same data. It returns [backup.ErrFenced] if one of
+// storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if one of
 // them is from a later attempt of the run.
-func (b *backupRun) stored(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
+func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
 	stored, err := manifests.OfSource(ctx, w, b.info)
 	if err != nil {
 		return nil, err
 	}
 
 	for _, m := range stored {
-		if b.mine(m) && b.opt.Fence.Less(manifests.Fence(m)) {
+		if b.isOwnSnapshot(m) && b.opt.Fence.Less(manifests.Fence(m)) {
 			return nil, fmt.Errorf("%w: attempt %s of run %s", backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
 		}
 	}
@@ -388,7 +388,7 @@ func (b *backupRun) stored(ctx context.Context, w repo.RepositoryWriter) ([]*sna
 	return stored, nil
 }
 
-// mine reports whether a snapshot was stored by an attempt of this run.
-func (b *backupRun) mine(m *snapshot.Manifest) bool {
+// isOwnSnapshot reports whether a snapshot was stored by an attempt of this run.
+func (b *backupRun) isOwnSnapshot(m *snapshot.Manifest) bool {
 	return b.opt.Run != "" && m.Tags[manifests.TagRun] == b.opt.Run
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"bcm/agent/backup"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 )
 
 // Tasks with overlapping paths are refused, but links can still make paths overlap. Then each
@@ -44,7 +44,7 @@ func TestSourcesThatOverlap(t *testing.T) {
 		if e.Name() == "link" {
 			want = filepath.Join(outer, "d07")
 		}
-		same(t, want, filepath.Join(got, e.Name()))
+		assertSameTree(t, want, filepath.Join(got, e.Name()))
 	}
 }
 
@@ -124,7 +124,7 @@ func TestStorageRunsFull(t *testing.T) {
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut && tried.Add(1) > 2 {
-				rw.Header().Set(wire.HeaderError, wire.CodeFull)
+				rw.Header().Set(blob.HeaderError, blob.CodeFull)
 				rw.WriteHeader(http.StatusInsufficientStorage)
 				return
 			}
@@ -153,6 +153,6 @@ func TestStorageRunsFull(t *testing.T) {
 	}
 
 	w.verify()
-	same(t, before, w.restore(kept.ID))
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, before, w.restore(kept.ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }

@@ -62,7 +62,7 @@ func TestCancelBackupWithBlockedSource(t *testing.T) {
 		t.Errorf("the abandoned backup has stored %+v", all)
 	}
 
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }
 
 // The same applies to the target of a restore.
@@ -128,7 +128,7 @@ func silence(t *testing.T, dir string) func() {
 }
 
 // busy reports whether a repository is in use.
-func (w *fixture) busy() bool {
+func (w *testEnv) busy() bool {
 	w.engine.mu.Lock()
 	defer w.engine.mu.Unlock()
 	for _, h := range w.engine.open {

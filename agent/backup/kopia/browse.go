@@ -22,7 +22,7 @@ import (
 // Browse lists a directory of a snapshot.
 func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string) ([]backup.Entry, error) {
 	var found []backup.Entry
-	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
@@ -39,7 +39,7 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 		}
 
 		for _, entry := range entries {
-			b := browsed(entry)
+			b := toEntry(entry)
 			if entry.Type == snapshot.EntryTypeSymlink {
 				if b.Link, err = tree.ReadLink(ctx, h.rep, entry); err != nil {
 					return err
@@ -60,7 +60,7 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 func (e *Engine) Origins(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string) (backup.Origins, error) {
 	var found backup.Origins
 
-	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
@@ -104,7 +104,7 @@ func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 	return all
 }
 
-func browsed(e *tree.Entry) backup.Entry {
+func toEntry(e *tree.Entry) backup.Entry {
 	b := backup.Entry{
 		Name:     e.Name,
 		Mode:     e.Mode(),
@@ -130,8 +130,8 @@ func (e *Engine) Open(
 	path string,
 ) (io.ReadSeekCloser, error) {
 	op, inner, end := provider.Start(ctx, r, 0)
-	inner = logged(inner, e.opt.Log)
-	h, err := e.acquire(inner, r, cached)
+	inner = withLogger(inner, e.opt.Log)
+	h, err := e.acquire(inner, r, modeCached)
 	if err != nil {
 		end()
 		return nil, err
@@ -145,7 +145,7 @@ func (e *Engine) Open(
 		},
 	}
 
-	f.Reader, err = openIn(inner, h, id, path)
+	f.Reader, err = openSnapshotFile(inner, h, id, path)
 	if err != nil {
 		f.close()
 		if failure := op.Failed(); failure != nil {
@@ -157,7 +157,7 @@ func (e *Engine) Open(
 	return f, nil
 }
 
-func openIn(ctx context.Context, h *handle, id backup.SnapshotID, path string) (object.Reader, error) {
+func openSnapshotFile(ctx context.Context, h *handle, id backup.SnapshotID, path string) (object.Reader, error) {
 	if err := h.rep.Refresh(ctx); err != nil {
 		return nil, provider.ClassifyRead(err)
 	}
@@ -206,7 +206,7 @@ func (f *openFile) Close() error {
 
 // Walk calls visit for a path and everything below it.
 func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, at string, visit backup.Visit) error {
-	return e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
+	return e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
 		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
 			return err
@@ -222,7 +222,7 @@ func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 }
 
 func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, visit backup.Visit) error {
-	b := browsed(e)
+	b := toEntry(e)
 	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(e.Attributes.PlainMode(uint32(b.Mode.Perm()))) // archives have no lists
 	if e.Type == snapshot.EntryTypeSymlink {
 		var err error

@@ -22,12 +22,12 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/backend"
 
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 )
 
 // read returns a blob from the storage.
-func (w *fixture) read(name string) []byte {
+func (w *testEnv) read(name string) []byte {
 	w.t.Helper()
 	r, err := w.Store.Get(ns, name)
 	if err != nil {
@@ -44,7 +44,7 @@ func (w *fixture) read(name string) []byte {
 }
 
 // cachedFiles returns the files in kopia's local cache.
-func (w *fixture) cachedFiles() (files []string) {
+func (w *testEnv) cachedFiles() (files []string) {
 	w.t.Helper()
 	err := filepath.WalkDir(w.repo.CacheDir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
@@ -110,7 +110,7 @@ func TestDamagedCacheIsReplaced(t *testing.T) {
 				}
 
 				w.verify()
-				same(t, dir, w.restore(second.ID))
+				assertSameTree(t, dir, w.restore(second.ID))
 			})
 		}
 	}
@@ -127,7 +127,7 @@ func TestErrorOfLocalDisk(t *testing.T) {
 
 		for what, err := range map[string]error{
 			"reading": provider.ClassifyRead(own),
-			"writing": writing(t.Context(), own),
+			"writing": classifyWrite(t.Context(), own),
 		} {
 			if !errors.Is(err, backup.ErrDisk) || errors.Is(err, backup.ErrCorrupt) {
 				t.Errorf("%s: %v", what, err)
@@ -153,7 +153,7 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {
-			d := &deriving{Storage: fullStorage{}, keys: keys}
+			d := &derivationLimiter{Storage: fullStorage{}, slot: keys}
 			if err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil); err != nil {
 				t.Error(err)
 			}
@@ -165,7 +165,7 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 				t.Error(err)
 			}
 
-			all.Go(func() { d.done(true) })
+			all.Go(func() { d.releaseSlot(true) })
 		})
 	}
 
@@ -174,8 +174,8 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 		t.Errorf("%d derivations at the same time, %d not finished", most.Load(), len(keys))
 	}
 
-	d := &deriving{Storage: fullStorage{}, keys: keys}
-	d.done(true)
+	d := &derivationLimiter{Storage: fullStorage{}, slot: keys}
+	d.releaseSlot(true)
 	err := d.GetBlob(t.Context(), format.KopiaRepositoryBlobID, 0, -1, nil)
 	if err != nil || len(keys) != 0 {
 		t.Errorf("an open repository waits for its turn: %v", err)
@@ -183,9 +183,9 @@ func TestOneKeyDerivationAtATime(t *testing.T) {
 }
 
 // fullStorage is a storage that has every blob.
-type fullStorage struct{ kblob.Storage }
+type fullStorage struct{ kopiablob.Storage }
 
-func (fullStorage) GetBlob(context.Context, kblob.ID, int64, int64, kblob.OutputBuffer) error {
+func (fullStorage) GetBlob(context.Context, kopiablob.ID, int64, int64, kopiablob.OutputBuffer) error {
 	return nil
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // readOne returns the content of a file in a snapshot.
-func (w *fixture) readOne(id backup.SnapshotID, path string) (string, error) {
+func (w *testEnv) readOne(id backup.SnapshotID, path string) (string, error) {
 	r, err := w.engine.Open(w.t.Context(), w.repo, id, path)
 	if err != nil {
 		return "", err

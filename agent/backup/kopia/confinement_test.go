@@ -28,5 +28,5 @@ func TestConfinedRestore(t *testing.T) {
 		t.Errorf("got %v, want an error that names the right data:write", err)
 	}
 
-	differ(t, before, listTree(t, outside))
+	assertSameListing(t, before, listTree(t, outside))
 }

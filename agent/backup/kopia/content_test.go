@@ -22,19 +22,19 @@ import (
 
 // Contents are read as kopia stored them, in all formats that a repository may have.
 func TestReadContents(t *testing.T) {
-	for _, algorithm := range []string{encrypting, "CHACHA20-POLY1305-HMAC-SHA256"} {
+	for _, algorithm := range []string{encryptionAlgorithm, "CHACHA20-POLY1305-HMAC-SHA256"} {
 		t.Run(algorithm, func(t *testing.T) {
 			t.Parallel()
 
 			random := rand.NewChaCha8([32]byte{7})
-			w := newFixtureOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), Options{})
+			w := newTestEnvOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), Options{})
 			data, err := newTemplate(algorithm)
 			if err != nil {
 				t.Fatal(err)
 			}
 
 			w.create(data)
-			err = w.engine.inspect(t.Context(), w.repo, written, func(ctx context.Context, h *handle) error {
+			err = w.engine.withRepository(t.Context(), w.repo, modeWritable, func(ctx context.Context, h *handle) error {
 				for _, by := range []compression.Name{
 					"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip",
 				} {
@@ -63,7 +63,7 @@ func TestReadContents(t *testing.T) {
 func contentSizes(algorithm string, by compression.Name) []int {
 	sizes := []int{1, 100, filedata.LargeFile - 1, filedata.LargeFile}
 
-	usual := algorithm == encrypting && by == "zstd-fastest"
+	usual := algorithm == encryptionAlgorithm && by == "zstd-fastest"
 	if usual || testenv.All() {
 		return append(sizes, filedata.LargestPart+1, 3*filedata.LargestPart)
 	}

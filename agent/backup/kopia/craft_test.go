@@ -14,9 +14,9 @@ import (
 )
 
 // write runs a write session of kopia, bypassing the engine.
-func (w *fixture) write(do func(ctx context.Context, rw repo.RepositoryWriter) error) {
+func (w *testEnv) write(do func(ctx context.Context, rw repo.RepositoryWriter) error) {
 	w.t.Helper()
-	h, err := w.engine.acquire(w.t.Context(), w.repo, written)
+	h, err := w.engine.acquire(w.t.Context(), w.repo, modeWritable)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func (w *fixture) write(do func(ctx context.Context, rw repo.RepositoryWriter) e
 }
 
 // craftFile stores the content of a file and returns its directory entry.
-func (w *fixture) craftFile(name, content string) *snapshot.DirEntry {
+func (w *testEnv) craftFile(name, content string) *snapshot.DirEntry {
 	w.t.Helper()
 	e := &snapshot.DirEntry{
 		Name:        name,
@@ -53,7 +53,7 @@ func (w *fixture) craftFile(name, content string) *snapshot.DirEntry {
 }
 
 // craftDir stores a directory and returns its entry.
-func (w *fixture) craftDir(name string, change func(*snapshot.DirManifest)) *snapshot.DirEntry {
+func (w *testEnv) craftDir(name string, change func(*snapshot.DirManifest)) *snapshot.DirEntry {
 	w.t.Helper()
 	dir := &snapshot.DirManifest{StreamType: tree.StreamType, Summary: &kfs.DirectorySummary{TotalDirCount: 1}}
 	change(dir)
@@ -73,7 +73,7 @@ func (w *fixture) craftDir(name string, change func(*snapshot.DirManifest)) *sna
 }
 
 // craft stores a snapshot that no backup would create.
-func (w *fixture) craft(change func(root *snapshot.DirManifest)) backup.SnapshotID {
+func (w *testEnv) craft(change func(root *snapshot.DirManifest)) backup.SnapshotID {
 	w.t.Helper()
 	root := w.craftDir("root", change)
 	man := &snapshot.Manifest{Source: snapshot.SourceInfo{Host: "evil", UserName: "x", Path: "/"}, RootEntry: root}

@@ -105,7 +105,7 @@ func TestFileChangesOnce(t *testing.T) {
 		t.Errorf("%v", snap.Warnings)
 	}
 
-	same(t, dir, w.restore(snap.ID))
+	assertSameTree(t, dir, w.restore(snap.ID))
 }
 
 // A file that changes all the time is stored with a warning, and the next backup reads it
@@ -132,7 +132,7 @@ func TestFileKeepsChanging(t *testing.T) {
 		t.Errorf("%v", snap.Warnings)
 	}
 
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }
 
 // overwrite changes the beginning of a file.
@@ -183,7 +183,7 @@ func TestHoles(t *testing.T) {
 		t.Errorf("%d bytes are stored", used)
 	}
 
-	same(t, dir, w.restore(snap.ID))
+	assertSameTree(t, dir, w.restore(snap.ID))
 }
 
 // A full backup reads unchanged files, too. Other backups read a random share of them, to find

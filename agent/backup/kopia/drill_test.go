@@ -24,10 +24,10 @@ import (
 )
 
 // drilled returns a fixture whose storage keeps deleted blobs, and a second storage.
-func drilled(t *testing.T) (w *fixture, second *storagetest.Storage) {
+func drilled(t *testing.T) (w *testEnv, second *storagetest.Storage) {
 	t.Helper()
 	opt := disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour}
-	w = &fixture{Storage: storagetest.Start(t, opt), t: t}
+	w = &testEnv{Storage: storagetest.Start(t, opt), t: t}
 	w.Allow("n1", ns, storage.Read|storage.Write)
 	w.engine = newEngine(t, Options{})
 
@@ -58,7 +58,7 @@ func drilled(t *testing.T) (w *fixture, second *storagetest.Storage) {
 }
 
 // on returns a fixture that reads from another storage, as another node.
-func (w *fixture) on(s *storagetest.Storage, node string, asOf time.Time) *fixture {
+func (w *testEnv) on(s *storagetest.Storage, node string, asOf time.Time) *testEnv {
 	w.t.Helper()
 	s.Allow(node, ns, storage.Read)
 	other := *w
@@ -102,7 +102,7 @@ func TestRansomwareDrill(t *testing.T) {
 				t.Errorf("the copy after the attack: %+v %v", out.Copy, err)
 			}
 
-			for name, at := range map[string]*fixture{
+			for name, at := range map[string]*testEnv{
 				"attacked storage, as of before": w.on(w.Storage, "n2", before),
 				"copy, as of before":             w.on(second, "n3", before),
 			} {
@@ -111,7 +111,7 @@ func TestRansomwareDrill(t *testing.T) {
 					t.Fatalf("%s lists %v", name, all)
 				}
 
-				same(t, dir, at.restore(s1.ID))
+				assertSameTree(t, dir, at.restore(s1.ID))
 				at.verify()
 			}
 		})
@@ -119,7 +119,7 @@ func TestRansomwareDrill(t *testing.T) {
 }
 
 // attack deletes and overwrites everything that n1 may, and returns how many blobs that were.
-func (w *fixture) attack(rights storage.Rights) (deleted, overwritten int) {
+func (w *testEnv) attack(rights storage.Rights) (deleted, overwritten int) {
 	w.t.Helper()
 	w.Allow("n1", ns, rights)
 	c, err := blob.NewClient(w.Client("n1"), []string{w.URL}, ns, blob.Options{Wait: time.Second})
@@ -206,7 +206,7 @@ func TestCorruptionDrill(t *testing.T) {
 	}
 
 	mended := w.on(w.Storage, "n4", time.Time{})
-	same(t, dir, mended.restore(s.ID))
+	assertSameTree(t, dir, mended.restore(s.ID))
 	mended.verify()
 }
 
@@ -229,7 +229,7 @@ func spoil(t *testing.T, path string) {
 
 // neverWrong restores from a damaged repository. The restore must fail, but all restored files
 // must be correct.
-func neverWrong(t *testing.T, w *fixture, id backup.SnapshotID, want string) {
+func neverWrong(t *testing.T, w *testEnv, id backup.SnapshotID, want string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "restored")
 	if _, err := w.engine.Restore(t.Context(), w.repo, id, "/", backup.Target{Dir: dir}, nil); err == nil {

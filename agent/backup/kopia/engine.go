@@ -10,11 +10,11 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/panics"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo"
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 )
 
@@ -33,7 +33,7 @@ type Options struct {
 	CacheBytes int64
 	Caches     string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
 
-	Storage wire.Options // timeouts and retries of the storage client
+	Storage blob.Options // timeouts and retries of the storage client
 
 	now  func() time.Time // kopia's clock, for tests
 	tick time.Duration    // resolution of the change times of files; default 20 ms
@@ -78,16 +78,16 @@ func (o Options) withDefaults() Options {
 type Engine struct {
 	opt Options
 
-	keys chan struct{} // semaphore for deriving a repository's key from its password
+	derivationSlot chan struct{} // semaphore for deriving a repository's key from its password
 
-	mu      sync.Mutex
-	open    map[handleKey]*handle
-	opened  int            // how many times a repository was opened
-	idle    *time.Timer    // closes unused repositories; nil if none are open
-	closing sync.WaitGroup // closing of repositories and removal of caches
-	tidying *time.Timer    // removes unused caches
-	closed  bool
-	caches  map[string]bool // cache directories that this engine has used
+	mu         sync.Mutex
+	open       map[handleKey]*handle
+	opened     int            // how many times a repository was opened
+	idleTimer  *time.Timer    // closes unused repositories; nil if none are open
+	background sync.WaitGroup // closing of repositories and removal of caches
+	tidyTimer  *time.Timer    // removes unused caches
+	closed     bool
+	caches     map[string]bool // cache directories that this engine has used
 }
 
 var _ backup.Engine = (*Engine)(nil)
@@ -95,10 +95,10 @@ var _ backup.Engine = (*Engine)(nil)
 // New returns an engine.
 func New(opt Options) *Engine {
 	e := &Engine{
-		opt:    opt.withDefaults(),
-		open:   map[handleKey]*handle{},
-		keys:   make(chan struct{}, 1),
-		caches: map[string]bool{},
+		opt:            opt.withDefaults(),
+		open:           map[handleKey]*handle{},
+		derivationSlot: make(chan struct{}, 1),
+		caches:         map[string]bool{},
 	}
 	if opt.Caches != "" {
 		e.tidy()
@@ -109,13 +109,13 @@ func New(opt Options) *Engine {
 
 // Close closes the open repositories. No other method may be running.
 func (e *Engine) Close() error {
-	defer e.closing.Wait()
+	defer e.background.Wait()
 
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
 	e.closed = true
-	for _, timer := range []*time.Timer{e.idle, e.tidying} {
+	for _, timer := range []*time.Timer{e.idleTimer, e.tidyTimer} {
 		if timer != nil {
 			timer.Stop()
 		}
@@ -140,16 +140,16 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 		return err
 	}
 
-	inner = logged(inner, e.opt.Log)
-	err = repo.Initialize(inner, atomically{st}, newFormat(), r.Password)
-	if errors.Is(err, format.ErrAlreadyInitialized) || errors.Is(err, kblob.ErrBlobAlreadyExists) {
+	inner = withLogger(inner, e.opt.Log)
+	err = repo.Initialize(inner, singleBlobInit{st}, newFormat(), r.Password)
+	if errors.Is(err, format.ErrAlreadyInitialized) || errors.Is(err, kopiablob.ErrBlobAlreadyExists) {
 		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
 	}
 	if err != nil {
 		return errors.Join(op.Failed(), provider.Classify(err))
 	}
 
-	h, err := e.acquire(inner, r, written)
+	h, err := e.acquire(inner, r, modeWritable)
 	if err != nil {
 		return err
 	}
@@ -158,13 +158,13 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	return h.keepForever(inner)
 }
 
-// atomically makes kopia create a repository with a single blob. kopia would first write
+// singleBlobInit makes kopia create a repository with a single blob. kopia would first write
 // another one with settings for the storage's blob locking. They have no effect here, and if
 // the creator died between the two writes, that blob would block the repository forever.
-type atomically struct{ kblob.Storage }
+type singleBlobInit struct{ kopiablob.Storage }
 
 // PutBlob stores a blob, except the one with the lock settings.
-func (a atomically) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, opts kblob.PutOptions) error {
+func (a singleBlobInit) PutBlob(ctx context.Context, id kopiablob.ID, data kopiablob.Bytes, opts kopiablob.PutOptions) error {
 	if id == format.KopiaBlobCfgBlobID {
 		return nil
 	}
@@ -174,11 +174,11 @@ func (a atomically) PutBlob(ctx context.Context, id kblob.ID, data kblob.Bytes, 
 // abortTime is how long an operation may take to return after it was aborted.
 const abortTime = time.Second
 
-// abandonable runs an operation that a source or target may block forever, such as a network
+// runAbandonable runs an operation that a source or target may block forever, such as a network
 // mount whose server is gone. A blocked system call can't be interrupted. So when ctx has ended
 // and the operation doesn't return, it is left behind without access to the storage, and
 // abandonable returns.
-func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (T, error)) (T, error) {
+func runAbandonable[T any](ctx context.Context, e *Engine, blocker string, work func() (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -198,8 +198,8 @@ func abandonable[T any](ctx context.Context, e *Engine, by string, work func() (
 		select {
 		case r = <-done:
 		case <-time.After(e.opt.Grace + abortTime):
-			e.opt.Log.Warn("a cancelled run was left behind because its " + by + " doesn't respond")
-			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, by)
+			e.opt.Log.Warn("a cancelled run was left behind because its " + blocker + " doesn't respond")
+			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, blocker)
 		}
 	}
 

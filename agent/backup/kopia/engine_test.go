@@ -104,7 +104,7 @@ func TestRestore(t *testing.T) {
 	}
 
 	restored := w.restore(snap.ID)
-	same(t, dir, restored)
+	assertSameTree(t, dir, restored)
 	var st unix.Stat_t
 	err := unix.Stat(filepath.Join(restored, "sparse"), &st)
 	if err != nil || st.Blocks*512 > 1<<20 {
@@ -150,7 +150,7 @@ func TestSecondBackup(t *testing.T) {
 		t.Errorf("listed: %+v", all)
 	}
 
-	same(t, dir, w.restore(third.ID))
+	assertSameTree(t, dir, w.restore(third.ID))
 }
 
 func TestSeveralPaths(t *testing.T) {
@@ -180,8 +180,8 @@ func TestSeveralPaths(t *testing.T) {
 	}
 
 	restored := w.restore(snap.ID)
-	same(t, filepath.Join(base, "two/data"), filepath.Join(restored, prefix+"_two_data"))
-	same(t, filepath.Join(base, "etc"), filepath.Join(restored, "etc"))
+	assertSameTree(t, filepath.Join(base, "two/data"), filepath.Join(restored, prefix+"_two_data"))
+	assertSameTree(t, filepath.Join(base, "etc"), filepath.Join(restored, "etc"))
 
 	// If the only path is a file, the root contains this file.
 	single := w.backup(filepath.Join(base, "log"))
@@ -194,7 +194,7 @@ func TestSeveralPaths(t *testing.T) {
 	}
 
 	linked := w.backup(filepath.Join(base, "ln"))
-	same(t, filepath.Join(base, "one/data"), w.restore(linked.ID))
+	assertSameTree(t, filepath.Join(base, "one/data"), w.restore(linked.ID))
 }
 
 func TestMissingAndInvalidSources(t *testing.T) {
@@ -350,17 +350,17 @@ func TestCommand(t *testing.T) {
 // Create uses our hash algorithm. The repositories of the other tests use kopia's default, as
 // old ones do.
 func TestFormatOfNewRepository(t *testing.T) {
-	w := newFixture(t, Options{})
+	w := newTestEnv(t, Options{})
 	if err := w.engine.Create(t.Context(), w.repo); err != nil {
 		t.Fatal(err)
 	}
 
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": "text", "d/g": "other"})
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 	w.verify()
 
-	h, err := w.engine.acquire(t.Context(), w.repo, cached)
+	h, err := w.engine.acquire(t.Context(), w.repo, modeCached)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,7 @@ func TestExactRestore(t *testing.T) {
 			before, dry := listTree(t, dir), to
 			dry.DryRun = true
 			preview := w.restoreTo(snap.ID, at, dry).Changes
-			differ(t, before, listTree(t, dir))
+			assertSameListing(t, before, listTree(t, dir))
 
 			got := w.restoreTo(snap.ID, at, to).Changes
 			if !reflect.DeepEqual(got, preview) || got[0].Count != 8 {

@@ -16,11 +16,11 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 )
 
 // onGet calls do once, before the first blob with the prefix is read.
-func (w *fixture) onGet(prefix string, do func()) {
+func (w *testEnv) onGet(prefix string, do func()) {
 	var once sync.Once
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
@@ -33,7 +33,7 @@ func (w *fixture) onGet(prefix string, do func()) {
 }
 
 func TestCreate(t *testing.T) {
-	w := newFixture(t, Options{})
+	w := newTestEnv(t, Options{})
 	dir := t.TempDir()
 	source := backup.Source{Paths: []string{dir}}
 	_, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{}, nil)
@@ -107,11 +107,11 @@ func TestStorageIsAwayForAMoment(t *testing.T) {
 	}
 
 	w.verify()
-	same(t, dir, w.restore(snap.ID))
+	assertSameTree(t, dir, w.restore(snap.ID))
 }
 
 func TestStorageStaysAway(t *testing.T) {
-	w := newRepository(t, Options{Storage: wire.Options{Wait: 100 * time.Millisecond}})
+	w := newRepository(t, Options{Storage: blob.Options{Wait: 100 * time.Millisecond}})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 400, 3_000)
 	var gone sync.Once
@@ -134,14 +134,14 @@ func TestStorageStaysAway(t *testing.T) {
 	next.engine = newEngine(t, Options{})
 	snap := next.backup(dir)
 	next.verify()
-	same(t, dir, next.restore(snap.ID))
+	assertSameTree(t, dir, next.restore(snap.ID))
 }
 
 func TestContinueFromCheckpoint(t *testing.T) {
 	w := newRepository(t, Options{
 		Checkpoint: 20 * time.Millisecond,
 		Parallel:   1,
-		Storage:    wire.Options{Wait: time.Millisecond},
+		Storage:    blob.Options{Wait: time.Millisecond},
 	})
 
 	dir := t.TempDir()
@@ -188,7 +188,7 @@ func TestContinueFromCheckpoint(t *testing.T) {
 	}
 
 	next.verify()
-	same(t, dir, next.restore(snap.ID))
+	assertSameTree(t, dir, next.restore(snap.ID))
 }
 
 func TestVerifyFindsDamage(t *testing.T) {

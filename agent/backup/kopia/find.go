@@ -17,8 +17,8 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// maxKept limits how many entries a search keeps in memory.
-const maxKept = 200_000
+// maxCachedEntries limits how many entries a search keeps in memory.
+const maxCachedEntries = 200_000
 
 // Find searches snapshots for names.
 func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backup.Findings, error) {
@@ -28,19 +28,19 @@ func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backu
 	}
 
 	var out backup.Findings
-	err = e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+	err = e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		s := &search{
-			rep:   h.rep,
-			match: match,
-			known: map[object.ID]*branch{},
-			seen:  map[matchKey]*backup.Found{},
-			most:  q.Most,
+			rep:        h.rep,
+			match:      match,
+			branches:   map[object.ID]*branch{},
+			seen:       map[matchKey]*backup.Found{},
+			maxResults: q.Most,
 		}
 		if q.Within > 0 {
-			s.until = time.Now().Add(q.Within)
+			s.deadline = time.Now().Add(q.Within)
 		}
 
-		err := s.all(ctx, q.Snapshots)
+		err := s.searchSnapshots(ctx, q.Snapshots)
 		out = backup.Findings{Searched: s.searched, Partial: s.partial}
 		for _, f := range s.found {
 			out.Found = append(out.Found, *f)
@@ -65,17 +65,17 @@ func matcher(wanted string) (func(string) bool, error) {
 // search is a running search. Equal directories in different snapshots have the same ID, so
 // each is read once.
 type search struct {
-	rep   repo.Repository
-	match func(name string) bool
-	until time.Time // when to stop; zero for no limit
-	most  int
+	rep        repo.Repository
+	match      func(name string) bool
+	deadline   time.Time // when to stop; zero for no limit
+	maxResults int
 
-	known    map[object.ID]*branch // by directory; nil if it contains no match
-	kept     int                   // number of entries in known
-	seen     map[matchKey]*backup.Found
-	found    []*backup.Found
-	searched int
-	partial  bool
+	branches      map[object.ID]*branch // by directory; nil if it contains no match
+	cachedEntries int                   // number of entries in known
+	seen          map[matchKey]*backup.Found
+	found         []*backup.Found
+	searched      int
+	partial       bool
 }
 
 // branch contains the matches in a directory and below.
@@ -97,8 +97,8 @@ type matchKey struct {
 	modified int64
 }
 
-// all searches the snapshots in order until the time limit.
-func (s *search) all(ctx context.Context, ids []backup.SnapshotID) error {
+// searchSnapshots searches the snapshots in order until the time limit.
+func (s *search) searchSnapshots(ctx context.Context, ids []backup.SnapshotID) error {
 	for _, id := range ids {
 		m, err := manifests.LoadComplete(ctx, s.rep, id)
 		if errors.Is(err, backup.ErrNotFound) {
@@ -108,13 +108,13 @@ func (s *search) all(ctx context.Context, ids []backup.SnapshotID) error {
 			return err
 		}
 
-		b, err := s.look(ctx, tree.Root(m))
+		b, err := s.searchDir(ctx, tree.Root(m))
 		if err != nil {
 			return err
 		}
 
 		begin := len(s.found)
-		s.gather(b, "/", id)
+		s.addFindings(b, "/", id)
 		slices.SortFunc(s.found[begin:], func(a, b *backup.Found) int { return strings.Compare(a.Path, b.Path) })
 
 		if s.partial {
@@ -127,14 +127,14 @@ func (s *search) all(ctx context.Context, ids []backup.SnapshotID) error {
 	return nil
 }
 
-// look returns the matches in a directory and below, or only some of them if a limit is
+// searchDir returns the matches in a directory and below, or only some of them if a limit is
 // reached.
-func (s *search) look(ctx context.Context, dir *tree.Entry) (*branch, error) {
-	if b, ok := s.known[dir.ObjectID]; ok {
+func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error) {
+	if b, ok := s.branches[dir.ObjectID]; ok {
 		return b, nil
 	}
 
-	if s.kept > maxKept || !s.until.IsZero() && time.Now().After(s.until) {
+	if s.cachedEntries > maxCachedEntries || !s.deadline.IsZero() && time.Now().After(s.deadline) {
 		s.partial = true
 		return nil, nil
 	}
@@ -148,21 +148,21 @@ func (s *search) look(ctx context.Context, dir *tree.Entry) (*branch, error) {
 	for _, e := range entries {
 		if s.match(e.Name) {
 			found.hits = append(found.hits, e)
-			s.kept++
+			s.cachedEntries++
 		}
 
 		if e.Type != snapshot.EntryTypeDirectory {
 			continue
 		}
 
-		below, err := s.look(ctx, e)
+		below, err := s.searchDir(ctx, e)
 		if err != nil {
 			return nil, err
 		}
 
 		if below != nil {
 			found.below = append(found.below, subdirectory{e.Name, below})
-			s.kept++
+			s.cachedEntries++
 		}
 	}
 
@@ -171,15 +171,15 @@ func (s *search) look(ctx context.Context, dir *tree.Entry) (*branch, error) {
 	}
 
 	if !s.partial {
-		s.known[dir.ObjectID] = found
-		s.kept++
+		s.branches[dir.ObjectID] = found
+		s.cachedEntries++
 	}
 
 	return found, nil
 }
 
-// gather adds the matches of a directory to the findings.
-func (s *search) gather(b *branch, dir string, in backup.SnapshotID) {
+// addFindings adds the matches of a directory to the findings.
+func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 	if b == nil {
 		return
 	}
@@ -194,12 +194,12 @@ func (s *search) gather(b *branch, dir string, in backup.SnapshotID) {
 		switch f := s.seen[at]; {
 		case f != nil:
 			f.Same++
-		case s.most > 0 && len(s.found) >= s.most:
+		case s.maxResults > 0 && len(s.found) >= s.maxResults:
 			s.partial = true
 		default:
 			f = &backup.Found{
 				Path:  at.path,
-				Entry: browsed(e),
+				Entry: toEntry(e),
 				In:    in,
 			}
 			s.seen[at], s.found = f, append(s.found, f)
@@ -207,7 +207,7 @@ func (s *search) gather(b *branch, dir string, in backup.SnapshotID) {
 	}
 
 	for _, l := range b.below {
-		s.gather(l.branch, path.Join(dir, l.name), in)
+		s.addFindings(l.branch, path.Join(dir, l.name), in)
 	}
 }
 
@@ -219,11 +219,11 @@ func (e *Engine) History(
 	at string,
 ) ([]backup.Version, error) {
 	var all []backup.Version
-	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		t := &pathSearch{rep: h.rep, known: map[lookup]*tree.Entry{}}
-		place := map[matchKey]int{}
+		indexOf := map[matchKey]int{}
 		for _, id := range ids {
-			entry, err := t.follow(ctx, id, at)
+			entry, err := t.find(ctx, id, at)
 			if err != nil {
 				return err
 			}
@@ -232,11 +232,11 @@ func (e *Engine) History(
 			}
 
 			s := matchKey{object: entry.ObjectID, modified: entry.Modified().UnixNano()}
-			i, ok := place[s]
+			i, ok := indexOf[s]
 			if !ok {
 				i = len(all)
-				place[s] = i
-				all = append(all, backup.Version{Entry: browsed(entry), Object: entry.ObjectID.String()})
+				indexOf[s] = i
+				all = append(all, backup.Version{Entry: toEntry(entry), Object: entry.ObjectID.String()})
 			}
 
 			all[i].Snapshots = append(all[i].Snapshots, id)
@@ -264,8 +264,8 @@ type lookup struct {
 	rest string
 }
 
-// follow returns the entry at the path in a snapshot, or nil if there is none.
-func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string) (*tree.Entry, error) {
+// find returns the entry at the path in a snapshot, or nil if there is none.
+func (t *pathSearch) find(ctx context.Context, id backup.SnapshotID, at string) (*tree.Entry, error) {
 	m, err := manifests.LoadComplete(ctx, t.rep, id)
 	if errors.Is(err, backup.ErrNotFound) {
 		return nil, nil
@@ -274,8 +274,8 @@ func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string
 		return nil, err
 	}
 
-	for _, way := range manifests.CandidatePaths(m, at) {
-		entry, err := t.down(ctx, tree.Root(m), strings.Trim(path.Clean("/"+way), "/"))
+	for _, candidate := range manifests.CandidatePaths(m, at) {
+		entry, err := t.descend(ctx, tree.Root(m), strings.Trim(path.Clean("/"+candidate), "/"))
 		if entry != nil || err != nil {
 			return entry, err
 		}
@@ -284,7 +284,7 @@ func (t *pathSearch) follow(ctx context.Context, id backup.SnapshotID, at string
 	return nil, nil
 }
 
-func (t *pathSearch) down(ctx context.Context, dir *tree.Entry, rest string) (*tree.Entry, error) {
+func (t *pathSearch) descend(ctx context.Context, dir *tree.Entry, rest string) (*tree.Entry, error) {
 	if rest == "" {
 		return dir, nil
 	}
@@ -292,30 +292,30 @@ func (t *pathSearch) down(ctx context.Context, dir *tree.Entry, rest string) (*t
 		return nil, nil
 	}
 
-	here := lookup{dir.ObjectID, rest}
-	if e, ok := t.known[here]; ok {
+	key := lookup{dir.ObjectID, rest}
+	if e, ok := t.known[key]; ok {
 		return e, nil
 	}
 
-	entries, err := t.read(ctx, dir)
+	entries, err := t.readDir(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
 
 	name, rest, _ := strings.Cut(rest, "/")
 	var found *tree.Entry
-	if e := tree.Named(entries, name); e != nil {
-		if found, err = t.down(ctx, e, rest); err != nil {
+	if e := tree.ByName(entries, name); e != nil {
+		if found, err = t.descend(ctx, e, rest); err != nil {
 			return nil, err
 		}
 	}
 
-	t.known[here] = found
+	t.known[key] = found
 	return found, nil
 }
 
-// read returns the entries of a directory. It keeps those of the last one.
-func (t *pathSearch) read(ctx context.Context, dir *tree.Entry) (entries []*tree.Entry, err error) {
+// readDir returns the entries of a directory. It keeps those of the last one.
+func (t *pathSearch) readDir(ctx context.Context, dir *tree.Entry) (entries []*tree.Entry, err error) {
 	if t.entries == nil || t.last != dir.ObjectID {
 		t.last = dir.ObjectID
 		t.entries, err = tree.ReadDir(ctx, t.rep, dir)

@@ -25,7 +25,7 @@ func found(f backup.Findings, name map[backup.SnapshotID]string) string {
 
 // history makes three backups. The second contains a changed file, and the third has a new file
 // and lacks another.
-func history(t *testing.T) (w *fixture, ids []backup.SnapshotID, name map[backup.SnapshotID]string) {
+func history(t *testing.T) (w *testEnv, ids []backup.SnapshotID, name map[backup.SnapshotID]string) {
 	t.Helper()
 	w = newRepository(t, Options{})
 	dir := t.TempDir()
@@ -103,17 +103,17 @@ func TestFindReadsSharedDirectoriesOnce(t *testing.T) {
 	writeFiles(t, dir, map[string]string{"d07/f00007": "changed"})
 	ids = append(ids, w.backup(dir).ID)
 
-	err := w.engine.inspect(t.Context(), w.repo, cached, func(ctx context.Context, h *handle) error {
+	err := w.engine.withRepository(t.Context(), w.repo, modeCached, func(ctx context.Context, h *handle) error {
 		s := &search{
-			rep:   h.rep,
-			match: func(n string) bool { return n == "f00007" },
-			known: map[object.ID]*branch{},
-			seen:  map[matchKey]*backup.Found{},
+			rep:      h.rep,
+			match:    func(n string) bool { return n == "f00007" },
+			branches: map[object.ID]*branch{},
+			seen:     map[matchKey]*backup.Found{},
 		}
 
-		err := s.all(ctx, ids)
-		if len(s.known) != 53 || len(s.found) != 2 { // two roots, and one of the directories in two versions
-			t.Errorf("%d directories were read, %d found", len(s.known), len(s.found))
+		err := s.searchSnapshots(ctx, ids)
+		if len(s.branches) != 53 || len(s.found) != 2 { // two roots, and one of the directories in two versions
+			t.Errorf("%d directories were read, %d found", len(s.branches), len(s.found))
 		}
 
 		return err

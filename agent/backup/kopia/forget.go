@@ -19,31 +19,31 @@ func (e *Engine) Forget(
 	keep backup.Retention,
 	ids ...backup.SnapshotID,
 ) ([]backup.SnapshotID, error) {
-	named := map[backup.SnapshotID]bool{}
+	toDelete := map[backup.SnapshotID]bool{}
 	for _, id := range ids {
-		named[id] = true
+		toDelete[id] = true
 	}
 
-	var gone []backup.SnapshotID
-	err := e.inspect(ctx, r, written, func(ctx context.Context, h *handle) error {
+	var deleted []backup.SnapshotID
+	err := e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {
 		all, err := manifests.All(ctx, h.rep)
 		if err != nil {
 			return err
 		}
 
-		unwanted(all, keep, named)
-		if len(named) == 0 {
+		addExpired(all, keep, toDelete)
+		if len(toDelete) == 0 {
 			return nil
 		}
 
-		return writing(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},
+		return classifyWrite(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},
 			func(ctx context.Context, w repo.RepositoryWriter) error {
 				for _, m := range all {
-					if id := backup.SnapshotID(m.ID); named[id] {
+					if id := backup.SnapshotID(m.ID); toDelete[id] {
 						if err := w.DeleteManifest(ctx, m.ID); err != nil {
 							return provider.ClassifyRead(err)
 						}
-						gone = append(gone, id)
+						deleted = append(deleted, id)
 					}
 				}
 
@@ -54,12 +54,12 @@ func (e *Engine) Forget(
 		return nil, err
 	}
 
-	return gone, nil
+	return deleted, nil
 }
 
-// unwanted adds the snapshots to named that the retention doesn't keep. Incomplete ones don't
+// addExpired adds the snapshots to named that the retention doesn't keep. Incomplete ones don't
 // count. An empty retention keeps all.
-func unwanted(all []*snapshot.Manifest, keep backup.Retention, named map[backup.SnapshotID]bool) {
+func addExpired(all []*snapshot.Manifest, keep backup.Retention, toDelete map[backup.SnapshotID]bool) {
 	if keep == (backup.Retention{}) {
 		return
 	}
@@ -78,11 +78,11 @@ func unwanted(all []*snapshot.Manifest, keep backup.Retention, named map[backup.
 		KeepAnnual:  number(keep.Yearly),
 	}
 
-	for _, same := range snapshot.GroupBySource(all) {
-		rule.ComputeRetentionReasons(same)
-		for _, m := range same {
+	for _, group := range snapshot.GroupBySource(all) {
+		rule.ComputeRetentionReasons(group)
+		for _, m := range group {
 			if m.IncompleteReason == "" && len(m.RetentionReasons) == 0 && len(m.Pins) == 0 {
-				named[backup.SnapshotID(m.ID)] = true
+				toDelete[backup.SnapshotID(m.ID)] = true
 			}
 		}
 	}

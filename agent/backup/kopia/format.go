@@ -17,13 +17,13 @@ import (
 // keep their format.
 const (
 	repositoryVersion = format.Version(3)
-	// hashing identifies equal data. kopia's default BLAKE2B would take a quarter of a backup's
+	// hashAlgorithm identifies equal data. kopia's default BLAKE2B would take a quarter of a backup's
 	// CPU time; this algorithm takes a fifth of that.
-	hashing      = "BLAKE3-256-128"
-	encrypting   = "AES256-GCM-HMAC-SHA256"
-	splitting    = "DYNAMIC-4M-BUZHASH"
-	packBytes    = 20 << 20
-	indexVersion = 2
+	hashAlgorithm       = "BLAKE3-256-128"
+	encryptionAlgorithm = "AES256-GCM-HMAC-SHA256"
+	splitterAlgorithm   = "DYNAMIC-4M-BUZHASH"
+	packBytes           = 20 << 20
+	indexVersion        = 2
 	// keyDerivation is the fastest one that kopia has, because the managers create long random
 	// passwords. kopia's default takes three times as long, and 64 MiB of memory.
 	keyDerivation = "pbkdf2-sha256-600000"
@@ -34,15 +34,15 @@ const (
 func newFormat() *repo.NewRepositoryOptions {
 	return &repo.NewRepositoryOptions{
 		BlockFormat: format.ContentFormat{
-			Hash:       hashing,
-			Encryption: encrypting,
+			Hash:       hashAlgorithm,
+			Encryption: encryptionAlgorithm,
 			MutableParameters: format.MutableParameters{
 				Version:      repositoryVersion,
 				MaxPackSize:  packBytes,
 				IndexVersion: indexVersion,
 			},
 		},
-		ObjectFormat:                      format.ObjectFormat{Splitter: splitting},
+		ObjectFormat:                      format.ObjectFormat{Splitter: splitterAlgorithm},
 		FormatBlockKeyDerivationAlgorithm: keyDerivation,
 	}
 }
@@ -65,15 +65,15 @@ func (h *handle) keepForever(ctx context.Context) error {
 		return err
 	}
 
-	return writing(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "policy"},
+	return classifyWrite(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "policy"},
 		func(ctx context.Context, w repo.RepositoryWriter) error {
 			return policy.SetPolicy(ctx, w, policy.GlobalPolicySourceInfo, source.Policy())
 		}))
 }
 
-// writing classifies an error from a write session. The error that ended the run takes
+// classifyWrite classifies an error from a write session. The error that ended the run takes
 // precedence, as kopia may have turned it into another one.
-func writing(ctx context.Context, err error) error {
+func classifyWrite(ctx context.Context, err error) error {
 	if failure := provider.OperationOf(ctx).Failed(); failure != nil {
 		return failure
 	}

@@ -11,11 +11,11 @@ import (
 // change their format. If you change this test, you change the format; that requires a version
 // of the cluster state that all managers understand.
 func TestRepositoryFormat(t *testing.T) {
-	w := newFixture(t, Options{})
+	w := newTestEnv(t, Options{})
 	if err := w.engine.Create(t.Context(), w.repo); err != nil {
 		t.Fatal(err)
 	}
-	h, err := w.engine.acquire(t.Context(), w.repo, fresh)
+	h, err := w.engine.acquire(t.Context(), w.repo, modeUncached)
 	if err != nil {
 		t.Fatal(err)
 	}

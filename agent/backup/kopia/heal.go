@@ -9,8 +9,8 @@ import (
 	"bcm/agent/backup/kopia/provider"
 
 	"github.com/kopia/kopia/repo"
-	kblob "github.com/kopia/kopia/repo/blob"
-	kcompression "github.com/kopia/kopia/repo/compression"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/repo/object"
@@ -23,13 +23,13 @@ import (
 // pack is recovered.
 type healer struct {
 	repo.DirectRepositoryWriter
-	lost    map[kblob.ID]bool
+	lost    map[kopiablob.ID]bool
 	objects *object.Manager // writes through a healingManager
 	healed  atomic.Int64    // number of contents stored again
 }
 
 // newHealer returns a writer that stores data from the lost packs again.
-func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kblob.ID]bool) (*healer, error) {
+func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kopiablob.ID]bool) (*healer, error) {
 	h := &healer{DirectRepositoryWriter: w, lost: lost}
 	var err error
 	h.objects, err = object.NewObjectManager(
@@ -42,16 +42,16 @@ func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kblo
 	return h, err
 }
 
-// gone reports whether a content was in a lost pack.
-func (h *healer) gone(c content.Info) bool { return !c.Deleted && h.lost[c.PackBlobID] }
+// isLost reports whether a content was in a lost pack.
+func (h *healer) isLost(c content.Info) bool { return !c.Deleted && h.lost[c.PackBlobID] }
 
-// manifests stores manifests from lost packs again if they are in the local cache. Without them
+// healManifests stores manifests from lost packs again if they are in the local cache. Without them
 // nobody could read the snapshots, not even the running backup.
-func (h *healer) manifests(ctx context.Context) error {
+func (h *healer) healManifests(ctx context.Context) error {
 	cm := h.ContentManager()
 	var gone []content.ID
 	err := cm.IterateContents(ctx, content.IterateOptions{}, func(c content.Info) error {
-		if c.ContentID.Prefix() == manifest.ContentPrefix && h.gone(c) {
+		if c.ContentID.Prefix() == manifest.ContentPrefix && h.isLost(c) {
 			gone = append(gone, c.ContentID)
 		}
 		return nil
@@ -84,8 +84,8 @@ func (h *healer) ConcatenateObjects(
 	return h.objects.Concatenate(ctx, ids, o.Compressor)
 }
 
-// whole reports whether all contents of an object are in existing packs.
-func (h *healer) whole(ctx context.Context, id object.ID) bool {
+// isIntact reports whether all contents of an object are in existing packs.
+func (h *healer) isIntact(ctx context.Context, id object.ID) bool {
 	all, err := h.VerifyObject(ctx, id)
 	for i := 0; err == nil && i < len(all); i++ {
 		var c content.Info
@@ -103,13 +103,13 @@ func (h *healer) whole(ctx context.Context, id object.ID) bool {
 type healingManager[B any] struct {
 	*content.WriteManager
 	healer *healer
-	write  func(context.Context, B, content.IDPrefix, kcompression.HeaderID) (content.ID, error)
+	write  func(context.Context, B, content.IDPrefix, compression.HeaderID) (content.ID, error)
 	mu     sync.Mutex // held while checking and marking a content
 }
 
 func newHealingManager[B any](
 	h *healer,
-	write func(context.Context, B, content.IDPrefix, kcompression.HeaderID) (content.ID, error),
+	write func(context.Context, B, content.IDPrefix, compression.HeaderID) (content.ID, error),
 ) *healingManager[B] {
 	return &healingManager[B]{
 		WriteManager: h.ContentManager(),
@@ -125,14 +125,14 @@ func (m *healingManager[B]) WriteContent(
 	ctx context.Context,
 	data B,
 	prefix content.IDPrefix,
-	comp kcompression.HeaderID,
+	comp compression.HeaderID,
 ) (content.ID, error) {
 	id, err := m.write(ctx, data, prefix, comp)
 	if err != nil {
 		return id, err
 	}
 
-	marked, err := m.mark(ctx, id)
+	marked, err := m.markIfLost(ctx, id)
 	if err != nil || !marked {
 		return id, err
 	}
@@ -141,23 +141,23 @@ func (m *healingManager[B]) WriteContent(
 	return m.write(ctx, data, prefix, comp)
 }
 
-// mark marks a content from a lost pack as deleted and reports whether it did.
-func (m *healingManager[B]) mark(ctx context.Context, id content.ID) (bool, error) {
+// markIfLost marks a content from a lost pack as deleted and reports whether it did.
+func (m *healingManager[B]) markIfLost(ctx context.Context, id content.ID) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	c, err := m.ContentInfo(ctx, id)
-	if err != nil || !m.healer.gone(c) {
+	if err != nil || !m.healer.isLost(c) {
 		return false, err
 	}
 
 	return true, m.DeleteContent(ctx, id)
 }
 
-// healing returns the writer for a backup: a healer if packs are lost. It also checks contents
+// chooseWriter returns the writer for a backup: a healer if packs are lost. It also checks contents
 // that are marked as deleted. A backup that died while healing may have left such marks, and
 // directories of earlier snapshots still refer to these contents.
-func (b *backupRun) healing(ctx context.Context, w repo.DirectRepositoryWriter) (repo.RepositoryWriter, error) {
+func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWriter) (repo.RepositoryWriter, error) {
 	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil || len(lost) == 0 {
 		return w, err
@@ -168,11 +168,11 @@ func (b *backupRun) healing(ctx context.Context, w repo.DirectRepositoryWriter) 
 		return nil, err
 	}
 
-	return b.healer, b.healer.manifests(ctx)
+	return b.healer, b.healer.healManifests(ctx)
 }
 
-// tellHealed adds a warning about the healed data to the backup.
-func (b *backupRun) tellHealed() {
+// reportHealing adds a warning about the healed data to the backup.
+func (b *backupRun) reportHealing() {
 	if b.healer == nil || b.healer.healed.Load() == 0 {
 		return
 	}
@@ -192,10 +192,10 @@ func (b *backupRun) tellHealed() {
 func lostPacks(
 	ctx context.Context,
 	w repo.DirectRepositoryWriter,
-	which content.IterateOptions,
-) (map[kblob.ID]bool, error) {
-	need := map[kblob.ID]int64{} // the minimum size of each pack
-	err := w.ContentReader().IterateContents(ctx, which, func(c content.Info) error {
+	filter content.IterateOptions,
+) (map[kopiablob.ID]bool, error) {
+	need := map[kopiablob.ID]int64{} // the minimum size of each pack
+	err := w.ContentReader().IterateContents(ctx, filter, func(c content.Info) error {
 		need[c.PackBlobID] = max(need[c.PackBlobID], int64(c.PackOffset)+int64(c.PackedLength))
 		return nil
 	})
@@ -204,9 +204,9 @@ func lostPacks(
 	}
 
 	for _, prefix := range content.PackBlobIDPrefixes {
-		err := w.BlobReader().ListBlobs(ctx, prefix, func(there kblob.Metadata) error {
-			if there.Length >= need[there.BlobID] {
-				delete(need, there.BlobID)
+		err := w.BlobReader().ListBlobs(ctx, prefix, func(stored kopiablob.Metadata) error {
+			if stored.Length >= need[stored.BlobID] {
+				delete(need, stored.BlobID)
 			}
 			return nil
 		})
@@ -215,7 +215,7 @@ func lostPacks(
 		}
 	}
 
-	lost := make(map[kblob.ID]bool, len(need))
+	lost := make(map[kopiablob.ID]bool, len(need))
 	for pack := range need {
 		lost[pack] = true
 	}
@@ -234,13 +234,13 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 		return provider.ClassifyRead(err)
 	}
 
-	missed, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
+	referenced, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil {
 		return err
 	}
 
 	for _, pack := range lost {
-		if missed[pack] {
+		if referenced[pack] {
 			continue
 		}
 		if err := h.store.DeleteBlob(ctx, pack); err != nil {
@@ -256,22 +256,22 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 // read. Truncated packs are often short.
 type pruner struct {
 	repo.DirectRepositoryWriter
-	lost map[kblob.ID]bool
+	lost map[kopiablob.ID]bool
 }
 
 // ContentReader implements repo.DirectRepository.
 func (p pruner) ContentReader() content.Reader {
-	return present{p.DirectRepositoryWriter.ContentReader(), p.lost}
+	return skipLostReader{p.DirectRepositoryWriter.ContentReader(), p.lost}
 }
 
-// present is a reader of the index that skips unreadable packs.
-type present struct {
+// skipLostReader is a reader of the index that skips unreadable packs.
+type skipLostReader struct {
 	content.Reader
-	lost map[kblob.ID]bool
+	lost map[kopiablob.ID]bool
 }
 
 // IteratePacks implements content.Reader. Maintenance calls it to find packs to combine.
-func (p present) IteratePacks(
+func (p skipLostReader) IteratePacks(
 	ctx context.Context,
 	o content.IteratePackOptions,
 	visit content.IteratePacksCallback,
@@ -287,7 +287,7 @@ func (p present) IteratePacks(
 // IterateContents implements content.Reader. Maintenance calls it to find unused contents, and
 // those that are marked as deleted but still needed. It would store the latter again. That is
 // impossible if their pack is lost, as can happen after a backup died while healing.
-func (p present) IterateContents(ctx context.Context, o content.IterateOptions, visit content.IterateCallback) error {
+func (p skipLostReader) IterateContents(ctx context.Context, o content.IterateOptions, visit content.IterateCallback) error {
 	return p.Reader.IterateContents(ctx, o, func(c content.Info) error {
 		if c.Deleted && p.lost[c.PackBlobID] {
 			return nil

@@ -13,18 +13,18 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/storage"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 
 	"github.com/kopia/kopia/repo"
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/maintenance"
 )
 
 // blobs returns the storage's files with blobs of a kind.
-func (w *fixture) blobs(kind string) []string {
+func (w *testEnv) blobs(kind string) []string {
 	w.t.Helper()
 	found, err := filepath.Glob(filepath.Join(w.Dir, "blobs", ns, "*", kind+"*"))
 	if err != nil || len(found) == 0 {
@@ -35,7 +35,7 @@ func (w *fixture) blobs(kind string) []string {
 }
 
 // lose deletes files from the storage. The returned function restores them.
-func (w *fixture) lose(paths ...string) (back func()) {
+func (w *testEnv) lose(paths ...string) (back func()) {
 	w.t.Helper()
 	kept := map[string][]byte{}
 	for _, path := range paths {
@@ -64,7 +64,7 @@ func (w *fixture) lose(paths ...string) (back func()) {
 }
 
 // withoutCache returns the same node with a new engine and an empty cache.
-func (w *fixture) withoutCache() *fixture {
+func (w *testEnv) withoutCache() *testEnv {
 	w.t.Helper()
 	next := *w
 	next.engine = newEngine(w.t, Options{})
@@ -80,7 +80,7 @@ func healed(s backup.Snapshot) bool {
 }
 
 // marks returns the number of contents that are marked as deleted.
-func (w *fixture) marks() (n int) {
+func (w *testEnv) marks() (n int) {
 	w.t.Helper()
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
 		return rw.(repo.DirectRepositoryWriter).ContentReader().
@@ -97,10 +97,10 @@ func (w *fixture) marks() (n int) {
 
 // A successful backup can be restored, whatever the storage has lost before.
 func TestBackupHealsLostData(t *testing.T) {
-	for name, spoil := range map[string]func(w *fixture){
-		"all data": func(w *fixture) { w.lose(w.packs()...) },
-		"one pack": func(w *fixture) { w.lose(w.packs()[0]) },
-		"pack shorter": func(w *fixture) {
+	for name, spoil := range map[string]func(w *testEnv){
+		"all data": func(w *testEnv) { w.lose(w.packs()...) },
+		"one pack": func(w *testEnv) { w.lose(w.packs()[0]) },
+		"pack shorter": func(w *testEnv) {
 			if err := os.Truncate(w.packs()[0], 1000); err != nil {
 				w.t.Fatal(err)
 			}
@@ -125,7 +125,7 @@ func TestBackupHealsLostData(t *testing.T) {
 				}
 
 				w.verify()
-				same(t, dir, w.withoutCache().restore(second.ID))
+				assertSameTree(t, dir, w.withoutCache().restore(second.ID))
 				if n := w.marks(); n != 0 {
 					t.Errorf("%d contents are marked as deleted", n)
 				}
@@ -168,7 +168,7 @@ func TestHealingWithoutSource(t *testing.T) {
 		t.Errorf("%+v, %+v", second, report)
 	}
 
-	same(t, dir, w.withoutCache().restore(second.ID))
+	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
 	third := w.backup(dir)
 	if third.WarningCount != 0 || third.NewFiles != 0 {
 		t.Errorf("%+v", third)
@@ -189,7 +189,7 @@ func TestHealingWithoutSource(t *testing.T) {
 	}
 
 	w.verify()
-	same(t, dir, w.withoutCache().restore(third.ID))
+	assertSameTree(t, dir, w.withoutCache().restore(third.ID))
 	missed, lost := w.missed(), w.Store.Lost(ns)
 	if len(missed) != 0 || len(lost) != 0 {
 		t.Errorf("the index still refers to %v, the storage misses %v", missed, lost)
@@ -197,7 +197,7 @@ func TestHealingWithoutSource(t *testing.T) {
 }
 
 // maintain prunes without kopia's safety margins. The clock advances by whole seconds.
-func (w *fixture) maintain(c *clock, times int) {
+func (w *testEnv) maintain(c *clock, times int) {
 	w.t.Helper()
 	for range times {
 		c.advance(2 * time.Second)
@@ -208,7 +208,7 @@ func (w *fixture) maintain(c *clock, times int) {
 }
 
 // missed returns the packs in the index that the storage doesn't have.
-func (w *fixture) missed() (lost map[kblob.ID]bool) {
+func (w *testEnv) missed() (lost map[kopiablob.ID]bool) {
 	w.t.Helper()
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) (err error) {
 		lost, err = lostPacks(ctx, rw.(repo.DirectRepositoryWriter), content.IterateOptions{IncludeDeleted: true})
@@ -247,7 +247,7 @@ func TestHealedPackComesBack(t *testing.T) {
 	}
 
 	w.verify()
-	same(t, dir, w.withoutCache().restore(second.ID))
+	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
 	text, err := os.ReadFile(filepath.Join(w.withoutCache().restore(first.ID), "gone"))
 	if err != nil || string(text) != "content that is nowhere else" {
 		t.Errorf("%q, %v", text, err)
@@ -298,7 +298,7 @@ func TestHealConcurrently(t *testing.T) {
 	w.verify()
 
 	for _, id := range ids {
-		same(t, dir, w.withoutCache().restore(id))
+		assertSameTree(t, dir, w.withoutCache().restore(id))
 	}
 
 	if n := w.marks(); n != 0 {
@@ -311,7 +311,7 @@ func TestInterruptedHealing(t *testing.T) {
 	w := newRepository(t, Options{
 		Checkpoint: 20 * time.Millisecond,
 		Parallel:   2,
-		Storage:    wire.Options{Wait: time.Millisecond},
+		Storage:    blob.Options{Wait: time.Millisecond},
 	})
 
 	dir := t.TempDir()
@@ -344,7 +344,7 @@ func TestInterruptedHealing(t *testing.T) {
 	}
 
 	next.verify()
-	same(t, dir, next.restore(snap.ID))
+	assertSameTree(t, dir, next.restore(snap.ID))
 }
 
 // A backup may die after it has marked a lost content as deleted and before it has stored it
@@ -379,7 +379,7 @@ func TestHealMarkedContents(t *testing.T) {
 
 	second := w.backup(dir)
 	w.verify()
-	same(t, dir, w.withoutCache().restore(second.ID))
+	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
 }
 
 // The output of a command is healed, too.
@@ -433,7 +433,7 @@ func TestLostDirectories(t *testing.T) {
 		t.Errorf("%+v", report)
 	}
 
-	same(t, dir, w.withoutCache().restore(snap.ID))
+	assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
 	again := w.withoutCache().backup(dir)
 	if again.WarningCount != 0 || again.NewFiles != 0 {
 		t.Errorf("%+v", again)

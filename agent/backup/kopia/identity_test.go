@@ -86,7 +86,7 @@ func writeLinked(path, content string) error {
 	return errors.Join(os.WriteFile(path, []byte(content), 0o644), os.Chtimes(path, at, at), os.Link(path, path+"2"))
 }
 
-func (w *fixture) restoreTo(id backup.SnapshotID, at string, to backup.Target) backup.RestoreStats {
+func (w *testEnv) restoreTo(id backup.SnapshotID, at string, to backup.Target) backup.RestoreStats {
 	w.t.Helper()
 	stats, err := w.engine.Restore(w.t.Context(), w.repo, id, at, to, nil)
 	if err != nil || stats.ProblemCount > 0 {

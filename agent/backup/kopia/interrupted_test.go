@@ -35,7 +35,7 @@ func TestPanicWhileReadingFailsTheBackup(t *testing.T) {
 	}
 
 	left.Store(1 << 30)
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }
 
 // A machine is never awake for long enough to send a whole pack.
@@ -74,7 +74,7 @@ func TestShortAttemptsAddUp(t *testing.T) {
 			t.Fatal("the first attempt was not interrupted")
 		}
 
-		same(t, dir, w.restore(snap.ID))
+		assertSameTree(t, dir, w.restore(snap.ID))
 		return
 	}
 

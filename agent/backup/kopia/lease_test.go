@@ -15,9 +15,9 @@ import (
 // If a node doesn't know that it has lost its lease, the storage refuses its deletions: after
 // its job was interrupted, and if it runs an earlier attempt.
 func TestStorageRefusesPruneWithoutLease(t *testing.T) {
-	for name, lose := range map[string]func(w *fixture){
-		"interrupted": func(w *fixture) { w.Allow("n1", ns, storage.Read|storage.Write) },
-		"an older fence": func(w *fixture) {
+	for name, lose := range map[string]func(w *testEnv){
+		"interrupted": func(w *testEnv) { w.Allow("n1", ns, storage.Read|storage.Write) },
+		"an older fence": func(w *testEnv) {
 			w.repo.Fence = backup.Fence{Index: 1}
 			w.Fence("n1", ns, storage.Read|storage.Write|storage.Delete, blob.Fence{Index: 2})
 		},
@@ -36,7 +36,7 @@ func TestStorageRefusesPruneWithoutLease(t *testing.T) {
 			w.repo.Fence = backup.Fence{}
 			w.Allow("n1", ns, storage.Read|storage.Write)
 			w.verify()
-			same(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
+			assertSameTree(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
 		})
 	}
 }
@@ -69,5 +69,5 @@ func TestBackupDuringPrune(t *testing.T) {
 	fresh.engine = newEngine(t, Options{})
 	fresh.repo.CacheDir = t.TempDir()
 	fresh.verify()
-	same(t, dir, fresh.restore(fresh.list(backup.Filter{})[0].ID))
+	assertSameTree(t, dir, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // client creates some data, and a backup with one source path and one with several.
-func client(t *testing.T) (w *fixture, base string, one, several backup.Snapshot) {
+func client(t *testing.T) (w *testEnv, base string, one, several backup.Snapshot) {
 	t.Helper()
 	w, base = newRepository(t, Options{}), t.TempDir()
 	writeFiles(t, base, map[string]string{

@@ -31,7 +31,7 @@ func told(s backup.RestoreStats) string {
 
 // mixed returns a snapshot and a target. Some files in the target are equal, some differ, and
 // some aren't in the snapshot.
-func mixed(t *testing.T) (w *fixture, snap backup.Snapshot, dir, target string) {
+func mixed(t *testing.T) (w *testEnv, snap backup.Snapshot, dir, target string) {
 	t.Helper()
 	w = newRepository(t, Options{})
 	dir, target = t.TempDir(), t.TempDir()
@@ -82,7 +82,7 @@ func TestDryRunMatchesRestore(t *testing.T) {
 				t.Errorf("%s, %v, want %s", got, err, says)
 			}
 
-			differ(t, before, listTree(t, target))
+			assertSameListing(t, before, listTree(t, target))
 			to.DryRun = false
 			stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
 			got = told(stats)
@@ -127,14 +127,14 @@ func TestRestoreBeside(t *testing.T) {
 		}
 	}
 
-	same(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub.restored-T"))
+	assertSameTree(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub.restored-T"))
 	before := listTree(t, target)
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil) // repeated
 	if err != nil || stats.Same != 5 || stats.Files+stats.Links != 0 {
 		t.Errorf("again: %+v, %v", stats, err)
 	}
 
-	differ(t, before, listTree(t, target))
+	assertSameListing(t, before, listTree(t, target))
 	writeFiles(t, target, map[string]string{"other.restored-T": "taken too"})
 	_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil)
 	want(t, "both names are taken", err, backup.ErrTarget)
@@ -217,7 +217,7 @@ func TestContinueRestore(t *testing.T) {
 
 	was, is := listTree(t, dir), listTree(t, target)
 	is["."] = was["."] // the target directory existed before
-	differ(t, was, is)
+	assertSameListing(t, was, is)
 	before := fetched.Load()
 
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
@@ -366,7 +366,7 @@ func TestRestoreKeepsHoles(t *testing.T) {
 	}
 
 	got := w.restore(w.backup(dir).ID)
-	same(t, dir, got)
+	assertSameTree(t, dir, got)
 	if was, is := blocks(t, filepath.Join(dir, "holes")), blocks(t, filepath.Join(got, "holes")); is > was+256 {
 		t.Errorf("%d blocks on disk, were %d", is, was)
 	}

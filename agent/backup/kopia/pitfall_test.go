@@ -96,12 +96,12 @@ func TestPitfall02ContinueCancelledBackup(t *testing.T) {
 // succeeds without the data.
 func TestPitfall03RefusalsEndABackup(t *testing.T) {
 	for name, c := range map[string]struct {
-		refuse func(w *fixture)
+		refuse func(w *testEnv)
 		want   error
 	}{
-		"quota":     {func(w *fixture) { w.Quota(ns, 100_000) }, backup.ErrQuota},
-		"forbidden": {func(w *fixture) { w.Allow("n1", ns, storage.Read) }, backup.ErrForbidden},
-		"removed":   {func(w *fixture) { w.Allow("n1", ns, 0) }, backup.ErrForbidden},
+		"quota":     {func(w *testEnv) { w.Quota(ns, 100_000) }, backup.ErrQuota},
+		"forbidden": {func(w *testEnv) { w.Allow("n1", ns, storage.Read) }, backup.ErrForbidden},
+		"removed":   {func(w *testEnv) { w.Allow("n1", ns, 0) }, backup.ErrForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRepository(t, Options{Parallel: 2})
@@ -150,7 +150,7 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
 		h := newHandle(handleKey{})
-		err := engine.openOn(ctx, h, st, backup.Repo{Password: "secret", CacheDir: t.TempDir()}, written, t.TempDir())
+		err := engine.openOn(ctx, h, st, backup.Repo{Password: "secret", CacheDir: t.TempDir()}, modeWritable, t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -206,7 +206,7 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 
 	e := New(Options{})
 	e.open[h.key] = h
-	if e.take(h.key) == h {
+	if e.addUser(h.key) == h {
 		t.Error("the broken repository is used again")
 	}
 }
@@ -265,7 +265,7 @@ func TestPitfall07Defaults(t *testing.T) {
 		}
 	}
 
-	h, err := w.engine.acquire(t.Context(), w.repo, written)
+	h, err := w.engine.acquire(t.Context(), w.repo, modeWritable)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +304,7 @@ func TestPitfall09SeveralRepositories(t *testing.T) {
 	second := newRepository(t, Options{Log: log})
 
 	var all sync.WaitGroup
-	for i, w := range []*fixture{first, second, first.as("n2", 3), second.as("n3", 3)} {
+	for i, w := range []*testEnv{first, second, first.as("n2", 3), second.as("n3", 3)} {
 		dir := t.TempDir()
 		writeFiles(t, dir, map[string]string{"who": strconv.Itoa(i)})
 		all.Go(func() {
@@ -421,7 +421,7 @@ func TestPitfall11RegularEvents(t *testing.T) {
 }
 
 // onPut calls do before each blob with the prefix is stored, with the number of the call.
-func (w *fixture) onPut(prefix string, do func(n int32)) {
+func (w *testEnv) onPut(prefix string, do func(n int32)) {
 	var n atomic.Int32
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {

@@ -45,7 +45,7 @@ func (e *Engine) prune(
 		return stats, fmt.Errorf("%w: there is no lease", backup.ErrLeaseLost)
 	}
 
-	err := e.inspect(ctx, r, written, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeWritable, func(ctx context.Context, h *handle) error {
 		op := provider.OperationOf(ctx)
 		if err := op.UseLease(l); err != nil {
 			return err
@@ -84,7 +84,7 @@ func (e *Engine) prune(
 			})
 
 		stats.Deleted, stats.Young = op.Deletions()
-		return writing(ctx, err)
+		return classifyWrite(ctx, err)
 	})
 
 	return stats, err

@@ -22,7 +22,7 @@ func (c *clock) advance(d time.Duration) { c.ahead.Add(int64(d)) }
 
 // aged returns a repository with unused data on a storage that deletes only blobs older than an
 // hour. Storage and engine use the given clock.
-func aged(t *testing.T, c *clock) (w *fixture, keep string) {
+func aged(t *testing.T, c *clock) (w *testEnv, keep string) {
 	t.Helper()
 	w = newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
@@ -40,13 +40,13 @@ func aged(t *testing.T, c *clock) (w *fixture, keep string) {
 }
 
 // whole checks that the remaining data can be restored without a cache.
-func (w *fixture) whole(keep string) {
+func (w *testEnv) whole(keep string) {
 	w.t.Helper()
 	w.verify()
 	fresh := *w
 	fresh.engine = newEngine(w.t, Options{})
 	fresh.repo.CacheDir = w.t.TempDir()
-	same(w.t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
+	assertSameTree(w.t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 }
 
 // The storage decides how old a blob is. An engine without safety margins frees nothing before
@@ -130,7 +130,7 @@ func TestPruneCompactsIndexes(t *testing.T) {
 }
 
 // count returns the number of blobs with a prefix.
-func (w *fixture) count(prefix string) int {
+func (w *testEnv) count(prefix string) int {
 	w.t.Helper()
 	all, err := w.Store.List(ns, prefix, time.Time{})
 	if err != nil {

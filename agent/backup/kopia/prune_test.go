@@ -30,7 +30,7 @@ func (l *lease) Check() error {
 
 // garbage returns a repository with unused files of the given size. They have been unused for
 // some seconds, because kopia's times have a resolution of one second.
-func garbage(t *testing.T, size int) (w *fixture, keep string) {
+func garbage(t *testing.T, size int) (w *testEnv, keep string) {
 	t.Helper()
 	c := &clock{}
 	w = newRepositoryOn(
@@ -101,7 +101,7 @@ func TestPitfall08PruneNeedsLease(t *testing.T) {
 	}
 
 	w.verify()
-	same(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
+	assertSameTree(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
 }
 
 func TestPruneFreesSpace(t *testing.T) {
@@ -121,7 +121,7 @@ func TestPruneFreesSpace(t *testing.T) {
 	fresh := *w
 	fresh.engine = newEngine(t, Options{})
 	fresh.repo.CacheDir = t.TempDir()
-	same(t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
+	assertSameTree(t, keep, fresh.restore(fresh.list(backup.Filter{})[0].ID))
 
 	again := w.backup(keep)
 	if again.NewBytes > 30_000 {
@@ -144,7 +144,7 @@ func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 		t.Errorf("%+v, %v", stats, err)
 	}
 
-	same(t, keep, w.restore(there))
+	assertSameTree(t, keep, w.restore(there))
 }
 
 func TestPruneKeepsYoungBlobs(t *testing.T) {
@@ -168,7 +168,7 @@ func TestPruneKeepsYoungBlobs(t *testing.T) {
 
 	w.Wrap(nil)
 	w.verify()
-	same(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
+	assertSameTree(t, keep, w.restore(w.list(backup.Filter{})[0].ID))
 }
 
 func TestPruneChecksClock(t *testing.T) {
@@ -185,7 +185,7 @@ func TestPruneChecksClock(t *testing.T) {
 }
 
 // used returns the size of the namespace in bytes.
-func (w *fixture) used() int64 {
+func (w *testEnv) used() int64 {
 	w.t.Helper()
 	u, err := w.Store.Usage()
 	if err != nil {

@@ -28,7 +28,7 @@ func (e *Engine) Restore(
 
 	meter := backup.NewMeter(phase, ev)
 	defer meter.Stop()
-	return abandonable(ctx, e, "target", func() (backup.RestoreStats, error) {
+	return runAbandonable(ctx, e, "target", func() (backup.RestoreStats, error) {
 		return e.restore(ctx, r, id, at, t, meter)
 	})
 }
@@ -43,7 +43,7 @@ func (e *Engine) restore(
 	meter *backup.Meter,
 ) (backup.RestoreStats, error) {
 	var stats backup.RestoreStats
-	err := e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
 		var err error
 		stats, err = restore.Run(ctx, h.rep, restore.Request{
 			Snapshot: id,

@@ -172,13 +172,13 @@ func TestRestoreStaysInTarget(t *testing.T) {
 		before := listTree(t, outside)
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 			backup.Target{Dir: target, Overwrite: rule}, nil)
-		differ(t, before, listTree(t, outside))
+		assertSameListing(t, before, listTree(t, outside))
 
 		if rule == fsm.Always { // the links were replaced
 			if err != nil || stats.Failed != 0 {
 				t.Errorf("%+v, %v", stats, err)
 			}
-			same(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub"))
+			assertSameTree(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub"))
 		} else {
 			want(t, "links in place of directories", err, backup.ErrTarget)
 			if stats.Failed != 5 || len(stats.Problems) != 2 {

@@ -24,7 +24,7 @@ import (
 
 // rewriteRoot stores a copy of a snapshot with a changed root directory, as an older version or
 // another host would have made it.
-func (w *fixture) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)) backup.SnapshotID {
+func (w *testEnv) rewriteRoot(id backup.SnapshotID, change func(*tree.Directory)) backup.SnapshotID {
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
 		m, err := manifests.LoadComplete(ctx, rw, id)
 		noError(w.t, err)
@@ -124,11 +124,11 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 
 	noError(t, os.Chmod(work+"/docs", os.ModeSticky|0o700)) // as a killed restore leaves it
 	w.restoreTo(id, "/", backup.Target{Origin: true})
-	differ(t, before, listTree(t, work))
+	assertSameListing(t, before, listTree(t, work))
 
 	noError(t, os.Chown(work, 0, 0), os.Chmod(work, 0o755))
 	w.restoreTo(id, "/", backup.Target{Origin: true, Overwrite: fsm.Always})
-	differ(t, before, listTree(t, work))
+	assertSameListing(t, before, listTree(t, work))
 }
 
 // Archives have no access control lists, so the group must not get the rights of the mask.
@@ -170,6 +170,6 @@ func TestNoRestoreIntoNodeData(t *testing.T) {
 			t.Errorf("%q: got %v, want %v", to, err, target.ErrOwnData)
 		}
 
-		differ(t, before, listTree(t, host+"/node"))
+		assertSameListing(t, before, listTree(t, host+"/node"))
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // image copies the storage's directory. The returned function replaces the directory with the
 // copy.
-func (w *fixture) image() (putBack func()) {
+func (w *testEnv) image() (putBack func()) {
 	w.t.Helper()
 	kept := filepath.Join(w.t.TempDir(), "image")
 	if err := os.CopyFS(kept, os.DirFS(w.Dir)); err != nil {
@@ -37,14 +37,14 @@ func (w *fixture) image() (putBack func()) {
 // A storage that was restored from an older copy lacks newer data. A backup must not assume
 // that this data exists, neither from the engine's memory nor from its cache.
 func TestBackupAfterStorageRollback(t *testing.T) {
-	for name, again := range map[string]func(w *fixture) *fixture{
-		"the same process": func(w *fixture) *fixture { return w },
-		"a new process": func(w *fixture) *fixture {
+	for name, again := range map[string]func(w *testEnv) *testEnv{
+		"the same process": func(w *testEnv) *testEnv { return w },
+		"a new process": func(w *testEnv) *testEnv {
 			next := *w
 			next.engine = newEngine(w.t, Options{})
 			return &next
 		},
-		"another node": func(w *fixture) *fixture { return w.as("n2", 3) },
+		"another node": func(w *testEnv) *testEnv { return w.as("n2", 3) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRepository(t, Options{})
@@ -86,7 +86,7 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 			writeFiles(t, dir, map[string]string{"third": "written after the storage was put back"})
 			third := w.backup(dir)
 			w.verify()
-			same(t, dir, w.withoutCache().restore(third.ID))
+			assertSameTree(t, dir, w.withoutCache().restore(third.ID))
 			w.withoutCache().restore(first.ID)
 		})
 	}

@@ -9,17 +9,17 @@ import (
 	"bcm/agent/backup/kopia/provider"
 )
 
-// inspect refreshes the repository and calls do with it.
-func (e *Engine) inspect(
+// withRepository refreshes the repository and calls do with it.
+func (e *Engine) withRepository(
 	ctx context.Context,
 	r backup.Repo,
 	mode mode,
-	do func(ctx context.Context, h *handle) error,
+	work func(ctx context.Context, h *handle) error,
 ) error {
 	op, inner, end := provider.Start(ctx, r, 0)
 	defer end()
 
-	inner = logged(inner, e.opt.Log)
+	inner = withLogger(inner, e.opt.Log)
 	h, err := e.acquire(inner, r, mode)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func (e *Engine) inspect(
 		return errors.Join(op.Failed(), provider.ClassifyRead(err))
 	}
 
-	if err := do(inner, h); err != nil {
+	if err := work(inner, h); err != nil {
 		if failure := op.Failed(); failure != nil {
 			return failure
 		}
@@ -43,7 +43,7 @@ func (e *Engine) inspect(
 // Snapshots returns the snapshots that match the filter, oldest first.
 func (e *Engine) Snapshots(ctx context.Context, r backup.Repo, f backup.Filter) ([]backup.Snapshot, error) {
 	var found []backup.Snapshot
-	err := e.inspect(ctx, r, cached, func(ctx context.Context, h *handle) error {
+	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		all, err := manifests.All(ctx, h.rep)
 		for _, m := range all {
 			if s := manifests.Describe(m); f.Match(s) {

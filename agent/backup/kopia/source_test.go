@@ -17,7 +17,7 @@ import (
 )
 
 // wantContent backs up a source, and checks its regular files and parts of its notes.
-func (w *fixture) wantContent(s backup.Source, want string, notes ...string) backup.Snapshot {
+func (w *testEnv) wantContent(s backup.Source, want string, notes ...string) backup.Snapshot {
 	w.t.Helper()
 
 	snap, err := w.engine.Backup(w.t.Context(), w.repo, s, backup.BackupOptions{}, nil)
@@ -179,5 +179,5 @@ func TestPanicFailsOneBackup(t *testing.T) {
 		}
 	}
 
-	same(t, dir, w.restore(w.backup(dir).ID))
+	assertSameTree(t, dir, w.restore(w.backup(dir).ID))
 }

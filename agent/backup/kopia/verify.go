@@ -18,7 +18,7 @@ import (
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/panics"
 
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
 )
@@ -35,14 +35,14 @@ func (e *Engine) Verify(
 		return report, fmt.Errorf("can't verify %v percent of the data", o.Percent)
 	}
 
-	err := e.inspect(ctx, r, fresh, func(ctx context.Context, h *handle) error {
-		h.store.Forget()
-		roots, err := verifiable(ctx, h, o.Snapshots)
+	err := e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
+		h.store.DropCache()
+		roots, err := rootsToVerify(ctx, h, o.Snapshots)
 		if err != nil {
 			return err
 		}
 
-		packs, err := kblob.ReadBlobMap(ctx, h.rep.BlobReader())
+		packs, err := kopiablob.ReadBlobMap(ctx, h.rep.BlobReader())
 		if err != nil {
 			return err
 		}
@@ -56,17 +56,17 @@ func (e *Engine) Verify(
 			packs:    packs,
 			meter:    meter,
 			seen:     map[object.ID]bool{},
-			bad:      map[object.ID]bool{},
+			damaged:  map[object.ID]bool{},
 			clean:    map[object.ID]bool{},
-			files:    make(chan verifyItem, 256),
+			queue:    make(chan verifyItem, 256),
 			content:  filedata.NewReader(h.rep),
 			problems: backup.WarningList{OnAdd: o.Warn},
 		}
 
-		gone := v.missing(roots, o.Expected)
-		err = v.do(ctx, roots, e.workers())
+		gone := v.reportMissing(roots, o.Expected)
+		err = v.run(ctx, roots, e.workers())
 		report = v.report(len(roots))
-		report.Hit = append(v.hit(ctx, roots), gone...)
+		report.Hit = append(v.damagedSnapshots(ctx, roots), gone...)
 
 		return err
 	})
@@ -74,8 +74,8 @@ func (e *Engine) Verify(
 	return report, err
 }
 
-// missing reports and returns the expected snapshots that don't exist.
-func (v *verification) missing(
+// reportMissing reports and returns the expected snapshots that don't exist.
+func (v *verification) reportMissing(
 	roots map[backup.SnapshotID]*tree.Entry,
 	expected []backup.SnapshotID,
 ) (gone []backup.SnapshotID) {
@@ -90,8 +90,8 @@ func (v *verification) missing(
 	return gone
 }
 
-// verifiable returns the roots of the given snapshots, or of all complete ones.
-func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[backup.SnapshotID]*tree.Entry, error) {
+// rootsToVerify returns the roots of the given snapshots, or of all complete ones.
+func rootsToVerify(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[backup.SnapshotID]*tree.Entry, error) {
 	roots := map[backup.SnapshotID]*tree.Entry{}
 	if len(ids) == 0 {
 		all, err := manifests.All(ctx, h.rep)
@@ -121,17 +121,17 @@ func verifiable(ctx context.Context, h *handle, ids []backup.SnapshotID) (map[ba
 type verification struct {
 	h       *handle
 	percent float64
-	packs   map[kblob.ID]kblob.Metadata // packs in the storage
+	packs   map[kopiablob.ID]kopiablob.Metadata // packs in the storage
 	meter   *backup.Meter
 	seen    map[object.ID]bool // used only by the goroutine that walks the directories
-	files   chan verifyItem
+	queue   chan verifyItem
 	content *filedata.Reader
 
-	count, readFiles, readBytes atomic.Int64
-	problems                    backup.WarningList
+	checkedFiles, readFiles, readBytes atomic.Int64
+	problems                           backup.WarningList
 
-	mu  sync.Mutex
-	bad map[object.ID]bool // damaged files and directories
+	mu      sync.Mutex
+	damaged map[object.ID]bool // damaged files and directories
 
 	clean map[object.ID]bool // for each checked directory, whether everything in it is intact
 }
@@ -142,8 +142,8 @@ type verifyItem struct {
 	path  string // for messages; it begins with the ID of the snapshot
 }
 
-// do checks the snapshots with the given roots. It returns an error if any is damaged.
-func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry, readers int) error {
+// run checks the snapshots with the given roots. It returns an error if any is damaged.
+func (v *verification) run(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry, readers int) error {
 	for _, root := range roots {
 		files, _, bytes := root.TreeSize()
 		v.meter.AddTotal(files, bytes)
@@ -154,13 +154,13 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 
 	check := func(item verifyItem) {
 		defer panics.Recover(abort)
-		v.file(ctx, item)
+		v.checkFile(ctx, item)
 	}
 
 	var all sync.WaitGroup
 	for range readers {
 		all.Go(func() {
-			for item := range v.files {
+			for item := range v.queue {
 				if ctx.Err() == nil {
 					check(item)
 				}
@@ -172,7 +172,7 @@ func (v *verification) do(ctx context.Context, roots map[backup.SnapshotID]*tree
 		v.walk(ctx, verifyItem{entry: root, path: string(id) + ":/"})
 	}
 
-	close(v.files)
+	close(v.queue)
 	all.Wait()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -199,47 +199,47 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 
 	v.seen[item.entry.ObjectID] = true
 	if item.entry.Type != snapshot.EntryTypeDirectory {
-		v.files <- item
+		v.queue <- item
 		return
 	}
 
 	entries, err := tree.ReadDir(ctx, v.h.rep, item.entry)
 	if err != nil {
-		v.problem(ctx, item, err)
+		v.recordDamage(ctx, item, err)
 		return
 	}
 
 	for _, entry := range entries {
 		if _, err := tree.DiskName(entry.Name); err != nil {
-			v.problem(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
+			v.recordDamage(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
 			continue
 		}
 		v.walk(ctx, verifyItem{entry: entry, path: path.Join(item.path, entry.Name)})
 	}
 }
 
-// file reads a random selection of files completely. For all others, it checks that the storage
+// checkFile reads a random selection of files completely. For all others, it checks that the storage
 // has all their data.
-func (v *verification) file(ctx context.Context, item verifyItem) {
+func (v *verification) checkFile(ctx context.Context, item verifyItem) {
 	v.meter.Item(item.path)
-	v.count.Add(1)
+	v.checkedFiles.Add(1)
 	var err error
 	if 100*rand.Float64() < v.percent {
 		err = v.read(ctx, item.entry)
 	} else {
-		err = v.present(ctx, item.entry.ObjectID)
+		err = v.checkPacks(ctx, item.entry.ObjectID)
 	}
 
 	if err != nil {
-		v.problem(ctx, item, err)
+		v.recordDamage(ctx, item, err)
 	}
 
 	files, _, bytes := item.entry.TreeSize()
 	v.meter.Done(files, bytes)
 }
 
-// present checks that all packs with data of an object exist and are long enough.
-func (v *verification) present(ctx context.Context, id object.ID) error {
+// checkPacks checks that all packs with data of an object exist and are long enough.
+func (v *verification) checkPacks(ctx context.Context, id object.ID) error {
 	contents, err := v.h.rep.VerifyObject(ctx, id)
 	if err != nil {
 		return err
@@ -283,8 +283,8 @@ func (v *verification) read(ctx context.Context, e *tree.Entry) error {
 	return errors.Join(err, r.Close())
 }
 
-// problem records damage. It ignores errors caused by the end of the verification.
-func (v *verification) problem(ctx context.Context, item verifyItem, err error) {
+// recordDamage records damage. It ignores errors caused by the end of the verification.
+func (v *verification) recordDamage(ctx context.Context, item verifyItem, err error) {
 	if ctx.Err() != nil || provider.OperationOf(ctx).Failed() != nil {
 		return
 	}
@@ -294,18 +294,18 @@ func (v *verification) problem(ctx context.Context, item verifyItem, err error) 
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
-	v.bad[item.entry.ObjectID] = true
+	v.damaged[item.entry.ObjectID] = true
 }
 
-// hit returns the snapshots that contain damage. Shared directories were only checked in one
+// damagedSnapshots returns the snapshots that contain damage. Shared directories were only checked in one
 // snapshot, so hit searches all snapshots again, but each directory only once.
-func (v *verification) hit(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry) (hit []backup.SnapshotID) {
-	if len(v.bad) == 0 {
+func (v *verification) damagedSnapshots(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry) (hit []backup.SnapshotID) {
+	if len(v.damaged) == 0 {
 		return nil
 	}
 
 	for id, root := range roots {
-		if v.tainted(ctx, root) {
+		if v.containsDamage(ctx, root) {
 			hit = append(hit, id)
 		}
 	}
@@ -314,17 +314,17 @@ func (v *verification) hit(ctx context.Context, roots map[backup.SnapshotID]*tre
 	return hit
 }
 
-// tainted reports whether a file, or anything in a directory, is damaged.
-func (v *verification) tainted(ctx context.Context, e *tree.Entry) bool {
-	if v.bad[e.ObjectID] || e.Type != snapshot.EntryTypeDirectory {
-		return v.bad[e.ObjectID]
+// containsDamage reports whether a file, or anything in a directory, is damaged.
+func (v *verification) containsDamage(ctx context.Context, e *tree.Entry) bool {
+	if v.damaged[e.ObjectID] || e.Type != snapshot.EntryTypeDirectory {
+		return v.damaged[e.ObjectID]
 	}
 	if clean, known := v.clean[e.ObjectID]; known {
 		return !clean
 	}
 
 	entries, err := tree.ReadDir(ctx, v.h.rep, e)
-	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.tainted(ctx, in) })
+	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.containsDamage(ctx, in) })
 	v.clean[e.ObjectID] = !found
 
 	return found
@@ -333,7 +333,7 @@ func (v *verification) tainted(ctx context.Context, e *tree.Entry) bool {
 func (v *verification) report(snapshots int) backup.VerifyReport {
 	r := backup.VerifyReport{
 		Snapshots: snapshots,
-		Files:     v.count.Load(),
+		Files:     v.checkedFiles.Load(),
 		ReadFiles: v.readFiles.Load(),
 		ReadBytes: v.readBytes.Load(),
 	}

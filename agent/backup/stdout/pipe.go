@@ -25,9 +25,9 @@ func buffered(pipe *os.File) int64 {
 	return int64(n)
 }
 
-// writers names the other processes that have a pipe open, as far as this user may see them, and
+// pipeHolders names the other processes that have a pipe open, as far as this user may see them, and
 // reports whether one of them is working.
-func writers(pipe *os.File) (names string, busy bool) {
+func pipeHolders(pipe *os.File) (names string, busy bool) {
 	const unknown = "another process"
 
 	info, err := pipe.Stat()
@@ -47,15 +47,15 @@ func writers(pipe *os.File) (names string, busy bool) {
 
 		if name, err := p.Comm(); err == nil {
 			found = append(found, fmt.Sprintf("%s (process %d)", name, p.PID))
-			busy = busy || working(p.PID)
+			busy = busy || isBusy(p.PID)
 		}
 	}
 
 	return cmp.Or(strings.Join(found, ", "), unknown), busy
 }
 
-// working reports whether a thread of a process is computing or waiting for a disk.
-func working(pid int) bool {
+// isBusy reports whether a thread of a process is computing or waiting for a disk.
+func isBusy(pid int) bool {
 	threads, _ := procfs.AllThreads(pid) // none if it has ended
 
 	return slices.ContainsFunc(threads, func(thread procfs.Proc) bool {

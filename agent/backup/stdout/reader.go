@@ -13,10 +13,10 @@ import (
 const (
 	// pollInterval is how long one read waits. Only such waits count as time, so that neither a
 	// slow storage nor a sleeping machine cuts the output short.
-	pollInterval = 250 * time.Millisecond
-	idlePolls    = 20       // until processes are left behind that do nothing
-	activePolls  = 240      // until processes are left behind that may be producing the output
-	progress     = 64 << 10 // bytes after which the count of polls begins again
+	pollInterval  = 250 * time.Millisecond
+	idlePolls     = 20       // until processes are left behind that do nothing
+	activePolls   = 240      // until processes are left behind that may be producing the output
+	progressBytes = 64 << 10 // bytes after which the count of polls begins again
 )
 
 // Leftover describes the processes that kept the output open.
@@ -32,31 +32,31 @@ type Reader struct {
 	stopped  func() error
 	interval time.Duration
 
-	read  int64 // bytes so far
-	own   int64 // bytes that were written until the command exited; -1 while it runs
-	mark  int64 // the value of read when the count of polls began
-	polls int
-	spent time.Duration // waiting since the last poll was counted
-	left  *Leftover
+	bytesRead    int64 // bytes so far
+	bytesAtExit  int64 // bytes that were written until the command exited; -1 while it runs
+	bytesAtReset int64 // the value of read when the count of polls began
+	polls        int
+	spent        time.Duration // waiting since the last poll was counted
+	leftover     *Leftover
 }
 
 // NewReader returns a reader of a command's pipe. exited reports whether the command has exited.
 // Reading fails when ctx ends.
 func NewReader(ctx context.Context, pipe *os.File, exited func() bool) *Reader {
 	return &Reader{
-		pipe:     pipe,
-		exited:   exited,
-		stopped:  ctx.Err,
-		interval: pollInterval,
-		own:      -1,
+		pipe:        pipe,
+		exited:      exited,
+		stopped:     ctx.Err,
+		interval:    pollInterval,
+		bytesAtExit: -1,
 	}
 }
 
 // Read implements [io.Reader].
 func (r *Reader) Read(p []byte) (int, error) {
-	for r.left == nil {
-		if r.own < 0 && r.exited() {
-			r.own = r.read + buffered(r.pipe)
+	for r.leftover == nil {
+		if r.bytesAtExit < 0 && r.exited() {
+			r.bytesAtExit = r.bytesRead + buffered(r.pipe)
 		}
 
 		begin := time.Now()
@@ -65,12 +65,12 @@ func (r *Reader) Read(p []byte) (int, error) {
 		}
 
 		n, err := r.pipe.Read(p)
-		r.read += int64(n)
+		r.bytesRead += int64(n)
 		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
 
-		r.waited(time.Since(begin))
+		r.recordWait(time.Since(begin))
 		if err == nil {
 			return n, nil
 		}
@@ -79,10 +79,10 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// waited counts a wait, and decides whether to leave the remaining processes behind.
-func (r *Reader) waited(d time.Duration) {
-	if r.own < 0 || r.read < r.own || r.read-r.mark >= progress {
-		r.mark = r.read
+// recordWait counts a wait, and decides whether to leave the remaining processes behind.
+func (r *Reader) recordWait(d time.Duration) {
+	if r.bytesAtExit < 0 || r.bytesRead < r.bytesAtExit || r.bytesRead-r.bytesAtReset >= progressBytes {
+		r.bytesAtReset = r.bytesRead
 		r.polls = 0
 		r.spent = 0
 		return
@@ -98,19 +98,19 @@ func (r *Reader) waited(d time.Duration) {
 		return
 	}
 
-	names, busy := writers(r.pipe)
-	active := busy || r.read > r.own || r.read == 0 || buffered(r.pipe) > 0
+	names, busy := pipeHolders(r.pipe)
+	active := busy || r.bytesRead > r.bytesAtExit || r.bytesRead == 0 || buffered(r.pipe) > 0
 	if !active || r.polls >= activePolls {
-		r.left = &Leftover{Processes: names, Active: active}
+		r.leftover = &Leftover{Processes: names, Active: active}
 	}
 }
 
 // Leftover returns the processes for which the reader has stopped waiting, or nil.
-func (r *Reader) Leftover() *Leftover { return r.left }
+func (r *Reader) Leftover() *Leftover { return r.leftover }
 
 // Close closes the pipe. Processes that were left behind keep running.
 func (r *Reader) Close() error {
-	if r.left == nil {
+	if r.leftover == nil {
 		return r.pipe.Close()
 	}
 

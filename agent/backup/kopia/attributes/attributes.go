@@ -38,12 +38,14 @@ type Instant struct {
 
 // OfFile returns the attributes of an open file whose state is st. On an error, it returns those
 // that it could read.
-func OfFile(fd int, st *unix.Stat_t) (Attributes, error) { return of(st, openXattrs(fd)) }
+func OfFile(fd int, st *unix.Stat_t) (Attributes, error) { return readAttributes(st, openXattrs(fd)) }
 
 // OfPath is like [OfFile] for a file that can't be opened. It doesn't follow links.
-func OfPath(path string, st *unix.Stat_t) (Attributes, error) { return of(st, namedXattrs(path)) }
+func OfPath(path string, st *unix.Stat_t) (Attributes, error) {
+	return readAttributes(st, namedXattrs(path))
+}
 
-func of(st *unix.Stat_t, x xattrs) (Attributes, error) {
+func readAttributes(st *unix.Stat_t, x xattrs) (Attributes, error) {
 	a := Attributes{Inode: st.Ino, Changed: unix.TimespecToNsec(st.Ctim)}
 	when := time.Unix(st.Mtim.Unix())
 	if !time.Unix(0, when.UnixNano()).Equal(when) {

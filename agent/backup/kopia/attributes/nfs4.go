@@ -49,18 +49,18 @@ func withoutNFS4ACL(mode uint32, name string, list []byte) uint32 {
 			return private
 		}
 
-		who := string(list[at:][:length])
+		principal := string(list[at:][:length])
 		at += int(length+3) &^ 3
 
 		switch {
-		case flags&aceInheritOnly != 0, who == "OWNER@":
-		case kind == aceDeny && who == "GROUP@":
+		case flags&aceInheritOnly != 0, principal == "OWNER@":
+		case kind == aceDeny && principal == "GROUP@":
 			denied |= perm << 3
 		case kind == aceDeny:
 			denied |= perm<<3 | perm
-		case kind == aceAllow && who == "GROUP@":
+		case kind == aceAllow && principal == "GROUP@":
 			allowed |= (perm << 3) &^ denied
-		case kind == aceAllow && who == "EVERYONE@":
+		case kind == aceAllow && principal == "EVERYONE@":
 			allowed |= (perm<<3 | perm) &^ denied
 		}
 	}

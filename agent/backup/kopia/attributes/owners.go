@@ -66,8 +66,8 @@ func (c *nameCache) add(id uint32) {
 }
 
 // resolve returns the names of all IDs that have one.
-func (c *nameCache) resolve(in account.Database) map[uint32]string {
-	maps.Copy(c.names, in.Names(c.pending))
+func (c *nameCache) resolve(database account.Database) map[uint32]string {
+	maps.Copy(c.names, database.Names(c.pending))
 	c.pending = nil
 
 	known := maps.Clone(c.names)
@@ -89,21 +89,21 @@ func (o *Owners) Root(a Attributes) Root {
 // LocalOwners converts the user and group IDs of a backup to those with the same names on this
 // host. IDs without a name on either host stay the same, and so do all IDs if it is nil.
 type LocalOwners struct {
-	root    Root
-	mu      sync.Mutex
-	here    map[ownerID]int
-	unknown []string
+	root     Root
+	mu       sync.Mutex
+	localIDs map[ownerID]int
+	unknown  []string
 }
 
 // ownerID is a user or a group of a backup.
 type ownerID struct {
-	in account.Database
-	id uint32
+	database account.Database
+	id       uint32
 }
 
 // NewLocalOwners returns the owners for a snapshot with the given root attributes.
 func NewLocalOwners(root Root) *LocalOwners {
-	return &LocalOwners{root: root, here: map[ownerID]int{}}
+	return &LocalOwners{root: root, localIDs: map[ownerID]int{}}
 }
 
 // IDs returns the IDs on this host of a user and a group in the backup.
@@ -124,25 +124,25 @@ func (o *LocalOwners) group(id uint32) int {
 }
 
 // lookUp returns the ID of a name on this host, or the original ID if there is none.
-func (o *LocalOwners) lookUp(in account.Database, name string, was uint32) int {
+func (o *LocalOwners) lookUp(database account.Database, name string, original uint32) int {
 	if name == "" {
-		return int(was)
+		return int(original)
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	if id, ok := o.here[ownerID{in, was}]; ok {
+	if id, ok := o.localIDs[ownerID{database, original}]; ok {
 		return id
 	}
 
-	id, err := in.ID(name)
+	id, err := database.ID(name)
 	if err != nil {
-		id = was
+		id = original
 		o.unknown = append(o.unknown, name)
 	}
 
-	o.here[ownerID{in, was}] = int(id)
+	o.localIDs[ownerID{database, original}] = int(id)
 	return int(id)
 }
 

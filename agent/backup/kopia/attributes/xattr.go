@@ -36,7 +36,7 @@ func Xattrs(fd int) (map[string][]byte, error) { return openXattrs(fd).all() }
 
 // all returns all attributes, or nil if there are none.
 func (x xattrs) all() (map[string][]byte, error) {
-	names, err := filled(x.list)
+	names, err := readGrowing(x.list)
 	if errors.Is(err, unix.ENOTSUP) || err == nil && len(names) == 0 {
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func (x xattrs) all() (map[string][]byte, error) {
 			continue
 		}
 
-		value, err := filled(func(to []byte) (int, error) { return x.get(name, to) })
+		value, err := readGrowing(func(to []byte) (int, error) { return x.get(name, to) })
 		if errors.Is(err, unix.ENODATA) {
 			continue // removed in the meantime
 		}
@@ -64,9 +64,9 @@ func (x xattrs) all() (map[string][]byte, error) {
 	return found, nil
 }
 
-// filled calls a function that fills a buffer, and repeats it with larger ones until the data
+// readGrowing calls a function that fills a buffer, and repeats it with larger ones until the data
 // fits.
-func filled(fill func(to []byte) (int, error)) ([]byte, error) {
+func readGrowing(fill func(to []byte) (int, error)) ([]byte, error) {
 	var first [256]byte
 	buf := first[:]
 	for {

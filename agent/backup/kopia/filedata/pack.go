@@ -95,9 +95,9 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	unused, room := &p.small, LargeFile+bufferOverhead
+	unused, capacity := &p.small, LargeFile+bufferOverhead
 	if large {
-		unused, room = &p.large, LargestPart+bufferOverhead
+		unused, capacity = &p.large, LargestPart+bufferOverhead
 	}
 
 	if n := len(*unused); n > 0 {
@@ -110,8 +110,8 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 		packs:    p,
 		freeList: unused,
 		keyHash:  hmac.New(sha256.New, p.secret),
-		sealed:   newBuffer(room),
-		plain:    newBuffer(room),
+		sealed:   newBuffer(capacity),
+		plain:    newBuffer(capacity),
 	}
 }
 
@@ -188,12 +188,12 @@ func (c *contentBuffer) decompress(info content.Info, from []byte) ([]byte, erro
 		return zstdDecoder().DecodeAll(from[headerSize:], c.plain.AvailableBuffer())
 	}
 
-	by := compression.ByHeaderID[info.CompressionHeaderID]
-	if by == nil {
+	compressor := compression.ByHeaderID[info.CompressionHeaderID]
+	if compressor == nil {
 		return nil, fmt.Errorf("unknown compression %x", info.CompressionHeaderID)
 	}
 
-	err := by.Decompress(&c.plain, bytes.NewReader(from), true)
+	err := compressor.Decompress(&c.plain, bytes.NewReader(from), true)
 	return c.plain.Bytes(), err
 }
 

@@ -35,40 +35,40 @@ const LargeFile = 1 << 20
 // Reserve waits for a place for a file of the given size. The caller must call the returned function
 // after reading it. Each large file needs several times the size of a part in memory, whereas
 // waiting for small files costs only time.
-func (f *Reader) Reserve(size int64) (leave func()) {
+func (reader *Reader) Reserve(size int64) (release func()) {
 	if size < LargeFile {
 		return func() {}
 	}
-	f.largeSlots <- struct{}{}
-	return func() { <-f.largeSlots }
+	reader.largeSlots <- struct{}{}
+	return func() { <-reader.largeSlots }
 }
 
 // Open opens the content of a file. kopia stores a large file in parts.
-func (f *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
+func (reader *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
 	list, ok := id.IndexObjectID()
 	if !ok {
-		part, zipped, ok := id.ContentID()
-		if ok && !zipped && !part.HasPrefix() && f.packs != nil {
-			return f.packs.open(ctx, part)
+		part, compressed, ok := id.ContentID()
+		if ok && !compressed && !part.HasPrefix() && reader.packs != nil {
+			return reader.packs.open(ctx, part)
 		}
-		return f.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
+		return reader.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
 
-	parts, err := f.readPartList(ctx, list)
+	parts, err := reader.readPartList(ctx, list)
 	if err != nil {
 		return nil, err
 	}
 
 	return &multipartReader{
 		ctx:    ctx,
-		reader: f,
+		reader: reader,
 		parts:  parts,
 	}, nil
 }
 
 // readPartList reads the list of the parts of a large file.
-func (f *Reader) readPartList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
-	r, err := f.Open(ctx, id) // a very long list has parts itself
+func (reader *Reader) readPartList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
+	r, err := reader.Open(ctx, id) // a very long list has parts itself
 	if err != nil {
 		return nil, err
 	}
@@ -115,24 +115,24 @@ func (c *multipartReader) Read(p []byte) (n int, err error) {
 }
 
 // WriteTo implements [io.WriterTo]. It saves copying the parts to a buffer.
-func (c *multipartReader) WriteTo(w io.Writer) (all int64, err error) {
+func (c *multipartReader) WriteTo(w io.Writer) (total int64, err error) {
 	for err == nil && (c.part != nil || len(c.parts) > 0) {
 		if c.part == nil {
 			if err := c.openNextPart(); err != nil {
-				return all, err
+				return total, err
 			}
 		}
 
 		var n int64
 		n, err = io.Copy(w, c.part)
-		all += n
+		total += n
 		c.remaining -= n
 		if err == nil {
 			err = c.closePart()
 		}
 	}
 
-	return all, err
+	return total, err
 }
 
 // openNextPart opens the next part.

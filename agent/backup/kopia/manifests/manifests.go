@@ -89,9 +89,9 @@ func OfSource(ctx context.Context, rep repo.Repository, info snapshot.SourceInfo
 	return loadAll(ctx, rep, ids)
 }
 
-func listIDs(ctx context.Context, rep repo.Repository, of *snapshot.SourceInfo) ([]manifest.ID, error) {
+func listIDs(ctx context.Context, rep repo.Repository, source *snapshot.SourceInfo) ([]manifest.ID, error) {
 	return provider.Retry(ctx, func() ([]manifest.ID, error) {
-		ids, err := snapshot.ListSnapshotManifests(ctx, rep, of, nil)
+		ids, err := snapshot.ListSnapshotManifests(ctx, rep, source, nil)
 		return ids, provider.ClassifyRead(err)
 	})
 }

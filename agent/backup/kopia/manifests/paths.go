@@ -24,8 +24,8 @@ func SetSourcePaths(tags map[string]string, paths []string) error {
 		return nil // the source is a command
 	}
 
-	text, err := json.Marshal(paths)
-	tags[tagSource] = string(text)
+	encoded, err := json.Marshal(paths)
+	tags[tagSource] = string(encoded)
 	return err
 }
 
@@ -68,10 +68,10 @@ func Locate(
 	m *snapshot.Manifest,
 	at string,
 ) (entry *tree.Entry, inside string, err error) {
-	for _, way := range CandidatePaths(m, at) {
-		entry, missing := tree.Find(ctx, rep, tree.Root(m), way)
+	for _, candidate := range CandidatePaths(m, at) {
+		entry, missing := tree.Find(ctx, rep, tree.Root(m), candidate)
 		if !errors.Is(missing, backup.ErrNotFound) {
-			return entry, way, missing
+			return entry, candidate, missing
 		}
 		err = cmp.Or(err, missing) // the first error contains the path as the caller gave it
 	}

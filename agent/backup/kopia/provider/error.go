@@ -11,15 +11,15 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/panics"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 	"github.com/kopia/kopia/snapshot"
 )
 
-// known are the errors that need no classification.
-var known = [...]error{
+// classifiedErrors are the errors that need no classification.
+var classifiedErrors = [...]error{
 	backup.ErrExists, backup.ErrNoRepository, backup.ErrCanceled, backup.ErrQuota, backup.ErrForbidden,
 	backup.ErrUnavailable, backup.ErrWrongKey, backup.ErrCorrupt, backup.ErrLeaseLost, backup.ErrFenced,
 	backup.ErrSource, backup.ErrTarget, backup.ErrNotFound, backup.ErrClock, backup.ErrDisk,
@@ -31,32 +31,32 @@ func Classify(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, wire.ErrQuota) { // it does not matter which blob was refused
-		return fmt.Errorf("%w: %w", backup.ErrQuota, wire.ErrQuota)
+	if errors.Is(err, blob.ErrQuota) { // it does not matter which blob was refused
+		return fmt.Errorf("%w: %w", backup.ErrQuota, blob.ErrQuota)
 	}
 
-	for _, k := range known {
+	for _, k := range classifiedErrors {
 		if errors.Is(err, k) {
 			return err
 		}
 	}
 
-	as := func(meaning error) error { return fmt.Errorf("%w: %w", meaning, err) }
+	wrap := func(meaning error) error { return fmt.Errorf("%w: %w", meaning, err) }
 	switch {
-	case OfDisk(err):
-		return as(backup.ErrDisk)
-	case errors.Is(err, wire.ErrNoRoom):
-		return as(backup.ErrQuota)
-	case errors.Is(err, wire.ErrForbidden):
-		return as(backup.ErrForbidden)
-	case errors.Is(err, wire.ErrUnavailable):
-		return as(backup.ErrUnavailable)
+	case IsDiskError(err):
+		return wrap(backup.ErrDisk)
+	case errors.Is(err, blob.ErrNoRoom):
+		return wrap(backup.ErrQuota)
+	case errors.Is(err, blob.ErrForbidden):
+		return wrap(backup.ErrForbidden)
+	case errors.Is(err, blob.ErrUnavailable):
+		return wrap(backup.ErrUnavailable)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return as(backup.ErrCanceled)
+		return wrap(backup.ErrCanceled)
 	case errors.Is(err, format.ErrInvalidPassword):
-		return as(backup.ErrWrongKey)
+		return wrap(backup.ErrWrongKey)
 	case errors.Is(err, snapshot.ErrSnapshotNotFound):
-		return as(backup.ErrNotFound)
+		return wrap(backup.ErrNotFound)
 	}
 
 	return err
@@ -70,45 +70,45 @@ func ClassifyRead(err error) error {
 	}
 
 	err = Classify(err)
-	if err == nil || errors.Is(err, wire.ErrInvalid) {
+	if err == nil || errors.Is(err, blob.ErrInvalid) {
 		return err
 	}
 
-	for _, k := range known {
+	for _, k := range classifiedErrors {
 		if errors.Is(err, k) {
 			return err
 		}
 	}
 
-	if saysDisk(err) {
+	if mentionsDiskError(err) {
 		return fmt.Errorf("%w: %w", backup.ErrDisk, err)
 	}
 
 	return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 }
 
-// ofKopia wraps an error of the storage in the one that kopia checks for.
-func ofKopia(err error) error {
+// toKopiaError wraps an error of the storage in the one that kopia checks for.
+func toKopiaError(err error) error {
 	switch {
-	case errors.Is(err, wire.ErrMissing):
-		return fmt.Errorf("%w: %w", kblob.ErrBlobNotFound, err)
-	case errors.Is(err, wire.ErrExists):
-		return fmt.Errorf("%w: %w", kblob.ErrBlobAlreadyExists, err)
-	case errors.Is(err, wire.ErrRange):
-		return fmt.Errorf("%w: %w", kblob.ErrInvalidRange, err)
+	case errors.Is(err, blob.ErrMissing):
+		return fmt.Errorf("%w: %w", kopiablob.ErrBlobNotFound, err)
+	case errors.Is(err, blob.ErrExists):
+		return fmt.Errorf("%w: %w", kopiablob.ErrBlobAlreadyExists, err)
+	case errors.Is(err, blob.ErrRange):
+		return fmt.Errorf("%w: %w", kopiablob.ErrInvalidRange, err)
 	}
 
 	return err
 }
 
-// OfDisk reports whether an error comes from writing to this node's own disk. Errors of the
+// IsDiskError reports whether an error comes from writing to this node's own disk. Errors of the
 // storage have their own types, and sources are only read.
-func OfDisk(err error) bool {
+func IsDiskError(err error) bool {
 	return slices.ContainsFunc(diskErrors, func(e error) bool { return errors.Is(err, e) })
 }
 
-// saysDisk does the same for errors of which kopia has kept only the text.
-func saysDisk(err error) bool {
+// mentionsDiskError does the same for errors of which kopia has kept only the text.
+func mentionsDiskError(err error) bool {
 	return slices.ContainsFunc(diskErrors, func(e error) bool { return strings.Contains(err.Error(), e.Error()) })
 }
 

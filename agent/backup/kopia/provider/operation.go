@@ -10,7 +10,7 @@ import (
 	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/panics"
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 )
 
 // Operation is an operation on a repository. It is stored in the context, which kopia passes to
@@ -18,14 +18,14 @@ import (
 type Operation struct {
 	lease     backup.Lease      // only for operations that may delete
 	dropCache func(cause error) // see UseCache
-	cut       context.CancelCauseFunc
+	cancel    context.CancelCauseFunc
 
-	mu      sync.Mutex
-	stops   []func() // ask the parts of the operation to stop soon
-	failure error
-	asked   bool // whether they were asked
-	young   int64
-	gone    int64
+	mu            sync.Mutex
+	stops         []func() // ask the parts of the operation to stop soon
+	failure       error
+	stopRequested bool // whether they were asked
+	youngBlobs    int64
+	deletedBlobs  int64
 }
 
 type operationKey struct{}
@@ -35,13 +35,13 @@ type operationKey struct{}
 // period first. The caller must call the returned function at the end.
 func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation, context.Context, func()) {
 	o := &Operation{}
-	inner := wire.WithFence(context.WithoutCancel(ctx), wire.Fence(r.Fence))
-	inner, o.cut = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
+	inner := blob.WithFence(context.WithoutCancel(ctx), blob.Fence(r.Fence))
+	inner, o.cancel = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
 	done := make(chan struct{})
 	var watcher sync.WaitGroup
 
 	watcher.Go(func() {
-		defer panics.Recover(o.cut)
+		defer panics.Recover(o.cancel)
 
 		select {
 		case <-done:
@@ -50,7 +50,7 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 		}
 
 		// After its order was withdrawn, an operation may not save anything.
-		if o.ask() && !errors.Is(context.Cause(ctx), agent.ErrWithdrawn) {
+		if o.requestStop() && !errors.Is(context.Cause(ctx), agent.ErrWithdrawn) {
 			timer := time.NewTimer(grace)
 			defer timer.Stop()
 			select {
@@ -60,13 +60,13 @@ func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation,
 			}
 		}
 
-		o.cut(fmt.Errorf("%w: %w", backup.ErrCanceled, context.Cause(ctx)))
+		o.cancel(fmt.Errorf("%w: %w", backup.ErrCanceled, context.Cause(ctx)))
 	})
 
 	return o, inner, func() {
 		close(done)
 		watcher.Wait()
-		o.cut(nil)
+		o.cancel(nil)
 	}
 }
 
@@ -75,7 +75,7 @@ func OperationOf(ctx context.Context) *Operation {
 	if o, ok := ctx.Value(operationKey{}).(*Operation); ok {
 		return o
 	}
-	return &Operation{cut: func(error) {}}
+	return &Operation{cancel: func(error) {}}
 }
 
 // OnStop adds a function that asks a part of the operation to stop soon. If the operation is
@@ -83,18 +83,18 @@ func OperationOf(ctx context.Context) *Operation {
 func (o *Operation) OnStop(stop func()) {
 	o.mu.Lock()
 	o.stops = append(o.stops, stop)
-	asked := o.asked
+	requested := o.stopRequested
 	o.mu.Unlock()
 
-	if asked {
+	if requested {
 		stop()
 	}
 }
 
-// ask asks all parts to stop soon and reports whether there were any.
-func (o *Operation) ask() bool {
+// requestStop asks all parts to stop soon and reports whether there were any.
+func (o *Operation) requestStop() bool {
 	o.mu.Lock()
-	o.asked = true
+	o.stopRequested = true
 	stops := o.stops
 	o.mu.Unlock()
 
@@ -109,7 +109,7 @@ func (o *Operation) ask() bool {
 func (o *Operation) Stopping() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.asked
+	return o.stopRequested
 }
 
 // Fail aborts the operation after a write error. Otherwise kopia would continue reading.
@@ -121,13 +121,13 @@ func (o *Operation) Fail(err error) {
 	}
 
 	o.mu.Unlock()
-	o.ask()
-	o.cut(err)
+	o.requestStop()
+	o.cancel(err)
 }
 
-// note aborts the operation if a read failed with an error that would occur again.
-func (o *Operation) note(err error) {
-	if err != nil && (wire.Final(err) || errors.Is(err, wire.ErrUnavailable)) {
+// failIfPermanent aborts the operation if a read failed with an error that would occur again.
+func (o *Operation) failIfPermanent(err error) {
+	if err != nil && (blob.Final(err) || errors.Is(err, blob.ErrUnavailable)) {
 		o.Fail(err)
 	}
 }
@@ -149,7 +149,7 @@ func (o *Operation) UseLease(l backup.Lease) error {
 // mayDelete returns an error unless the operation holds the lease. Marker blobs may be deleted
 // without it.
 func (o *Operation) mayDelete(name string) error {
-	if wire.Ephemeral(name) && o.lease == nil {
+	if blob.Ephemeral(name) && o.lease == nil {
 		return nil
 	}
 	if o.lease == nil {
@@ -165,27 +165,27 @@ func (o *Operation) mayDelete(name string) error {
 	return nil
 }
 
-// deleted counts deleted blobs except markers.
-func (o *Operation) deleted(name string) {
+// countDeleted counts deleted blobs except markers.
+func (o *Operation) countDeleted(name string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !wire.Ephemeral(name) {
-		o.gone++
+	if !blob.Ephemeral(name) {
+		o.deletedBlobs++
 	}
 }
 
-// kept counts blobs that were too young to be deleted.
-func (o *Operation) kept() {
+// countTooYoung counts blobs that were too young to be deleted.
+func (o *Operation) countTooYoung() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.young++
+	o.youngBlobs++
 }
 
 // Deletions returns the number of deleted blobs and of those that were too young.
-func (o *Operation) Deletions() (gone, young int64) {
+func (o *Operation) Deletions() (deleted, young int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.gone, o.young
+	return o.deletedBlobs, o.youngBlobs
 }
 
 // UseCache tells the operation how to delete the cached data of its repository; nil if there is

@@ -9,22 +9,22 @@ import (
 	"strings"
 	"sync"
 
-	wire "bcm/agent/storage/blob"
+	"bcm/agent/storage/blob"
 )
 
 const segmentSize = 1 << 20
 
-// segments reads packs in aligned segments and caches the last ones. A restore of small files
+// segmentCache reads packs in aligned segments and caches the last ones. A restore of small files
 // makes thousands of reads of a few kilobytes, most of them next to each other. Fetching each
 // on its own costs the storage eight times as much work. Packs never change, so cached segments
 // are always valid.
-type segments struct {
-	client *wire.Client
-	most   int // maximum number of cached segments
+type segmentCache struct {
+	client   *blob.Client
+	capacity int // maximum number of cached segments
 
 	mu     sync.Mutex
-	last   *list.List // of *segment, most recently used first
-	at     map[segmentID]*list.Element
+	lru    *list.List // of *segment, most recently used first
+	byID   map[segmentID]*list.Element
 	unused [][]byte // memory of former segments, for the next ones
 }
 
@@ -46,34 +46,34 @@ type segment struct {
 	cached bool
 }
 
-func newSegments(c *wire.Client, most int) *segments {
-	return &segments{
-		client: c,
-		most:   most,
-		last:   list.New(),
-		at:     map[segmentID]*list.Element{},
+func newSegmentCache(c *blob.Client, capacity int) *segmentCache {
+	return &segmentCache{
+		client:   c,
+		capacity: capacity,
+		lru:      list.New(),
+		byID:     map[segmentID]*list.Element{},
 	}
 }
 
-// want reports whether a read should use segments: it must be of a pack with data or
+// handles reports whether a read should use segments: it must be of a pack with data or
 // directories and no larger than a segment.
-func (s *segments) want(name string, length int64) bool {
+func (s *segmentCache) handles(name string, length int64) bool {
 	return (strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q")) && length > 0 && length <= segmentSize
 }
 
-// forget empties the cache, so that the next reads return what the storage has now.
-func (s *segments) forget() {
+// clear empties the cache, so that the next reads return what the storage has now.
+func (s *segmentCache) clear() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.last.Len() > 0 {
-		s.drop(s.last.Back())
+	for s.lru.Len() > 0 {
+		s.drop(s.lru.Back())
 	}
 }
 
 // get writes a range of a pack to w.
-func (s *segments) get(ctx context.Context, name string, offset, length int64, w wire.Sink) error {
+func (s *segmentCache) get(ctx context.Context, name string, offset, length int64, w blob.Sink) error {
 	if offset < 0 {
-		return fmt.Errorf("read pack %s: %w: offset %d", name, wire.ErrRange, offset)
+		return fmt.Errorf("read pack %s: %w: offset %d", name, blob.ErrRange, offset)
 	}
 
 	w.Reset()
@@ -92,7 +92,7 @@ func (s *segments) get(ctx context.Context, name string, offset, length int64, w
 
 // copy writes the part of a segment that begins at from, at most length bytes, and returns its
 // size.
-func (s *segments) copy(ctx context.Context, id segmentID, from, length int64, w io.Writer) (int64, error) {
+func (s *segmentCache) copy(ctx context.Context, id segmentID, from, length int64, w io.Writer) (int64, error) {
 	seg, err := s.segment(ctx, id)
 	if err != nil {
 		return 0, err
@@ -100,7 +100,7 @@ func (s *segments) copy(ctx context.Context, id segmentID, from, length int64, w
 	defer s.release(seg)
 
 	if from >= int64(len(seg.data)) {
-		return 0, fmt.Errorf("read pack %s: %w: it ends before %d", id.blob, wire.ErrRange, id.index*segmentSize+from)
+		return 0, fmt.Errorf("read pack %s: %w: it ends before %d", id.blob, blob.ErrRange, id.index*segmentSize+from)
 	}
 
 	n, err := w.Write(seg.data[from:min(from+length, int64(len(seg.data)))])
@@ -109,10 +109,10 @@ func (s *segments) copy(ctx context.Context, id segmentID, from, length int64, w
 
 // segment returns a segment, which the caller must release. If several callers need the same one,
 // only one of them fetches it.
-func (s *segments) segment(ctx context.Context, id segmentID) (*segment, error) {
+func (s *segmentCache) segment(ctx context.Context, id segmentID) (*segment, error) {
 	for {
-		seg, mine := s.claim(id)
-		if mine {
+		seg, mustFetch := s.claim(id)
+		if mustFetch {
 			s.fetch(ctx, seg)
 		}
 
@@ -128,7 +128,7 @@ func (s *segments) segment(ctx context.Context, id segmentID) (*segment, error) 
 		}
 
 		s.release(seg)
-		if mine {
+		if mustFetch {
 			return nil, seg.err
 		}
 		// The other caller may have failed because its context ended, so try again.
@@ -136,12 +136,12 @@ func (s *segments) segment(ctx context.Context, id segmentID) (*segment, error) 
 }
 
 // claim returns the segment and whether the caller has to fetch it.
-func (s *segments) claim(id segmentID) (seg *segment, mine bool) {
+func (s *segmentCache) claim(id segmentID) (seg *segment, mustFetch bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if e, ok := s.at[id]; ok {
-		s.last.MoveToFront(e)
+	if e, ok := s.byID[id]; ok {
+		s.lru.MoveToFront(e)
 		seg = e.Value.(*segment)
 		seg.users++
 		return seg, false
@@ -154,9 +154,9 @@ func (s *segments) claim(id segmentID) (seg *segment, mine bool) {
 		cached: true,
 	}
 
-	s.at[id] = s.last.PushFront(seg)
-	for s.last.Len() > s.most {
-		s.drop(s.last.Back())
+	s.byID[id] = s.lru.PushFront(seg)
+	for s.lru.Len() > s.capacity {
+		s.drop(s.lru.Back())
 	}
 
 	if n := len(s.unused); n > 0 {
@@ -167,16 +167,16 @@ func (s *segments) claim(id segmentID) (seg *segment, mine bool) {
 }
 
 // drop removes a segment from the cache. The caller holds the lock.
-func (s *segments) drop(e *list.Element) {
+func (s *segmentCache) drop(e *list.Element) {
 	seg := e.Value.(*segment)
-	s.last.Remove(e)
-	delete(s.at, seg.id)
+	s.lru.Remove(e)
+	delete(s.byID, seg.id)
 	seg.cached = false
 	s.reuse(seg)
 }
 
 // release ends the use of a segment by one caller.
-func (s *segments) release(seg *segment) {
+func (s *segmentCache) release(seg *segment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seg.users--
@@ -185,17 +185,17 @@ func (s *segments) release(seg *segment) {
 
 // reuse keeps the memory of a segment for others once nobody can read it any more. The caller
 // holds the lock.
-func (s *segments) reuse(seg *segment) {
+func (s *segmentCache) reuse(seg *segment) {
 	if seg.users == 0 && !seg.cached && seg.data != nil {
 		s.unused = append(s.unused, seg.data[:0])
 		seg.data = nil
 	}
 }
 
-func (s *segments) fetch(ctx context.Context, seg *segment) {
+func (s *segmentCache) fetch(ctx context.Context, seg *segment) {
 	defer close(seg.done)
 
-	buf := &growing{*bytes.NewBuffer(seg.data)}
+	buf := &sinkBuffer{*bytes.NewBuffer(seg.data)}
 	buf.Grow(segmentSize + bytes.MinRead) // otherwise it would grow once more to find the end
 	_, seg.err = s.client.GetUpTo(ctx, seg.id.blob, seg.id.index*segmentSize, segmentSize, buf)
 	seg.data = buf.Bytes()
@@ -206,16 +206,16 @@ func (s *segments) fetch(ctx context.Context, seg *segment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	e, ok := s.at[seg.id]
+	e, ok := s.byID[seg.id]
 	if ok && e.Value.(*segment) == seg {
 		s.drop(e)
 	}
 }
 
-// growing is a buffer that implements the client's Sink.
-type growing struct{ bytes.Buffer }
+// sinkBuffer is a buffer that implements the client's Sink.
+type sinkBuffer struct{ bytes.Buffer }
 
 var (
-	_ wire.Sink = (*growing)(nil)
-	_ io.Writer = (*growing)(nil)
+	_ blob.Sink = (*sinkBuffer)(nil)
+	_ io.Writer = (*sinkBuffer)(nil)
 )

@@ -65,7 +65,7 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 // writeHardLink restores one name as a link to the original, which has the content from the backup.
 // If there is no original yet, or the link fails, this name becomes the original.
 func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
-	if original.In != nil {
+	if original.Target != nil {
 		done, err := r.link(ctx, j, *original, w)
 		if done || err != nil {
 			return err
@@ -78,7 +78,7 @@ func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Na
 		return err
 	}
 
-	name := (target.Name{In: j.dest, Path: rel})
+	name := (target.Name{Target: j.dest, Path: rel})
 	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}
@@ -99,7 +99,7 @@ func (r *restorer) link(ctx context.Context, j job, original target.Name, w *tar
 		return false, err
 	}
 
-	name := target.Name{In: j.dest, Path: rel}
+	name := target.Name{Target: j.dest, Path: rel}
 	switch {
 	case kind == fsm.SkippedFile, original.SameFile(name):
 	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
@@ -117,7 +117,7 @@ func (r *restorer) link(ctx context.Context, j job, original target.Name, w *tar
 
 // hasContent reports whether a file with the right size and time also has the right content.
 func (r *restorer) hasContent(ctx context.Context, j job, name target.Name) bool {
-	if !j.entry.Mode().IsRegular() || name.Check(r.targetFile(j, "").Same) {
+	if !j.entry.Mode().IsRegular() || name.Check(r.targetFile(j, "").HasContent) {
 		return true
 	}
 

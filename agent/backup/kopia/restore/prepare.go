@@ -143,7 +143,7 @@ func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 func (r *restorer) cleanUp(
 	ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection,
 ) map[string]bool {
-	if r.cleanup == nil || dir.Alone {
+	if r.cleanup == nil || dir.New {
 		return nil
 	}
 

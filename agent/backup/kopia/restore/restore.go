@@ -111,9 +111,9 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 		Attributes: &e.Attributes,
 		Virtual:    e.Name == tree.VirtualRoot,
 		Empty:      e.Mode().IsDir() && files+others == 1,
-		Alone:      j.inNewDir,
-		First:      j.firstLink,
-		Same: func(content io.Reader) bool { // compares the IDs, without downloading anything
+		InNewDir:   j.inNewDir,
+		FirstLink:  j.firstLink,
+		HasContent: func(content io.Reader) bool { // compares the IDs, without downloading anything
 			id, err := r.identify(content)
 			return err == nil && id == e.ObjectID
 		},
@@ -121,10 +121,10 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 }
 
 // run restores all parts and compares the result with the expected number of entries.
-func (r *restorer) run(ctx context.Context, all []restorePart, writers int) error {
+func (r *restorer) run(ctx context.Context, parts []restorePart, writers int) error {
 	var expected int64
-	for _, l := range all {
-		files, others, bytes := l.selection.Size()
+	for _, part := range parts {
+		files, others, bytes := part.selection.Size()
 		r.meter.AddTotal(files, bytes)
 		expected += files + others
 	}
@@ -137,7 +137,7 @@ func (r *restorer) run(ctx context.Context, all []restorePart, writers int) erro
 		writing.Go(func() { r.runWriter(ctx, abort) })
 	}
 
-	targets, err := r.walkAll(ctx, all)
+	targets, err := r.walkAll(ctx, parts)
 	close(r.queue)
 	writing.Wait()
 
@@ -160,8 +160,8 @@ func (r *restorer) run(ctx context.Context, all []restorePart, writers int) erro
 	}
 
 	err = r.checkComplete(expected)
-	if text := r.omissions.String(); text != "" {
-		r.problems.Add(".", text)
+	if message := r.omissions.String(); message != "" {
+		r.problems.Add(".", message)
 	}
 	if names := r.owners.Unknown(); len(names) > 0 {
 		r.problems.Add(".", "these owners are unknown on this node and keep their numbers: "+strings.Join(names, ", "))
@@ -180,4 +180,4 @@ func (r *restorer) finishDirs() {
 }
 
 // displayPath returns the path for messages.
-func (j job) displayPath() string { return j.dest.Shown(j.rel) }
+func (j job) displayPath() string { return j.dest.DisplayPath(j.rel) }

@@ -76,14 +76,14 @@ func partsByOrigin(
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
 		}
 
-		to, one := t, restorePart{selection: p, snapshotPath: name}
+		to, part := t, restorePart{selection: p, snapshotPath: name}
 		to.Dir = paths[i]
 		if p.Entry.Type != snapshot.EntryTypeDirectory {
-			to.Dir, one.name = filepath.Split(filepath.Clean(paths[i]))
+			to.Dir, part.name = filepath.Split(filepath.Clean(paths[i]))
 		}
 
-		one.dest = to
-		found = append(found, one)
+		part.dest = to
+		found = append(found, part)
 	}
 
 	return found, nil

@@ -68,11 +68,11 @@ func (r *restorer) recordSubtreeFailure(j job, p *tree.Selection, err error) {
 func (r *restorer) checkComplete(expected int64) error {
 	s := r.stats()
 	if s.Failed > 0 {
-		what := backup.ErrTarget
+		cause := backup.ErrTarget
 		if r.corrupt.Load() > 0 {
-			what = backup.ErrCorrupt
+			cause = backup.ErrCorrupt
 		}
-		return fmt.Errorf("%w: %d of %d were not restored, the first: %s", what, s.Failed, expected, s.Problems[0])
+		return fmt.Errorf("%w: %d of %d were not restored, the first: %s", cause, s.Failed, expected, s.Problems[0])
 	}
 
 	if got := s.Files + s.Dirs + s.Links + s.Skipped + s.Same + r.omitted.Load(); got != expected {

@@ -16,23 +16,23 @@ import (
 
 // walkAll creates the directories and queues their content. The caller must close the returned
 // targets.
-func (r *restorer) walkAll(ctx context.Context, all []restorePart) (targets []*target.Target, err error) {
-	for _, l := range all {
-		l = r.followSourceLink(l)
-		out, err := r.openTarget(l)
+func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []*target.Target, err error) {
+	for _, part := range parts {
+		part = r.followSourceLink(part)
+		out, err := r.openTarget(part)
 		if err != nil {
 			return targets, err
 		}
 
 		targets = append(targets, out)
-		if l.selection.Entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkDir(ctx, l.selection, job{
-				entry: l.selection.Entry,
+		if part.selection.Entry.Type == snapshot.EntryTypeDirectory {
+			err = r.walkDir(ctx, part.selection, job{
+				entry: part.selection.Entry,
 				dest:  out,
 				rel:   ".",
 			})
 		} else {
-			err = r.enqueueSingle(ctx, l, out)
+			err = r.enqueueSingle(ctx, part, out)
 		}
 
 		if err != nil {
@@ -44,17 +44,17 @@ func (r *restorer) walkAll(ctx context.Context, all []restorePart) (targets []*t
 }
 
 // enqueueSingle queues a single file or link.
-func (r *restorer) enqueueSingle(ctx context.Context, l restorePart, out *target.Target) error {
-	name := l.name
+func (r *restorer) enqueueSingle(ctx context.Context, part restorePart, out *target.Target) error {
+	name := part.name
 	if name == "" {
 		var err error
-		if name, err = tree.DiskName(l.selection.Entry.Name); err != nil {
+		if name, err = tree.DiskName(part.selection.Entry.Name); err != nil {
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 	}
 
 	return r.enqueue(ctx, job{
-		entry: l.selection.Entry,
+		entry: part.selection.Entry,
 		dest:  out,
 		rel:   name,
 	})
@@ -63,7 +63,7 @@ func (r *restorer) enqueueSingle(ctx context.Context, l restorePart, out *target
 // walkDir creates a directory and the selected ones below it, and queues their content. It
 // returns an error only if the whole restore has to stop.
 func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) error {
-	made, err := dir.dest.MakeDir(r.targetFile(dir, ""), p.Whole())
+	created, err := dir.dest.MakeDir(r.targetFile(dir, ""), p.Whole())
 	files, others, _ := p.Size()
 	if errors.Is(err, target.ErrOwnData) && files+others == 1 {
 		r.dirs.Add(1) // the backup left its content out
@@ -75,8 +75,8 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		return nil
 	}
 
-	dir.rel = made.Path
-	if made.Replaced {
+	dir.rel = created.Path
+	if created.Replaced {
 		r.changes.Add(fsm.ReplacedFile, dir.displayPath(), 1)
 	}
 
@@ -91,8 +91,8 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	}
 
 	r.dirs.Add(1)
-	r.pendingDirs = append(r.pendingDirs, pendingDir{dir, made})
-	vacated := r.cleanUp(ctx, made, p, parts)
+	r.pendingDirs = append(r.pendingDirs, pendingDir{dir, created})
+	vacated := r.cleanUp(ctx, created, p, parts)
 	seen := make(map[string]bool, len(parts))
 	for _, part := range parts {
 		name, err := tree.DiskName(part.Entry.Name)
@@ -105,7 +105,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 			entry:    part.Entry,
 			dest:     dir.dest,
 			rel:      path.Join(dir.rel, name),
-			inNewDir: made.Alone || vacated[name],
+			inNewDir: created.New || vacated[name],
 		}
 
 		if err != nil {

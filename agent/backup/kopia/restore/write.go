@@ -59,9 +59,9 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker) (k
 	j.rel, f.Path = rel, rel
 	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dryRun {
 		err := r.download(ctx, j, f, w)
-		what := j.optionalKind()
-		if what != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
-			r.omissions.Add(what, rel)
+		optionalKind := j.optionalKind()
+		if optionalKind != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
+			r.omissions.Add(optionalKind, rel)
 			r.omitted.Add(1)
 			r.meter.Done(1, 0)
 			return fsm.SkippedFile, rel, nil
@@ -136,7 +136,7 @@ func (c classifyingReader) Read(p []byte) (int, error) {
 
 // isFatal reports whether an error would occur for all other files, too.
 func isFatal(err error) bool {
-	return provider.OfDisk(err) ||
+	return provider.IsDiskError(err) ||
 		errors.Is(err, backup.ErrForbidden) ||
 		errors.Is(err, backup.ErrUnavailable) ||
 		errors.Is(err, backup.ErrCanceled)

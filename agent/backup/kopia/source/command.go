@@ -39,7 +39,7 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 			modified: now,
 		},
 		open: func(ctx context.Context) (io.ReadCloser, error) {
-			return startCommand(ctx, s, runner, r.tell, r.Warn)
+			return startCommand(ctx, s, runner, r.addNotes, r.Warn)
 		},
 	}
 
@@ -60,7 +60,7 @@ type command struct {
 	out    *stdout.Reader
 	exit   func() error // waits for the command
 	warn   func(reason string)
-	wrote  *backup.Tail // standard error
+	stderr *backup.Tail // standard error
 	log    func(lines []string)
 	kill   func()
 	ended  bool
@@ -81,13 +81,13 @@ func startCommand(
 		return err
 	}
 
-	cmd, err := prepare(ctx, s, runner)
+	cmd, err := newCommand(ctx, s, runner)
 	if err != nil {
 		return nil, fail(err)
 	}
 
-	wrote := runner.Tail()
-	cmd.Stderr = wrote
+	stderr := runner.Tail()
+	cmd.Stderr = stderr
 
 	// Use our own pipe: that of exec.Cmd is closed by Wait before everything was read.
 	out, in, err := os.Pipe()
@@ -104,14 +104,14 @@ func startCommand(
 	}
 
 	c := &command{
-		op:    op,
-		cmd:   cmd,
-		out:   stdout.NewReader(ctx, out, cmd.Exited),
-		exit:  sync.OnceValue(cmd.Wait),
-		warn:  func(reason string) { warn(s.Name, reason) },
-		wrote: wrote,
-		log:   log,
-		kill:  kill,
+		op:     op,
+		cmd:    cmd,
+		out:    stdout.NewReader(ctx, out, cmd.Exited),
+		exit:   sync.OnceValue(cmd.Wait),
+		warn:   func(reason string) { warn(s.Name, reason) },
+		stderr: stderr,
+		log:    log,
+		kill:   kill,
 	}
 
 	go func() { _ = c.exit() }() // wait gets the same result
@@ -119,7 +119,7 @@ func startCommand(
 	return c, nil
 }
 
-func prepare(ctx context.Context, s backup.Source, runner backup.Runner) (*backup.Command, error) {
+func newCommand(ctx context.Context, s backup.Source, runner backup.Runner) (*backup.Command, error) {
 	if s.Shell {
 		return runner.Script(ctx, s.Command[0])
 	}
@@ -151,13 +151,13 @@ func (c *command) wait() error {
 
 	c.ended = true
 	err := c.exit()
-	c.log(c.cmd.Lines(c.wrote))
-	c.tellLeftover()
+	c.log(c.cmd.Lines(c.stderr))
+	c.reportLeftover()
 
 	if err != nil && c.op.Stopping() {
 		c.result = fmt.Errorf("%w: command %s: %w", backup.ErrCanceled, c.cmd.Name, err)
 	} else if err != nil {
-		text := strings.TrimSpace(c.wrote.String())
+		text := strings.TrimSpace(c.stderr.String())
 		if text != "" {
 			text = ": " + text
 		}
@@ -169,8 +169,8 @@ func (c *command) wait() error {
 	return c.result
 }
 
-// tellLeftover names the processes that still had the output open when reading it ended.
-func (c *command) tellLeftover() {
+// reportLeftover names the processes that still had the output open when reading it ended.
+func (c *command) reportLeftover() {
 	left := c.out.Leftover()
 	if left == nil {
 		return

@@ -25,9 +25,9 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 		ExcludeSnapshots: given.ExcludeSnapshots,
 	}
 
-	for _, t := range s.tops {
+	for _, t := range s.sourcePaths {
 		name := tree.StoredName(t.name)
-		if s.whole {
+		if s.singleDir {
 			name = "."
 		}
 
@@ -36,8 +36,8 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 			stored := path.Join(name, tree.StoredName(rel))
 			c.Nested = append(c.Nested, stored)
 
-			aboutIt := func(w backup.Warning) bool { return path.Clean(w.Path) == path.Join(t.path, rel) }
-			if slices.ContainsFunc(s.Missing, aboutIt) {
+			isAboutPath := func(w backup.Warning) bool { return path.Clean(w.Path) == path.Join(t.path, rel) }
+			if slices.ContainsFunc(s.Missing, isAboutPath) {
 				c.Skipped = append(c.Skipped, stored)
 			}
 		}
@@ -46,9 +46,9 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 	return c
 }
 
-// noteMount records a directory if it is a mount point.
-func (s *reader) noteMount(d *dirNode) {
-	if d.in == nil || !attributes.IsMount(int(d.fd.Fd()), d.disk) {
+// recordMount records a directory if it is a mount point.
+func (s *reader) recordMount(d *dirNode) {
+	if d.parent == nil || !attributes.IsMount(int(d.fd.Fd()), d.diskName) {
 		return
 	}
 
@@ -113,7 +113,7 @@ func NewScope(c *attributes.Coverage) (*Scope, error) {
 // CheckLinks returns an error if a directory on this host is reached through a link, unless the
 // backup has followed the same link.
 func (s *Scope) CheckLinks(dir string) error {
-	to := resolved(dir)
+	to := resolveLinks(dir)
 	followed := func(root exclude.Root) bool { return root.Path == dir && slices.Contains(root.Aliases, to) }
 	if to == dir || slices.ContainsFunc(s.coverage.Roots, followed) {
 		return nil
@@ -133,10 +133,10 @@ func (s *Scope) LinkedFile(link string) (file string, ok bool) {
 			break
 		}
 		if !path.IsAbs(to) {
-			to = path.Join(resolved(path.Dir(file)), to)
+			to = path.Join(resolveLinks(path.Dir(file)), to)
 		}
 
-		file = path.Join(resolved(path.Dir(to)), path.Base(to))
+		file = path.Join(resolveLinks(path.Dir(to)), path.Base(to))
 	}
 
 	followed := func(root exclude.Root) bool { return root.Path == link && slices.Equal(root.Aliases, []string{file}) }
@@ -144,27 +144,29 @@ func (s *Scope) LinkedFile(link string) (file string, ok bool) {
 }
 
 // WasMount reports whether a file system was mounted at a path during the backup.
-func (s *Scope) WasMount(at string) bool { return listed(s.coverage.Mounts, at) }
+func (s *Scope) WasMount(at string) bool { return containsPath(s.coverage.Mounts, at) }
 
 // ReadMount reports whether the backup has read a file system that was mounted at a path. It hasn't
 // read the empty directory that a snapshot has in place of a subvolume.
-func (s *Scope) ReadMount(at string) bool { return s.WasMount(at) && !listed(s.coverage.Skipped, at) }
+func (s *Scope) ReadMount(at string) bool {
+	return s.WasMount(at) && !containsPath(s.coverage.Skipped, at)
+}
 
 // LeftOut reports whether the backup left a path out, or would have if it had existed.
 func (s *Scope) LeftOut(at string, dir bool) bool {
 	top, rel := ".", at
-	if _, whole := s.coverage.Origins["."]; !whole {
+	if _, singleDir := s.coverage.Origins["."]; !singleDir {
 		top, rel, _ = strings.Cut(at, "/")
 	}
 
 	root, ok := s.coverage.Origins[tree.StoredName(top)]
-	if !ok || listed(s.coverage.Skipped, ".") || listed(s.coverage.Skipped, top) {
+	if !ok || containsPath(s.coverage.Skipped, ".") || containsPath(s.coverage.Skipped, top) {
 		return true
 	}
 
 	for rel = path.Clean(rel); rel != "."; rel, dir = path.Dir(rel), true {
 		switch at := path.Join(top, rel); {
-		case listed(s.coverage.Skipped, at):
+		case containsPath(s.coverage.Skipped, at):
 			return true
 		case slices.Contains(s.coverage.Nested, tree.StoredName(at)):
 			return false
@@ -178,8 +180,8 @@ func (s *Scope) LeftOut(at string, dir bool) bool {
 	return false
 }
 
-// listed reports whether a path on disk is in a sorted list of stored paths.
-func listed(sorted []string, at string) bool {
+// containsPath reports whether a path on disk is in a sorted list of stored paths.
+func containsPath(sorted []string, at string) bool {
 	_, found := slices.BinarySearch(sorted, tree.StoredName(at))
 	return found
 }

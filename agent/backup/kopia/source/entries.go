@@ -50,23 +50,23 @@ func (n *node) Close()                      {}
 // or moving directories above it has no effect.
 type diskNode struct {
 	node
-	source *reader
-	in     *dirNode // nil for a source path itself
-	fd     *os.File // the parent directory, open until all of it is done
-	disk   string   // name in that directory
-	stat   unix.Stat_t
+	source   *reader
+	parent   *dirNode // nil for a source path itself
+	fd       *os.File // the parent directory, open until all of it is done
+	diskName string   // name in that directory
+	stat     unix.Stat_t
 }
 
-// within returns the path in the snapshot.
-func (n *diskNode) within() string {
-	if n.in == nil {
+// snapshotPath returns the path in the snapshot.
+func (n *diskNode) snapshotPath() string {
+	if n.parent == nil {
 		return n.name
 	}
-	return path.Join(n.in.rel, n.name)
+	return path.Join(n.parent.rel, n.name)
 }
 
-// set sets the properties from the result of a stat call.
-func (n *diskNode) set(st *unix.Stat_t) {
+// applyStat sets the properties from the result of a stat call.
+func (n *diskNode) applyStat(st *unix.Stat_t) {
 	n.stat = *st
 	n.size = st.Size
 	n.mode = attributes.FileMode(st.Mode)
@@ -82,11 +82,11 @@ func (n *diskNode) set(st *unix.Stat_t) {
 // openFD opens the file without following links. Otherwise users with write access to a
 // directory could replace a file with a link to another user's file.
 func (n *diskNode) openFD(flags int) (int, error) {
-	fd, err := unix.Openat(int(n.fd.Fd()), n.disk, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
+	fd, err := unix.Openat(int(n.fd.Fd()), n.diskName, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
 	if err != nil {
 		return -1, &os.PathError{
 			Op:   "open",
-			Path: n.within(),
+			Path: n.snapshotPath(),
 			Err:  err,
 		}
 	}
@@ -95,36 +95,36 @@ func (n *diskNode) openFD(flags int) (int, error) {
 }
 
 // entryAt returns the entry for a file of any type on disk.
-func (s *reader) entryAt(in *dirNode, fd *os.File, disk, name string) (fs.Entry, error) {
+func (s *reader) entryAt(in *dirNode, fd *os.File, diskName, name string) (fs.Entry, error) {
 	n := diskNode{
-		source: s,
-		in:     in,
-		fd:     fd,
-		disk:   disk,
-		node:   node{name: tree.StoredName(name)},
+		source:   s,
+		parent:   in,
+		fd:       fd,
+		diskName: diskName,
+		node:     node{name: tree.StoredName(name)},
 	}
 
 	var st unix.Stat_t
-	if err := unix.Fstatat(int(fd.Fd()), disk, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+	if err := unix.Fstatat(int(fd.Fd()), diskName, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		return nil, &os.PathError{
 			Op:   "stat",
-			Path: n.within(),
+			Path: n.snapshotPath(),
 			Err:  err,
 		}
 	}
 
-	n.set(&st)
+	n.applyStat(&st)
 	if s.writer != nil {
-		s.list(inodeOf(&st))
+		s.recordListed(inodeOf(&st))
 	}
 
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
-		d := &dirNode{diskNode: n, rel: n.within()}
+		d := &dirNode{diskNode: n, rel: n.snapshotPath()}
 		if in != nil {
-			d.top, d.inTop = in.top, path.Join(in.inTop, disk)
+			d.sourcePath, d.relToSource = in.sourcePath, path.Join(in.relToSource, diskName)
 		}
-		d.show()
+		d.publish()
 		return d, nil
 	case unix.S_IFLNK:
 		return &linkNode{n}, nil
@@ -139,32 +139,32 @@ func (s *reader) entryAt(in *dirNode, fd *os.File, disk, name string) (fs.Entry,
 // dirNode is a directory. Its entries must not be used after it was closed.
 type dirNode struct {
 	diskNode
-	rel    string // path in the snapshot
-	opened *os.File
-	known  []*known // entries of the directory in earlier snapshots
-	record *tree.Record
-	once   sync.Once
-	shown  atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
+	rel       string // path in the snapshot
+	opened    *os.File
+	previous  []*previousDir // entries of the directory in earlier snapshots
+	record    *tree.Record
+	once      sync.Once
+	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
 
-	top     *top   // the source path that it belongs to
-	inTop   string // relative to it
-	passage bool   // it is left out, except for the source paths below it
+	sourcePath  *sourcePath // the source path that it belongs to
+	relToSource string      // relative to it
+	transitOnly bool        // it is left out, except for the source paths below it
 }
 
 // origin returns the path on this host that the directory stands for.
-func (d *dirNode) origin() string { return path.Join(d.top.origin, d.inTop) }
+func (d *dirNode) origin() string { return path.Join(d.sourcePath.origin, d.relToSource) }
 
 func (d *dirNode) IsDir() bool           { return true }
-func (d *dirNode) Size() int64           { return d.shown.Load().size }
-func (d *dirNode) Mode() os.FileMode     { return d.shown.Load().mode }
-func (d *dirNode) ModTime() time.Time    { return d.shown.Load().modified }
-func (d *dirNode) Owner() fs.OwnerInfo   { return d.shown.Load().owner }
-func (d *dirNode) Device() fs.DeviceInfo { return d.shown.Load().device }
+func (d *dirNode) Size() int64           { return d.published.Load().size }
+func (d *dirNode) Mode() os.FileMode     { return d.published.Load().mode }
+func (d *dirNode) ModTime() time.Time    { return d.published.Load().modified }
+func (d *dirNode) Owner() fs.OwnerInfo   { return d.published.Load().owner }
+func (d *dirNode) Device() fs.DeviceInfo { return d.published.Load().device }
 
-// show makes the current properties visible to kopia.
-func (d *dirNode) show() {
+// publish makes the current properties visible to kopia.
+func (d *dirNode) publish() {
 	now := d.node
-	d.shown.Store(&now)
+	d.published.Store(&now)
 }
 
 func (d *dirNode) SupportsMultipleIterations() bool { return false }
@@ -177,14 +177,14 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	fd, err := d.openFD(unix.O_DIRECTORY)
 	if err != nil {
 		if d.source.writer != nil {
-			d.source.miss(inodeOf(&d.stat))
+			d.source.recordMissed(inodeOf(&d.stat))
 		}
 		return nil, err
 	}
 
 	found := inodeOf(&d.stat)
-	d.opened = os.NewFile(uintptr(fd), d.disk)
-	if err := d.source.enter(ctx, d); err != nil {
+	d.opened = os.NewFile(uintptr(fd), d.diskName)
+	if err := d.source.enterDir(ctx, d); err != nil {
 		return nil, err
 	}
 
@@ -197,8 +197,8 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	}
 
 	if d.source.writer != nil {
-		d.source.meet(found, inodeOf(&d.stat))
-		d.source.see(d)
+		d.source.recordOpened(found, inodeOf(&d.stat))
+		d.source.recordDir(d)
 	}
 
 	return &dirIterator{dir: d, names: names}, nil
@@ -207,7 +207,7 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 // Close closes the directory after everything in it was read.
 func (d *dirNode) Close() {
 	d.once.Do(func() {
-		d.source.leave(d)
+		d.source.leaveDir(d)
 		if d.opened != nil {
 			_ = d.opened.Close() // it was only read from
 		}
@@ -244,7 +244,7 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 			continue // deleted in the meantime
 		}
 		if err != nil {
-			e = newBadNode(name, err)
+			e = newUnreadableNode(name, err)
 		}
 		if !it.dir.source.excluded(it.dir, name, e) {
 			return e, nil
@@ -262,7 +262,7 @@ func (f *fileNode) Open(context.Context) (fs.Reader, error) { return nil, errors
 
 // DirEntryOrNil returns the file's entry and stores its content if necessary.
 func (f *fileNode) DirEntryOrNil(ctx context.Context) (*snapshot.DirEntry, error) {
-	return f.source.file(ctx, f)
+	return f.source.fileEntry(ctx, f)
 }
 
 // kindOf returns the name of a special file's type.
@@ -285,7 +285,7 @@ func (s *specialNode) Open(context.Context) (fs.Reader, error) { return nil, err
 
 // DirEntryOrNil stores an empty file with the type in its attributes.
 func (s *specialNode) DirEntryOrNil(context.Context) (*snapshot.DirEntry, error) {
-	return s.source.special(s)
+	return s.source.storeSpecial(s)
 }
 
 type linkNode struct{ diskNode }
@@ -294,18 +294,18 @@ type linkNode struct{ diskNode }
 func (l *linkNode) Readlink(context.Context) (string, error) {
 	buf := make([]byte, max(l.stat.Size+1, 256))
 	for {
-		n, err := unix.Readlinkat(int(l.fd.Fd()), l.disk, buf)
+		n, err := unix.Readlinkat(int(l.fd.Fd()), l.diskName, buf)
 		if err != nil {
-			l.source.miss(inodeOf(&l.stat))
+			l.source.recordMissed(inodeOf(&l.stat))
 			return "", &os.PathError{
 				Op:   "readlink",
-				Path: l.within(),
+				Path: l.snapshotPath(),
 				Err:  err,
 			}
 		}
 
 		if n < len(buf) {
-			l.source.describe(&l.diskNode, l.source.byName(&l.diskNode))
+			l.source.recordAttributes(&l.diskNode, l.source.attributesByName(&l.diskNode))
 			return string(buf[:n]), nil
 		}
 
@@ -316,17 +316,17 @@ func (l *linkNode) Readlink(context.Context) (string, error) {
 // Resolve isn't used: links are never followed.
 func (l *linkNode) Resolve(context.Context) (fs.Entry, error) { return nil, fs.ErrEntryNotFound }
 
-// badNode is an entry that can't be read.
-type badNode struct {
+// unreadableNode is an entry that can't be read.
+type unreadableNode struct {
 	node
 	err error
 }
 
-func newBadNode(name string, err error) *badNode {
-	return &badNode{node{name: tree.StoredName(name)}, err}
+func newUnreadableNode(name string, err error) *unreadableNode {
+	return &unreadableNode{node{name: tree.StoredName(name)}, err}
 }
 
-func (b *badNode) ErrorInfo() error { return b.err }
+func (b *unreadableNode) ErrorInfo() error { return b.err }
 
 // streamNode is a file whose content comes from a stream.
 type streamNode struct {
@@ -345,15 +345,15 @@ func (s *streamNode) GetReader(ctx context.Context) (_ io.ReadCloser, err error)
 	return guardedStream{stream, ctx}, nil
 }
 
-// folder is a directory that doesn't exist on disk.
-type folder struct {
+// virtualDir is a directory that doesn't exist on disk.
+type virtualDir struct {
 	node
 	entries []fs.Entry
 }
 
-func (f *folder) SupportsMultipleIterations() bool { return true }
+func (f *virtualDir) SupportsMultipleIterations() bool { return true }
 
-func (f *folder) Child(_ context.Context, name string) (fs.Entry, error) {
+func (f *virtualDir) Child(_ context.Context, name string) (fs.Entry, error) {
 	for _, e := range f.entries {
 		if e.Name() == name {
 			return e, nil
@@ -363,18 +363,18 @@ func (f *folder) Child(_ context.Context, name string) (fs.Entry, error) {
 	return nil, fs.ErrEntryNotFound
 }
 
-func (f *folder) Iterate(context.Context) (fs.DirectoryIterator, error) {
+func (f *virtualDir) Iterate(context.Context) (fs.DirectoryIterator, error) {
 	return fs.StaticIterator(f.entries, nil), nil
 }
 
 var (
 	_ fs.Directory              = (*dirNode)(nil)
-	_ fs.Directory              = (*folder)(nil)
+	_ fs.Directory              = (*virtualDir)(nil)
 	_ fs.File                   = (*fileNode)(nil)
 	_ fs.File                   = (*specialNode)(nil)
 	_ snapshot.HasDirEntryOrNil = (*fileNode)(nil)
 	_ snapshot.HasDirEntryOrNil = (*specialNode)(nil)
 	_ fs.Symlink                = (*linkNode)(nil)
-	_ fs.ErrorEntry             = (*badNode)(nil)
+	_ fs.ErrorEntry             = (*unreadableNode)(nil)
 	_ fs.StreamingFile          = (*streamNode)(nil)
 )

@@ -12,17 +12,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reason says why the content of a directory is left out. It completes the sentence "It is ...".
-type reason string
+// skipReason says why the content of a directory is left out. It completes the sentence "It is ...".
+type skipReason string
 
 const (
-	ownData         reason = "the data of a node of this grid"
-	otherFileSystem reason = "on another file system"
-	kernelFiles     reason = "a file system of the kernel"
-	snapshotCopy    reason = "a snapshot"
-	readOnlyImage   reason = "a read-only image"
-	containerMount  reason = "the mount of a container"
-	nestedSubvolume reason = "a subvolume of its own, which the snapshot doesn't contain"
+	ownData         skipReason = "the data of a node of this grid"
+	otherFileSystem skipReason = "on another file system"
+	kernelFiles     skipReason = "a file system of the kernel"
+	snapshotCopy    skipReason = "a snapshot"
+	readOnlyImage   skipReason = "a read-only image"
+	containerMount  skipReason = "the mount of a container"
+	nestedSubvolume skipReason = "a subvolume of its own, which the snapshot doesn't contain"
 )
 
 // maxNotes is how many directories are logged for each reason.
@@ -30,24 +30,24 @@ const maxNotes = 10
 
 // excluded reports whether an entry of a directory is left out. name is its name on disk.
 func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
-	rel := path.Join(in.inTop, name)
-	if in.top.includes(rel) {
+	rel := path.Join(in.relToSource, name)
+	if in.sourcePath.includes(rel) {
 		return false
 	}
-	if !in.passage && !s.source.excludes.Excludes(in.top.origin, rel, e.IsDir()) {
+	if !in.transitOnly && !s.source.excludes.Excludes(in.sourcePath.origin, rel, e.IsDir()) {
 		return false
 	}
 
 	// An unreadable entry may be a directory that belongs in the backup. Then it must be reported.
-	if _, unreadable := e.(*badNode); unreadable {
-		excludedAsDirectory := in.passage || s.source.excludes.Excludes(in.top.origin, rel, true)
+	if _, unreadable := e.(*unreadableNode); unreadable {
+		excludedAsDirectory := in.transitOnly || s.source.excludes.Excludes(in.sourcePath.origin, rel, true)
 
-		return excludedAsDirectory && !in.top.includesBelow(rel)
+		return excludedAsDirectory && !in.sourcePath.includesBelow(rel)
 	}
 
 	d, ok := e.(*dirNode)
-	if ok && in.top.includesBelow(rel) {
-		d.passage = true
+	if ok && in.sourcePath.includesBelow(rel) {
+		d.transitOnly = true
 		return false
 	}
 
@@ -57,7 +57,7 @@ func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
 // leftOut reports whether the content of an open directory is left out. names are the first names
 // in it.
 func (s *reader) leftOut(d *dirNode, names []string) bool {
-	if d.in == nil || d.top.includes(d.inTop) { // a source path is never left out
+	if d.parent == nil || d.sourcePath.includes(d.relToSource) { // a source path is never left out
 		return false
 	}
 
@@ -71,13 +71,13 @@ func (s *reader) leftOut(d *dirNode, names []string) bool {
 
 	s.skipped[why] = append(s.skipped[why], d.origin())
 	s.coverage.Skipped = append(s.coverage.Skipped, d.rel)
-	d.passage = d.top.includesBelow(d.inTop)
+	d.transitOnly = d.sourcePath.includesBelow(d.relToSource)
 
-	return !d.passage
+	return !d.transitOnly
 }
 
 // whyLeftOut returns the reason to leave out the content of an open directory, or "".
-func (s *reader) whyLeftOut(d *dirNode, names []string) reason {
+func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	fd := int(d.opened.Fd())
 
 	switch {
@@ -87,9 +87,9 @@ func (s *reader) whyLeftOut(d *dirNode, names []string) reason {
 		return snapshotCopy
 	case d.stat.Ino == placeholderInode && fileSystemOf(fd) == unix.BTRFS_SUPER_MAGIC:
 		return nestedSubvolume
-	case d.stat.Dev == d.in.stat.Dev:
+	case d.stat.Dev == d.parent.stat.Dev:
 		return ""
-	case pseudo[fileSystemOf(fd)]:
+	case kernelFileSystems[fileSystemOf(fd)]:
 		return kernelFiles
 	case s.oneFileSystem:
 		return otherFileSystem
@@ -101,9 +101,9 @@ func (s *reader) whyLeftOut(d *dirNode, names []string) reason {
 }
 
 // whyRedundant says why a file system only repeats data that is stored elsewhere, or returns "".
-func whyRedundant(d *dirNode, fd int) reason {
+func whyRedundant(d *dirNode, fd int) skipReason {
 	switch kind := fileSystemOf(fd); {
-	case images[kind], kind == unix.FUSE_SUPER_MAGIC && snapPath.MatchString(d.origin()):
+	case imageFileSystems[kind], kind == unix.FUSE_SUPER_MAGIC && snapPath.MatchString(d.origin()):
 		return readOnlyImage
 	case kind == unix.OVERLAYFS_SUPER_MAGIC && containerPath.MatchString(d.origin()):
 		return containerMount

@@ -20,10 +20,10 @@ func fileSystemOf(fd int) uint32 {
 	return uint32(st.Type)
 }
 
-// pseudo contains the types of kernel file systems such as /proc. They don't store files, and
+// kernelFileSystems contains the types of kernel file systems such as /proc. They don't store files, and
 // some of their files are endless. It doesn't contain tmpfs, where users store files, and
 // autofs, below which other file systems are mounted.
-var pseudo = map[uint32]bool{
+var kernelFileSystems = map[uint32]bool{
 	unix.BINFMTFS_MAGIC:        true,
 	unix.BPF_FS_MAGIC:          true,
 	unix.CGROUP2_SUPER_MAGIC:   true,
@@ -45,8 +45,8 @@ var pseudo = map[uint32]bool{
 	0x65735543 /* fusectl */ :  true,
 }
 
-// images contains the types of file systems that can't be written.
-var images = map[uint32]bool{
+// imageFileSystems contains the types of file systems that can't be written.
+var imageFileSystems = map[uint32]bool{
 	unix.CRAMFS_MAGIC:         true,
 	unix.EROFS_SUPER_MAGIC_V1: true,
 	unix.ISOFS_SUPER_MAGIC:    true,

@@ -57,11 +57,11 @@ func (onlyZeros) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// dense stores a whole file without asking for its holes.
-func (s *reader) dense(ctx context.Context, fd int) (object.ID, int64, error) {
+// storeDense stores a whole file without asking for its holes.
+func (s *reader) storeDense(ctx context.Context, fd int) (object.ID, int64, error) {
 	if _, err := unix.Seek(fd, 0, unix.SEEK_SET); err != nil {
 		return object.EmptyID, 0, err
 	}
 
-	return s.object(ctx, fd, -1)
+	return s.storeRange(ctx, fd, -1)
 }

@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"github.com/kopia/kopia/repo"
-	kcompression "github.com/kopia/kopia/repo/compression"
+	kopiacompression "github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/content"
-	khashing "github.com/kopia/kopia/repo/hashing"
+	"github.com/kopia/kopia/repo/hashing"
 	"github.com/kopia/kopia/repo/object"
 )
 
@@ -27,7 +27,7 @@ func (i identifier[B]) WriteContent(
 	_ context.Context,
 	data B,
 	prefix content.IDPrefix,
-	_ kcompression.HeaderID,
+	_ kopiacompression.HeaderID,
 ) (content.ID, error) {
 	return content.IDFromHash(prefix, i.hash(nil, data))
 }
@@ -38,7 +38,7 @@ func (identifier[B]) PrefetchContents(context.Context, []content.ID, string) []c
 // Identify returns a function that calculates the object ID that the content of a file has in
 // backups, without storing it.
 func Identify(ctx context.Context, rep repo.DirectRepository) (func(io.Reader) (object.ID, error), error) {
-	hash, err := khashing.CreateHashFunc(rep.ContentReader().ContentFormat())
+	hash, err := hashing.CreateHashFunc(rep.ContentReader().ContentFormat())
 	if err != nil {
 		return nil, err
 	}

@@ -38,29 +38,29 @@ type seenDir struct {
 	inode   inodeID
 }
 
-// see records a directory that is about to be read.
-func (s *reader) see(d *dirNode) {
+// recordDir records a directory that is about to be read.
+func (s *reader) recordDir(d *dirNode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seen = append(s.seen, seenDir{d.rel, d.stat.Ctim, inodeOf(&d.stat)})
 }
 
-// list records an entry found in a directory, whether it is excluded or not.
-func (s *reader) list(inode inodeID) {
+// recordListed records an entry found in a directory, whether it is excluded or not.
+func (s *reader) recordListed(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed = append(s.listed, inode)
 }
 
-// miss records an entry that was found in a directory but was gone when it was to be read.
-func (s *reader) miss(inode inodeID) {
+// recordMissed records an entry that was found in a directory but was gone when it was to be read.
+func (s *reader) recordMissed(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.missed[inode] = true
 }
 
-// meet records what was read in place of an entry that was found.
-func (s *reader) meet(found, inode inodeID) {
+// recordOpened records what was read in place of an entry that was found.
+func (s *reader) recordOpened(found, inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if found != inode {
@@ -70,23 +70,23 @@ func (s *reader) meet(found, inode inodeID) {
 	delete(s.missed, inode)
 }
 
-// moved returns a directory that now contains something older than the backup that the backup
+// findMoved returns a directory that now contains something older than the backup that the backup
 // hasn't read.
-func (s *reader) moved(ctx context.Context) (folder string, found bool) {
+func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	entered := map[inodeID]bool{}
 	var changed []string
-	away := false // a directory was moved or replaced
+	dirMoved := false // a directory was moved or replaced
 	for _, seen := range s.seen {
 		fd, inside := s.onDisk(seen.rel)
 		var st unix.Stat_t
 		if fd < 0 || unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || inodeOf(&st) != seen.inode {
-			away = true
+			dirMoved = true
 		} else if st.Ctim != seen.changed {
 			changed = append(changed, seen.rel)
 		}
 	}
 
-	if away {
+	if dirMoved {
 		for _, seen := range s.seen {
 			entered[seen.inode] = true
 		}
@@ -109,12 +109,12 @@ func (s *reader) moved(ctx context.Context) (folder string, found bool) {
 
 // topFolders returns the top directories of the source.
 func (s *reader) topFolders() []string {
-	if s.source.whole {
+	if s.source.singleDir {
 		return []string{"."}
 	}
 
 	var all []string
-	for _, t := range s.source.tops {
+	for _, t := range s.source.sourcePaths {
 		all = append(all, tree.StoredName(t.name))
 	}
 
@@ -123,15 +123,15 @@ func (s *reader) topFolders() []string {
 
 // onDisk returns an open directory and a path in it for a directory of the snapshot.
 func (s *reader) onDisk(rel string) (fd int, inside string) {
-	tops := s.source.tops
-	if !s.source.whole {
+	paths := s.source.sourcePaths
+	if !s.source.singleDir {
 		name, rest, _ := strings.Cut(rel, "/")
-		i := slices.IndexFunc(tops, func(t top) bool { return tree.StoredName(t.name) == name })
+		i := slices.IndexFunc(paths, func(t sourcePath) bool { return tree.StoredName(t.name) == name })
 		if i < 0 {
 			return -1, ""
 		}
 
-		tops, rel = tops[i:], path.Join(".", rest)
+		paths, rel = paths[i:], path.Join(".", rest)
 	}
 
 	parts := strings.Split(rel, "/")
@@ -141,7 +141,7 @@ func (s *reader) onDisk(rel string) (fd int, inside string) {
 		}
 	}
 
-	return int(tops[0].fd.Fd()), path.Join(parts...)
+	return int(paths[0].fd.Fd()), path.Join(parts...)
 }
 
 // hasUnread reports whether a directory, or one of the entered directories below it, contains
@@ -164,7 +164,7 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 			}
 
 			wasEntered := entered[inodeOfStatx(&st)] && st.Mode&unix.S_IFMT == unix.S_IFDIR
-			if s.unread(&st) || wasEntered && s.hasUnread(ctx, fd, name, entered) {
+			if s.isUnread(&st) || wasEntered && s.hasUnread(ctx, fd, name, entered) {
 				return true
 			}
 		}
@@ -177,16 +177,16 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 	return false
 }
 
-// unread reports whether a file existed elsewhere when the backup began and wasn't read there.
+// isUnread reports whether a file existed elsewhere when the backup began and wasn't read there.
 // It is always false on file systems without creation times.
-func (s *reader) unread(st *unix.Statx_t) bool {
+func (s *reader) isUnread(st *unix.Statx_t) bool {
 	id := inodeOfStatx(st)
 	_, listed := slices.BinarySearch(s.listed, id)
 	if listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
 
-	made := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
+	created := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
 	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
-	return made.Before(s.began) && !changed.Before(s.began.Add(-s.Tick))
+	return created.Before(s.began) && !changed.Before(s.began.Add(-s.Tick))
 }

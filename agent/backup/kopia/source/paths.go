@@ -17,21 +17,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// top is a path of the source. It is kept open so that moving it has no effect.
-type top struct {
-	fd     *os.File // the directory itself, or the parent directory of a file
-	disk   string   // name on disk, relative to fd
-	name   string   // name in the snapshot
-	path   string   // that is read
-	origin string   // the path that it stands for
-	nested []string // other paths of the source that are read as part of it, relative to it
+// sourcePath is a path of the source. It is kept open so that moving it has no effect.
+type sourcePath struct {
+	fd       *os.File // the directory itself, or the parent directory of a file
+	diskName string   // name on disk, relative to fd
+	name     string   // name in the snapshot
+	path     string   // that is read
+	origin   string   // the path that it stands for
+	nested   []string // other paths of the source that are read as part of it, relative to it
 }
 
 // includes reports whether a relative path is a path of the source itself.
-func (t *top) includes(rel string) bool { return slices.Contains(t.nested, rel) }
+func (t *sourcePath) includes(rel string) bool { return slices.Contains(t.nested, rel) }
 
 // includesBelow reports whether a path of the source lies below a relative path.
-func (t *top) includesBelow(rel string) bool {
+func (t *sourcePath) includesBelow(rel string) bool {
 	return slices.ContainsFunc(t.nested, func(p string) bool { return strings.HasPrefix(p, rel+"/") })
 }
 
@@ -46,28 +46,28 @@ func openPaths(s backup.Source) (*Source, error) {
 		source:           src,
 		oneFileSystem:    s.OneFileSystem,
 		excludeSnapshots: s.ExcludeSnapshots,
-		skipped:          map[reason][]string{},
+		skipped:          map[skipReason][]string{},
 	}
 
-	tops := src.plan(s)
+	planned := src.plan(s)
 	var errs []error
 	var roots []exclude.Root
 	for i, name := range Names(src.Paths) {
-		t := tops[i]
+		t := planned[i]
 		t.name = name
 		roots = append(roots, t.root())
 
 		if err := src.open(t); err != nil {
 			errs = append(errs, err)
-			src.miss(t.path, err)
+			src.addMissing(t.path, err)
 		}
 	}
 
-	if len(src.tops) == 0 {
+	if len(src.sourcePaths) == 0 {
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, errors.Join(errs...))
 	}
 
-	src.whole = len(tops) == 1 && src.tops[0].disk == "."
+	src.singleDir = len(planned) == 1 && src.sourcePaths[0].diskName == "."
 
 	var err error
 	if src.excludes, err = exclude.New(s.Exclude, roots); err != nil {
@@ -81,8 +81,8 @@ func openPaths(s backup.Source) (*Source, error) {
 	return src, nil
 }
 
-// miss records a path that can't be read.
-func (s *Source) miss(path string, err error) {
+// addMissing records a path that can't be read.
+func (s *Source) addMissing(path string, err error) {
 	s.Missing = append(s.Missing, backup.Warning{
 		Path:    path,
 		Reason:  provider.Reason(err),
@@ -92,26 +92,26 @@ func (s *Source) miss(path string, err error) {
 
 // plan returns the paths that get an entry of their own in the snapshot, and sets s.Paths. A path
 // inside another one is read as part of it, so that "/" and "/home" make one tree.
-func (s *Source) plan(given backup.Source) (tops []top) {
+func (s *Source) plan(given backup.Source) (planned []sourcePath) {
 	for i, path := range given.Paths {
 		if slices.ContainsFunc(given.Paths, func(outer string) bool { return nestedIn(outer, path) != "" }) {
 			if _, err := os.Stat(path); err != nil {
-				s.miss(path, err)
+				s.addMissing(path, err)
 			}
 			continue
 		}
 
-		t := top{path: path, origin: filepath.Clean(given.Origins()[i])}
+		t := sourcePath{path: path, origin: filepath.Clean(given.Origins()[i])}
 		for _, inner := range given.Paths {
 			if rel := nestedIn(path, inner); rel != "" {
 				t.nested = append(t.nested, rel)
 			}
 		}
 
-		tops, s.Paths = append(tops, t), append(s.Paths, t.origin)
+		planned, s.Paths = append(planned, t), append(s.Paths, t.origin)
 	}
 
-	return tops
+	return planned
 }
 
 // nestedIn returns the relative path by which a backup of outer reaches inner. It returns "" if
@@ -123,15 +123,15 @@ func nestedIn(outer, inner string) string {
 	}
 
 	target, err := filepath.EvalSymlinks(inner)
-	if err == nil && target != filepath.Join(resolved(outer), rel) {
+	if err == nil && target != filepath.Join(resolveLinks(outer), rel) {
 		return ""
 	}
 
 	return rel
 }
 
-// resolved returns a path without links, or the path itself if it can't be followed.
-func resolved(path string) string {
+// resolveLinks returns a path without links, or the path itself if it can't be followed.
+func resolveLinks(path string) string {
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return path
@@ -141,9 +141,9 @@ func resolved(path string) string {
 }
 
 // root describes the path for the excludes.
-func (t *top) root() exclude.Root {
+func (t *sourcePath) root() exclude.Root {
 	root := exclude.Root{Path: t.origin}
-	for _, alias := range []string{filepath.Clean(t.path), resolved(t.path), resolved(t.origin)} {
+	for _, alias := range []string{filepath.Clean(t.path), resolveLinks(t.path), resolveLinks(t.origin)} {
 		if !slices.Contains(root.Names(), alias) {
 			root.Aliases = append(root.Aliases, alias)
 		}
@@ -161,13 +161,13 @@ func (t *top) root() exclude.Root {
 }
 
 // open opens one path. If the path itself is a link, open follows it.
-func (s *Source) open(t top) error {
+func (s *Source) open(t sourcePath) error {
 	path := t.path
 	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
 		return fmt.Errorf("%q is not an absolute path", path)
 	}
 
-	real, err := filepath.EvalSymlinks(path)
+	realPath, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return &os.PathError{
 			Op:   "open",
@@ -180,10 +180,10 @@ func (s *Source) open(t top) error {
 		return err
 	}
 
-	in, disk := real, "."
+	in, diskName := realPath, "."
 	fd, err := os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if errors.Is(err, unix.ENOTDIR) {
-		in, disk = filepath.Split(real)
+		in, diskName = filepath.Split(realPath)
 		fd, err = os.OpenFile(in, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	}
 
@@ -191,7 +191,7 @@ func (s *Source) open(t top) error {
 		return err
 	}
 
-	e, err := s.reader.entryAt(nil, fd, disk, t.name)
+	e, err := s.reader.entryAt(nil, fd, diskName, t.name)
 	if special, ok := e.(*specialNode); ok {
 		err = &os.PathError{
 			Op:   "back up",
@@ -204,8 +204,8 @@ func (s *Source) open(t top) error {
 		return errors.Join(err, fd.Close())
 	}
 
-	t.fd, t.disk = fd, disk
-	s.tops = append(s.tops, t)
+	t.fd, t.diskName = fd, diskName
+	s.sourcePaths = append(s.sourcePaths, t)
 	return nil
 }
 

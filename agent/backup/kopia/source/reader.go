@@ -27,11 +27,11 @@ type reader struct {
 	oneFileSystem    bool
 	excludeSnapshots bool
 
-	writer repo.RepositoryWriter
-	stored *tree.Writer              // writes the directories
-	known  []*known                  // root entries of earlier snapshots
-	empty  func() (object.ID, error) // returns the ID of an empty object
-	zeros  *zeros
+	writer        repo.RepositoryWriter
+	dirWriter     *tree.Writer              // writes the directories
+	previousRoots []*previousDir            // root entries of earlier snapshots
+	emptyObject   func() (object.ID, error) // returns the ID of an empty object
+	zeros         *zeroObjects
 
 	unchangedFiles, storedFiles atomic.Int64
 
@@ -47,13 +47,13 @@ type reader struct {
 	coverage attributes.Coverage
 	parents  map[string]attributes.Parent
 
-	skipped map[reason][]string // directories whose content was left out
+	skipped map[skipReason][]string // directories whose content was left out
 }
 
 // begin prepares for reading into a repository.
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
-	s.stored = tree.NewWriter(w, s.rootAttributes)
+	s.dirWriter = tree.NewWriter(w, s.rootAttributes)
 	s.seen = nil
 	s.listed = nil
 	s.missed = map[inodeID]bool{}
@@ -64,20 +64,20 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	}
 
 	s.unchangedFiles.Store(0)
-	s.known = s.read(ctx, o.Previous)
-	s.zeros = &zeros{writer: w}
-	s.empty = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
+	s.previousRoots = s.readPreviousDirs(ctx, o.Previous)
+	s.zeros = &zeroObjects{writer: w}
+	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
 }
 
-// enter prepares for reading a directory that was just opened.
-func (s *reader) enter(ctx context.Context, d *dirNode) error {
+// enterDir prepares for reading a directory that was just opened.
+func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
 	var st unix.Stat_t
 	if err := unix.Fstat(int(d.opened.Fd()), &st); err != nil {
 		return err
 	}
 
-	d.set(&st) // if something is mounted here, these are its properties
-	d.show()
+	d.applyStat(&st) // if something is mounted here, these are its properties
+	d.publish()
 	if s.writer == nil {
 		return nil // only the size of the source is estimated
 	}
@@ -88,76 +88,76 @@ func (s *reader) enter(ctx context.Context, d *dirNode) error {
 	}
 
 	s.Step()
-	s.noteMount(d)
+	s.recordMount(d)
 	a.Inode, a.Changed = 0, 0
 	if d.rel == "." {
 		s.mu.Lock()
 		s.root = a
 		s.mu.Unlock()
 		s.owners.Add(d.owner.UserID, d.owner.GroupID, a.Xattrs)
-		d.known = s.known
+		d.previous = s.previousRoots
 	} else {
-		s.describe(&d.diskNode, a)
-		d.known = s.read(ctx, s.earlier(&d.diskNode))
+		s.recordAttributes(&d.diskNode, a)
+		d.previous = s.readPreviousDirs(ctx, s.previousEntries(&d.diskNode))
 	}
 
-	d.record = s.stored.Record(d.rel)
+	d.record = s.dirWriter.Record(d.rel)
 	return nil
 }
 
-// leave drops the data about a directory after it was stored.
-func (s *reader) leave(d *dirNode) {
+// leaveDir drops the data about a directory after it was stored.
+func (s *reader) leaveDir(d *dirNode) {
 	if d.record != nil && d.rel != "." {
-		s.stored.Drop(d.rel)
+		s.dirWriter.Drop(d.rel)
 	}
-	d.known, d.record = nil, nil
+	d.previous, d.record = nil, nil
 }
 
-// tell adds lines to the log of the run.
-func (s *reader) tell(lines []string) {
+// addNotes adds lines to the log of the run.
+func (s *reader) addNotes(lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.notes = append(s.notes, lines...)
 }
 
-// file returns a file's directory entry. It stores the content unless an earlier snapshot
+// fileEntry returns a file's directory entry. It stores the content unless an earlier snapshot
 // contains it.
-func (s *reader) file(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
-	known := s.same(ctx, f)
-	if known != nil && !s.checks() {
+func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
+	previous := s.findUnchanged(ctx, f)
+	if previous != nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
 		s.Meter.Cached(f.size)
-		s.describe(&f.diskNode, known.Attributes)
-		return dirEntry(&f.node, known.ObjectID, known.FileSize), nil
+		s.recordAttributes(&f.diskNode, previous.Attributes)
+		return dirEntry(&f.node, previous.ObjectID, previous.FileSize), nil
 	}
 
 	s.storedFiles.Add(1)
 	e, a, err := s.store(ctx, f)
 	if err != nil {
-		s.miss(inodeOf(&f.stat))
+		s.recordMissed(inodeOf(&f.stat))
 		return nil, err
 	}
 
 	s.Meter.Done(1, 0)
-	s.describe(&f.diskNode, a)
-	if known != nil && known.ObjectID != e.ObjectID && known.Attributes.Changed == a.Changed {
-		s.Warn(f.within(),
+	s.recordAttributes(&f.diskNode, a)
+	if previous != nil && previous.ObjectID != e.ObjectID && previous.Attributes.Changed == a.Changed {
+		s.Warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
 
 	return e, nil
 }
 
-// checks reports whether to read an unchanged file anyway.
-func (s *reader) checks() bool {
+// shouldRecheck reports whether to read an unchanged file anyway.
+func (s *reader) shouldRecheck() bool {
 	return s.Full || s.Recheck > 0 && 100*rand.Float64() < s.Recheck
 }
 
-// same returns the entry of the unchanged file in an earlier snapshot if its content is
+// findUnchanged returns the entry of the unchanged file in an earlier snapshot if its content is
 // complete.
-func (s *reader) same(ctx context.Context, f *fileNode) *tree.Entry {
-	for _, e := range s.earlier(&f.diskNode) {
-		if f.unchanged(e) && (s.Whole == nil || s.Whole(ctx, e.ObjectID)) {
+func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
+	for _, e := range s.previousEntries(&f.diskNode) {
+		if f.unchanged(e) && (s.Intact == nil || s.Intact(ctx, e.ObjectID)) {
 			return e
 		}
 	}
@@ -181,41 +181,41 @@ func (f *fileNode) unchanged(e *tree.Entry) bool {
 		e.GroupID == f.owner.GroupID
 }
 
-// special stores a pipe, socket or device.
-func (s *reader) special(n *specialNode) (*snapshot.DirEntry, error) {
-	a := s.byName(&n.diskNode)
+// storeSpecial stores a pipe, socket or device.
+func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
+	a := s.attributesByName(&n.diskNode)
 	a.Special = n.stat.Mode & unix.S_IFMT
 	if a.Special == unix.S_IFBLK || a.Special == unix.S_IFCHR {
 		a.Device = n.stat.Rdev
 	}
 
-	s.describe(&n.diskNode, a)
+	s.recordAttributes(&n.diskNode, a)
 	s.Meter.Done(1, 0)
-	id, err := s.empty()
+	id, err := s.emptyObject()
 
 	return dirEntry(&n.node, id, 0), err
 }
 
-// byName reads the attributes of a file that can't be opened. It uses a path through the open
+// attributesByName reads the attributes of a file that can't be opened. It uses a path through the open
 // directory, because the system call doesn't accept a file descriptor and a name.
-func (s *reader) byName(n *diskNode) attributes.Attributes {
-	a, err := attributes.OfPath(fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.disk), &n.stat)
+func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
+	a, err := attributes.OfPath(fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.diskName), &n.stat)
 	if err != nil {
-		s.Warn(n.within(), provider.Reason(err))
+		s.Warn(n.snapshotPath(), provider.Reason(err))
 	}
 
 	a.Inode, a.Changed = 0, 0
 	return a
 }
 
-// describe records the attributes of an entry until its directory is stored.
-func (s *reader) describe(n *diskNode, a attributes.Attributes) {
-	a.Links = attributes.LinkKey(int(n.fd.Fd()), n.disk, &n.stat)
+// recordAttributes records the attributes of an entry until its directory is stored.
+func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
+	a.Links = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
-	if n.in == nil {
-		s.stored.Record(".").Set(n.name, a)
+	if n.parent == nil {
+		s.dirWriter.Record(".").Set(n.name, a)
 	} else {
-		n.in.record.Set(n.name, a)
+		n.parent.record.Set(n.name, a)
 	}
 }
 

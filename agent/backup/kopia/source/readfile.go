@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var errSwap = errors.New("no longer a regular file")
+var errNotRegular = errors.New("no longer a regular file")
 
 // buffers are used for reading files.
 var buffers = sync.Pool{New: func() any {
@@ -40,27 +40,27 @@ func fileOptions() object.WriterOptions {
 // store reads a file and stores it in the repository. If the file changes in the meantime,
 // store reads it again. If it changes every time, store adds a warning.
 func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, attributes.Attributes, error) {
-	for last := tries(f.size); ; last-- {
-		id, size, a, still, err := s.storeOnce(ctx, f)
+	for readsLeft := maxReads(f.size); ; readsLeft-- {
+		id, size, a, stable, err := s.storeOnce(ctx, f)
 		if err != nil {
 			return nil, a, err
 		}
-		if !still && last > 1 {
+		if !stable && readsLeft > 1 {
 			continue
 		}
 
-		if !still {
+		if !stable {
 			a.Inode, a.Changed = 0, 0 // so that the next backup reads it again
-			s.Warn(f.within(), "it changed while it was read")
+			s.Warn(f.snapshotPath(), "it changed while it was read")
 		}
 
 		return dirEntry(&f.node, id, size), a, nil
 	}
 }
 
-// tries returns how often a file is read that changes while it is read. Large ones are read
+// maxReads returns how often a file is read that changes while it is read. Large ones are read
 // less often, because they take long and would change again.
-func tries(size int64) int {
+func maxReads(size int64) int {
 	if size < 16<<20 {
 		return 4
 	}
@@ -71,7 +71,7 @@ func tries(size int64) int {
 func (s *reader) storeOnce(
 	ctx context.Context,
 	f *fileNode,
-) (id object.ID, size int64, a attributes.Attributes, still bool, err error) {
+) (id object.ID, size int64, a attributes.Attributes, stable bool, err error) {
 	s.Step()
 	fd, err := f.openFD(unix.O_NONBLOCK)
 	if err != nil {
@@ -80,29 +80,29 @@ func (s *reader) storeOnce(
 	defer func() { _ = unix.Close(fd) }() // it was only read from
 
 	var before, after unix.Stat_t
-	began, err := s.settled(fd, &before)
+	began, err := s.statSettled(fd, &before)
 	if err != nil {
 		return id, 0, a, false, &os.PathError{
 			Op:   "stat",
-			Path: f.within(),
+			Path: f.snapshotPath(),
 			Err:  err,
 		}
 	}
 
 	if before.Mode&unix.S_IFMT != unix.S_IFREG {
-		return id, 0, a, false, fmt.Errorf("%s: %w", f.within(), errSwap)
+		return id, 0, a, false, fmt.Errorf("%s: %w", f.snapshotPath(), errNotRegular)
 	}
 
-	s.meet(inodeOf(&f.stat), inodeOf(&before))
-	f.set(&before)
+	s.recordOpened(inodeOf(&f.stat), inodeOf(&before))
+	f.applyStat(&before)
 	if a, err = attributes.OfFile(fd, &before); err != nil {
-		s.Warn(f.within(), provider.Reason(err))
+		s.Warn(f.snapshotPath(), provider.Reason(err))
 	}
 
-	id, size, err = s.content(ctx, fd, &before)
+	id, size, err = s.storeContent(ctx, fd, &before)
 	if errors.Is(err, errFalseHole) {
 		a.Inode, a.Changed = 0, 0 // the next backup finds the true holes
-		id, size, err = s.dense(ctx, fd)
+		id, size, err = s.storeDense(ctx, fd)
 	}
 
 	if err != nil {
@@ -112,7 +112,7 @@ func (s *reader) storeOnce(
 	if err := unix.Fstat(fd, &after); err != nil {
 		return id, 0, a, false, &os.PathError{
 			Op:   "stat",
-			Path: f.within(),
+			Path: f.snapshotPath(),
 			Err:  err,
 		}
 	}
@@ -124,9 +124,9 @@ func (s *reader) storeOnce(
 	return id, size, a, before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size, nil
 }
 
-// settled returns the state of a file before it is read. If the file has just changed, settled
+// statSettled returns the state of a file before it is read. If the file has just changed, settled
 // waits for a moment: another change could get the same timestamp and remain unnoticed.
-func (s *reader) settled(fd int, st *unix.Stat_t) (began time.Time, err error) {
+func (s *reader) statSettled(fd int, st *unix.Stat_t) (began time.Time, err error) {
 	began = time.Now()
 	if err := unix.Fstat(fd, st); err != nil || st.Ctim.Nsec == 0 || !s.justChanged(st, began) {
 		return began, err
@@ -147,16 +147,16 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 	return began.Sub(time.Unix(st.Ctim.Unix())) < tick
 }
 
-// content stores the content of an open file.
-func (s *reader) content(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
+// storeContent stores the content of an open file.
+func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
 	if 512*st.Blocks < st.Size-smallestHole {
-		return s.sparse(ctx, fd, trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix()))))
+		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix()))))
 	}
-	return s.object(ctx, fd, -1)
+	return s.storeRange(ctx, fd, -1)
 }
 
-// object stores the next length bytes of an open file, or all if length is negative.
-func (s *reader) object(ctx context.Context, fd int, length int64) (object.ID, int64, error) {
+// storeRange stores the next length bytes of an open file, or all if length is negative.
+func (s *reader) storeRange(ctx context.Context, fd int, length int64) (object.ID, int64, error) {
 	out := s.writer.NewObjectWriter(ctx, fileOptions())
 	defer func() { _ = out.Close() }()
 

@@ -24,11 +24,11 @@ type Source struct {
 	Missing []backup.Warning // about paths that can't be read
 	Stream  bool             // the source is a command, so no unfinished backup can be continued
 
-	tops     []top
-	entries  []fs.Entry // only for a command
-	whole    bool       // the only path is a directory, which is the root of the snapshot
-	excludes *exclude.List
-	reader   *reader
+	sourcePaths []sourcePath
+	entries     []fs.Entry // only for a command
+	singleDir   bool       // the only path is a directory, which is the root of the snapshot
+	excludes    *exclude.List
+	reader      *reader
 }
 
 // Options say how to read a source into a repository.
@@ -44,9 +44,9 @@ type Options struct {
 	Stopping func() bool                      // reports whether to stop soon
 	Step     func()                           // called for each file and block, for tests
 
-	// Whole reports whether the repository has all data of an object. It is nil if the storage
+	// Intact reports whether the repository has all data of an object. It is nil if the storage
 	// has lost no data.
-	Whole func(context.Context, object.ID) bool
+	Intact func(context.Context, object.ID) bool
 }
 
 // Open opens the paths of a source, or prepares its command.
@@ -70,12 +70,14 @@ func (s *Source) Begin(
 	}
 
 	s.reader.begin(ctx, w, o)
-	return root, guardedRepository{s.reader.stored}, nil
+	return root, guardedRepository{s.reader.dirWriter}, nil
 }
 
 // Moved returns a directory that now contains something older than the backup that wasn't read.
 // If there is one, the source has to be read again.
-func (s *Source) Moved(ctx context.Context) (folder string, found bool) { return s.reader.moved(ctx) }
+func (s *Source) Moved(ctx context.Context) (folder string, found bool) {
+	return s.reader.findMoved(ctx)
+}
 
 // Files returns how many files were stored, and how many were unchanged.
 func (s *Source) Files() (stored, unchanged int64) {
@@ -101,42 +103,42 @@ func (s *Source) Notes(complete bool) []string {
 // root returns the root of the snapshot, to be read once.
 func (s *Source) root() (fs.Directory, error) {
 	if s.Stream {
-		return under(s.entries), nil
+		return newVirtualRoot(s.entries), nil
 	}
 
 	var entries []fs.Entry
-	for _, t := range s.tops {
-		e, err := s.reader.entryAt(nil, t.fd, t.disk, t.name)
+	for _, t := range s.sourcePaths {
+		e, err := s.reader.entryAt(nil, t.fd, t.diskName, t.name)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
 		}
 		if dir, ok := e.(*dirNode); ok {
-			dir.top = &t
+			dir.sourcePath = &t
 		}
 
 		entries = append(entries, e)
 	}
 
 	dir, ok := entries[0].(*dirNode)
-	if ok && s.whole {
+	if ok && s.singleDir {
 		dir.rel = "."
 		return dir, nil
 	}
 
-	return under(entries), nil
+	return newVirtualRoot(entries), nil
 }
 
 // Close closes the paths of the source.
 func (s *Source) Close() {
-	for _, t := range s.tops {
+	for _, t := range s.sourcePaths {
 		_ = t.fd.Close() // it was only read from
 	}
 }
 
-// under returns a directory with the given entries. Its time is that of the newest entry, so
+// newVirtualRoot returns a directory with the given entries. Its time is that of the newest entry, so
 // that it only changes when they do.
-func under(entries []fs.Entry) *folder {
-	f := &folder{node{name: tree.VirtualRoot, mode: os.ModeDir | 0o755}, entries}
+func newVirtualRoot(entries []fs.Entry) *virtualDir {
+	f := &virtualDir{node{name: tree.VirtualRoot, mode: os.ModeDir | 0o755}, entries}
 	for _, e := range entries {
 		if e.ModTime().After(f.modified) {
 			f.modified = e.ModTime()
@@ -163,16 +165,16 @@ func Size(ctx context.Context, s backup.Source) (files, bytes int64, err error) 
 		return 0, 0, err
 	}
 
-	files, bytes = count(ctx, root)
+	files, bytes = countFiles(ctx, root)
 	return files, bytes, ctx.Err()
 }
 
-// count counts the files below a directory and skips unreadable ones.
-func count(ctx context.Context, dir fs.Directory) (files, bytes int64) {
+// countFiles counts the files below a directory and skips unreadable ones.
+func countFiles(ctx context.Context, dir fs.Directory) (files, bytes int64) {
 	defer dir.Close()
 	_ = fs.IterateEntries(ctx, dir, func(ctx context.Context, e fs.Entry) error {
 		if sub, ok := e.(fs.Directory); ok {
-			f, n := count(ctx, sub)
+			f, n := countFiles(ctx, sub)
 			files, bytes = files+f, bytes+n
 		} else {
 			files, bytes = files+1, bytes+e.Size()

@@ -13,9 +13,9 @@ import (
 // smallestHole is the minimum size of a hole that isn't read.
 const smallestHole = 4 << 20
 
-// sparse stores a file with holes. Instead of reading the holes, it refers to objects with
+// storeSparse stores a file with holes. Instead of reading the holes, it refers to objects with
 // zeros that are stored once. Unless the holes are trusted, it checks that they contain only zeros.
-func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, int64, error) {
+func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.ID, int64, error) {
 	var parts []object.ID
 	var at int64
 	for {
@@ -32,7 +32,7 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 				return object.EmptyID, at, err
 			}
 
-			ids, err := s.zeros.of(ctx, hole)
+			ids, err := s.zeros.forSize(ctx, hole)
 			if err != nil {
 				return object.EmptyID, at, err
 			}
@@ -40,7 +40,7 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 			parts, at = append(parts, ids...), at+hole
 		}
 
-		id, n, err := s.data(ctx, fd, at, data)
+		id, n, err := s.storeUntilHole(ctx, fd, at, data)
 		if err != nil {
 			return object.EmptyID, at, err
 		}
@@ -52,7 +52,7 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 	}
 
 	if len(parts) == 0 {
-		id, err := s.empty()
+		id, err := s.emptyObject()
 		return id, 0, err
 	}
 
@@ -60,9 +60,9 @@ func (s *reader) sparse(ctx context.Context, fd int, trusted bool) (object.ID, i
 	return id, at, err
 }
 
-// data stores the part of a file that starts at from and ends at the first large hole after
+// storeUntilHole stores the part of a file that starts at from and ends at the first large hole after
 // beyond.
-func (s *reader) data(ctx context.Context, fd int, from, beyond int64) (object.ID, int64, error) {
+func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond int64) (object.ID, int64, error) {
 	end, err := endOfData(fd, beyond)
 	if err != nil {
 		return object.EmptyID, 0, err
@@ -74,7 +74,7 @@ func (s *reader) data(ctx context.Context, fd int, from, beyond int64) (object.I
 		return object.EmptyID, 0, err
 	}
 
-	return s.object(ctx, fd, end-from)
+	return s.storeRange(ctx, fd, end-from)
 }
 
 // endOfData returns where the next large hole begins, or the end of the file.
@@ -100,49 +100,49 @@ func endOfData(fd int, from int64) (int64, error) {
 	}
 }
 
-// zeros creates objects that contain only zeros, one for each power of two times smallestHole.
-type zeros struct {
+// zeroObjects creates objects that contain only zeros, one for each power of two times smallestHole.
+type zeroObjects struct {
 	writer repo.RepositoryWriter
 
-	mu   sync.Mutex
-	made []object.ID // of smallestHole << i bytes
+	mu  sync.Mutex
+	ids []object.ID // of smallestHole << i bytes
 }
 
-// of returns objects with size zeros in total. size must be a multiple of smallestHole.
-func (z *zeros) of(ctx context.Context, size int64) ([]object.ID, error) {
+// forSize returns objects with size zeros in total. size must be a multiple of smallestHole.
+func (z *zeroObjects) forSize(ctx context.Context, size int64) ([]object.ID, error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 
 	var ids []object.ID
 	for i, left := 0, size/smallestHole; left > 0; i, left = i+1, left>>1 {
-		if i == len(z.made) {
+		if i == len(z.ids) {
 			if err := z.grow(ctx); err != nil {
 				return nil, err
 			}
 		}
 
 		if left&1 == 1 {
-			ids = append(ids, z.made[i])
+			ids = append(ids, z.ids[i])
 		}
 	}
 
 	return ids, nil
 }
 
-func (z *zeros) grow(ctx context.Context) error {
-	if n := len(z.made); n > 0 {
-		half := z.made[n-1]
+func (z *zeroObjects) grow(ctx context.Context) error {
+	if n := len(z.ids); n > 0 {
+		half := z.ids[n-1]
 		id, err := z.writer.ConcatenateObjects(
 			ctx,
 			[]object.ID{half, half},
 			repo.ConcatenateOptions{Compressor: compression},
 		)
 
-		z.made = append(z.made, id)
+		z.ids = append(z.ids, id)
 		return err
 	}
 
 	id, err := storeData(ctx, z.writer, make([]byte, smallestHole))
-	z.made = append(z.made, id)
+	z.ids = append(z.ids, id)
 	return err
 }

@@ -12,21 +12,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// restored provides the system calls for setting attributes of a restored file.
-type restored struct {
-	chown  func(uid, gid int) error
-	chmod  func(mode uint32) error
-	set    func(name string, value []byte) error
-	remove func(name string) error
+// attributeCalls provides the system calls for setting attributes of a restored file.
+type attributeCalls struct {
+	chown       func(uid, gid int) error
+	chmod       func(mode uint32) error
+	setXattr    func(name string, value []byte) error
+	removeXattr func(name string) error
 }
 
-// openRestored returns the calls for an open file or directory.
-func openRestored(fd int) restored {
-	return restored{
-		chown:  func(uid, gid int) error { return unix.Fchown(fd, uid, gid) },
-		chmod:  func(mode uint32) error { return chmod(fd, mode) },
-		set:    func(name string, value []byte) error { return unix.Fsetxattr(fd, name, value, 0) },
-		remove: func(name string) error { return unix.Fremovexattr(fd, name) },
+// callsByFD returns the calls for an open file or directory.
+func callsByFD(fd int) attributeCalls {
+	return attributeCalls{
+		chown:       func(uid, gid int) error { return unix.Fchown(fd, uid, gid) },
+		chmod:       func(mode uint32) error { return chmod(fd, mode) },
+		setXattr:    func(name string, value []byte) error { return unix.Fsetxattr(fd, name, value, 0) },
+		removeXattr: func(name string) error { return unix.Fremovexattr(fd, name) },
 	}
 }
 
@@ -48,20 +48,20 @@ func chmod(fd int, mode uint32) error {
 	return nil
 }
 
-// namedRestored returns the calls for a link or special file, which can't be opened.
-func namedRestored(dir int, name string) restored {
+// callsByName returns the calls for a link or special file, which can't be opened.
+func callsByName(dir int, name string) attributeCalls {
 	path := fmt.Sprintf("/proc/self/fd/%d/%s", dir, name)
-	return restored{
-		chown:  func(uid, gid int) error { return unix.Fchownat(dir, name, uid, gid, unix.AT_SYMLINK_NOFOLLOW) },
-		chmod:  func(mode uint32) error { return unix.Fchmodat(dir, name, mode, 0) },
-		set:    func(name string, value []byte) error { return unix.Lsetxattr(path, name, value, 0) },
-		remove: func(name string) error { return unix.Lremovexattr(path, name) },
+	return attributeCalls{
+		chown:       func(uid, gid int) error { return unix.Fchownat(dir, name, uid, gid, unix.AT_SYMLINK_NOFOLLOW) },
+		chmod:       func(mode uint32) error { return unix.Fchmodat(dir, name, mode, 0) },
+		setXattr:    func(name string, value []byte) error { return unix.Lsetxattr(path, name, value, 0) },
+		removeXattr: func(name string) error { return unix.Lremovexattr(path, name) },
 	}
 }
 
-// clear removes an extended attribute if it exists.
-func (c restored) clear(name string) error {
-	err := c.remove(name)
+// clearXattr removes an extended attribute if it exists.
+func (c attributeCalls) clearXattr(name string) error {
+	err := c.removeXattr(name)
 	if errors.Is(err, unix.ENODATA) || attributes.Unsupported(err) {
 		return nil
 	}
@@ -71,15 +71,15 @@ func (c restored) clear(name string) error {
 // setAttributes sets the owner, permissions, access control lists and extended attributes of a
 // restored file. It records those that the target doesn't support. In that case other users get
 // fewer rights to the file than before, never more.
-func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
-	user, group, err := t.own(f, calls.chown)
+func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) error {
+	sameUser, sameGroup, err := t.setOwner(f, calls.chown)
 	if err != nil {
 		return err
 	}
 
 	list, hasList := f.Attributes.Xattrs[attributes.AccessACL]
 	if inherits && !hasList {
-		if err := calls.clear(attributes.AccessACL); err != nil {
+		if err := calls.clearXattr(attributes.AccessACL); err != nil {
 			return err
 		}
 	}
@@ -89,7 +89,7 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 			continue
 		}
 
-		if err := calls.set(name, t.owners.Mapped(name, f.Attributes.Xattrs[name])); attributes.Unsupported(err) {
+		if err := calls.setXattr(name, t.owners.Mapped(name, f.Attributes.Xattrs[name])); attributes.Unsupported(err) {
 			t.omissions.Add("extended attributes", f.Path)
 		} else if err != nil {
 			return fmt.Errorf("extended attribute %s: %w", name, err)
@@ -100,18 +100,18 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 		return nil
 	}
 
-	mode := safeMode(f, user, group)
+	mode := safeMode(f, sameUser, sameGroup)
 	if !hasList {
-		return t.setModeAndNFS4(f, calls, mode, group)
+		return t.setModeAndNFS4(f, calls, mode, sameGroup)
 	}
 
 	err = t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode)
-	if err != nil || !group {
+	if err != nil || !sameGroup {
 		t.omissions.Add("access lists", f.Path)
 		return err
 	}
 
-	err = calls.set(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list))
+	err = calls.setXattr(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list))
 	if attributes.Unsupported(err) {
 		t.omissions.Add("access lists", f.Path)
 	} else if err != nil {
@@ -123,7 +123,7 @@ func (t *Target) setAttributes(f *File, calls restored, inherits bool) error {
 
 // setModeAndNFS4 sets the permissions of a file and then its access control lists of NFS version
 // 4, if it has any. group says whether the file belongs to the same group as before.
-func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool) error {
+func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, sameGroup bool) error {
 	var lists []string
 	for _, name := range attributes.NFS4ACLs {
 		if _, ok := f.Attributes.Xattrs[name]; ok {
@@ -142,21 +142,21 @@ func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool
 		return err
 	}
 
-	set := false
+	anySet := false
 	for _, name := range lists {
-		if !group {
+		if !sameGroup {
 			break // the rights of the file's group would apply to a different one
 		}
 
-		err := calls.set(name, f.Attributes.Xattrs[name])
+		err := calls.setXattr(name, f.Attributes.Xattrs[name])
 		if err != nil && !attributes.Unsupported(err) {
 			return fmt.Errorf("access list: %w", err)
 		}
 
-		set = set || err == nil
+		anySet = anySet || err == nil
 	}
 
-	if set {
+	if anySet {
 		return nil
 	}
 
@@ -165,7 +165,7 @@ func (t *Target) setModeAndNFS4(f *File, calls restored, mode uint32, group bool
 }
 
 // chmod sets the permissions if the file system has any.
-func (t *Target) chmod(f *File, calls restored, mode uint32) error {
+func (t *Target) chmod(f *File, calls attributeCalls, mode uint32) error {
 	err := calls.chmod(mode)
 	if attributes.Unsupported(err) {
 		t.omissions.Add("permissions", f.Path)
@@ -175,18 +175,18 @@ func (t *Target) chmod(f *File, calls restored, mode uint32) error {
 	return err
 }
 
-// own sets the owner of a file and reports whether its user and group are now correct.
-func (t *Target) own(f *File, chown func(uid, gid int) error) (user, group bool, err error) {
+// setOwner sets the owner of a file and reports whether its user and group are now correct.
+func (t *Target) setOwner(f *File, chown func(uid, gid int) error) (sameUser, sameGroup bool, err error) {
 	if !t.chown {
-		user, group = t.mine(f)
-		if group { // in a directory with the setgid bit, the new file has another group
-			group = chown(-1, os.Getegid()) == nil
+		sameUser, sameGroup = t.ownedByProcess(f)
+		if sameGroup { // in a directory with the setgid bit, the new file has another group
+			sameGroup = chown(-1, os.Getegid()) == nil
 		}
-		if !user || !group {
+		if !sameUser || !sameGroup {
 			t.omissions.Add("owners", f.Path)
 		}
 
-		return user, group, nil
+		return sameUser, sameGroup, nil
 	}
 
 	err = chown(t.owners.IDs(f.User, f.Group))
@@ -198,21 +198,21 @@ func (t *Target) own(f *File, chown func(uid, gid int) error) (user, group bool,
 	return true, true, err
 }
 
-// mine reports whether the user and the group of a file are those of this process.
-func (t *Target) mine(f *File) (user, group bool) {
+// ownedByProcess reports whether the user and the group of a file are those of this process.
+func (t *Target) ownedByProcess(f *File) (sameUser, sameGroup bool) {
 	uid, gid := t.owners.IDs(f.User, f.Group)
 	return uid == os.Geteuid(), gid == os.Getegid()
 }
 
 // safeMode returns the permissions for a restored file. user and group say whether it belongs to
 // the same user and group as before.
-func safeMode(f *File, user, group bool) uint32 {
+func safeMode(f *File, sameUser, sameGroup bool) uint32 {
 	mode := attributes.SystemMode(f.Mode)
-	if !user {
+	if !sameUser {
 		mode &^= unix.S_ISUID
 	}
 
-	if !group { // its permissions would apply to a different group
+	if !sameGroup { // its permissions would apply to a different group
 		mode = mode&^(unix.S_ISGID|0o070) | mode&(mode&0o007<<3)
 		mode = f.Attributes.PlainMode(mode)
 	}

@@ -95,7 +95,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 		}
 
 		out := &Target{chown: true, omissions: &Omissions{}}
-		err := out.setAttributes(f, restored{
+		err := out.setAttributes(f, attributeCalls{
 			chown: func(int, int) error { return try("chown") },
 			chmod: func(mode uint32) error {
 				if err := try("chmod"); err != nil {
@@ -104,7 +104,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 				got = mode
 				return nil
 			},
-			set: func(string, []byte) error {
+			setXattr: func(string, []byte) error {
 				if err := try("set"); err != nil {
 					return err
 				}
@@ -128,7 +128,7 @@ func TestGroupNeedsRoot(t *testing.T) {
 		lost     bool
 	}{"both kept": {uid, gid, false}, "group lost": {uid, gid + 1, true}, "user lost": {uid + 1, gid, true}} {
 		out := &Target{omissions: &Omissions{}}
-		_, _, err := out.own(&File{Path: "f", User: c.uid, Group: c.gid}, func(int, int) error { return nil })
+		_, _, err := out.setOwner(&File{Path: "f", User: c.uid, Group: c.gid}, func(int, int) error { return nil })
 		told := out.omissions.String()
 		if err != nil || strings.Contains(told, "owners") != c.lost {
 			t.Errorf("%s: %q, %v", name, told, err)
@@ -167,7 +167,7 @@ func TestOwnersByName(t *testing.T) {
 	} {
 		var got [2]int
 		out := &Target{chown: true, omissions: &Omissions{}, owners: c.names}
-		_, _, err := out.own(&File{Path: "f", User: c.uid, Group: c.gid}, func(uid, gid int) error {
+		_, _, err := out.setOwner(&File{Path: "f", User: c.uid, Group: c.gid}, func(uid, gid int) error {
 			got = [2]int{uid, gid}
 			return nil
 		})
@@ -199,7 +199,7 @@ func TestMappedListIsSame(t *testing.T) {
 	defer root.Close()
 
 	f := &File{
-		Same:       func(io.Reader) bool { return true },
+		HasContent: func(io.Reader) bool { return true },
 		Attributes: &attributes.Attributes{Xattrs: map[string][]byte{attributes.AccessACL: list(4000)}},
 	}
 	for name, want := range map[string]bool{"root": true, "nobody has this name": false} {
@@ -241,7 +241,7 @@ func TestNFS4List(t *testing.T) {
 	for server, want := range map[string]string{"discard": "list", "restricted": "list", "no lists": "711"} {
 		got := ""
 		out := &Target{chown: true, omissions: &Omissions{}}
-		err := out.setAttributes(f, restored{
+		err := out.setAttributes(f, attributeCalls{
 			chown: func(int, int) error { return nil },
 			chmod: func(mode uint32) error {
 				if server == "restricted" {
@@ -250,7 +250,7 @@ func TestNFS4List(t *testing.T) {
 				got = strconv.FormatUint(uint64(mode), 8)
 				return nil
 			},
-			set: func(string, []byte) error {
+			setXattr: func(string, []byte) error {
 				if server == "no lists" {
 					return unix.ENOTSUP
 				}

@@ -60,9 +60,9 @@ func (c *Changes) All() []backup.Change {
 	var found []backup.Change
 	for _, kind := range fsm.ChangeKinds() {
 		if k := c.kinds[kind]; k != nil {
-			one := *k
-			one.Paths = slices.Clone(k.Paths)
-			found = append(found, one)
+			change := *k
+			change.Paths = slices.Clone(k.Paths)
+			found = append(found, change)
 		}
 	}
 

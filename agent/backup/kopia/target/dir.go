@@ -24,25 +24,27 @@ var errLinkedDir = errors.New("it is a link to another folder now, and restores 
 // interrupted one left the directory.
 const unfinishedMode = os.ModeSticky | 0o700
 
-func unfinished(dir os.FileInfo) bool { return dir.Mode()&^os.ModeSetgid == os.ModeDir|unfinishedMode }
+func isUnfinished(dir os.FileInfo) bool {
+	return dir.Mode()&^os.ModeSetgid == os.ModeDir|unfinishedMode
+}
 
 // Dir is a directory in the target.
 type Dir struct {
 	Path string
-	// Alone says that the directory was just created, or would be in a dry run. So files in it
+	// New says that the directory was just created, or would be in a dry run. So files in it
 	// replace nothing.
-	Alone bool
+	New bool
 	// Replaced says that a file or link had to make way for the directory.
 	Replaced bool
 
-	finish finish
+	finish finishAction
 }
 
-// finish says what a directory gets from the backup after its content was restored.
-type finish int
+// finishAction says what a directory gets from the backup after its content was restored.
+type finishAction int
 
 const (
-	finishNothing finish = iota
+	finishNothing finishAction = iota
 	finishTime
 	finishAll
 )
@@ -50,74 +52,74 @@ const (
 // MakeDir creates a directory. With overwrite "beside" it has a new name if the original one is
 // taken. whole says that everything in the directory is restored, not only a selection.
 func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
-	if t.missing || t.dry && f.Alone {
+	if t.missing || t.dryRun && f.InNewDir {
 		return t.mkdir(f.Path)
 	}
 
 	rel := f.Path
-	there, err := t.root.Lstat(rel)
-	if err == nil && !there.IsDir() && t.overwrite == fsm.Beside {
-		rel = t.beside(rel)
-		there, err = t.root.Lstat(rel) // an earlier attempt may have created it
+	existing, err := t.root.Lstat(rel)
+	if err == nil && !existing.IsDir() && t.overwrite == fsm.Beside {
+		rel = t.besideName(rel)
+		existing, err = t.root.Lstat(rel) // an earlier attempt may have created it
 	}
 
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return t.mkdir(rel)
 	case err != nil:
-		return Dir{}, asTarget(err)
-	case there.IsDir() && t.holdsOwnData(rel):
-		return Dir{}, asTarget(ErrOwnData)
-	case there.IsDir():
-		return Dir{Path: rel, finish: t.reuse(f, there, whole)}, nil
+		return Dir{}, targetError(err)
+	case existing.IsDir() && t.holdsOwnData(rel):
+		return Dir{}, targetError(ErrOwnData)
+	case existing.IsDir():
+		return Dir{Path: rel, finish: t.reuse(f, existing, whole)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.leadsToDir(rel):
-		return Dir{}, asTarget(errLinkedDir)
-	case !t.mayReplace(f, there):
+		return Dir{}, targetError(errLinkedDir)
+	case !t.mayReplace(f, existing):
 		return Dir{}, fmt.Errorf("%w: %w: it isn't a directory", backup.ErrTarget, errInTheWay)
 	}
 
-	if !t.dry {
+	if !t.dryRun {
 		if err := t.root.Remove(rel); err != nil {
-			return Dir{}, asTarget(err)
+			return Dir{}, targetError(err)
 		}
 	}
 
-	made, err := t.mkdir(rel)
-	made.Replaced = true
-	return made, err
+	created, err := t.mkdir(rel)
+	created.Replaced = true
+	return created, err
 }
 
 func (t *Target) mkdir(rel string) (Dir, error) {
-	made := Dir{
+	created := Dir{
 		Path:   rel,
-		Alone:  true,
+		New:    true,
 		finish: finishAll,
 	}
-	if t.dry {
-		return made, nil
+	if t.dryRun {
+		return created, nil
 	}
 
 	in, err := t.root.Open(path.Dir(rel)) // Root.Mkdir refuses the sticky bit
 	if err != nil {
-		return Dir{}, asTarget(err)
+		return Dir{}, targetError(err)
 	}
 
 	err = unix.Mkdirat(int(in.Fd()), path.Base(rel), attributes.SystemMode(unfinishedMode))
-	return made, asTarget(errors.Join(err, in.Close()))
+	return created, targetError(errors.Join(err, in.Close()))
 }
 
 // FinishDir sets the attributes of a directory. It must be called after all of its content was
 // restored, because writing into a directory changes its time.
 func (t *Target) FinishDir(d Dir, f *File) error {
-	if t.dry || d.finish == finishNothing {
+	if t.dryRun || d.finish == finishNothing {
 		return nil
 	}
 
 	dir, err := t.root.Open(d.Path)
 	if err != nil {
-		return asTarget(err)
+		return targetError(err)
 	}
 
 	if d.finish == finishAll {
@@ -126,12 +128,12 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 		err = t.setTime(int(dir.Fd()), ".", f)
 	}
 
-	return asTarget(errors.Join(err, dir.Close()))
+	return targetError(errors.Join(err, dir.Close()))
 }
 
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
 func (t *Target) setDirAttributes(fd int, f *File) error {
-	calls := openRestored(fd)
+	calls := callsByFD(fd)
 	existing, _ := attributes.Xattrs(fd) // unreadable ones can't be removed either
 	for name := range existing {
 		_, wanted := f.Attributes.Xattrs[name]
@@ -139,7 +141,7 @@ func (t *Target) setDirAttributes(fd int, f *File) error {
 		if wanted || !stale {
 			continue
 		}
-		if err := calls.clear(name); err != nil {
+		if err := calls.clearXattr(name); err != nil {
 			return err
 		}
 	}

@@ -17,14 +17,14 @@ import (
 const lostAndFound = "lost+found"
 
 // reuse prepares an existing directory for its content, and returns what it gets from the backup.
-func (t *Target) reuse(f *File, there os.FileInfo, whole bool) finish {
+func (t *Target) reuse(f *File, existing os.FileInfo, whole bool) finishAction {
 	top := f.Path == "."
 	unrelated := top && !t.origin && !t.exact // a folder such as /tmp, which only receives the files
 
 	switch {
 	case f.Virtual:
 		return finishNothing
-	case unfinished(there):
+	case isUnfinished(existing):
 		return finishAll
 	case !top && f.Empty && isMount(t.root, f.Path) && !t.ReadMount(f.Path):
 		return finishNothing // the backup only has the mount point, whose rights protect nothing
@@ -33,7 +33,7 @@ func (t *Target) reuse(f *File, there os.FileInfo, whole bool) finish {
 		return finishAll
 	case whole && t.overwrite == fsm.Always && !unrelated:
 		return finishAll
-	case there.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
+	case existing.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
 		return finishTime
 	}
 
@@ -53,7 +53,7 @@ func (t *Target) awaitsContent(f *File, whole bool) bool {
 // markUnfinished keeps others out of a directory until it gets its attributes, as if this restore
 // had created it.
 func (t *Target) markUnfinished(rel string) {
-	if !t.dry {
+	if !t.dryRun {
 		_ = t.root.Chmod(rel, unfinishedMode) // FinishDir reports it if permissions can't be set
 	}
 }

@@ -15,24 +15,24 @@ import (
 
 // Name is a path in a target.
 type Name struct {
-	In   *Target
-	Path string
+	Target *Target
+	Path   string
 }
 
 // SameFile reports whether two names belong to the same file.
 func (n Name) SameFile(other Name) bool {
-	if n.In.missing || other.In.missing {
+	if n.Target.missing || other.Target.missing {
 		return false
 	}
 
-	a, errA := n.In.root.Lstat(n.Path)
-	b, errB := other.In.root.Lstat(other.Path)
+	a, errA := n.Target.root.Lstat(n.Path)
+	b, errB := other.Target.root.Lstat(other.Path)
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }
 
 // Check opens an existing file and reports whether its content passes a test.
 func (n Name) Check(test func(io.Reader) bool) bool {
-	file, err := n.In.root.OpenFile(n.Path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	file, err := n.Target.root.OpenFile(n.Path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return false
 	}
@@ -43,22 +43,22 @@ func (n Name) Check(test func(io.Reader) bool) bool {
 
 // Link gives a file another name and replaces the file that has this name.
 func (n Name) Link(w *Worker, to Name) error {
-	if n.In.dry {
+	if n.Target.dryRun {
 		return nil
 	}
 
-	from, err := n.In.root.Open(path.Dir(n.Path))
+	from, err := n.Target.root.Open(path.Dir(n.Path))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = from.Close() }() // it was only read from
 
-	dir, err := w.open(to.In, path.Dir(to.Path))
+	dir, err := w.open(to.Target, path.Dir(to.Path))
 	if err != nil {
 		return err
 	}
 
-	tmp := to.In.temporary()
+	tmp := to.Target.temporaryName()
 	if err := unix.Linkat(int(from.Fd()), path.Base(n.Path), dir, tmp, 0); err != nil {
 		return err
 	}
@@ -71,13 +71,13 @@ func (n Name) Link(w *Worker, to Name) error {
 
 // claim reports whether an existing, equal file may stand for one of the backup. With overwrite
 // "always" it stands for only one, so that files that were linked later become separate again.
-func (t *Target) claim(f *File, there os.FileInfo) bool {
-	st, ok := there.Sys().(*syscall.Stat_t)
+func (t *Target) claim(f *File, existing os.FileInfo) bool {
+	st, ok := existing.Sys().(*syscall.Stat_t)
 	if !ok || st.Nlink < 2 || t.overwrite != fsm.Always {
 		return true
 	}
 
-	file := cmp.Or(f.First, t.Shown(f.Path))
+	file := cmp.Or(f.FirstLink, t.DisplayPath(f.Path))
 	holder, _ := t.claims.LoadOrStore([2]uint64{st.Dev, st.Ino}, file)
 	return holder == file
 }

@@ -19,9 +19,9 @@ import (
 // maxName is the maximum length of a file name in bytes.
 const maxName = 255
 
-// beside returns the name for a file that is restored next to an existing one. If the name is
+// besideName returns the name for a file that is restored next to an existing one. If the name is
 // too long, its end is replaced by a checksum.
-func (t *Target) beside(rel string) string {
+func (t *Target) besideName(rel string) string {
 	suffix := ".restored-" + t.stamp
 	dir, name := path.Split(rel)
 	if len(name)+len(suffix) > maxName {
@@ -34,23 +34,23 @@ func (t *Target) beside(rel string) string {
 
 // Decide returns what to do with a file or link, and the path to restore it to.
 func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
-	if t.missing || f.Alone {
+	if t.missing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}
 
-	there, err := t.root.Lstat(f.Path)
+	existing, err := t.root.Lstat(f.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fsm.NewFile, f.Path, nil
 	case err != nil:
-		return "", "", asTarget(err)
-	case t.equal(f, there, f.Path) && t.claim(f, there):
+		return "", "", targetError(err)
+	case t.equal(f, existing, f.Path) && t.claim(f, existing):
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
-	case !t.mayReplace(f, there):
+	case !t.mayReplace(f, existing):
 		return fsm.SkippedFile, f.Path, nil
-	case there.IsDir(): // its content must not be deleted
+	case existing.IsDir(): // its content must not be deleted
 		return "", "", fmt.Errorf("%w: %w: it is a directory", backup.ErrTarget, errInTheWay)
 	}
 
@@ -58,14 +58,14 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 }
 
 func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err error) {
-	rel = t.beside(f.Path)
-	there, err := t.root.Lstat(rel)
+	rel = t.besideName(f.Path)
+	existing, err := t.root.Lstat(rel)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fsm.BesideFile, rel, nil
 	case err != nil:
-		return "", "", asTarget(err)
-	case t.equal(f, there, rel): // left by an earlier attempt
+		return "", "", targetError(err)
+	case t.equal(f, existing, rel): // left by an earlier attempt
 		return fsm.SameFile, rel, nil
 	}
 
@@ -75,10 +75,10 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 // equal reports whether the existing file is the same as that of the backup: by type, size, time,
 // mode and, if owners are restored, by owner. With overwrite "always" it compares the content,
 // too.
-func (t *Target) equal(f *File, there os.FileInfo, rel string) bool {
-	if there.Mode().Type() != f.Mode.Type() ||
-		there.Mode().IsRegular() && there.Size() != f.Size ||
-		!t.sameAttributes(f, there) {
+func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
+	if existing.Mode().Type() != f.Mode.Type() ||
+		existing.Mode().IsRegular() && existing.Size() != f.Size ||
+		!t.sameAttributes(f, existing) {
 		return false
 	}
 
@@ -87,7 +87,7 @@ func (t *Target) equal(f *File, there os.FileInfo, rel string) bool {
 		return err == nil && to == f.Link
 	}
 
-	st, ok := there.Sys().(*syscall.Stat_t)
+	st, ok := existing.Sys().(*syscall.Stat_t)
 	a := f.Attributes
 	if a.Special != 0 {
 		return ok && st.Rdev == a.Device
@@ -100,9 +100,9 @@ func (t *Target) equal(f *File, there os.FileInfo, rel string) bool {
 
 // sameAttributes reports whether a file has the time, owner and mode that it gets from a restore
 // to this target.
-func (t *Target) sameAttributes(f *File, there os.FileInfo) bool {
-	differ := there.ModTime().Sub(f.Modified).Abs()
-	return differ == 0 && t.owned(f, there) && t.sameMode(f, there) || differ < maxTimeStep && t.plain()
+func (t *Target) sameAttributes(f *File, existing os.FileInfo) bool {
+	timeDiff := existing.ModTime().Sub(f.Modified).Abs()
+	return timeDiff == 0 && t.sameOwner(f, existing) && t.sameMode(f, existing) || timeDiff < maxTimeStep && t.lacksPermissions()
 }
 
 // permissions are the bits of a mode that a backup contains besides the type.
@@ -110,25 +110,25 @@ const permissions = os.ModePerm | os.ModeSetuid | os.ModeSetgid | os.ModeSticky
 
 // sameMode reports whether a file has the permissions of the backup, or those that it gets from a
 // restore without root.
-func (t *Target) sameMode(f *File, there os.FileInfo) bool {
-	if f.Mode&os.ModeSymlink != 0 || there.Mode()&permissions == f.Mode&permissions {
+func (t *Target) sameMode(f *File, existing os.FileInfo) bool {
+	if f.Mode&os.ModeSymlink != 0 || existing.Mode()&permissions == f.Mode&permissions {
 		return true
 	}
 
-	st, ok := there.Sys().(*syscall.Stat_t)
-	user, group := t.mine(f)
+	st, ok := existing.Sys().(*syscall.Stat_t)
+	user, group := t.ownedByProcess(f)
 	return ok && !t.chown && st.Mode&0o7777 == safeMode(f, user, group)
 }
 
 // sameContent compares the content and the extended attributes of a file on disk with the backup.
 func (t *Target) sameContent(f *File, rel string) bool {
-	there, err := t.root.Open(rel)
+	existing, err := t.root.Open(rel)
 	if err != nil {
 		return false
 	}
-	defer func() { _ = there.Close() }() // it was only read from
+	defer func() { _ = existing.Close() }() // it was only read from
 
-	if !f.Same(there) {
+	if !f.HasContent(existing) {
 		return false
 	}
 
@@ -137,18 +137,18 @@ func (t *Target) sameContent(f *File, rel string) bool {
 		want[name] = t.owners.Mapped(name, value)
 	}
 
-	found, err := attributes.Xattrs(int(there.Fd()))
+	found, err := attributes.Xattrs(int(existing.Fd()))
 	return err == nil && maps.EqualFunc(found, want, bytes.Equal)
 }
 
-// owned reports whether a file has the owner of the backup. It is always true if owners aren't
+// sameOwner reports whether a file has the owner of the backup. It is always true if owners aren't
 // restored.
-func (t *Target) owned(f *File, there os.FileInfo) bool {
-	st, ok := there.Sys().(*syscall.Stat_t)
+func (t *Target) sameOwner(f *File, existing os.FileInfo) bool {
+	st, ok := existing.Sys().(*syscall.Stat_t)
 	uid, gid := t.owners.IDs(f.User, f.Group)
 	return !t.chown || ok && int(st.Uid) == uid && int(st.Gid) == gid
 }
 
-func (t *Target) mayReplace(f *File, there os.FileInfo) bool {
-	return t.overwrite == fsm.Always || t.overwrite == fsm.IfNewer && f.Modified.After(there.ModTime())
+func (t *Target) mayReplace(f *File, existing os.FileInfo) bool {
+	return t.overwrite == fsm.Always || t.overwrite == fsm.IfNewer && f.Modified.After(existing.ModTime())
 }

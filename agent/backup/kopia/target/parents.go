@@ -47,7 +47,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 	}
 
 	f := folders[path]
-	there, err := os.Lstat(path)
+	existing, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && f == nil:
 		if t.origin {
@@ -62,7 +62,7 @@ func (t *Target) makePath(path string, folders Folders) error {
 		return err
 	case t.origin && isNewDisk(path):
 		_ = os.Chmod(path, unfinishedMode) // a file system without permissions stays as it is
-	case !unfinished(there):
+	case !isUnfinished(existing):
 		return nil
 	}
 
@@ -79,8 +79,8 @@ func (t *Target) makePath(path string, folders Folders) error {
 func (t *Target) finishParents() error {
 	var errs []error
 	for _, p := range slices.Backward(t.parents) {
-		there, err := p.dir.Stat()
-		if err == nil && unfinished(there) {
+		existing, err := p.dir.Stat()
+		if err == nil && isUnfinished(existing) {
 			err = t.setDirAttributes(int(p.dir.Fd()), p.file)
 		}
 		errs = append(errs, err, p.dir.Close())

@@ -50,8 +50,8 @@ func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, w
 
 		if !covered {
 			c.keep(path.Join(rel, name))
-		} else if gone, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
-			c.report(gone)
+		} else if removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
+			c.report(removed)
 			vacated[name] = known
 		}
 	}
@@ -89,47 +89,47 @@ func (c *Cleanup) open(rel string) (dir *os.File, covered bool, err error) {
 
 // removal is a file or a whole directory that was removed.
 type removal struct {
-	shown   string
-	entries int64
+	displayPath string
+	entries     int64
 }
 
 // remove removes an entry of the open directory in, and reports whether it is gone.
-func (c *Cleanup) remove(ctx context.Context, in int, rel string) (gone removal, ok bool) {
+func (c *Cleanup) remove(ctx context.Context, in int, rel string) (removed removal, ok bool) {
 	name := path.Base(rel)
 	if ctx.Err() != nil || strings.HasPrefix(name, temporaryPrefix) { // a running restore writes it
-		return gone, false
+		return removed, false
 	}
 
 	var st unix.Stat_t
 	if !c.succeeded(rel, unix.Fstatat(in, name, &st, unix.AT_SYMLINK_NOFOLLOW)) {
-		return gone, false
+		return removed, false
 	}
 
 	if c.LeftOut(rel, isDir(&st)) || attributes.IsMount(in, name) || isDir(&st) && isOwnData(in, name) {
 		c.keep(rel)
-		return gone, false
+		return removed, false
 	}
 
 	if !isDir(&st) {
-		return removal{c.Target.Shown(rel), 1}, c.unlink(in, rel, 0)
+		return removal{c.Target.DisplayPath(rel), 1}, c.unlink(in, rel, 0)
 	}
 
-	content, emptied := c.empty(ctx, in, rel)
+	content, emptied := c.removeContent(ctx, in, rel)
 	if !emptied || !c.unlink(in, rel, unix.AT_REMOVEDIR) {
 		c.report(content...)
-		return gone, false
+		return removed, false
 	}
 
-	gone = removal{c.Target.Shown(rel) + "/", 1}
+	removed = removal{c.Target.DisplayPath(rel) + "/", 1}
 	for _, r := range content {
-		gone.entries += r.entries
+		removed.entries += r.entries
 	}
 
-	return gone, true
+	return removed, true
 }
 
-// empty removes the content of a directory, and reports whether all of it is gone.
-func (c *Cleanup) empty(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
+// removeContent removes the content of a directory, and reports whether all of it is gone.
+func (c *Cleanup) removeContent(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
 	dir, err := openDir(in, path.Base(rel))
 	if !c.succeeded(rel, err) {
 		return nil, false
@@ -138,8 +138,8 @@ func (c *Cleanup) empty(ctx context.Context, in int, rel string) (content []remo
 
 	names, listed := c.list(dir, rel)
 	for _, name := range names {
-		if gone, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
-			content = append(content, gone)
+		if removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
+			content = append(content, removed)
 		}
 	}
 
@@ -152,7 +152,7 @@ func (c *Cleanup) list(dir *os.File, rel string) (names []string, ok bool) {
 }
 
 func (c *Cleanup) unlink(in int, rel string, flags int) bool {
-	return c.Target.dry || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
+	return c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
 }
 
 // succeeded reports whether err is nil. It passes other errors on, unless the entry is gone.
@@ -163,11 +163,11 @@ func (c *Cleanup) succeeded(rel string, err error) bool {
 	return err == nil
 }
 
-func (c *Cleanup) keep(rel string) { c.Changes.Add(result.KeptFile, c.Target.Shown(rel), 1) }
+func (c *Cleanup) keep(rel string) { c.Changes.Add(result.KeptFile, c.Target.DisplayPath(rel), 1) }
 
 func (c *Cleanup) report(all ...removal) {
 	for _, r := range all {
-		c.Changes.Add(result.RemovedFile, r.shown, r.entries)
+		c.Changes.Add(result.RemovedFile, r.displayPath, r.entries)
 	}
 }
 

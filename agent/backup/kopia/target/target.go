@@ -40,11 +40,11 @@ type File struct {
 	Link       string // target of a symbolic link
 	Attributes *attributes.Attributes
 
-	First   string                       // path of the first name of a file with hard links; empty for its own
-	Virtual bool                         // a directory that only groups several source paths
-	Empty   bool                         // a directory that has no entries in the backup
-	Alone   bool                         // nothing else is in its parent directory; see [Dir]
-	Same    func(content io.Reader) bool // whether this is the content of the file; only for regular files
+	FirstLink  string                       // path of the first name of a file with hard links; empty for its own
+	Virtual    bool                         // a directory that only groups several source paths
+	Empty      bool                         // a directory that has no entries in the backup
+	InNewDir   bool                         // nothing else is in its parent directory; see [Dir]
+	HasContent func(content io.Reader) bool // whether this is the content of the file; only for regular files
 }
 
 // Target is the directory that is restored into. All access goes through an os.Root, so nothing
@@ -53,21 +53,21 @@ type Target struct {
 	// ReadMount reports whether the backup has read a file system that was mounted at a path.
 	ReadMount func(rel string) bool
 
-	root      *os.Root // nil if missing is set
-	dir       string
-	origin    bool // the original place of the files; messages contain the full path
-	overwrite backup.Overwrite
-	stamp     string
-	exact     bool
-	dry       bool // dry run: nothing is written
-	missing   bool // the directory doesn't exist in a dry run, so everything is new
-	empty     bool // it was created or empty: it gets the attributes of the restored directory
-	chown     bool
-	owners    *attributes.LocalOwners // nil to restore numeric IDs
-	plain     func() bool             // see isPlain
-	omissions *Omissions
-	parents   []parent // to be finished by Close, the highest first
-	claims    sync.Map // see claim
+	root             *os.Root // nil if missing is set
+	dir              string
+	origin           bool // the original place of the files; messages contain the full path
+	overwrite        backup.Overwrite
+	stamp            string
+	exact            bool
+	dryRun           bool // dry run: nothing is written
+	missing          bool // the directory doesn't exist in a dry run, so everything is new
+	empty            bool // it was created or empty: it gets the attributes of the restored directory
+	chown            bool
+	owners           *attributes.LocalOwners // nil to restore numeric IDs
+	lacksPermissions func() bool             // see isPlain
+	omissions        *Omissions
+	parents          []parent // to be finished by Close, the highest first
+	claims           sync.Map // see claim
 }
 
 // Open opens the directory to restore into and creates it if necessary. Attributes that it
@@ -91,7 +91,7 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 		overwrite: t.Overwrite,
 		stamp:     t.Stamp,
 		exact:     t.Exact,
-		dry:       t.DryRun,
+		dryRun:    t.DryRun,
 		chown:     os.Geteuid() == 0,
 		owners:    owners,
 		omissions: o,
@@ -102,15 +102,15 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 
 	if !t.Scratch {
 		if err := checkNotOwnData(t.Dir); err != nil {
-			return nil, asTarget(err)
+			return nil, targetError(err)
 		}
 	}
 
 	if err := t.Confinement.Check(t.Dir, t.Origin); err != nil {
-		return nil, asTarget(err)
+		return nil, targetError(err)
 	}
 	if err := out.open(folders); err != nil {
-		return nil, asTarget(errors.Join(err, out.finishParents()))
+		return nil, targetError(errors.Join(err, out.finishParents()))
 	}
 
 	return out, nil
@@ -118,14 +118,14 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 
 // open creates and opens the directory.
 func (t *Target) open(folders Folders) error {
-	if !t.dry {
+	if !t.dryRun {
 		if err := t.makePath(t.dir, folders); err != nil {
 			return err
 		}
 	}
 
 	root, err := os.OpenRoot(t.dir + "/") // the slash prevents waiting for the writer if it is a named pipe
-	if t.dry && errors.Is(err, os.ErrNotExist) {
+	if t.dryRun && errors.Is(err, os.ErrNotExist) {
 		t.missing = true
 		return nil
 	}
@@ -136,20 +136,20 @@ func (t *Target) open(folders Folders) error {
 
 	t.root = root
 	t.empty = isEmpty(root, ".")
-	t.plain = sync.OnceValue(t.isPlain)
+	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
 
 	return nil
 }
 
-// isPlain reports whether the file system stores no permissions. Like exFAT, it then stores no
+// probeLacksPermissions reports whether the file system stores no permissions. Like exFAT, it then stores no
 // owners either, and rounds times. This takes a temporary file, so a dry run can't find out: it
 // reports files that an earlier restore left there as different.
-func (t *Target) isPlain() bool {
-	if t.dry {
+func (t *Target) probeLacksPermissions() bool {
+	if t.dryRun {
 		return false
 	}
 
-	tmp := t.temporary()
+	tmp := t.temporaryName()
 	f, err := t.root.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return false
@@ -159,8 +159,8 @@ func (t *Target) isPlain() bool {
 	return errors.Join(f.Close(), t.root.Remove(tmp)) == nil && plain
 }
 
-// Shown returns the path for messages. It is absolute if there are several targets.
-func (t *Target) Shown(rel string) string {
+// DisplayPath returns the path for messages. It is absolute if there are several targets.
+func (t *Target) DisplayPath(rel string) string {
 	if t.origin {
 		return path.Join(t.dir, rel)
 	}
@@ -169,7 +169,7 @@ func (t *Target) Shown(rel string) string {
 
 // Close flushes the restored files to disk and closes the target.
 func (t *Target) Close() error {
-	if t.dry {
+	if t.dryRun {
 		if t.missing {
 			return nil
 		}
@@ -177,7 +177,7 @@ func (t *Target) Close() error {
 	}
 
 	if err := t.finishParents(); err != nil {
-		return errors.Join(asTarget(err), t.root.Close())
+		return errors.Join(targetError(err), t.root.Close())
 	}
 
 	dir, err := t.root.Open(".")
@@ -209,22 +209,22 @@ func (t *Target) setTime(dir int, name string, f *File) error {
 // WriteFile writes a file under a temporary name and then renames it. So there is never an
 // incomplete file under the final name, even if the restore is aborted. It calls wrote with the
 // size of each block. Errors of content are returned unchanged.
-func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, wrote func(int64)) error {
+func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(int64)) error {
 	return t.create(w, f, func(dir int, tmp string) error {
 		fd, err := unix.Openat(dir, tmp, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC|unix.O_NOFOLLOW, 0o600)
 		if err != nil {
-			return asTarget(err)
+			return targetError(err)
 		}
 
-		n, err := copySparse(fd, content, w.buf, wrote)
+		n, err := copySparse(fd, content, w.buf, onWrite)
 		if err == nil && n != f.Size {
 			err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, f.Size)
 		}
 		if err == nil {
-			err = asTarget(t.setAttributes(f, openRestored(fd), w.inherits))
+			err = targetError(t.setAttributes(f, callsByFD(fd), w.inherits))
 		}
 
-		return errors.Join(err, asTarget(unix.Close(fd)))
+		return errors.Join(err, targetError(unix.Close(fd)))
 	})
 }
 
@@ -233,9 +233,9 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, wrote func(int
 func (t *Target) WriteLink(w *Worker, f *File) error {
 	return t.create(w, f, func(dir int, tmp string) error {
 		if err := unix.Symlinkat(f.Link, dir, tmp); err != nil {
-			return asTarget(err)
+			return targetError(err)
 		}
-		return asTarget(t.setAttributes(f, namedRestored(dir, tmp), false))
+		return targetError(t.setAttributes(f, callsByName(dir, tmp), false))
 	})
 }
 
@@ -243,26 +243,26 @@ func (t *Target) WriteLink(w *Worker, f *File) error {
 func (t *Target) WriteSpecial(w *Worker, f *File) error {
 	return t.create(w, f, func(dir int, tmp string) error {
 		if err := unix.Mknodat(dir, tmp, f.Attributes.Special|0o600, int(f.Attributes.Device)); err != nil {
-			return asTarget(err)
+			return targetError(err)
 		}
-		return asTarget(t.setAttributes(f, namedRestored(dir, tmp), w.inherits))
+		return targetError(t.setAttributes(f, callsByName(dir, tmp), w.inherits))
 	})
 }
 
 // create calls make with a temporary name and renames the result when it is complete.
-func (t *Target) create(w *Worker, f *File, make func(dir int, tmp string) error) error {
+func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) error) error {
 	dir, err := w.open(t, path.Dir(f.Path))
 	if err != nil {
-		return asTarget(err)
+		return targetError(err)
 	}
 
-	tmp := t.temporary()
-	err = make(dir, tmp)
+	tmp := t.temporaryName()
+	err = build(dir, tmp)
 	if err == nil {
-		err = asTarget(t.setTime(dir, tmp, f))
+		err = targetError(t.setTime(dir, tmp, f))
 	}
 	if err == nil {
-		err = asTarget(rename(dir, tmp, path.Base(f.Path), f.Alone))
+		err = targetError(rename(dir, tmp, path.Base(f.Path), f.InNewDir))
 	}
 	if err != nil {
 		err = errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
@@ -273,8 +273,8 @@ func (t *Target) create(w *Worker, f *File, make func(dir int, tmp string) error
 
 // rename gives a file its final name. In a directory that was just created (alone) it doesn't
 // replace other files: on file systems that ignore case, two names of a backup may be the same.
-func rename(dir int, from, to string, alone bool) error {
-	if !alone {
+func rename(dir int, from, to string, inNewDir bool) error {
+	if !inNewDir {
 		return unix.Renameat(dir, from, dir, to)
 	}
 
@@ -297,20 +297,20 @@ var (
 	temporaries     atomic.Int64
 )
 
-// temporary returns an unused file name.
-func (t *Target) temporary() string {
+// temporaryName returns an unused file name.
+func (t *Target) temporaryName() string {
 	return fmt.Sprint(temporaryPrefix, temporaries.Add(1))
 }
 
 // copySparse copies a file and creates holes for blocks of zeros.
-func copySparse(fd int, content io.Reader, buf []byte, wrote func(int64)) (int64, error) {
+func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (int64, error) {
 	var at, end int64 // end of the last written data
 	for {
 		n, err := io.ReadFull(content, buf)
 		for piece := range chunks(buf[:n]) {
 			if !isZero(piece) {
 				if err := writeAt(fd, piece, at); err != nil {
-					return at, asTarget(err)
+					return at, targetError(err)
 				}
 				end = at + int64(len(piece))
 			}
@@ -318,10 +318,10 @@ func copySparse(fd int, content io.Reader, buf []byte, wrote func(int64)) (int64
 			at += int64(len(piece))
 		}
 
-		wrote(int64(n))
+		onWrite(int64(n))
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			if end < at {
-				return at, asTarget(unix.Ftruncate(fd, at))
+				return at, targetError(unix.Ftruncate(fd, at))
 			}
 			return at, nil
 		}
@@ -366,7 +366,7 @@ func isZero(b []byte) bool {
 	return len(b) == holeSize && b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:])
 }
 
-func asTarget(err error) error {
+func targetError(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -16,7 +16,7 @@ const copySize = 256 << 10
 // for each of its elements.
 type Worker struct {
 	buf      []byte
-	of       *Target
+	target   *Target
 	rel      string
 	dir      *os.File // nil before the first file
 	inherits bool     // new files get an access control list from the directory
@@ -27,7 +27,7 @@ func NewWorker() *Worker { return &Worker{buf: make([]byte, copySize)} }
 
 // open returns the file descriptor of a directory in the target.
 func (w *Worker) open(t *Target, rel string) (int, error) {
-	if w.dir != nil && w.of == t && w.rel == rel {
+	if w.dir != nil && w.target == t && w.rel == rel {
 		return int(w.dir.Fd()), nil
 	}
 	if err := w.Close(); err != nil {
@@ -39,7 +39,7 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 		return -1, err
 	}
 
-	w.of = t
+	w.target = t
 	w.rel = rel
 	w.dir = dir
 	n, err := unix.Fgetxattr(int(dir.Fd()), attributes.DefaultACL, nil)

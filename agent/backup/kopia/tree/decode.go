@@ -36,27 +36,27 @@ func readOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory,
 // decode reads a directory entry by entry, because the text of a large one needs more memory than
 // its entries.
 func decode(r io.Reader) (*Directory, error) {
-	content, from := &Directory{}, json.NewDecoder(r)
-	if _, err := from.Token(); err != nil {
+	content, decoder := &Directory{}, json.NewDecoder(r)
+	if _, err := decoder.Token(); err != nil {
 		return nil, err
 	}
 
-	for from.More() {
-		field, err := from.Token()
+	for decoder.More() {
+		field, err := decoder.Token()
 		if err != nil {
 			return nil, err
 		}
 
 		switch field {
 		case "stream":
-			err = from.Decode(&content.Stream)
+			err = decoder.Decode(&content.Stream)
 		case "entries":
-			err = content.decodeEntries(from)
+			err = content.decodeEntries(decoder)
 		case "bcm":
-			err = from.Decode(&content.Root)
+			err = decoder.Decode(&content.Root)
 			content.Root.DropRawACLs()
 		default:
-			err = from.Decode(&json.RawMessage{})
+			err = decoder.Decode(&json.RawMessage{})
 		}
 
 		if err != nil {
@@ -64,19 +64,19 @@ func decode(r io.Reader) (*Directory, error) {
 		}
 	}
 
-	_, err := from.Token()
+	_, err := decoder.Token()
 	return content, err
 }
 
-func (d *Directory) decodeEntries(from *json.Decoder) error {
-	start, err := from.Token()
+func (d *Directory) decodeEntries(decoder *json.Decoder) error {
+	start, err := decoder.Token()
 	if err != nil || start == nil { // null: there are none
 		return err
 	}
 
-	for from.More() {
+	for decoder.More() {
 		e := &Entry{}
-		if err := from.Decode(e); err != nil {
+		if err := decoder.Decode(e); err != nil {
 			return err
 		}
 
@@ -84,6 +84,6 @@ func (d *Directory) decodeEntries(from *json.Decoder) error {
 		d.Entries = append(d.Entries, e)
 	}
 
-	_, err = from.Token()
+	_, err = decoder.Token()
 	return err
 }

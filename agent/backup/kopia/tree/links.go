@@ -31,9 +31,9 @@ func GroupLinks(entries []*Entry) [][]int {
 // because they may be in two clones of a file system.
 func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
 	byInode := map[string]int{}
-	for _, alone := range []bool{false, true} {
+	for _, single := range []bool{false, true} {
 		for _, group := range groups {
-			if alone != (len(group) == 1) {
+			if single != (len(group) == 1) {
 				continue
 			}
 
@@ -42,7 +42,7 @@ func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
 			if a.HasOldLinkKey() && a.Changed != 0 {
 				inode := fmt.Sprintln(a.Inode, a.Changed, e.fingerprint())
 				at, ok := byInode[inode]
-				if ok && alone {
+				if ok && single {
 					joined[at] = append(joined[at], group...)
 					continue
 				}

@@ -16,18 +16,18 @@ const escapeBase = 0x10FE00
 // ErrName is returned for names that no file can have.
 var ErrName = errors.New("invalid file name")
 
-func escapes(r rune) bool { return r >= escapeBase && r <= escapeBase+0xff }
+func isEscape(r rune) bool { return r >= escapeBase && r <= escapeBase+0xff }
 
 // StoredName converts a name on disk to one in the repository.
 func StoredName(name string) string {
-	if utf8.ValidString(name) && !strings.ContainsFunc(name, escapes) {
+	if utf8.ValidString(name) && !strings.ContainsFunc(name, isEscape) {
 		return name
 	}
 
 	var b strings.Builder
 	for len(name) > 0 {
 		r, size := utf8.DecodeRuneInString(name)
-		if r == utf8.RuneError && size == 1 || escapes(r) {
+		if r == utf8.RuneError && size == 1 || isEscape(r) {
 			for i := range size {
 				b.WriteRune(escapeBase + rune(name[i]))
 			}
@@ -45,10 +45,10 @@ func StoredName(name string) string {
 // lead out of the directory.
 func DiskName(stored string) (string, error) {
 	name := stored
-	if strings.ContainsFunc(stored, escapes) {
+	if strings.ContainsFunc(stored, isEscape) {
 		var b strings.Builder
 		for _, r := range stored {
-			if escapes(r) {
+			if isEscape(r) {
 				b.WriteByte(byte(r - escapeBase))
 			} else {
 				b.WriteRune(r)

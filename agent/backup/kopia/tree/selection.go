@@ -23,14 +23,14 @@ func Select(ctx context.Context, rep repo.Repository, root *Entry, path string, 
 		return &Selection{Entry: entry}, err
 	}
 
-	some := &Selection{Entry: entry, below: map[string]*Selection{}}
+	selected := &Selection{Entry: entry, below: map[string]*Selection{}}
 	for _, sub := range only {
-		if err := some.add(ctx, rep, sub); err != nil {
+		if err := selected.add(ctx, rep, sub); err != nil {
 			return nil, err
 		}
 	}
 
-	return some, nil
+	return selected, nil
 }
 
 // Whole reports whether everything in the entry is selected.
@@ -69,11 +69,11 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 // Parts returns the selected entries directly below, sorted by name.
 func (s *Selection) Parts(ctx context.Context, rep repo.Repository) ([]*Selection, error) {
 	if s.below != nil {
-		var some []*Selection
+		var selected []*Selection
 		for _, name := range slices.Sorted(maps.Keys(s.below)) {
-			some = append(some, s.below[name])
+			selected = append(selected, s.below[name])
 		}
-		return some, nil
+		return selected, nil
 	}
 
 	entries, err := ReadDir(ctx, rep, s.Entry)

@@ -98,7 +98,7 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 		if err != nil {
 			return nil, err
 		}
-		if at = Named(entries, part); at == nil {
+		if at = ByName(entries, part); at == nil {
 			return nil, fmt.Errorf("%w in the backup: %s", backup.ErrNotFound, path)
 		}
 	}
@@ -106,8 +106,8 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 	return at, nil
 }
 
-// Named returns the entry with a name from a sorted directory, or nil if there is none.
-func Named(entries []*Entry, name string) *Entry {
+// ByName returns the entry with a name from a sorted directory, or nil if there is none.
+func ByName(entries []*Entry, name string) *Entry {
 	i, found := slices.BinarySearchFunc(entries, name, func(e *Entry, name string) int {
 		return cmp.Compare(e.Name, name)
 	})

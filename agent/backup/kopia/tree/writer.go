@@ -43,7 +43,7 @@ func (r *Record) Set(name string, a attributes.Attributes) {
 		r.entries = map[string]attributes.Attributes{}
 	}
 
-	if plain(&a) {
+	if hasOnlyVersion(&a) {
 		r.plain[name] = version{a.Inode, a.Changed}
 		delete(r.entries, name)
 	} else {
@@ -52,8 +52,8 @@ func (r *Record) Set(name string, a attributes.Attributes) {
 	}
 }
 
-// of returns the attributes of an entry.
-func (r *Record) of(name string) (attributes.Attributes, bool) {
+// get returns the attributes of an entry.
+func (r *Record) get(name string) (attributes.Attributes, bool) {
 	if v, ok := r.plain[name]; ok {
 		return attributes.Attributes{Inode: v.inode, Changed: v.changed}, true
 	}
@@ -116,7 +116,7 @@ func (w *Writer) NewObjectWriter(ctx context.Context, o object.WriterOptions) ob
 
 	return &directoryWriter{
 		Writer: inner,
-		all:    w,
+		parent: w,
 		dir:    dir,
 	}
 }
@@ -124,8 +124,8 @@ func (w *Writer) NewObjectWriter(ctx context.Context, o object.WriterOptions) ob
 // directoryWriter writes a directory object.
 type directoryWriter struct {
 	object.Writer
-	all *Writer
-	dir string
+	parent *Writer
+	dir    string
 }
 
 // firstField is the beginning of each entry in a directory. It can't occur inside a string,
@@ -139,7 +139,7 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 	}
 
 	out := bufio.NewWriterSize(d.Writer, 64<<10)
-	r := d.all.Record(d.dir)
+	r := d.parent.Record(d.dir)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -152,13 +152,13 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 
 		_, _ = out.Write(rest[:at+1]) // Flush returns the error
 		rest = rest[at+1:]
-		name, err := textAt(rest[len(firstField)-1:])
+		name, err := leadingString(rest[len(firstField)-1:])
 		if err != nil {
 			return 0, err
 		}
 
-		if a, ok := r.of(name); ok {
-			if err := write(out, &a); err != nil {
+		if a, ok := r.get(name); ok {
+			if err := writeAttributes(out, &a); err != nil {
 				return 0, err
 			}
 			_ = out.WriteByte(',')
@@ -167,7 +167,7 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 
 	_, _ = out.Write(rest)
 	if d.dir == "." {
-		text, err := json.Marshal(d.all.root())
+		text, err := json.Marshal(d.parent.root())
 		if err != nil {
 			return 0, err
 		}
@@ -178,8 +178,8 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 	return len(p), out.Flush()
 }
 
-// textAt returns the JSON string at the beginning of p.
-func textAt(p []byte) (string, error) {
+// leadingString returns the JSON string at the beginning of p.
+func leadingString(p []byte) (string, error) {
 	for i := 1; i < len(p); i++ {
 		switch p[i] {
 		case '\\':
@@ -197,14 +197,14 @@ func textAt(p []byte) (string, error) {
 	return "", errDirectory
 }
 
-// plain reports whether only the inode and its change time are set.
-func plain(a *attributes.Attributes) bool {
+// hasOnlyVersion reports whether only the inode and its change time are set.
+func hasOnlyVersion(a *attributes.Attributes) bool {
 	return a.Special == 0 && a.Links == "" && a.Modified == nil && len(a.Xattrs) == 0
 }
 
-// write writes the attributes as a JSON field.
-func write(out *bufio.Writer, a *attributes.Attributes) error {
-	if !plain(a) {
+// writeAttributes writes the attributes as a JSON field.
+func writeAttributes(out *bufio.Writer, a *attributes.Attributes) error {
+	if !hasOnlyVersion(a) {
 		text, err := json.Marshal(a)
 		if err != nil {
 			return err

@@ -14,9 +14,9 @@ var (
 		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b`)
 )
 
-// reasonIn returns the line of a command's output that most likely says why it failed, or "". The
+// failureReason returns the line of a command's output that most likely says why it failed, or "". The
 // last line often doesn't: programs buffer their standard output, and add hints after errors.
-func reasonIn(stdout, stderr []string) string {
+func failureReason(stdout, stderr []string) string {
 	lines := slices.Concat(stdout, stderr)
 	slices.Reverse(lines)
 

@@ -10,15 +10,15 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// known has the entries of a directory in an earlier snapshot.
-type known struct {
+// previousDir has the entries of a directory in an earlier snapshot.
+type previousDir struct {
 	names   []string // sorted
 	entries []*tree.Entry
 }
 
-// take returns the entry with a name and forgets it: each one is needed once, and in a large
+// pop returns the entry with a name and forgets it: each one is needed once, and in a large
 // directory they use much memory.
-func (k *known) take(name string) *tree.Entry {
+func (k *previousDir) pop(name string) *tree.Entry {
 	i, found := slices.BinarySearch(k.names, name)
 	if !found {
 		return nil
@@ -29,16 +29,16 @@ func (k *known) take(name string) *tree.Entry {
 	return e
 }
 
-// earlier returns the entries with the path of a node in earlier snapshots.
-func (s *reader) earlier(n *diskNode) []*tree.Entry {
-	in := s.known
-	if n.in != nil {
-		in = n.in.known
+// previousEntries returns the entries with the path of a node in earlier snapshots.
+func (s *reader) previousEntries(n *diskNode) []*tree.Entry {
+	in := s.previousRoots
+	if n.parent != nil {
+		in = n.parent.previous
 	}
 
 	var found []*tree.Entry
 	for _, k := range in {
-		if e := k.take(n.name); e != nil {
+		if e := k.pop(n.name); e != nil {
 			found = append(found, e)
 		}
 	}
@@ -46,10 +46,10 @@ func (s *reader) earlier(n *diskNode) []*tree.Entry {
 	return found
 }
 
-// read returns the entries of a directory in earlier snapshots. Unreadable directories are
+// readPreviousDirs returns the entries of a directory in earlier snapshots. Unreadable directories are
 // skipped, so their files are read again.
-func (s *reader) read(ctx context.Context, earlier []*tree.Entry) []*known {
-	var all []*known
+func (s *reader) readPreviousDirs(ctx context.Context, earlier []*tree.Entry) []*previousDir {
+	var all []*previousDir
 	var seen []object.ID
 	for _, e := range earlier {
 		if e.Type != snapshot.EntryTypeDirectory || slices.Contains(seen, e.ObjectID) {
@@ -62,7 +62,7 @@ func (s *reader) read(ctx context.Context, earlier []*tree.Entry) []*known {
 			continue
 		}
 
-		k := &known{make([]string, len(entries)), entries}
+		k := &previousDir{make([]string, len(entries)), entries}
 		for i, e := range entries {
 			k.names[i] = e.Name
 		}

@@ -27,7 +27,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo/encryption"
 	"github.com/kopia/kopia/repo/format"
-	khashing "github.com/kopia/kopia/repo/hashing"
+	"github.com/kopia/kopia/repo/hashing"
 )
 
 const ns = "ns1"
@@ -41,23 +41,23 @@ const (
 	epochSize = 4 // number of indexes that are compacted together
 )
 
-// fixture is a storage and an engine on node n1, which may write to the namespace.
-type fixture struct {
+// testEnv is a storage and an engine on node n1, which may write to the namespace.
+type testEnv struct {
 	*storagetest.Storage
 	t      *testing.T
 	engine *Engine
 	repo   backup.Repo
 }
 
-// newFixture starts a storage with an empty namespace.
-func newFixture(t *testing.T, opt Options) *fixture {
+// newTestEnv starts a storage with an empty namespace.
+func newTestEnv(t *testing.T, opt Options) *testEnv {
 	t.Helper()
-	return newFixtureOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), opt)
+	return newTestEnvOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), opt)
 }
 
-func newFixtureOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
+func newTestEnvOn(t *testing.T, s *storagetest.Storage, opt Options) *testEnv {
 	t.Helper()
-	w := &fixture{Storage: s, t: t}
+	w := &testEnv{Storage: s, t: t}
 	w.Allow("n1", ns, storage.Read|storage.Write)
 	w.engine = newEngine(t, opt)
 
@@ -74,14 +74,14 @@ func newFixtureOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
 
 // newRepository starts a storage with an empty repository. It is always the same one, because
 // creating one is slow.
-func newRepository(t *testing.T, opt Options) *fixture {
+func newRepository(t *testing.T, opt Options) *testEnv {
 	t.Helper()
 	return newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Nanosecond}), opt)
 }
 
-func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture {
+func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *testEnv {
 	t.Helper()
-	w := newFixtureOn(t, s, opt)
+	w := newTestEnvOn(t, s, opt)
 	data, err := template()
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *fixture
 }
 
 // create makes the repository from a template.
-func (w *fixture) create(template []byte) {
+func (w *testEnv) create(template []byte) {
 	w.t.Helper()
 	offer := backend.Offer{
 		Namespace: ns,
@@ -118,7 +118,7 @@ func newTemplate(algorithm string) ([]byte, error) {
 
 	conf := &format.RepositoryConfig{
 		ContentFormat: format.ContentFormat{
-			Hash:              khashing.DefaultAlgorithm,
+			Hash:              hashing.DefaultAlgorithm,
 			Encryption:        algorithm,
 			HMACSecret:        secret,
 			MasterKey:         secret,
@@ -166,7 +166,7 @@ func newEngine(t *testing.T, opt Options) *Engine {
 }
 
 // as returns the same storage with a new engine on another node.
-func (w *fixture) as(node string, rights storage.Rights) *fixture {
+func (w *testEnv) as(node string, rights storage.Rights) *testEnv {
 	w.t.Helper()
 	w.Allow(node, ns, rights)
 	other := *w
@@ -178,7 +178,7 @@ func (w *fixture) as(node string, rights storage.Rights) *fixture {
 }
 
 // backup makes a backup, which must succeed.
-func (w *fixture) backup(paths ...string) backup.Snapshot {
+func (w *testEnv) backup(paths ...string) backup.Snapshot {
 	w.t.Helper()
 	s, err := w.engine.Backup(
 		w.t.Context(),
@@ -195,7 +195,7 @@ func (w *fixture) backup(paths ...string) backup.Snapshot {
 }
 
 // restore restores a whole snapshot to a new directory and returns its path.
-func (w *fixture) restore(id backup.SnapshotID) string {
+func (w *testEnv) restore(id backup.SnapshotID) string {
 	w.t.Helper()
 	dir := filepath.Join(w.t.TempDir(), "restored")
 	if _, err := w.engine.Restore(w.t.Context(), w.repo, id, "/", backup.Target{Dir: dir}, nil); err != nil {
@@ -206,7 +206,7 @@ func (w *fixture) restore(id backup.SnapshotID) string {
 }
 
 // verify reads all data and must find no damage.
-func (w *fixture) verify() {
+func (w *testEnv) verify() {
 	w.t.Helper()
 	if report, err := w.engine.Verify(w.t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil); err != nil {
 		w.t.Errorf("verify: %v %+v", err, report)
@@ -214,7 +214,7 @@ func (w *fixture) verify() {
 }
 
 // list returns the snapshots that match a filter.
-func (w *fixture) list(f backup.Filter) []backup.Snapshot {
+func (w *testEnv) list(f backup.Filter) []backup.Snapshot {
 	w.t.Helper()
 	all, err := w.engine.Snapshots(w.t.Context(), w.repo, f)
 	if err != nil {
@@ -225,7 +225,7 @@ func (w *fixture) list(f backup.Filter) []backup.Snapshot {
 }
 
 // packs returns the storage's files with data.
-func (w *fixture) packs() []string {
+func (w *testEnv) packs() []string {
 	w.t.Helper()
 	found, err := filepath.Glob(filepath.Join(w.Dir, "blobs", ns, "*", "p*"))
 	if err != nil || len(found) == 0 {
@@ -302,13 +302,13 @@ func listTree(t testing.TB, dir string) map[string]string {
 	return all
 }
 
-// same checks that two directories are equal, as described by listTree.
-func same(t testing.TB, want, got string) {
+// assertSameTree checks that two directories are equal, as described by listTree.
+func assertSameTree(t testing.TB, want, got string) {
 	t.Helper()
-	differ(t, listTree(t, want), listTree(t, got))
+	assertSameListing(t, listTree(t, want), listTree(t, got))
 }
 
-func differ(t testing.TB, want, got map[string]string) {
+func assertSameListing(t testing.TB, want, got map[string]string) {
 	t.Helper()
 	n := 0
 	for _, name := range slices.Sorted(maps.Keys(want)) {

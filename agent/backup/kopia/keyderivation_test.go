@@ -9,12 +9,12 @@ import (
 // passwords.
 const scrypt = "scrypt-65536-8-1"
 
-// quick replaces the derivation of keys by a fast hash in these tests. With the race detector, it
+// fastDeriver replaces the derivation of keys by a fast hash in these tests. With the race detector, it
 // takes up to a second each time a repository is opened. This type isn't in a package of its own,
 // because a program could import that by mistake.
-type quick struct{}
+type fastDeriver struct{}
 
-func (quick) deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error) {
+func (fastDeriver) deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error) {
 	sum := sha256.Sum256(append([]byte(password), salt...))
 	return sum[:keySize], nil
 }
@@ -25,6 +25,6 @@ var derivers map[string]interface {
 }
 
 func init() {
-	derivers[scrypt] = quick{}
-	derivers[keyDerivation] = quick{}
+	derivers[scrypt] = fastDeriver{}
+	derivers[keyDerivation] = fastDeriver{}
 }

@@ -20,7 +20,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo"
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/logging"
 )
@@ -32,12 +32,12 @@ type mode string
 
 const (
 	// cached: reads may use the local cache.
-	cached mode = "cached"
+	modeCached mode = "cached"
 	// fresh: reads always use the storage. For file data this is also faster, because kopia
 	// writes and syncs a file for each piece that it caches.
-	fresh mode = "fresh"
+	modeUncached mode = "fresh"
 	// written: like cached, but also for writing.
-	written mode = "written"
+	modeWritable mode = "written"
 )
 
 // handleKey is the same for calls that can share an open repository.
@@ -56,26 +56,26 @@ func keyOf(r backup.Repo, mode mode) handleKey {
 
 // handle is a repository that is open or being opened.
 type handle struct {
-	key     handleKey
-	busy    chan struct{} // semaphore for opening and closing it
-	rep     repo.DirectRepository
-	store   *provider.Namespace
-	scratch string      // its directory if there is no cache
-	cache   string      // kopia's cache directory; empty for none
-	most    int64       // maximum size of the cached data in bytes
-	dir     string      // directory of all its files; protected by the engine's lock
-	broken  atomic.Bool // kopia reported a fatal error: it must not be used again
+	key           handleKey
+	busy          chan struct{} // semaphore for opening and closing it
+	rep           repo.DirectRepository
+	store         *provider.Namespace
+	scratch       string      // its directory if there is no cache
+	cache         string      // kopia's cache directory; empty for none
+	maxCacheBytes int64       // maximum size of the cached data in bytes
+	dir           string      // directory of all its files; protected by the engine's lock
+	broken        atomic.Bool // kopia reported a fatal error: it must not be used again
 
 	// Protected by the engine's lock.
-	users int
-	used  time.Time
+	users    int
+	lastUsed time.Time
 }
 
 func newHandle(key handleKey) *handle { return &handle{key: key, busy: make(chan struct{}, 1)} }
 
 // acquire returns the open repository. The caller must call release when done.
 func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle, error) {
-	h := e.take(keyOf(r, mode))
+	h := e.addUser(keyOf(r, mode))
 	var err error
 	select {
 	case h.busy <- struct{}{}:
@@ -92,12 +92,12 @@ func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle
 		return nil, err
 	}
 
-	provider.OperationOf(ctx).UseCache(e.dropCache(h, r.Namespace))
+	provider.OperationOf(ctx).UseCache(e.cacheDropper(h, r.Namespace))
 	return h, nil
 }
 
-// take adds a user to a handle, which may not be open yet.
-func (e *Engine) take(key handleKey) *handle {
+// addUser adds a user to a handle, which may not be open yet.
+func (e *Engine) addUser(key handleKey) *handle {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
@@ -108,7 +108,7 @@ func (e *Engine) take(key handleKey) *handle {
 	}
 
 	h.users++
-	h.used = time.Now()
+	h.lastUsed = time.Now()
 	return h
 }
 
@@ -117,26 +117,26 @@ func (e *Engine) take(key handleKey) *handle {
 func (e *Engine) release(h *handle) {
 	e.mu.Lock()
 	h.users--
-	h.used = time.Now()
-	var useless []*handle
+	h.lastUsed = time.Now()
+	var evicted []*handle
 	if h.users == 0 && (h.rep == nil || h.broken.Load()) {
-		useless = append(useless, h)
+		evicted = append(evicted, h)
 		if e.open[h.key] == h {
 			delete(e.open, h.key)
 		}
 	}
 
-	useless = append(useless, e.surplus()...)
-	e.watch()
+	evicted = append(evicted, e.evictSurplus()...)
+	e.startIdleTimer()
 	e.mu.Unlock()
-	e.shut(useless)
+	e.closeHandles(evicted)
 }
 
-// oldest returns the handle that has been unused for longest, or nil if all are in use.
-func (e *Engine) oldest() *handle {
+// longestUnused returns the handle that has been unused for longest, or nil if all are in use.
+func (e *Engine) longestUnused() *handle {
 	var oldest *handle
 	for _, h := range e.open {
-		if h.users == 0 && (oldest == nil || h.used.Before(oldest.used)) {
+		if h.users == 0 && (oldest == nil || h.lastUsed.Before(oldest.lastUsed)) {
 			oldest = h
 		}
 	}
@@ -158,8 +158,8 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 
 	dir, err := e.directory(h, r, mode)
 	if err == nil && r.CacheDir != "" {
-		if mode != fresh {
-			h.cache, h.most = cacheIn(dir), e.opt.CacheBytes
+		if mode != modeUncached {
+			h.cache, h.maxCacheBytes = cachePath(dir), e.opt.CacheBytes
 		}
 		err = e.dropIndexes(dir)
 	}
@@ -170,8 +170,8 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 	if err = e.openOn(ctx, h, st, r, mode, dir); err != nil {
 		err = e.reopen(ctx, h, r, mode, dir, err)
 	}
-	if errors.Is(err, kblob.ErrBlobNotFound) {
-		return errors.Join(fmt.Errorf("%w: %s", backup.ErrNoRepository, r.Namespace), os.RemoveAll(cacheIn(dir)))
+	if errors.Is(err, kopiablob.ErrBlobNotFound) {
+		return errors.Join(fmt.Errorf("%w: %s", backup.ErrNoRepository, r.Namespace), os.RemoveAll(cachePath(dir)))
 	}
 	if failure := provider.OperationOf(ctx).Failed(); failure != nil {
 		return failure
@@ -181,15 +181,15 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 }
 
 // openOn opens the repository with the given storage and directory.
-func (e *Engine) openOn(ctx context.Context, h *handle, on kblob.Storage, r backup.Repo, mode mode, dir string) error {
-	ctx = logged(ctx, e.opt.Log)
-	config := configIn(dir)
-	if err := writeConfig(config, on, mode, e.opt.CacheBytes, r.CacheDir != ""); err != nil {
+func (e *Engine) openOn(ctx context.Context, h *handle, storage kopiablob.Storage, r backup.Repo, mode mode, dir string) error {
+	ctx = withLogger(ctx, e.opt.Log)
+	config := configPath(dir)
+	if err := writeConfig(config, storage, mode, e.opt.CacheBytes, r.CacheDir != ""); err != nil {
 		return err
 	}
 
-	st := &deriving{Storage: on, keys: e.keys}
-	defer st.done(true)
+	st := &derivationLimiter{Storage: storage, slot: e.derivationSlot}
+	defer st.releaseSlot(true)
 
 	rep, err := repo.Open(provider.WithStorage(ctx, st), config, r.Password, &repo.Options{
 		DisableRepositoryLog: true,
@@ -239,7 +239,7 @@ const metadataShare = 4
 
 // writeConfig writes the configuration file that kopia reads to open a repository. It is the
 // same as kopia's own function writes, which would open the repository a second time.
-func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cache bool) error {
+func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64, cache bool) error {
 	info := st.ConnectionInfo()
 	conf := repo.LocalConfig{
 		Storage: &info,
@@ -248,14 +248,14 @@ func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cac
 			Hostname:                maintainer,
 			Username:                maintainer,
 			Description:             "bcm",
-			ReadOnly:                mode != written || st.IsReadOnly(),
+			ReadOnly:                mode != modeWritable || st.IsReadOnly(),
 			FormatBlobCacheDuration: -1, // the namespace may have contained another repository before
 		},
 	}
 
-	if mode != fresh && cache {
+	if mode != modeUncached && cache {
 		conf.Caching = &content.CachingOptions{
-			CacheDirectory:              cacheIn(filepath.Dir(path)),
+			CacheDirectory:              cachePath(filepath.Dir(path)),
 			ContentCacheSizeBytes:       cacheBytes,
 			ContentCacheSizeLimitBytes:  cacheBytes,
 			MetadataCacheSizeBytes:      metadataShare * cacheBytes,
@@ -264,12 +264,12 @@ func writeConfig(path string, st kblob.Storage, mode mode, cacheBytes int64, cac
 		}
 	}
 
-	text, err := json.Marshal(conf)
+	encoded, err := json.Marshal(conf)
 	if err != nil {
 		return err
 	}
 
-	return os.WriteFile(path, text, 0o600)
+	return os.WriteFile(path, encoded, 0o600)
 }
 
 // close closes the repository if it is open.
@@ -282,7 +282,7 @@ func (h *handle) close(ctx context.Context) error {
 		errs = append(errs, h.rep.Close(ctx))
 		h.rep = nil
 		if h.cache != "" {
-			errs = append(errs, trimCache(h.cache, h.most))
+			errs = append(errs, trimCache(h.cache, h.maxCacheBytes))
 		}
 	}
 
@@ -293,64 +293,64 @@ func (h *handle) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// logged returns a context that redirects kopia's log messages to log.
-func logged(ctx context.Context, log hclog.Logger) context.Context {
-	return logging.WithLogger(ctx, logTo(log))
+// withLogger returns a context that redirects kopia's log messages to log.
+func withLogger(ctx context.Context, log hclog.Logger) context.Context {
+	return logging.WithLogger(ctx, loggerFactory(log))
 }
 
-// surplus removes the longest unused repositories from the list if too many are open, and
+// evictSurplus removes the longest unused repositories from the list if too many are open, and
 // returns them. The caller holds the engine's lock and must close them after releasing it.
-func (e *Engine) surplus() (useless []*handle) {
+func (e *Engine) evictSurplus() (evicted []*handle) {
 	for len(e.open) > e.opt.MaxOpen {
-		oldest := e.oldest()
+		oldest := e.longestUnused()
 		if oldest == nil {
 			break
 		}
 
 		delete(e.open, oldest.key)
-		useless = append(useless, oldest)
+		evicted = append(evicted, oldest)
 	}
 
-	return useless
+	return evicted
 }
 
-// watch starts the timer that closes unused repositories. The caller holds the engine's lock.
-func (e *Engine) watch() {
-	if e.idle == nil && e.oldest() != nil {
-		e.idle = time.AfterFunc(e.opt.Idle, e.sweep)
+// startIdleTimer starts the timer that closes unused repositories. The caller holds the engine's lock.
+func (e *Engine) startIdleTimer() {
+	if e.idleTimer == nil && e.longestUnused() != nil {
+		e.idleTimer = time.AfterFunc(e.opt.Idle, e.closeIdle)
 	}
 }
 
-// sweep closes the repositories that have been unused for too long and returns their memory to
+// closeIdle closes the repositories that have been unused for too long and returns their memory to
 // the system.
-func (e *Engine) sweep() {
+func (e *Engine) closeIdle() {
 	e.mu.Lock()
-	e.idle = nil
-	var useless []*handle
+	e.idleTimer = nil
+	var evicted []*handle
 	for key, h := range e.open {
-		if h.users == 0 && time.Since(h.used) >= e.opt.Idle {
+		if h.users == 0 && time.Since(h.lastUsed) >= e.opt.Idle {
 			delete(e.open, key)
-			useless = append(useless, h)
+			evicted = append(evicted, h)
 		}
 	}
 
-	e.watch()
-	e.closing.Add(1)
-	defer e.closing.Done()
+	e.startIdleTimer()
+	e.background.Add(1)
+	defer e.background.Done()
 
 	e.mu.Unlock()
-	if len(useless) > 0 {
-		e.shut(useless)
+	if len(evicted) > 0 {
+		e.closeHandles(evicted)
 		debug.FreeOSMemory()
 	}
 }
 
-// shut closes repositories that were removed from the list.
-func (e *Engine) shut(useless []*handle) {
+// closeHandles closes repositories that were removed from the list.
+func (e *Engine) closeHandles(evicted []*handle) {
 	defer panics.Recover(e.logPanic)
 
-	for _, h := range useless {
-		if err := h.close(logged(context.Background(), e.opt.Log)); err != nil {
+	for _, h := range evicted {
+		if err := h.close(withLogger(context.Background(), e.opt.Log)); err != nil {
 			e.opt.Log.Warn("can't close a repository cleanly", "error", err)
 		}
 	}

@@ -15,12 +15,12 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/panics"
 
-	kblob "github.com/kopia/kopia/repo/blob"
+	kopiablob "github.com/kopia/kopia/repo/blob"
 	"github.com/kopia/kopia/repo/format"
 )
 
-// cacheIn returns kopia's cache directory below the given one.
-func cacheIn(dir string) string { return filepath.Join(dir, "cache") }
+// cachePath returns kopia's cache directory below the given one.
+func cachePath(dir string) string { return filepath.Join(dir, "cache") }
 
 // dropIndexes deletes the indexes of a cache that an earlier process has left. They are the
 // only cached files without a checksum, so an index damaged by a power failure would be
@@ -35,35 +35,35 @@ func (e *Engine) dropIndexes(dir string) error {
 	}
 
 	e.caches[dir] = true
-	return os.RemoveAll(filepath.Join(cacheIn(dir), "indexes"))
+	return os.RemoveAll(filepath.Join(cachePath(dir), "indexes"))
 }
 
 // reopen opens a repository again with an empty cache if the first attempt failed and the cache
 // may be the cause.
-func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode, dir string, failed error) error {
+func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode, dir string, openErr error) error {
 	if r.CacheDir == "" ||
-		mode == fresh ||
+		mode == modeUncached ||
 		provider.OperationOf(ctx).Failed() != nil ||
-		!errors.Is(provider.ClassifyRead(failed), backup.ErrCorrupt) {
-		return failed
+		!errors.Is(provider.ClassifyRead(openErr), backup.ErrCorrupt) {
+		return openErr
 	}
 
-	if _, err := h.store.GetMetadata(ctx, format.KopiaRepositoryBlobID); errors.Is(err, kblob.ErrBlobNotFound) {
-		return failed // there is no repository yet
+	if _, err := h.store.GetMetadata(ctx, format.KopiaRepositoryBlobID); errors.Is(err, kopiablob.ErrBlobNotFound) {
+		return openErr // there is no repository yet
 	}
 
 	e.opt.Log.Warn("can't open a repository with its local cache; trying again without it",
-		"namespace", r.Namespace, "error", failed)
-	if err := os.RemoveAll(cacheIn(dir)); err != nil {
-		return errors.Join(failed, err)
+		"namespace", r.Namespace, "error", openErr)
+	if err := os.RemoveAll(cachePath(dir)); err != nil {
+		return errors.Join(openErr, err)
 	}
 
 	return e.openOn(ctx, h, h.store, r, mode, dir)
 }
 
-// dropCache returns a function that deletes the cached data of an open repository the first time
+// cacheDropper returns a function that deletes the cached data of an open repository the first time
 // that it is called, or nil if there is no cache.
-func (e *Engine) dropCache(h *handle, namespace string) func(cause error) {
+func (e *Engine) cacheDropper(h *handle, namespace string) func(cause error) {
 	dir := h.cache
 	if dir == "" {
 		return nil
@@ -133,10 +133,10 @@ func trimDir(dir string, limit int64) error {
 const (
 	// unusedAfter is how long an unused cache is kept. The caches of deleted repositories are
 	// never used again.
-	unusedAfter = 14 * 24 * time.Hour
-	tidyEvery   = 24 * time.Hour
-	// unwantedCache is the name prefix of caches that are being removed.
-	unwantedCache = ".unused-"
+	unusedAfter  = 14 * 24 * time.Hour
+	tidyInterval = 24 * time.Hour
+	// removedCachePrefix is the name prefix of caches that are being removed.
+	removedCachePrefix = ".unused-"
 )
 
 // tidy removes unused caches, now and every day until the engine is closed.
@@ -148,7 +148,7 @@ func (e *Engine) tidy() {
 		return
 	}
 
-	e.closing.Go(func() {
+	e.background.Go(func() {
 		defer panics.Recover(e.logPanic)
 
 		if err := e.removeUnused(e.opt.Caches, time.Now().Add(-unusedAfter)); err != nil {
@@ -156,21 +156,21 @@ func (e *Engine) tidy() {
 		}
 	})
 
-	e.tidying = time.AfterFunc(tidyEvery, e.tidy)
+	e.tidyTimer = time.AfterFunc(tidyInterval, e.tidy)
 }
 
 // removeUnused removes the caches below a directory whose repositories were last opened before
 // the given time.
-func (e *Engine) removeUnused(below string, before time.Time) error {
-	all, err := os.ReadDir(below)
+func (e *Engine) removeUnused(parent string, before time.Time) error {
+	all, err := os.ReadDir(parent)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 
 	errs := []error{err}
 	for _, d := range all {
-		dir := filepath.Join(below, d.Name())
-		if strings.HasPrefix(d.Name(), unwantedCache) { // a process was killed while removing it
+		dir := filepath.Join(parent, d.Name())
+		if strings.HasPrefix(d.Name(), removedCachePrefix) { // a process was killed while removing it
 			errs = append(errs, os.RemoveAll(dir))
 			continue
 		}
@@ -195,11 +195,11 @@ func (e *Engine) setAside(dir string, before time.Time) (aside string, err error
 
 	for _, h := range e.open {
 		if h.dir == dir { // so that other engines on this node know that the cache is in use
-			return "", os.Chtimes(configIn(dir), time.Time{}, time.Now())
+			return "", os.Chtimes(configPath(dir), time.Time{}, time.Now())
 		}
 	}
 
-	opened, err := os.Stat(configIn(dir)) // written at each opening
+	opened, err := os.Stat(configPath(dir)) // written at each opening
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil // not a cache, or one that is just being created
 	}
@@ -208,12 +208,12 @@ func (e *Engine) setAside(dir string, before time.Time) (aside string, err error
 	}
 
 	delete(e.caches, dir)
-	aside = filepath.Join(filepath.Dir(dir), unwantedCache+filepath.Base(dir))
+	aside = filepath.Join(filepath.Dir(dir), removedCachePrefix+filepath.Base(dir))
 	return aside, os.Rename(dir, aside)
 }
 
-// configIn returns the path of the file that kopia reads when it opens a repository.
-func configIn(dir string) string { return filepath.Join(dir, "repository.json") }
+// configPath returns the path of the file that kopia reads when it opens a repository.
+func configPath(dir string) string { return filepath.Join(dir, "repository.json") }
 
 func ignoreMissing(err error) error {
 	if errors.Is(err, os.ErrNotExist) {
