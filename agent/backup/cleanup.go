@@ -12,7 +12,7 @@ import (
 var _ agent.Cleaner = (*Role)(nil)
 
 // CleanupOf returns what the command after a backup needs from an order, or nil if there is no such
-// command. Of secrets, it only has the names.
+// command. The result has the names of the secrets, but not their values.
 func (r *Role) CleanupOf(o fsm.Order) *fsm.Order {
 	if o.Conduct == nil || len(o.Conduct.Post) == 0 {
 		return nil

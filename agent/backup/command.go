@@ -62,7 +62,8 @@ func newCommand(ctx context.Context, argv []string) (*Command, error) {
 
 // requirePipefail is put before scripts for shells other than bash. Without pipefail, half a dump
 // would be stored as a successful backup.
-const requirePipefail = `(set -o pipefail) 2>/dev/null || { echo "this shell ignores failed parts of a pipe: install bash" >&2; exit 2; }
+const requirePipefail = `(set -o pipefail) 2>/dev/null || ` +
+	`{ echo "this shell ignores failed parts of a pipe: install bash" >&2; exit 2; }
 set -o pipefail
 `
 
@@ -77,7 +78,8 @@ func (c *Command) Start() error {
 			}
 			defer in.Close()
 
-			*stream, c.outputs = in, append(c.outputs, out)
+			*stream = in
+			c.outputs = append(c.outputs, out)
 			if shared { // a tail has one writer
 				c.Stderr = in
 			}

@@ -20,7 +20,10 @@ type Confinement struct {
 // Check returns an error if a restore may not write into a directory, which need not exist. origin
 // says that the files came from there. A nil Confinement permits everything.
 func (c *Confinement) Check(dir string, origin bool) error {
-	if c == nil || origin && options.SystemFolder(dir) != "" {
+	if c == nil {
+		return nil
+	}
+	if origin && options.SystemFolder(dir) != "" {
 		return nil
 	}
 

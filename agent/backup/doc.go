@@ -10,10 +10,8 @@
 //
 // A backup contains files, directories and symbolic links with their content, names (any
 // bytes), owners, permissions including the setuid, setgid and sticky bits, and modification
-// times in nanoseconds. Long runs of zeros are restored as holes. Hard links are restored as
-// separate files with the same content. Extended attributes and access control lists are not
-// stored. Devices and named pipes are left out with a warning, and sockets without one, because
-// programs create them again.
+// times in nanoseconds. It also contains hard links, extended attributes, access control lists,
+// devices, named pipes and sockets. Long runs of zeros are restored as holes.
 //
 // Unreadable files are left out with a warning. If a source path doesn't exist, the backup
 // fails; if other paths of the same source exist, it is a warning.

@@ -137,7 +137,8 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 	}
 
 	if total > 0 && d.files == 0 && len(d.mismatches) == 0 {
-		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most", ErrTarget, d.maxBytes)
+		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most",
+			ErrTarget, d.maxBytes)
 	}
 
 	return nil
@@ -227,8 +228,8 @@ descend:
 	}
 }
 
-// checkFile restores one file and compares it. A damaged or different file is added to d.wrong; an
-// error means that the comparison wasn't possible.
+// checkFile restores one file and compares it. A damaged or different file is added to
+// d.mismatches; an error means that the comparison wasn't possible.
 func (d *drill) checkFile(ctx context.Context, name, to string) error {
 	_, err := d.engine.Restore(ctx, d.repo, d.snapshot, name, Target{
 		Dir:       to,
@@ -283,8 +284,8 @@ func (d *drill) storedChecksum(ctx context.Context, name string) ([]byte, error)
 	return sum.Sum(nil), errors.Join(err, f.Close())
 }
 
-// checksumOnlyFile returns the checksum and size of the only file in a directory. Its name on disk may
-// differ from the one in the snapshot.
+// checksumOnlyFile returns the checksum and size of the only file in a directory. Its name on disk
+// may differ from the one in the snapshot.
 func checksumOnlyFile(dir string) (sum []byte, size int64, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

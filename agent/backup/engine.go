@@ -112,7 +112,7 @@ func (r Repo) Format(out fmt.State, _ rune) {
 type SnapshotID string
 
 // BackupOptions are the options of a backup.
-type BackupOptions struct { //nolint:revive // of several options here, those of a backup
+type BackupOptions struct { //nolint:revive // the package has options of other operations, too
 	// Client and Task identify the snapshots of the same data: a backup only uploads what has
 	// changed since their last one. They can be any names, but after a change of either, the
 	// next backup reads everything.
@@ -178,8 +178,12 @@ type Filter struct {
 
 // Match reports whether the filter selects a snapshot.
 func (f Filter) Match(s Snapshot) bool {
-	return (f.Client == "" || f.Client == s.Client) && (f.Task == "" || f.Task == s.Task) &&
-		(f.Run == "" || f.Run == s.Run) && (f.Incomplete || !s.Incomplete)
+	if s.Incomplete && !f.Incomplete {
+		return false
+	}
+
+	matches := func(wanted, value string) bool { return wanted == "" || wanted == value }
+	return matches(f.Client, s.Client) && matches(f.Task, s.Task) && matches(f.Run, s.Run)
 }
 
 // Entry is a file, directory or symbolic link in a snapshot.

@@ -14,8 +14,8 @@ var (
 		`\b(0|no|without) (error|fail)|(error|failed)[:=] ?0\b`)
 )
 
-// failureReason returns the line of a command's output that most likely says why it failed, or "". The
-// last line often doesn't: programs buffer their standard output, and add hints after errors.
+// failureReason returns the line of a command's output that most likely says why it failed, or "".
+// The last line often doesn't: programs buffer their standard output, and add hints after errors.
 func failureReason(stdout, stderr []string) string {
 	lines := slices.Concat(stdout, stderr)
 	slices.Reverse(lines)

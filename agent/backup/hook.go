@@ -94,8 +94,14 @@ func (h *hooks) run(ctx context.Context, label string, command []string, status 
 		return fmt.Errorf("%s: %w", label, err)
 	}
 
-	cmd.Env = append(cmd.Env, "BCM_BACKUP="+h.order.ID, "BCM_TASK="+h.order.Task, "BCM_CLIENT="+h.order.Client,
-		"BCM_ATTEMPT="+strconv.Itoa(int(h.order.Attempt)), "BCM_STATUS="+string(status))
+	cmd.Env = append(cmd.Env,
+		"BCM_BACKUP="+h.order.ID,
+		"BCM_TASK="+h.order.Task,
+		"BCM_CLIENT="+h.order.Client,
+		"BCM_ATTEMPT="+strconv.Itoa(int(h.order.Attempt)),
+		"BCM_STATUS="+string(status),
+	)
+
 	stdout, stderr := h.runner.Tail(), h.runner.Tail()
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	begin := time.Now()

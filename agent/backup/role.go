@@ -25,7 +25,7 @@ var (
 
 // Config configures the role. All fields except the directories are required.
 type Config struct {
-	Role     string // backup-manager by default; backup-client for the own agent of a client
+	Role     string // backup-manager by default; backup-client for a client's own agent
 	Node     string // this node's name, for messages
 	Engine   Engine
 	Identity *pki.Holder // of this node
@@ -82,8 +82,12 @@ func (r *Role) Name() string { return r.name }
 // Do executes an order.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	execute := map[fsm.OrderKind]func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error){
-		fsm.BackupOrder: r.backup, fsm.RestoreOrder: r.restore, fsm.VerifyOrder: r.verify, fsm.ForgetOrder: r.forget,
-		fsm.PruneOrder: r.prune, fsm.DrillOrder: r.drill,
+		fsm.BackupOrder:  r.backup,
+		fsm.RestoreOrder: r.restore,
+		fsm.VerifyOrder:  r.verify,
+		fsm.ForgetOrder:  r.forget,
+		fsm.PruneOrder:   r.prune,
+		fsm.DrillOrder:   r.drill,
 	}[o.Kind]
 	if execute == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: %q", errUnknownKind, o.Kind)
@@ -115,8 +119,8 @@ func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 	return out, err
 }
 
-// runtimeGrace is how long a backup may exceed the maximum runtime of its task. The managers stop it
-// earlier, unless the node is cut off from them.
+// runtimeGrace is how long a backup may exceed the maximum runtime of its task. The managers stop
+// it earlier, unless the node is cut off from them.
 const runtimeGrace = 10 * time.Second
 
 // prepareAndStore runs the command before the backup, and then the backup. A panic becomes an

@@ -17,7 +17,7 @@ const (
 )
 
 // warningTexts returns the first warnings as text of limited length. Each has a part of the reason:
-// the API takes texts without one for warnings of the managers.
+// the API treats a text without a reason as a warning from the managers.
 func warningTexts(all []Warning) []string {
 	texts := make([]string, 0, min(len(all), maxWarnings))
 	for _, w := range all[:min(len(all), maxWarnings)] {

@@ -141,7 +141,7 @@ func (d Database) localName(id string) string {
 	return ""
 }
 
-// lookUpFields returns the fields of the line with a name. They include the field with the index last.
+// lookUpFields returns the fields of the line with a name. last is the highest index needed.
 func (d Database) lookUpFields(name string, last int) ([]string, error) {
 	out, err := getent(string(d), name)
 	if err != nil {
@@ -149,8 +149,11 @@ func (d Database) lookUpFields(name string, last int) ([]string, error) {
 	}
 
 	fields := strings.Split(strings.TrimSpace(out), ":")
-	numeric := strings.Trim(name, "0123456789+- \t") == "" // getent takes it for an ID
-	if len(fields) <= last || numeric && fields[nameField] != name {
+	numeric := strings.Trim(name, "0123456789+- \t") == "" // getent treats it as an ID
+	if len(fields) <= last {
+		return nil, ErrUnknown
+	}
+	if numeric && fields[nameField] != name {
 		return nil, ErrUnknown
 	}
 

@@ -74,7 +74,8 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 // recordMisses records the patterns with which another program would have left out an entry.
 func (l *List) recordMisses(root, rel, fullPath string, dir bool) {
 	for _, p := range l.patterns {
-		if p.foreign == nil || p.dirOnly && !dir {
+		wrongType := p.dirOnly && !dir
+		if p.foreign == nil || wrongType {
 			continue
 		}
 		if p.missed.Load() != nil || !p.foreign.match(fullPath) {

@@ -89,10 +89,12 @@ func trim(text string) string {
 	return strings.TrimLeftFunc(text, unicode.IsSpace)
 }
 
-// normalize composes letters such as "ü". Macs store them as two characters, and both look the same.
+// normalize composes letters such as "ü". Macs store them as two characters, and both look the
+// same.
 func normalize(text string) string { return norm.NFC.String(text) }
 
-// addWholePaths adds the ways in which the pattern, as a whole path, leads into a root.
+// addWholePaths reads the pattern as a whole path, and adds a glob for each name of the root that
+// it leads into.
 func (p *pattern) addWholePaths(root Root) error {
 	for _, folder := range root.Names() {
 		prefix := strings.TrimSuffix(normalize(folder), "/") + "/"

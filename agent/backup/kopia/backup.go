@@ -333,8 +333,9 @@ func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 
 	var previous []*tree.Entry
 	for _, m := range stored {
-		if m.RootEntry != nil &&
-			(m == last || m.IncompleteReason != "" && (last == nil || m.StartTime.After(last.StartTime))) {
+		afterLast := last == nil || m.StartTime.After(last.StartTime)
+		resumable := m.IncompleteReason != "" && afterLast
+		if m.RootEntry != nil && (m == last || resumable) {
 			previous = append(previous, tree.Root(m))
 		}
 	}
@@ -371,8 +372,8 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 	return nil
 }
 
-// storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if one of
-// them is from a later attempt of the run.
+// storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if
+// one of them is from a later attempt of the run.
 func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
 	stored, err := manifests.OfSource(ctx, w, b.info)
 	if err != nil {
@@ -381,7 +382,8 @@ func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter
 
 	for _, m := range stored {
 		if b.isOwnSnapshot(m) && b.opt.Fence.Less(manifests.Fence(m)) {
-			return nil, fmt.Errorf("%w: attempt %s of run %s", backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
+			return nil, fmt.Errorf("%w: attempt %s of run %s",
+				backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
 		}
 	}
 

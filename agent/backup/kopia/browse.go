@@ -223,7 +223,8 @@ func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 
 func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, visit backup.Visit) error {
 	b := toEntry(e)
-	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(e.Attributes.PlainMode(uint32(b.Mode.Perm()))) // archives have no lists
+	perm := e.Attributes.PlainMode(uint32(b.Mode.Perm())) // archives have no access control lists
+	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(perm)
 	if e.Type == snapshot.EntryTypeSymlink {
 		var err error
 		if b.Link, err = tree.ReadLink(ctx, rep, e); err != nil {

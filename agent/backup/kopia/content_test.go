@@ -34,23 +34,28 @@ func TestReadContents(t *testing.T) {
 			}
 
 			w.create(data)
-			err = w.engine.withRepository(t.Context(), w.repo, modeWritable, func(ctx context.Context, h *handle) error {
-				for _, by := range []compression.Name{
-					"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip",
-				} {
-					for _, size := range contentSizes(algorithm, by) {
-						text := make([]byte, size)
-						if _, err := random.Read(text[:size/2]); err != nil { // the other half can be compressed
-							return err
-						}
-						if err := readBack(ctx, h.rep, by, text); err != nil {
-							return fmt.Errorf("%d bytes, compressed by %q: %w", size, by, err)
+			err = w.engine.withRepository(
+				t.Context(),
+				w.repo,
+				modeWritable,
+				func(ctx context.Context, h *handle) error {
+					for _, by := range []compression.Name{
+						"", "zstd-fastest", "zstd-better-compression", "s2-default", "gzip",
+					} {
+						for _, size := range contentSizes(algorithm, by) {
+							text := make([]byte, size)
+							if _, err := random.Read(text[:size/2]); err != nil { // the other half can be compressed
+								return err
+							}
+							if err := readBack(ctx, h.rep, by, text); err != nil {
+								return fmt.Errorf("%d bytes, compressed by %q: %w", size, by, err)
+							}
 						}
 					}
-				}
 
-				return nil
-			})
+					return nil
+				},
+			)
 			if err != nil {
 				t.Error(err)
 			}

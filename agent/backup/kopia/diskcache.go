@@ -41,10 +41,11 @@ func (e *Engine) dropIndexes(dir string) error {
 // reopen opens a repository again with an empty cache if the first attempt failed and the cache
 // may be the cause.
 func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode, dir string, openErr error) error {
-	if r.CacheDir == "" ||
-		mode == modeUncached ||
-		provider.OperationOf(ctx).Failed() != nil ||
-		!errors.Is(provider.ClassifyRead(openErr), backup.ErrCorrupt) {
+	usesCache := r.CacheDir != "" && mode != modeUncached
+	if !usesCache || provider.OperationOf(ctx).Failed() != nil {
+		return openErr
+	}
+	if !errors.Is(provider.ClassifyRead(openErr), backup.ErrCorrupt) {
 		return openErr
 	}
 

@@ -164,7 +164,12 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 type singleBlobInit struct{ kopiablob.Storage }
 
 // PutBlob stores a blob, except the one with the lock settings.
-func (a singleBlobInit) PutBlob(ctx context.Context, id kopiablob.ID, data kopiablob.Bytes, opts kopiablob.PutOptions) error {
+func (a singleBlobInit) PutBlob(
+	ctx context.Context,
+	id kopiablob.ID,
+	data kopiablob.Bytes,
+	opts kopiablob.PutOptions,
+) error {
 	if id == format.KopiaBlobCfgBlobID {
 		return nil
 	}
@@ -177,7 +182,7 @@ const abortTime = time.Second
 // runAbandonable runs an operation that a source or target may block forever, such as a network
 // mount whose server is gone. A blocked system call can't be interrupted. So when ctx has ended
 // and the operation doesn't return, it is left behind without access to the storage, and
-// abandonable returns.
+// runAbandonable returns. blocker is "source" or "target", for messages.
 func runAbandonable[T any](ctx context.Context, e *Engine, blocker string, work func() (T, error)) (T, error) {
 	type result struct {
 		value T

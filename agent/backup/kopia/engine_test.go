@@ -185,8 +185,9 @@ func TestSeveralPaths(t *testing.T) {
 
 	// If the only path is a file, the root contains this file.
 	single := w.backup(filepath.Join(base, "log"))
-	if got, err := os.ReadFile(filepath.Join(w.restore(single.ID), "log")); err != nil || string(got) != "one file" {
-		t.Errorf("one file: %q, %v", got, err)
+	content, err := os.ReadFile(filepath.Join(w.restore(single.ID), "log"))
+	if err != nil || string(content) != "one file" {
+		t.Errorf("the restored file has %q (%v), want %q", content, err, "one file")
 	}
 	// If the source path itself is a link, it is followed.
 	if err := os.Symlink("one/data", filepath.Join(base, "ln")); err != nil {

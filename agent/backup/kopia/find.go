@@ -71,7 +71,7 @@ type search struct {
 	maxResults int
 
 	branches      map[object.ID]*branch // by directory; nil if it contains no match
-	cachedEntries int                   // number of entries in known
+	cachedEntries int                   // number of entries in branches
 	seen          map[matchKey]*backup.Found
 	found         []*backup.Found
 	searched      int
@@ -134,7 +134,8 @@ func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error
 		return b, nil
 	}
 
-	if s.cachedEntries > maxCachedEntries || !s.deadline.IsZero() && time.Now().After(s.deadline) {
+	timedOut := !s.deadline.IsZero() && time.Now().After(s.deadline)
+	if s.cachedEntries > maxCachedEntries || timedOut {
 		s.partial = true
 		return nil, nil
 	}
@@ -202,7 +203,9 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 				Entry: toEntry(e),
 				In:    in,
 			}
-			s.seen[at], s.found = f, append(s.found, f)
+
+			s.seen[at] = f
+			s.found = append(s.found, f)
 		}
 	}
 

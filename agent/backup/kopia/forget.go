@@ -57,7 +57,7 @@ func (e *Engine) Forget(
 	return deleted, nil
 }
 
-// addExpired adds the snapshots to named that the retention doesn't keep. Incomplete ones don't
+// addExpired adds the snapshots to toDelete that the retention doesn't keep. Incomplete ones don't
 // count. An empty retention keeps all.
 func addExpired(all []*snapshot.Manifest, keep backup.Retention, toDelete map[backup.SnapshotID]bool) {
 	if keep == (backup.Retention{}) {

@@ -17,8 +17,8 @@ import (
 // keep their format.
 const (
 	repositoryVersion = format.Version(3)
-	// hashAlgorithm identifies equal data. kopia's default BLAKE2B would take a quarter of a backup's
-	// CPU time; this algorithm takes a fifth of that.
+	// hashAlgorithm identifies equal data. kopia's default BLAKE2B would take a quarter of a
+	// backup's CPU time; this algorithm takes a fifth of that.
 	hashAlgorithm       = "BLAKE3-256-128"
 	encryptionAlgorithm = "AES256-GCM-HMAC-SHA256"
 	splitterAlgorithm   = "DYNAMIC-4M-BUZHASH"

@@ -287,7 +287,11 @@ func (p skipLostReader) IteratePacks(
 // IterateContents implements content.Reader. Maintenance calls it to find unused contents, and
 // those that are marked as deleted but still needed. It would store the latter again. That is
 // impossible if their pack is lost, as can happen after a backup died while healing.
-func (p skipLostReader) IterateContents(ctx context.Context, o content.IterateOptions, visit content.IterateCallback) error {
+func (p skipLostReader) IterateContents(
+	ctx context.Context,
+	o content.IterateOptions,
+	visit content.IterateCallback,
+) error {
 	return p.Reader.IterateContents(ctx, o, func(c content.Info) error {
 		if c.Deleted && p.lost[c.PackBlobID] {
 			return nil

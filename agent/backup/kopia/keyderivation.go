@@ -10,22 +10,27 @@ import (
 	"github.com/kopia/kopia/repo/format"
 )
 
-// derivationLimiter wraps the storage while a repository is being opened. In repositories of older versions,
-// deriving the key from the password takes 64 MiB of memory by design, so only one repository does
-// it at a time. kopia derives the key between reading the format blob and the next blob; a storage
-// that doesn't answer therefore doesn't block other repositories.
+// derivationLimiter wraps the storage while a repository is being opened. In repositories of older
+// versions, deriving the key from the password takes 64 MiB of memory by design, so only one
+// repository does it at a time. kopia derives the key between reading the format blob and the next
+// blob; a storage that doesn't answer therefore doesn't block other repositories.
 type derivationLimiter struct {
 	kopiablob.Storage
 	slot chan struct{}
 
 	mu        sync.Mutex
-	holdsSlot bool // it holds the slot in keys
+	holdsSlot bool
 	open      bool // the repository is open and its key is known
 }
 
 // GetBlob reads a blob. After the format blob it waits until no other repository derives its
 // key.
-func (d *derivationLimiter) GetBlob(ctx context.Context, id kopiablob.ID, offset, length int64, out kopiablob.OutputBuffer) error {
+func (d *derivationLimiter) GetBlob(
+	ctx context.Context,
+	id kopiablob.ID,
+	offset, length int64,
+	out kopiablob.OutputBuffer,
+) error {
 	d.releaseSlot(false)
 	err := d.Storage.GetBlob(ctx, id, offset, length, out)
 	if err != nil || id != format.KopiaRepositoryBlobID {
@@ -48,7 +53,8 @@ func (d *derivationLimiter) GetBlob(ctx context.Context, id kopiablob.ID, offset
 	}
 }
 
-// releaseSlot releases the slot for the next repository. If open is set, this one won't need it again.
+// releaseSlot releases the slot for the next repository. If open is set, this one won't need it
+// again.
 func (d *derivationLimiter) releaseSlot(open bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -9,9 +9,9 @@ import (
 // passwords.
 const scrypt = "scrypt-65536-8-1"
 
-// fastDeriver replaces the derivation of keys by a fast hash in these tests. With the race detector, it
-// takes up to a second each time a repository is opened. This type isn't in a package of its own,
-// because a program could import that by mistake.
+// fastDeriver replaces the derivation of keys by a fast hash in these tests. With the race
+// detector, it takes up to a second each time a repository is opened. This type isn't in a package
+// of its own, because a program could import that by mistake.
 type fastDeriver struct{}
 
 func (fastDeriver) deriveKeyFromPassword(password string, salt []byte, keySize int) ([]byte, error) {

@@ -7,8 +7,8 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// loggerFactory returns a logger factory that passes kopia's messages to log, at debug or trace level:
-// kopia logs errors that it also returns, and messages meant for users of its own program.
+// loggerFactory returns a logger factory that passes kopia's messages to log, at debug or trace
+// level: kopia logs errors that it also returns, and messages meant for users of its own program.
 func loggerFactory(log hclog.Logger) logging.LoggerFactory {
 	return func(module string) logging.Logger {
 		return zap.New(&logCore{log: log.Named(module)}).Sugar()

@@ -31,12 +31,12 @@ import (
 type mode string
 
 const (
-	// cached: reads may use the local cache.
+	// modeCached: reads may use the local cache.
 	modeCached mode = "cached"
-	// fresh: reads always use the storage. For file data this is also faster, because kopia
+	// modeUncached: reads always use the storage. For file data this is also faster, because kopia
 	// writes and syncs a file for each piece that it caches.
 	modeUncached mode = "fresh"
-	// written: like cached, but also for writing.
+	// modeWritable: like modeCached, but also for writing.
 	modeWritable mode = "written"
 )
 
@@ -181,7 +181,14 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 }
 
 // openOn opens the repository with the given storage and directory.
-func (e *Engine) openOn(ctx context.Context, h *handle, storage kopiablob.Storage, r backup.Repo, mode mode, dir string) error {
+func (e *Engine) openOn(
+	ctx context.Context,
+	h *handle,
+	storage kopiablob.Storage,
+	r backup.Repo,
+	mode mode,
+	dir string,
+) error {
 	ctx = withLogger(ctx, e.opt.Log)
 	config := configPath(dir)
 	if err := writeConfig(config, storage, mode, e.opt.CacheBytes, r.CacheDir != ""); err != nil {
@@ -314,7 +321,8 @@ func (e *Engine) evictSurplus() (evicted []*handle) {
 	return evicted
 }
 
-// startIdleTimer starts the timer that closes unused repositories. The caller holds the engine's lock.
+// startIdleTimer starts the timer that closes unused repositories. The caller holds the engine's
+// lock.
 func (e *Engine) startIdleTimer() {
 	if e.idleTimer == nil && e.longestUnused() != nil {
 		e.idleTimer = time.AfterFunc(e.opt.Idle, e.closeIdle)

@@ -150,7 +150,14 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
 		h := newHandle(handleKey{})
-		err := engine.openOn(ctx, h, st, backup.Repo{Password: "secret", CacheDir: t.TempDir()}, modeWritable, t.TempDir())
+		err := engine.openOn(
+			ctx,
+			h,
+			st,
+			backup.Repo{Password: "secret", CacheDir: t.TempDir()},
+			modeWritable,
+			t.TempDir(),
+		)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,6 +28,7 @@ func (e *Engine) Restore(
 
 	meter := backup.NewMeter(phase, ev)
 	defer meter.Stop()
+
 	return runAbandonable(ctx, e, "target", func() (backup.RestoreStats, error) {
 		return e.restore(ctx, r, id, at, t, meter)
 	})

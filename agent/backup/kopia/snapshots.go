@@ -9,7 +9,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 )
 
-// withRepository refreshes the repository and calls do with it.
+// withRepository refreshes the repository and calls work with it.
 func (e *Engine) withRepository(
 	ctx context.Context,
 	r backup.Repo,

@@ -218,8 +218,8 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 	}
 }
 
-// checkFile reads a random selection of files completely. For all others, it checks that the storage
-// has all their data.
+// checkFile reads a random selection of files completely. For all others, it checks that the
+// storage has all their data.
 func (v *verification) checkFile(ctx context.Context, item verifyItem) {
 	v.meter.Item(item.path)
 	v.checkedFiles.Add(1)
@@ -297,9 +297,12 @@ func (v *verification) recordDamage(ctx context.Context, item verifyItem, err er
 	v.damaged[item.entry.ObjectID] = true
 }
 
-// damagedSnapshots returns the snapshots that contain damage. Shared directories were only checked in one
-// snapshot, so hit searches all snapshots again, but each directory only once.
-func (v *verification) damagedSnapshots(ctx context.Context, roots map[backup.SnapshotID]*tree.Entry) (hit []backup.SnapshotID) {
+// damagedSnapshots returns the snapshots that contain damage. Shared directories were only checked
+// in one snapshot, so it searches all snapshots again, but each directory only once.
+func (v *verification) damagedSnapshots(
+	ctx context.Context,
+	roots map[backup.SnapshotID]*tree.Entry,
+) (hit []backup.SnapshotID) {
 	if len(v.damaged) == 0 {
 		return nil
 	}

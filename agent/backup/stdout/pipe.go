@@ -25,8 +25,8 @@ func buffered(pipe *os.File) int64 {
 	return int64(n)
 }
 
-// pipeHolders names the other processes that have a pipe open, as far as this user may see them, and
-// reports whether one of them is working.
+// pipeHolders names the other processes that have a pipe open, as far as this user may see them,
+// and reports whether one of them is working.
 func pipeHolders(pipe *os.File) (names string, busy bool) {
 	const unknown = "another process"
 

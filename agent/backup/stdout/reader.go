@@ -14,8 +14,8 @@ const (
 	// pollInterval is how long one read waits. Only such waits count as time, so that neither a
 	// slow storage nor a sleeping machine cuts the output short.
 	pollInterval  = 250 * time.Millisecond
-	idlePolls     = 20       // until processes are left behind that do nothing
-	activePolls   = 240      // until processes are left behind that may be producing the output
+	idlePolls     = 20       // polls until the reader stops waiting for idle processes
+	activePolls   = 240      // the same for processes that may be producing the output
 	progressBytes = 64 << 10 // bytes after which the count of polls begins again
 )
 
@@ -34,7 +34,7 @@ type Reader struct {
 
 	bytesRead    int64 // bytes so far
 	bytesAtExit  int64 // bytes that were written until the command exited; -1 while it runs
-	bytesAtReset int64 // the value of read when the count of polls began
+	bytesAtReset int64 // the value of bytesRead when the count of polls began
 	polls        int
 	spent        time.Duration // waiting since the last poll was counted
 	leftover     *Leftover

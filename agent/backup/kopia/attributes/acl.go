@@ -36,7 +36,8 @@ func eachACL(list []byte, visit func(group bool, id uint32) uint32) {
 
 // Mapped returns an extended attribute with the user and group IDs of this host.
 func (o *LocalOwners) Mapped(name string, value []byte) []byte {
-	if o == nil || name != AccessACL && name != DefaultACL {
+	isACL := name == AccessACL || name == DefaultACL
+	if o == nil || !isACL {
 		return value
 	}
 

@@ -37,7 +37,8 @@ func Xattrs(fd int) (map[string][]byte, error) { return openXattrs(fd).all() }
 // all returns all attributes, or nil if there are none.
 func (x xattrs) all() (map[string][]byte, error) {
 	names, err := readGrowing(x.list)
-	if errors.Is(err, unix.ENOTSUP) || err == nil && len(names) == 0 {
+	none := err == nil && len(names) == 0
+	if none || errors.Is(err, unix.ENOTSUP) {
 		return nil, nil
 	}
 	if err != nil {

@@ -22,11 +22,12 @@ import (
 	"github.com/kopia/kopia/repo/content"
 )
 
-// supportedEncryption is the only algorithm that this package decrypts itself. New repositories use it.
+// supportedEncryption is the only algorithm that this package decrypts itself. New repositories use
+// it.
 const supportedEncryption = "AES256-GCM-HMAC-SHA256"
 
-// packReader reads the contents of files directly from packs. kopia's own functions copy each content
-// several times, which takes a third of the CPU time of a verification.
+// packReader reads the contents of files directly from packs. kopia's own functions copy each
+// content several times, which takes a third of the CPU time of a verification.
 type packReader struct {
 	rep    repo.DirectRepository
 	secret []byte // from which the keys of all contents are derived
@@ -35,7 +36,7 @@ type packReader struct {
 	small, large []*contentBuffer // unused ones, whose memory is needed again soon
 }
 
-// newPackReader returns nil if the repository is encrypted in another way than ours.
+// newPackReader returns nil if the repository uses another encryption, or error correction.
 func newPackReader(rep repo.DirectRepository) *packReader {
 	format := rep.ContentReader().ContentFormat()
 	if format.GetEncryptionAlgorithm() != supportedEncryption || format.GetECCAlgorithm() != "" {
@@ -50,7 +51,7 @@ func newPackReader(rep repo.DirectRepository) *packReader {
 	return &packReader{rep: rep, secret: secret}
 }
 
-// contentBuffer is a content that was read from a pack.
+// contentBuffer holds a content that was read from a pack. It is reused after Close.
 type contentBuffer struct {
 	bytes.Reader // the content
 

@@ -21,6 +21,7 @@ type Reader struct {
 	largeSlots chan struct{}
 }
 
+// NewReader returns a reader of the files in a repository. It is safe for concurrent use.
 func NewReader(rep repo.DirectRepository) *Reader {
 	return &Reader{
 		rep:        rep,
@@ -29,46 +30,45 @@ func NewReader(rep repo.DirectRepository) *Reader {
 	}
 }
 
-// LargeFile is the size from which on the number of files read at once is limited.
+// LargeFile is the minimum size of the files of which only a few are read at once.
 const LargeFile = 1 << 20
 
-// Reserve waits for a place for a file of the given size. The caller must call the returned function
-// after reading it. Each large file needs several times the size of a part in memory, whereas
-// waiting for small files costs only time.
-func (reader *Reader) Reserve(size int64) (release func()) {
+// Reserve waits until a file of the given size may be read. The caller must call release after
+// reading it. Only large files wait, because each needs several times the size of a part in memory.
+func (r *Reader) Reserve(size int64) (release func()) {
 	if size < LargeFile {
 		return func() {}
 	}
-	reader.largeSlots <- struct{}{}
-	return func() { <-reader.largeSlots }
+	r.largeSlots <- struct{}{}
+	return func() { <-r.largeSlots }
 }
 
 // Open opens the content of a file. kopia stores a large file in parts.
-func (reader *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
+func (r *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
 	list, ok := id.IndexObjectID()
 	if !ok {
 		part, compressed, ok := id.ContentID()
-		if ok && !compressed && !part.HasPrefix() && reader.packs != nil {
-			return reader.packs.open(ctx, part)
+		if ok && !compressed && !part.HasPrefix() && r.packs != nil {
+			return r.packs.open(ctx, part)
 		}
-		return reader.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
+		return r.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
 
-	parts, err := reader.readPartList(ctx, list)
+	parts, err := r.readPartList(ctx, list)
 	if err != nil {
 		return nil, err
 	}
 
 	return &multipartReader{
 		ctx:    ctx,
-		reader: reader,
+		reader: r,
 		parts:  parts,
 	}, nil
 }
 
 // readPartList reads the list of the parts of a large file.
-func (reader *Reader) readPartList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
-	r, err := reader.Open(ctx, id) // a very long list has parts itself
+func (r *Reader) readPartList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
+	encoded, err := r.Open(ctx, id) // a very long list has parts itself
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (reader *Reader) readPartList(ctx context.Context, id object.ID) ([]object.
 	var list struct {
 		Entries []object.IndirectObjectEntry `json:"entries"`
 	}
-	if err := errors.Join(json.NewDecoder(r).Decode(&list), r.Close()); err != nil {
+	if err := errors.Join(json.NewDecoder(encoded).Decode(&list), encoded.Close()); err != nil {
 		return nil, fmt.Errorf("%w: read the list of parts: %w", backup.ErrCorrupt, err)
 	}
 

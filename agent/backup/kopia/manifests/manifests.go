@@ -17,7 +17,7 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// Tags of this package in a snapshot's manifest.
+// Tags that the engine stores in a snapshot's manifest.
 const (
 	TagRun     = "bcm-run"
 	TagAttempt = "bcm-attempt"
@@ -27,6 +27,7 @@ const (
 	TagMoved   = "bcm-moved"  // set if moved files may be missing
 )
 
+// Tags returns the tags that identify the task, the run and the attempt of a backup.
 func Tags(o backup.BackupOptions) map[string]string {
 	return map[string]string{
 		TagRun:     o.Run,
@@ -120,7 +121,8 @@ func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*sn
 // LoadComplete returns a snapshot that has a root. Incomplete snapshots count as missing.
 func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*snapshot.Manifest, error) {
 	m, err := loadOne(ctx, rep, manifest.ID(id))
-	if errors.Is(err, snapshot.ErrSnapshotNotFound) || err == nil && m.IncompleteReason != "" {
+	incomplete := err == nil && m.IncompleteReason != ""
+	if incomplete || errors.Is(err, snapshot.ErrSnapshotNotFound) {
 		return nil, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id)
 	}
 	if err != nil {

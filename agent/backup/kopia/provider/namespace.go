@@ -116,7 +116,12 @@ func (s *Namespace) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(
 
 // PutBlob stores a blob. It succeeds if the blob already exists with the same content. Any
 // other failure ends the operation.
-func (s *Namespace) PutBlob(ctx context.Context, id kopiablob.ID, data kopiablob.Bytes, opts kopiablob.PutOptions) (err error) {
+func (s *Namespace) PutBlob(
+	ctx context.Context,
+	id kopiablob.ID,
+	data kopiablob.Bytes,
+	opts kopiablob.PutOptions,
+) (err error) {
 	defer Recover(ctx, &err)
 
 	switch {

@@ -23,7 +23,7 @@ type Operation struct {
 	mu            sync.Mutex
 	stops         []func() // ask the parts of the operation to stop soon
 	failure       error
-	stopRequested bool // whether they were asked
+	stopRequested bool
 	youngBlobs    int64
 	deletedBlobs  int64
 }

@@ -41,7 +41,7 @@ type segment struct {
 	data []byte
 	err  error
 
-	// Protected by the lock of segments.
+	// Protected by the lock of the cache.
 	users  int
 	cached bool
 }
@@ -55,7 +55,7 @@ func newSegmentCache(c *blob.Client, capacity int) *segmentCache {
 	}
 }
 
-// handles reports whether a read should use segments: it must be of a pack with data or
+// handles reports whether a read should use the cache: it must be of a pack with data or
 // directories and no larger than a segment.
 func (s *segmentCache) handles(name string, length int64) bool {
 	return (strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q")) && length > 0 && length <= segmentSize

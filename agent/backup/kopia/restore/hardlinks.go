@@ -50,7 +50,7 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 		for _, i := range names {
 			jobs[i].firstLink = jobs[names[0]].displayPath()
 			err := r.writeHardLink(ctx, jobs[i], &original, w)
-			if ctx.Err() != nil || err != nil && isFatal(err) {
+			if ctx.Err() != nil || isFatal(err) {
 				return errors.Join(cmp.Or(context.Cause(ctx), err), w.Close())
 			}
 			if err != nil {
@@ -78,7 +78,7 @@ func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Na
 		return err
 	}
 
-	name := (target.Name{Target: j.dest, Path: rel})
+	name := target.Name{Target: j.dest, Path: rel}
 	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}

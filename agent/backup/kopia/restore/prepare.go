@@ -87,8 +87,9 @@ func (r *restorer) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at
 	}
 }
 
-// followSourceLink returns a part that goes to the file that the backup has read, if its source path is a
-// link to a file. Otherwise the restore would replace the link and leave the file as it is.
+// followSourceLink returns a part that goes to the file that the backup has read, if its source
+// path is a link to a file. Otherwise the restore would replace the link and leave the file as it
+// is.
 func (r *restorer) followSourceLink(part restorePart) restorePart {
 	if !part.dest.Origin || part.name == "" {
 		return part

@@ -71,9 +71,12 @@ type restorer struct {
 	scope   *source.Scope                // empty for backups of older versions
 	cleanup *target.Cleanup              // of the target that an exact restore is walking
 
-	files, dirs, links, bytes, skipped, unchanged, failed, corrupt, omitted atomic.Int64
-	changes                                                                 target.Changes
-	problems                                                                backup.WarningList
+	files, dirs, links, bytes atomic.Int64 // restored
+	skipped, unchanged        atomic.Int64 // existing files that stay
+	failed, corrupt, omitted  atomic.Int64 // not restored
+
+	changes  target.Changes
+	problems backup.WarningList
 
 	pendingDirs []pendingDir // directories to get their attributes after their content was restored
 	hardLinks   hardLinkQueue
@@ -89,7 +92,7 @@ type job struct {
 	firstLink string // see target.File
 }
 
-// pendingDir is a directory of the snapshot and its place in the target.
+// pendingDir is a restored directory that has yet to get its attributes.
 type pendingDir struct {
 	job
 	dir target.Dir

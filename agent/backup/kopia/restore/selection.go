@@ -76,13 +76,17 @@ func partsByOrigin(
 			return nil, fmt.Errorf("%w: %q: %w", backup.ErrTarget, p.Entry.Name, errNoOrigin)
 		}
 
-		to, part := t, restorePart{selection: p, snapshotPath: name}
-		to.Dir = paths[i]
-		if p.Entry.Type != snapshot.EntryTypeDirectory {
-			to.Dir, part.name = filepath.Split(filepath.Clean(paths[i]))
+		part := restorePart{
+			selection:    p,
+			dest:         t,
+			snapshotPath: name,
 		}
 
-		part.dest = to
+		part.dest.Dir = paths[i]
+		if p.Entry.Type != snapshot.EntryTypeDirectory {
+			part.dest.Dir, part.name = filepath.Split(filepath.Clean(paths[i]))
+		}
+
 		found = append(found, part)
 	}
 
@@ -133,9 +137,15 @@ func selectParts(
 	return []restorePart{part}, err
 }
 
-// selectEntries selects the entries to restore. For a restore to the origin, the selection starts at
-// the root, which has one entry for each source path.
-func selectEntries(ctx context.Context, rep repo.Repository, root *tree.Entry, at string, t backup.Target) (*tree.Selection, error) {
+// selectEntries selects the entries to restore. For a restore to the origin, the selection starts
+// at the root, which has one entry for each source path.
+func selectEntries(
+	ctx context.Context,
+	rep repo.Repository,
+	root *tree.Entry,
+	at string,
+	t backup.Target,
+) (*tree.Selection, error) {
 	if !t.Origin {
 		return tree.Select(ctx, rep, root, at, t.Only)
 	}

@@ -54,7 +54,7 @@ func (r *restorer) recordFailure(j job, err error, n int64) {
 
 	r.meter.Error()
 
-	// the result begins with it
+	// The error of the whole restore begins with ErrTarget, so the reason doesn't repeat it.
 	r.problems.Add(j.displayPath(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
 }
 

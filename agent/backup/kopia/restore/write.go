@@ -45,7 +45,11 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 
 // restoreEntry restores a file or link, unless the existing one is to be kept. It returns what it
 // did and the path.
-func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker) (kind fsm.ChangeKind, rel string, err error) {
+func (r *restorer) restoreEntry(
+	ctx context.Context,
+	j job,
+	w *target.Worker,
+) (kind fsm.ChangeKind, rel string, err error) {
 	to, err := r.linkTarget(ctx, j)
 	if err != nil {
 		return "", "", err
@@ -60,7 +64,8 @@ func (r *restorer) restoreEntry(ctx context.Context, j job, w *target.Worker) (k
 	if kind != fsm.SameFile && kind != fsm.SkippedFile && !r.dryRun {
 		err := r.download(ctx, j, f, w)
 		optionalKind := j.optionalKind()
-		if optionalKind != "" && err != nil && !isFatal(err) && errors.Is(err, backup.ErrTarget) {
+		refusedByTarget := errors.Is(err, backup.ErrTarget) && !isFatal(err)
+		if optionalKind != "" && refusedByTarget {
 			r.omissions.Add(optionalKind, rel)
 			r.omitted.Add(1)
 			r.meter.Done(1, 0)
@@ -88,7 +93,8 @@ func (r *restorer) linkTarget(ctx context.Context, j job) (string, error) {
 	return "", fmt.Errorf("%w: entry of type %q", backup.ErrCorrupt, j.entry.Type)
 }
 
-// optionalKind returns the type of an entry that some targets don't support, and "" for normal files.
+// optionalKind returns the type of an entry that some targets don't support, and "" for normal
+// files.
 func (j job) optionalKind() string {
 	switch {
 	case j.entry.Type == snapshot.EntryTypeSymlink:

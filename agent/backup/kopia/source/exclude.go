@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// skipReason says why the content of a directory is left out. It completes the sentence "It is ...".
+// skipReason says why the content of a directory is left out. It completes the sentence "It is
+// ...".
 type skipReason string
 
 const (

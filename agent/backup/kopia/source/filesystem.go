@@ -20,9 +20,9 @@ func fileSystemOf(fd int) uint32 {
 	return uint32(st.Type)
 }
 
-// kernelFileSystems contains the types of kernel file systems such as /proc. They don't store files, and
-// some of their files are endless. It doesn't contain tmpfs, where users store files, and
-// autofs, below which other file systems are mounted.
+// kernelFileSystems contains the types of kernel file systems such as /proc. They don't store
+// files, and some of their files are endless. It doesn't contain tmpfs, where users store files,
+// and autofs, below which other file systems are mounted.
 var kernelFileSystems = map[uint32]bool{
 	unix.BINFMTFS_MAGIC:        true,
 	unix.BPF_FS_MAGIC:          true,

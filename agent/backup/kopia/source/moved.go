@@ -59,7 +59,8 @@ func (s *reader) recordMissed(inode inodeID) {
 	s.missed[inode] = true
 }
 
-// recordOpened records what was read in place of an entry that was found.
+// recordOpened records the inode that was opened for a listed entry. If it is another one, the
+// listed inode counts as missed.
 func (s *reader) recordOpened(found, inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,8 +71,8 @@ func (s *reader) recordOpened(found, inode inodeID) {
 	delete(s.missed, inode)
 }
 
-// findMoved returns a directory that now contains something older than the backup that the backup
-// hasn't read.
+// findMoved returns a directory into which files were moved during the backup, so that the backup
+// hasn't read them.
 func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	entered := map[inodeID]bool{}
 	var changed []string
@@ -164,7 +165,10 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 			}
 
 			wasEntered := entered[inodeOfStatx(&st)] && st.Mode&unix.S_IFMT == unix.S_IFDIR
-			if s.isUnread(&st) || wasEntered && s.hasUnread(ctx, fd, name, entered) {
+			if s.isUnread(&st) {
+				return true
+			}
+			if wasEntered && s.hasUnread(ctx, fd, name, entered) {
 				return true
 			}
 		}
@@ -182,7 +186,8 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 func (s *reader) isUnread(st *unix.Statx_t) bool {
 	id := inodeOfStatx(st)
 	_, listed := slices.BinarySearch(s.listed, id)
-	if listed && !s.missed[id] || st.Mask&unix.STATX_BTIME == 0 {
+	wasRead := listed && !s.missed[id]
+	if wasRead || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
 

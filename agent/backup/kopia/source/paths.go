@@ -22,8 +22,8 @@ type sourcePath struct {
 	fd       *os.File // the directory itself, or the parent directory of a file
 	diskName string   // name on disk, relative to fd
 	name     string   // name in the snapshot
-	path     string   // that is read
-	origin   string   // the path that it stands for
+	path     string   // the path that is read, which may be in a file system snapshot
+	origin   string   // the path under which the backup shows the files
 	nested   []string // other paths of the source that are read as part of it, relative to it
 }
 
@@ -108,7 +108,8 @@ func (s *Source) plan(given backup.Source) (planned []sourcePath) {
 			}
 		}
 
-		planned, s.Paths = append(planned, t), append(s.Paths, t.origin)
+		planned = append(planned, t)
+		s.Paths = append(s.Paths, t.origin)
 	}
 
 	return planned
@@ -169,11 +170,12 @@ func (s *Source) open(t sourcePath) error {
 
 	realPath, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, os.ErrNotExist) {
+		// The original error may name a folder above.
 		return &os.PathError{
 			Op:   "open",
 			Path: path,
 			Err:  os.ErrNotExist,
-		} // the original error may name a folder above
+		}
 	}
 
 	if err != nil {

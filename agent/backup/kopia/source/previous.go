@@ -46,8 +46,8 @@ func (s *reader) previousEntries(n *diskNode) []*tree.Entry {
 	return found
 }
 
-// readPreviousDirs returns the entries of a directory in earlier snapshots. Unreadable directories are
-// skipped, so their files are read again.
+// readPreviousDirs returns the entries of a directory in earlier snapshots. Unreadable directories
+// are skipped, so their files are read again.
 func (s *reader) readPreviousDirs(ctx context.Context, earlier []*tree.Entry) []*previousDir {
 	var all []*previousDir
 	var seen []object.ID

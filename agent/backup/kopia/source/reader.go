@@ -150,7 +150,11 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 
 // shouldRecheck reports whether to read an unchanged file anyway.
 func (s *reader) shouldRecheck() bool {
-	return s.Full || s.Recheck > 0 && 100*rand.Float64() < s.Recheck
+	if s.Full {
+		return true
+	}
+
+	return s.Recheck > 0 && 100*rand.Float64() < s.Recheck
 }
 
 // findUnchanged returns the entry of the unchanged file in an earlier snapshot if its content is
@@ -169,16 +173,13 @@ func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
 // change time of the inode: unlike the modification time, users can't set it.
 func (f *fileNode) unchanged(e *tree.Entry) bool {
 	a := &e.Attributes
-	return a.Inode == f.stat.Ino &&
-		a.Changed != 0 &&
-		a.Changed == unix.TimespecToNsec(f.stat.Ctim) &&
-		e.Type == snapshot.EntryTypeFile &&
-		a.Special == 0 &&
-		e.FileSize == f.size &&
-		e.Modified().Equal(f.modified) &&
-		e.Permissions == snapshot.Permissions(f.mode&fs.ModBits) &&
-		e.UserID == f.owner.UserID &&
-		e.GroupID == f.owner.GroupID
+	regular := e.Type == snapshot.EntryTypeFile && a.Special == 0
+	sameInode := a.Inode == f.stat.Ino && a.Changed != 0 && a.Changed == unix.TimespecToNsec(f.stat.Ctim)
+	sameSizeAndTime := e.FileSize == f.size && e.Modified().Equal(f.modified)
+	sameMode := e.Permissions == snapshot.Permissions(f.mode&fs.ModBits)
+	sameOwner := e.UserID == f.owner.UserID && e.GroupID == f.owner.GroupID
+
+	return regular && sameInode && sameSizeAndTime && sameMode && sameOwner
 }
 
 // storeSpecial stores a pipe, socket or device.
@@ -196,8 +197,8 @@ func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
 	return dirEntry(&n.node, id, 0), err
 }
 
-// attributesByName reads the attributes of a file that can't be opened. It uses a path through the open
-// directory, because the system call doesn't accept a file descriptor and a name.
+// attributesByName reads the attributes of a file that can't be opened. It uses a path through the
+// open directory, because the system call doesn't accept a file descriptor and a name.
 func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
 	a, err := attributes.OfPath(fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.diskName), &n.stat)
 	if err != nil {

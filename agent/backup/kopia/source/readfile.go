@@ -121,15 +121,19 @@ func (s *reader) storeOnce(
 		a.Inode, a.Changed = 0, 0
 	}
 
-	return id, size, a, before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size, nil
+	stable = before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size
+	return id, size, a, stable, nil
 }
 
-// statSettled returns the state of a file before it is read. If the file has just changed, settled
+// statSettled returns the state of a file before it is read. If the file has just changed, it
 // waits for a moment: another change could get the same timestamp and remain unnoticed.
 func (s *reader) statSettled(fd int, st *unix.Stat_t) (began time.Time, err error) {
 	began = time.Now()
-	if err := unix.Fstat(fd, st); err != nil || st.Ctim.Nsec == 0 || !s.justChanged(st, began) {
+	if err := unix.Fstat(fd, st); err != nil {
 		return began, err
+	}
+	if st.Ctim.Nsec == 0 || !s.justChanged(st, began) {
+		return began, nil
 	}
 
 	time.Sleep(s.Tick)
@@ -150,7 +154,8 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 // storeContent stores the content of an open file.
 func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
 	if 512*st.Blocks < st.Size-smallestHole {
-		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix()))))
+		age := time.Since(time.Unix(st.Ctim.Unix()))
+		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), age))
 	}
 	return s.storeRange(ctx, fd, -1)
 }

@@ -73,7 +73,7 @@ func (s *Source) Begin(
 	return root, guardedRepository{s.reader.dirWriter}, nil
 }
 
-// Moved returns a directory that now contains something older than the backup that wasn't read.
+// Moved returns a directory into which unread files were moved during the backup.
 // If there is one, the source has to be read again.
 func (s *Source) Moved(ctx context.Context) (folder string, found bool) {
 	return s.reader.findMoved(ctx)
@@ -135,8 +135,8 @@ func (s *Source) Close() {
 	}
 }
 
-// newVirtualRoot returns a directory with the given entries. Its time is that of the newest entry, so
-// that it only changes when they do.
+// newVirtualRoot returns a directory with the given entries. Its time is that of the newest entry,
+// so that it only changes when they do.
 func newVirtualRoot(entries []fs.Entry) *virtualDir {
 	f := &virtualDir{node{name: tree.VirtualRoot, mode: os.ModeDir | 0o755}, entries}
 	for _, e := range entries {

@@ -37,7 +37,8 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 				return object.EmptyID, at, err
 			}
 
-			parts, at = append(parts, ids...), at+hole
+			parts = append(parts, ids...)
+			at += hole
 		}
 
 		id, n, err := s.storeUntilHole(ctx, fd, at, data)
@@ -48,7 +49,8 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 			break
 		}
 
-		parts, at = append(parts, id), at+n
+		parts = append(parts, id)
+		at += n
 	}
 
 	if len(parts) == 0 {
@@ -60,8 +62,8 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 	return id, at, err
 }
 
-// storeUntilHole stores the part of a file that starts at from and ends at the first large hole after
-// beyond.
+// storeUntilHole stores the part of a file that starts at from and ends at the first large hole
+// after beyond.
 func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond int64) (object.ID, int64, error) {
 	end, err := endOfData(fd, beyond)
 	if err != nil {
@@ -100,7 +102,8 @@ func endOfData(fd int, from int64) (int64, error) {
 	}
 }
 
-// zeroObjects creates objects that contain only zeros, one for each power of two times smallestHole.
+// zeroObjects creates objects that contain only zeros, one for each power of two times
+// smallestHole.
 type zeroObjects struct {
 	writer repo.RepositoryWriter
 

@@ -122,7 +122,7 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 }
 
 // setModeAndNFS4 sets the permissions of a file and then its access control lists of NFS version
-// 4, if it has any. group says whether the file belongs to the same group as before.
+// 4, if it has any. sameGroup says whether the file belongs to the same group as before.
 func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, sameGroup bool) error {
 	var lists []string
 	for _, name := range attributes.NFS4ACLs {
@@ -204,8 +204,8 @@ func (t *Target) ownedByProcess(f *File) (sameUser, sameGroup bool) {
 	return uid == os.Geteuid(), gid == os.Getegid()
 }
 
-// safeMode returns the permissions for a restored file. user and group say whether it belongs to
-// the same user and group as before.
+// safeMode returns the permissions for a restored file. sameUser and sameGroup say whether it
+// belongs to the same user and group as before.
 func safeMode(f *File, sameUser, sameGroup bool) uint32 {
 	mode := attributes.SystemMode(f.Mode)
 	if !sameUser {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
@@ -52,7 +53,8 @@ const (
 // MakeDir creates a directory. With overwrite "beside" it has a new name if the original one is
 // taken. whole says that everything in the directory is restored, not only a selection.
 func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
-	if t.missing || t.dryRun && f.InNewDir {
+	parentMissing := t.dryRun && f.InNewDir
+	if t.missing || parentMissing {
 		return t.mkdir(f.Path)
 	}
 
@@ -124,11 +126,17 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 
 	if d.finish == finishAll {
 		err = t.setDirAttributes(int(dir.Fd()), f)
-	} else if now, statErr := dir.Stat(); statErr != nil || !now.ModTime().Equal(f.Modified) {
+	} else if !hasModTime(dir, f.Modified) {
 		err = t.setTime(int(dir.Fd()), ".", f)
 	}
 
 	return targetError(errors.Join(err, dir.Close()))
+}
+
+// hasModTime reports whether an open file is known to have a modification time.
+func hasModTime(file *os.File, modified time.Time) bool {
+	info, err := file.Stat()
+	return err == nil && info.ModTime().Equal(modified)
 }
 
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
@@ -137,7 +145,8 @@ func (t *Target) setDirAttributes(fd int, f *File) error {
 	existing, _ := attributes.Xattrs(fd) // unreadable ones can't be removed either
 	for name := range existing {
 		_, wanted := f.Attributes.Xattrs[name]
-		stale := name == attributes.DefaultACL || t.exact && strings.HasPrefix(name, "user.")
+		addedByUser := strings.HasPrefix(name, "user.")
+		stale := name == attributes.DefaultACL || (t.exact && addedByUser)
 		if wanted || !stale {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/fsm"
@@ -79,7 +80,7 @@ func isEmpty(root *os.Root, rel string) bool {
 	defer func() { _ = dir.Close() }() // it was only read from
 
 	names, err := dir.Readdirnames(2)
-	return errors.Is(err, io.EOF) || len(names) == 1 && names[0] == lostAndFound
+	return errors.Is(err, io.EOF) || slices.Equal(names, []string{lostAndFound})
 }
 
 // isMount reports whether a directory is a mount point or a subvolume.

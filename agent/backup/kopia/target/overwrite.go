@@ -76,9 +76,9 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 // mode and, if owners are restored, by owner. With overwrite "always" it compares the content,
 // too.
 func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
-	if existing.Mode().Type() != f.Mode.Type() ||
-		existing.Mode().IsRegular() && existing.Size() != f.Size ||
-		!t.sameAttributes(f, existing) {
+	sameType := existing.Mode().Type() == f.Mode.Type()
+	sameSize := !existing.Mode().IsRegular() || existing.Size() == f.Size
+	if !sameType || !sameSize || !t.sameAttributes(f, existing) {
 		return false
 	}
 
@@ -102,7 +102,11 @@ func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 // to this target.
 func (t *Target) sameAttributes(f *File, existing os.FileInfo) bool {
 	timeDiff := existing.ModTime().Sub(f.Modified).Abs()
-	return timeDiff == 0 && t.sameOwner(f, existing) && t.sameMode(f, existing) || timeDiff < maxTimeStep && t.lacksPermissions()
+	if timeDiff == 0 && t.sameOwner(f, existing) && t.sameMode(f, existing) {
+		return true
+	}
+
+	return timeDiff < maxTimeStep && t.lacksPermissions()
 }
 
 // permissions are the bits of a mode that a backup contains besides the type.
@@ -146,9 +150,15 @@ func (t *Target) sameContent(f *File, rel string) bool {
 func (t *Target) sameOwner(f *File, existing os.FileInfo) bool {
 	st, ok := existing.Sys().(*syscall.Stat_t)
 	uid, gid := t.owners.IDs(f.User, f.Group)
-	return !t.chown || ok && int(st.Uid) == uid && int(st.Gid) == gid
+	matches := ok && int(st.Uid) == uid && int(st.Gid) == gid
+
+	return matches || !t.chown
 }
 
 func (t *Target) mayReplace(f *File, existing os.FileInfo) bool {
-	return t.overwrite == fsm.Always || t.overwrite == fsm.IfNewer && f.Modified.After(existing.ModTime())
+	if t.overwrite == fsm.IfNewer {
+		return f.Modified.After(existing.ModTime())
+	}
+
+	return t.overwrite == fsm.Always
 }

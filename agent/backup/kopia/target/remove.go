@@ -39,12 +39,11 @@ func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, w
 	vacated := map[string]bool{}
 	names, _ := c.list(dir, rel)
 	for _, name := range names {
-		var st unix.Stat_t
 		wasDir, known := stored[name]
 		if !known && !whole {
 			continue
 		}
-		if known && (unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || isDir(&st) == wasDir) {
+		if known && !typeChanged(dir, name, wasDir) {
 			continue
 		}
 
@@ -105,7 +104,7 @@ func (c *Cleanup) remove(ctx context.Context, in int, rel string) (removed remov
 		return removed, false
 	}
 
-	if c.LeftOut(rel, isDir(&st)) || attributes.IsMount(in, name) || isDir(&st) && isOwnData(in, name) {
+	if c.mustKeep(in, rel, isDir(&st)) {
 		c.keep(rel)
 		return removed, false
 	}
@@ -126,6 +125,16 @@ func (c *Cleanup) remove(ctx context.Context, in int, rel string) (removed remov
 	}
 
 	return removed, true
+}
+
+// mustKeep reports whether an entry of the open directory in is protected from removal.
+func (c *Cleanup) mustKeep(in int, rel string, dir bool) bool {
+	name := path.Base(rel)
+	if c.LeftOut(rel, dir) || attributes.IsMount(in, name) {
+		return true
+	}
+
+	return dir && isOwnData(in, name)
 }
 
 // removeContent removes the content of a directory, and reports whether all of it is gone.
@@ -169,6 +178,14 @@ func (c *Cleanup) report(all ...removal) {
 	for _, r := range all {
 		c.Changes.Add(result.RemovedFile, r.displayPath, r.entries)
 	}
+}
+
+// typeChanged reports whether a directory has replaced a file of the backup, or the reverse.
+func typeChanged(dir *os.File, name string, wasDir bool) bool {
+	var st unix.Stat_t
+	err := unix.Fstatat(int(dir.Fd()), name, &st, unix.AT_SYMLINK_NOFOLLOW)
+
+	return err == nil && isDir(&st) != wasDir
 }
 
 func isDir(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFDIR }

@@ -43,7 +43,7 @@ type File struct {
 	FirstLink  string                       // path of the first name of a file with hard links; empty for its own
 	Virtual    bool                         // a directory that only groups several source paths
 	Empty      bool                         // a directory that has no entries in the backup
-	InNewDir   bool                         // nothing else is in its parent directory; see [Dir]
+	InNewDir   bool                         // its parent directory was just created; see [Dir]
 	HasContent func(content io.Reader) bool // whether this is the content of the file; only for regular files
 }
 
@@ -64,7 +64,7 @@ type Target struct {
 	empty            bool // it was created or empty: it gets the attributes of the restored directory
 	chown            bool
 	owners           *attributes.LocalOwners // nil to restore numeric IDs
-	lacksPermissions func() bool             // see isPlain
+	lacksPermissions func() bool             // see probeLacksPermissions
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	claims           sync.Map // see claim
@@ -141,9 +141,9 @@ func (t *Target) open(folders Folders) error {
 	return nil
 }
 
-// probeLacksPermissions reports whether the file system stores no permissions. Like exFAT, it then stores no
-// owners either, and rounds times. This takes a temporary file, so a dry run can't find out: it
-// reports files that an earlier restore left there as different.
+// probeLacksPermissions reports whether the file system stores no permissions. Like exFAT, it then
+// stores no owners either, and rounds times. This takes a temporary file, so a dry run can't find
+// out: it reports files that an earlier restore left there as different.
 func (t *Target) probeLacksPermissions() bool {
 	if t.dryRun {
 		return false
@@ -207,7 +207,7 @@ func (t *Target) setTime(dir int, name string, f *File) error {
 }
 
 // WriteFile writes a file under a temporary name and then renames it. So there is never an
-// incomplete file under the final name, even if the restore is aborted. It calls wrote with the
+// incomplete file under the final name, even if the restore is aborted. It calls onWrite with the
 // size of each block. Errors of content are returned unchanged.
 func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(int64)) error {
 	return t.create(w, f, func(dir int, tmp string) error {
@@ -249,7 +249,7 @@ func (t *Target) WriteSpecial(w *Worker, f *File) error {
 	})
 }
 
-// create calls make with a temporary name and renames the result when it is complete.
+// create calls build with a temporary name and renames the result when it is complete.
 func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) error) error {
 	dir, err := w.open(t, path.Dir(f.Path))
 	if err != nil {
@@ -271,7 +271,7 @@ func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) erro
 	return err
 }
 
-// rename gives a file its final name. In a directory that was just created (alone) it doesn't
+// rename gives a file its final name. In a directory that was just created, it doesn't
 // replace other files: on file systems that ignore case, two names of a backup may be the same.
 func rename(dir int, from, to string, inNewDir bool) error {
 	if !inNewDir {

@@ -15,7 +15,8 @@ func GroupLinks(entries []*Entry) [][]int {
 		file := e.Attributes.Links + " " + e.fingerprint()
 		at, ok := byFile[file]
 		if !ok {
-			at, byFile[file] = len(groups), len(groups)
+			at = len(groups)
+			byFile[file] = at
 			groups = append(groups, nil)
 		}
 

@@ -27,7 +27,8 @@ func StoredName(name string) string {
 	var b strings.Builder
 	for len(name) > 0 {
 		r, size := utf8.DecodeRuneInString(name)
-		if r == utf8.RuneError && size == 1 || isEscape(r) {
+		invalid := r == utf8.RuneError && size == 1
+		if invalid || isEscape(r) {
 			for i := range size {
 				b.WriteRune(escapeBase + rune(name[i]))
 			}

@@ -98,9 +98,9 @@ func (s *Selection) Size() (files, others, bytes int64) {
 	others = 1 // the directory
 	for _, b := range s.below {
 		f, o, n := b.Size()
-		files = files + f
-		others = others + o
-		bytes = bytes + n
+		files += f
+		others += o
+		bytes += n
 	}
 
 	return files, others, bytes
