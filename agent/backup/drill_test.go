@@ -72,17 +72,17 @@ func (s *spyEngine) Open(
 	return s.Engine.Open(ctx, r, id, path)
 }
 
-// drillRig is a rig whose role has a scratch directory for drills.
-type drillRig struct {
-	*rig
+// drillEnv is a test environment whose role has a scratch directory for drills.
+type drillEnv struct {
+	*testEnv
 	engine  *spyEngine
 	scratch string
 	order   fsm.Order
 }
 
-func newDrillRig(t *testing.T, files int) *drillRig {
+func newDrillEnv(t *testing.T, files int) *drillEnv {
 	t.Helper()
-	d := &drillRig{rig: newRig(t), engine: new(spyEngine), scratch: filepath.Join(t.TempDir(), "scratch")}
+	d := &drillEnv{testEnv: newTestEnv(t), engine: new(spyEngine), scratch: filepath.Join(t.TempDir(), "scratch")}
 	stored, err := d.role.Do(t.Context(), d.backupOf("b1", makeTree(t, files)), func(fsm.Progress) {})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func newDrillRig(t *testing.T, files int) *drillRig {
 		Log:      hclog.NewNullLogger(),
 	})
 
-	d.order = d.rig.order(fsm.DrillOrder, "j1")
+	d.order = d.testEnv.order(fsm.DrillOrder, "j1")
 	d.order.Snapshot = stored.Snapshot
 	d.order.Backup = "b1"
 	d.order.Files = 5
@@ -109,7 +109,7 @@ func newDrillRig(t *testing.T, files int) *drillRig {
 	return d
 }
 
-func (d *drillRig) do(t *testing.T) (fsm.Outcome, error) {
+func (d *drillEnv) do(t *testing.T) (fsm.Outcome, error) {
 	t.Helper()
 	d.engine.restored = nil
 	out, err := d.role.Do(t.Context(), d.order, func(fsm.Progress) {})
@@ -122,7 +122,7 @@ func (d *drillRig) do(t *testing.T) (fsm.Outcome, error) {
 }
 
 func TestDrill(t *testing.T) {
-	d := newDrillRig(t, 30)
+	d := newDrillEnv(t, 30)
 	out, err := d.do(t)
 	r := out.Report
 	if err != nil ||
@@ -163,7 +163,7 @@ func TestDrill(t *testing.T) {
 }
 
 func TestDrillOfFewFiles(t *testing.T) {
-	d := newDrillRig(t, 3)
+	d := newDrillEnv(t, 3)
 	out, err := d.do(t)
 	if err != nil || out.Report.Files != 3 {
 		t.Errorf("%+v, %v", out.Report, err)
@@ -171,7 +171,7 @@ func TestDrillOfFewFiles(t *testing.T) {
 }
 
 func TestDrillFindsDifferences(t *testing.T) {
-	d := newDrillRig(t, 5)
+	d := newDrillEnv(t, 5)
 	d.engine.lie = func(path string) bool { return strings.HasSuffix(path, "/f3") }
 	out, err := d.do(t)
 	if !errors.Is(err, backup.ErrCorrupt) ||
@@ -188,7 +188,7 @@ func TestDrillFindsDifferences(t *testing.T) {
 }
 
 func TestDrillNeedsScratchDirectoryAndSnapshot(t *testing.T) {
-	d := newDrillRig(t, 1)
+	d := newDrillEnv(t, 1)
 	d.order.Snapshot = ""
 	if _, err := d.role.Do(t.Context(), d.order, func(fsm.Progress) {}); err == nil {
 		t.Error("a drill without a snapshot succeeded")

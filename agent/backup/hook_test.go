@@ -20,7 +20,7 @@ func script(text, file string) []string { return []string{"sh", "-c", text, "sh"
 func hooked(
 	ctx context.Context,
 	t *testing.T,
-	r *rig,
+	r *testEnv,
 	change func(o *fsm.Order, c *fsm.TaskOptions, file string),
 ) (fsm.Outcome, string, error) {
 	t.Helper()
@@ -42,7 +42,7 @@ func hooked(
 }
 
 func TestCommandsBeforeAndAfter(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	for _, c := range []struct {
 		name    string
 		change  func(o *fsm.Order, c *fsm.TaskOptions, file string)
@@ -129,7 +129,7 @@ func TestCommandsBeforeAndAfter(t *testing.T) {
 // When a backup is cancelled during the command before it, this command and its child processes
 // are killed, and the command after the backup still runs.
 func TestCommandsOfACancelledBackup(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	fifo := filepath.Join(t.TempDir(), "begun")
 	out, said, err := hooked(ctx, t, r, func(_ *fsm.Order, c *fsm.TaskOptions, _ string) {

@@ -24,16 +24,16 @@ import (
 	"bcm/fsm/grid"
 )
 
-// rig is a storage and the role on node n1 with the real engine.
-type rig struct {
+// testEnv is a storage and the role on node n1 with the real engine.
+type testEnv struct {
 	*storagetest.Storage
 	role *backup.Role
 	real backup.Engine
 }
 
-func newRig(t *testing.T) *rig {
+func newTestEnv(t *testing.T) *testEnv {
 	t.Helper()
-	r := &rig{Storage: storagetest.Start(t, disk.Options{})}
+	r := &testEnv{Storage: storagetest.Start(t, disk.Options{})}
 	r.Allow("n1", "ns", storage.Read|storage.Write)
 	engine := kopia.New(kopia.Options{})
 
@@ -54,7 +54,7 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-func (r *rig) order(kind fsm.OrderKind, id string) fsm.Order {
+func (r *testEnv) order(kind fsm.OrderKind, id string) fsm.Order {
 	return fsm.Order{
 		ID:      id,
 		Kind:    kind,
@@ -71,7 +71,7 @@ func (r *rig) order(kind fsm.OrderKind, id string) fsm.Order {
 	}
 }
 
-func (r *rig) backupOf(id string, paths ...string) fsm.Order {
+func (r *testEnv) backupOf(id string, paths ...string) fsm.Order {
 	o := r.order(fsm.BackupOrder, id)
 	o.Source = &fsm.Source{Paths: paths}
 	return o
@@ -96,7 +96,7 @@ func tree(t *testing.T) string {
 
 func TestRoleContract(t *testing.T) {
 	roletest.Run(t, func(t *testing.T) roletest.Subject {
-		r := newRig(t)
+		r := newTestEnv(t)
 		return roletest.Subject{
 			Role:     r.role,
 			Progress: true,
@@ -111,7 +111,7 @@ func TestRoleContract(t *testing.T) {
 }
 
 func TestRoleOrders(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	do := func(o fsm.Order) (fsm.Outcome, error) {
 		return r.role.Do(t.Context(), o, func(fsm.Progress) {})
 	}
@@ -172,7 +172,7 @@ func TestRoleOrders(t *testing.T) {
 }
 
 func TestRoleReportsMissingPaths(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	out, err := r.role.Do(t.Context(), r.backupOf("b1", tree(t), "/no/such/place"), func(fsm.Progress) {})
 	if err != nil ||
 		out.Snapshot == "" ||
@@ -190,7 +190,7 @@ func TestRoleReportsMissingPaths(t *testing.T) {
 }
 
 func TestInvalidOrders(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	for name, change := range map[string]func(*fsm.Order){
 		"no password": func(o *fsm.Order) { o.Repository.Password = "" },
 		"no storage":  func(o *fsm.Order) { o.Repository.Storages = nil },
@@ -214,7 +214,7 @@ func TestInvalidOrders(t *testing.T) {
 // The backup manager may receive an order before the storage knows about it. The backup must
 // still succeed.
 func TestStorageLearnsOfOrderLate(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	r.Allow("n1", "ns", 0) // version 2 of the grants, without access for this node
 	o := r.backupOf("b1", tree(t))
 	o.Fence = fsm.Fence{Index: 3}
@@ -242,7 +242,7 @@ func TestStorageLearnsOfOrderLate(t *testing.T) {
 }
 
 func TestStorageIdentityIsChecked(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	o := r.backupOf("b1", tree(t))
 	o.Repository.Storages[0].ID = "another" // but the address belongs to a different storage
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -89,7 +89,7 @@ func TestThrottleErrors(t *testing.T) {
 
 // The engine uploads no faster than the limit.
 func TestBackupIsThrottled(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	dir := t.TempDir()
 	data := make([]byte, 1<<20)
 	_, _ = rand.Read(data) // never fails

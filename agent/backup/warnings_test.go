@@ -19,7 +19,7 @@ import (
 // The outcome and the node's log contain all files that a restore couldn't restore, and all
 // that a backup couldn't read.
 func TestAllWarningsAreReported(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	var log bytes.Buffer
 	r.role = backup.New(backup.Config{
 		Engine:   r.real,
@@ -83,7 +83,7 @@ func TestAllWarningsAreReported(t *testing.T) {
 
 // A warning about a long path still says what is wrong.
 func TestWarningAboutLongPath(t *testing.T) {
-	r := newRig(t)
+	r := newTestEnv(t)
 	gone := filepath.Join(t.TempDir(), strings.Repeat("x", 200), strings.Repeat("y", 200))
 	out, err := r.role.Do(t.Context(), r.backupOf("b1", t.TempDir(), gone), func(fsm.Progress) {})
 	if err != nil || len(out.Warnings) != 1 || !strings.Contains(out.Warnings[0], "x: ") || len(out.Warnings[0]) > 300 {

@@ -23,7 +23,7 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// drilled returns a fixture whose storage keeps deleted blobs, and a second storage.
+// drilled returns an environment whose storage keeps deleted blobs, and a second storage.
 func drilled(t *testing.T) (w *testEnv, second *storagetest.Storage) {
 	t.Helper()
 	opt := disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour}
@@ -57,7 +57,7 @@ func drilled(t *testing.T) (w *testEnv, second *storagetest.Storage) {
 	return w, w.Beside("storage2", opt)
 }
 
-// on returns a fixture that reads from another storage, as another node.
+// on returns an environment that reads from another storage, as another node.
 func (w *testEnv) on(s *storagetest.Storage, node string, asOf time.Time) *testEnv {
 	w.t.Helper()
 	s.Allow(node, ns, storage.Read)

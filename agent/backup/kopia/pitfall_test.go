@@ -360,7 +360,7 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 	}
 
 	var may []string // these packages may import it
-	for _, dir := range []string{".", "provider", "source", "tree"} {
+	for _, dir := range []string{".", "filedata", "manifests", "provider", "restore", "source", "tree"} {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
 			t.Fatal(err)

@@ -39,8 +39,8 @@ func aged(t *testing.T, c *clock) (w *testEnv, keep string) {
 	return w, keep
 }
 
-// whole checks that the remaining data can be restored without a cache.
-func (w *testEnv) whole(keep string) {
+// assertRestorable checks that the remaining data can be restored without a cache.
+func (w *testEnv) assertRestorable(keep string) {
 	w.t.Helper()
 	w.verify()
 	fresh := *w
@@ -69,7 +69,7 @@ func TestPruneAfterMinimumAge(t *testing.T) {
 		t.Errorf("after it: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
 	}
 
-	w.whole(keep)
+	w.assertRestorable(keep)
 }
 
 // With kopia's normal safety margins, space is freed within days, but never on the first day.
@@ -95,7 +95,7 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 	}
 
 	t.Logf("space was freed after %v", freed)
-	w.whole(keep)
+	w.assertRestorable(keep)
 }
 
 // Even if no snapshot is ever deleted, pruning combines the indexes of many backups.
