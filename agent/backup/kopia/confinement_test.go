@@ -10,6 +10,8 @@ import (
 
 // A restored link doesn't lead a later restore out of the permitted folders.
 func TestConfinedRestore(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir, permitted := t.TempDir(), t.TempDir()
 	outside := t.TempDir()

@@ -22,6 +22,8 @@ import (
 
 // Contents are read as kopia stored them, in all formats that a repository may have.
 func TestReadContents(t *testing.T) {
+	t.Parallel()
+
 	for _, algorithm := range []string{encryptionAlgorithm, "CHACHA20-POLY1305-HMAC-SHA256"} {
 		t.Run(algorithm, func(t *testing.T) {
 			t.Parallel()

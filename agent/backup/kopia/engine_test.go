@@ -90,6 +90,8 @@ func special(t *testing.T, dir string) {
 }
 
 func TestRestore(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	special(t, dir)
@@ -119,6 +121,8 @@ func TestRestore(t *testing.T) {
 }
 
 func TestSecondBackup(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 10_000)
@@ -154,6 +158,8 @@ func TestSecondBackup(t *testing.T) {
 }
 
 func TestSeveralPaths(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	base := t.TempDir()
 	writeFiles(t, base, map[string]string{
@@ -199,6 +205,8 @@ func TestSeveralPaths(t *testing.T) {
 }
 
 func TestMissingAndInvalidSources(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	base := t.TempDir()
 	writeFiles(t, base, map[string]string{"d/file": "f", "d/sub/file": "f"})
@@ -351,6 +359,8 @@ func TestCommand(t *testing.T) {
 // Create uses our hash algorithm. The repositories of the other tests use kopia's default, as
 // old ones do.
 func TestFormatOfNewRepository(t *testing.T) {
+	t.Parallel()
+
 	w := newTestEnv(t, Options{})
 	if err := w.engine.Create(t.Context(), w.repo); err != nil {
 		t.Fatal(err)
@@ -377,6 +387,8 @@ func TestFormatOfNewRepository(t *testing.T) {
 }
 
 func TestMaxOpen(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{MaxOpen: 1})
 	w.Allow("n1", "ns2", 3)
 	second := w.repo
@@ -445,6 +457,8 @@ func TestAsOf(t *testing.T) {
 // Read access is enough to read any repository. kopia compacts manifests when there are
 // sixteen, and tried that for readers, too, which then failed because they may not write.
 func TestReadOnlyAccess(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	w.Allow("n2", ns, storage.Read)
 	dir, reader := t.TempDir(), newEngine(t, Options{})

@@ -8,6 +8,8 @@ import (
 )
 
 func TestExcludes(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	a := filepath.Join(t.TempDir(), "a")
 	b := filepath.Join(t.TempDir(), "b")
@@ -69,6 +71,8 @@ func TestExcludes(t *testing.T) {
 
 // Excludes may contain brackets as part of a name or as a set of characters.
 func TestExcludeBrackets(t *testing.T) {
+	t.Parallel()
+
 	checkExcludes(
 		t,
 		map[string]string{
@@ -95,6 +99,8 @@ func TestExcludeBrackets(t *testing.T) {
 // Macs store letters such as "ü" as two characters. Excludes match both ways to write them, and
 // paths that begin with "./".
 func TestExcludeSpellings(t *testing.T) {
+	t.Parallel()
+
 	checkExcludes(
 		t,
 		map[string]string{"Bu\u0308ro": "", "Caf\u00e9": "", "cache/f": "", "sub/cache/f": ""},

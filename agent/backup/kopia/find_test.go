@@ -52,6 +52,8 @@ func history(t *testing.T) (w *testEnv, ids []backup.SnapshotID, name map[backup
 }
 
 func TestFind(t *testing.T) {
+	t.Parallel()
+
 	w, ids, name := history(t)
 	for pattern, want := range map[string]string{
 		"hosts":     "/etc/hosts@3+1 /etc/ssl/Hosts.pem@3+2 /srv/a/hosts.txt@3+2 /srv/b/hosts@3+0 /etc/hosts@1+0",
@@ -71,6 +73,8 @@ func TestFind(t *testing.T) {
 }
 
 func TestFindIsBounded(t *testing.T) {
+	t.Parallel()
+
 	w, ids, name := history(t)
 	got, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Most: 2})
 	if err != nil || len(got.Found) != 2 || !got.Partial || got.Searched != 0 {
@@ -96,6 +100,8 @@ func TestFindIsBounded(t *testing.T) {
 
 // Directories that snapshots share are read only once.
 func TestFindReadsSharedDirectoriesOnce(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 50, 10) // in fifty directories
@@ -124,6 +130,8 @@ func TestFindReadsSharedDirectoriesOnce(t *testing.T) {
 }
 
 func TestHistory(t *testing.T) {
+	t.Parallel()
+
 	w, ids, name := history(t)
 	for path, want := range map[string]string{
 		"/etc/hosts":       "12@32 3@1",

@@ -11,6 +11,8 @@ import (
 // change their format. If you change this test, you change the format; that requires a version
 // of the cluster state that all managers understand.
 func TestRepositoryFormat(t *testing.T) {
+	t.Parallel()
+
 	w := newTestEnv(t, Options{})
 	if err := w.engine.Create(t.Context(), w.repo); err != nil {
 		t.Fatal(err)

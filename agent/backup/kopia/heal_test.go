@@ -97,6 +97,8 @@ func (w *testEnv) marks() (n int) {
 
 // A successful backup can be restored, whatever the storage has lost before.
 func TestBackupHealsLostData(t *testing.T) {
+	t.Parallel()
+
 	for name, spoil := range map[string]func(w *testEnv){
 		"all data": func(w *testEnv) { w.lose(w.packs()...) },
 		"one pack": func(w *testEnv) { w.lose(w.packs()[0]) },
@@ -142,6 +144,8 @@ func TestBackupHealsLostData(t *testing.T) {
 // Lost data that isn't in the source any more can't be healed. A verification reports the
 // affected old backups, and later backups aren't slowed down.
 func TestHealingWithoutSource(t *testing.T) {
+	t.Parallel()
+
 	c := &clock{}
 	w := newRepositoryOn(
 		t,
@@ -220,6 +224,8 @@ func (w *testEnv) missed() (lost map[kopiablob.ID]bool) {
 
 // Lost packs that are recovered after they were healed do no harm.
 func TestHealedPackComesBack(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 	dir := t.TempDir()
@@ -256,6 +262,8 @@ func TestHealedPackComesBack(t *testing.T) {
 
 // Several nodes can heal at the same time without deleting each other's data.
 func TestHealConcurrently(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 100, 24_000)
@@ -350,6 +358,8 @@ func TestInterruptedHealing(t *testing.T) {
 // A backup may die after it has marked a lost content as deleted and before it has stored it
 // again. The next backup stores the content, even if the pack had no other contents.
 func TestHealMarkedContents(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 30, 10_000)
@@ -403,6 +413,8 @@ func TestHealedCommand(t *testing.T) {
 // cache stores them again. A node without a cache reports the damage and makes no backup, as
 // nobody could find it.
 func TestLostDirectories(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 60, 2_000)

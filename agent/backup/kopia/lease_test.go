@@ -15,6 +15,8 @@ import (
 // If a node doesn't know that it has lost its lease, the storage refuses its deletions: after
 // its job was interrupted, and if it runs an earlier attempt.
 func TestStorageRefusesPruneWithoutLease(t *testing.T) {
+	t.Parallel()
+
 	for name, lose := range map[string]func(w *testEnv){
 		"interrupted": func(w *testEnv) { w.Allow("n1", ns, storage.Read|storage.Write) },
 		"an older fence": func(w *testEnv) {
@@ -44,6 +46,8 @@ func TestStorageRefusesPruneWithoutLease(t *testing.T) {
 // A backup that runs at the same time as a prune is complete, even if it uses data that the
 // prune considers unused.
 func TestBackupDuringPrune(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 20, 120_000)

@@ -31,6 +31,8 @@ func client(t *testing.T) (w *testEnv, base string, one, several backup.Snapshot
 
 // Files in a backup can be accessed by their original path on the client.
 func TestPathsOfTheClient(t *testing.T) {
+	t.Parallel()
+
 	w, base, one, several := client(t)
 	for _, c := range []struct {
 		in            backup.Snapshot
@@ -84,6 +86,8 @@ func TestPathsOfTheClient(t *testing.T) {
 // Paths in the snapshot take precedence over those on the client, so that all listed paths
 // work.
 func TestSnapshotPathsTakePrecedence(t *testing.T) {
+	t.Parallel()
+
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeFiles(t, dir, map[string]string{
 		"f":                     "on the client",
@@ -98,6 +102,8 @@ func TestSnapshotPathsTakePrecedence(t *testing.T) {
 
 // The history of a file continues when the source paths of the backups change.
 func TestHistoryByClientPath(t *testing.T) {
+	t.Parallel()
+
 	w, base, one, several := client(t)
 	writeFiles(t, base, map[string]string{"srv/data/report": "changed"})
 	whole, other := w.backup(base), w.backup(base+"/etc2")
@@ -113,6 +119,8 @@ func TestHistoryByClientPath(t *testing.T) {
 }
 
 func TestRestoreByClientPath(t *testing.T) {
+	t.Parallel()
+
 	w, base, one, several := client(t)
 	for _, c := range []struct {
 		in    backup.Snapshot

@@ -7,6 +7,8 @@ import (
 )
 
 func TestOriginalPaths(t *testing.T) {
+	t.Parallel()
+
 	w, base, one, several := client(t)
 
 	for name, c := range map[string]struct {

@@ -61,6 +61,8 @@ func mixed(t *testing.T) (w *testEnv, snap backup.Snapshot, dir, target string) 
 
 // A dry run reports what the restore then does, and changes nothing.
 func TestDryRunMatchesRestore(t *testing.T) {
+	t.Parallel()
+
 	for rule, says := range map[fsm.Overwrite]string{
 		fsm.Never:  "new 3 link sub/deep/er sub/new; skipped 1 other; same 1 equal",
 		fsm.Always: "new 3 link sub/deep/er sub/new; replaced 1 other; same 1 equal",
@@ -94,6 +96,8 @@ func TestDryRunMatchesRestore(t *testing.T) {
 }
 
 func TestDryRunCreatesNoDirectory(t *testing.T) {
+	t.Parallel()
+
 	w, snap, _, _ := mixed(t)
 	place := filepath.Join(t.TempDir(), "a", "b")
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Dir: place, DryRun: true}, nil)
@@ -107,6 +111,8 @@ func TestDryRunCreatesNoDirectory(t *testing.T) {
 }
 
 func TestRestoreBeside(t *testing.T) {
+	t.Parallel()
+
 	w, snap, dir, target := mixed(t)
 	writeFiles(t, target, map[string]string{"sub": "a file where a folder belongs"})
 	to := backup.Target{Dir: target, Overwrite: fsm.Beside, Stamp: "T"}
@@ -142,6 +148,8 @@ func TestRestoreBeside(t *testing.T) {
 
 // Names of the same symbolic link, as "cp -al" creates them, are equal after a restore.
 func TestHardLinkedSymlinksBeside(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir, target := t.TempDir(), t.TempDir()
 	if err := os.Symlink("stored", filepath.Join(dir, "a")); err != nil {
@@ -171,6 +179,8 @@ func TestHardLinkedSymlinksBeside(t *testing.T) {
 // A repeated restore continues after an interruption: it doesn't download files that are there
 // already.
 func TestContinueRestore(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir, target := t.TempDir(), filepath.Join(t.TempDir(), "t")
 	writeRandomFiles(t, dir, 300, 20_000)
@@ -229,6 +239,8 @@ func TestContinueRestore(t *testing.T) {
 
 // Files with the same size and time but different modes are different.
 func TestModeIsCompared(t *testing.T) {
+	t.Parallel()
+
 	w, snap, _, target := mixed(t)
 	if err := os.Chmod(filepath.Join(target, "equal"), 0o600); err != nil {
 		t.Fatal(err)
@@ -243,6 +255,8 @@ func TestModeIsCompared(t *testing.T) {
 }
 
 func TestRestoreSelection(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a/b/one": "1", "a/b/two": "2", "a/three": "3", "a/c/four": "4", "five": "5"})
@@ -295,6 +309,8 @@ func TestRestoreSelection(t *testing.T) {
 }
 
 func TestRestoreToOrigin(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	base := t.TempDir()
 	writeFiles(t, base, map[string]string{"x/data/a": "a", "x/data/sub/b": "b", "y/data/c": "c", "etc/hosts": "h"})
@@ -334,6 +350,8 @@ func TestRestoreToOrigin(t *testing.T) {
 }
 
 func TestRestoreCommandToOrigin(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	source := backup.Source{Command: []string{"echo", "dump"}, Name: "dump.sql"}
 	snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Client: "c1"}, nil)
@@ -347,6 +365,8 @@ func TestRestoreCommandToOrigin(t *testing.T) {
 
 // Sparse files stay sparse.
 func TestRestoreKeepsHoles(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	f, err := os.Create(filepath.Join(dir, "holes"))
@@ -375,6 +395,8 @@ func TestRestoreKeepsHoles(t *testing.T) {
 // With overwrite "always", a file is restored even if only its content differs. With the other
 // rules it stays.
 func TestOverwriteComparesContent(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": "stored", "untouched": "stored"})
@@ -411,6 +433,8 @@ func TestOverwriteComparesContent(t *testing.T) {
 // If a name is too long for the suffix of a file that is restored beside another, it is
 // shortened.
 func TestLongNamesBeside(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir, target := t.TempDir(), t.TempDir()
 	names := map[string]string{

@@ -10,6 +10,8 @@ import (
 )
 
 func TestRestoreWithOwnersByName(t *testing.T) {
+	t.Parallel()
+
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can change owners")
 	}

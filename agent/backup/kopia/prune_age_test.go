@@ -52,6 +52,8 @@ func (w *testEnv) assertRestorable(keep string) {
 // The storage decides how old a blob is. An engine without safety margins frees nothing before
 // the storage's minimum age has passed, and frees the space afterwards.
 func TestPruneAfterMinimumAge(t *testing.T) {
+	t.Parallel()
+
 	c := &clock{}
 	w, keep := aged(t, c)
 	size := w.used()
@@ -74,6 +76,8 @@ func TestPruneAfterMinimumAge(t *testing.T) {
 
 // With kopia's normal safety margins, space is freed within days, but never on the first day.
 func TestPruneWithSafetyMargins(t *testing.T) {
+	t.Parallel()
+
 	c := &clock{}
 	w, keep := aged(t, c)
 	size := w.used()
@@ -100,6 +104,8 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 
 // Even if no snapshot is ever deleted, pruning combines the indexes of many backups.
 func TestPruneCompactsIndexes(t *testing.T) {
+	t.Parallel()
+
 	c := &clock{}
 	w := newRepositoryOn(t, storagetest.Start(t, disk.Options{MinAge: time.Hour, Clock: c.now}), Options{now: c.now})
 	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)

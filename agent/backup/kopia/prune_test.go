@@ -56,6 +56,8 @@ func garbage(t *testing.T, size int) (w *testEnv, keep string) {
 
 // Pitfall 8: only a file on the local node prevents two concurrent maintenance runs of kopia.
 func TestPitfall08PruneNeedsLease(t *testing.T) {
+	t.Parallel()
+
 	w, keep := garbage(t, 5_000)
 	size := w.used()
 	_, err := w.engine.Prune(t.Context(), w.repo, nil, nil)
@@ -105,6 +107,8 @@ func TestPitfall08PruneNeedsLease(t *testing.T) {
 }
 
 func TestPruneFreesSpace(t *testing.T) {
+	t.Parallel()
+
 	w, keep := garbage(t, 120_000) // whole packs, because kopia frees nothing smaller
 	size := w.used()
 	stats, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
@@ -132,6 +136,8 @@ func TestPruneFreesSpace(t *testing.T) {
 // A node that can write to a repository can hide a snapshot in it. A prune must then delete
 // nothing.
 func TestPruneNeedsExpectedSnapshots(t *testing.T) {
+	t.Parallel()
+
 	w, keep := garbage(t, 120_000)
 	size, there := w.used(), w.list(backup.Filter{})[0].ID
 	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there, "hidden")
@@ -148,6 +154,8 @@ func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 }
 
 func TestPruneKeepsYoungBlobs(t *testing.T) {
+	t.Parallel()
+
 	w, keep := garbage(t, 5_000)
 	w.Wrap(func(next http.Handler) http.Handler { // a storage with a minimum age
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
@@ -172,6 +180,8 @@ func TestPruneKeepsYoungBlobs(t *testing.T) {
 }
 
 func TestPruneChecksClock(t *testing.T) {
+	t.Parallel()
+
 	w, _ := garbage(t, 5_000)
 	w.Wrap(func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {

@@ -18,6 +18,8 @@ import (
 )
 
 func TestOverwriteRules(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{
@@ -104,6 +106,8 @@ func TestOverwriteRules(t *testing.T) {
 }
 
 func TestRestorePaths(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"a/b/one": "1", "a/b/two": "2", "a/three": "3"})
@@ -151,6 +155,8 @@ func TestRestorePaths(t *testing.T) {
 }
 
 func TestRestoreStaysInTarget(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"sub/f": "evil", "deep/er/f": "evil", "file": "evil"})
@@ -189,6 +195,8 @@ func TestRestoreStaysInTarget(t *testing.T) {
 }
 
 func TestRestoreRefusesInvalidNames(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	const escapeBase = 0x10FE00 // of the bytes that package tree escapes
 	for _, name := range []string{
@@ -282,6 +290,8 @@ func TestCancelRestore(t *testing.T) {
 }
 
 func TestBrowseAndOpen(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"b/file": "content", "b/caf\xe9": "bytes", "a": ""})

@@ -57,6 +57,8 @@ func xattrOf(t *testing.T, path, name string) []byte {
 
 // The raw lists of XFS in older backups don't replace the lists with the IDs of this host.
 func TestRawListsOfXFS(t *testing.T) {
+	t.Parallel()
+
 	const raw = "trusted.SGI_ACL_DEFAULT"
 	disk := newLoopDisk(t, t.TempDir(), "xfs").dir
 	shared := disk + "/from/shared"
@@ -83,6 +85,8 @@ func TestRawListsOfXFS(t *testing.T) {
 
 // In older backups, different files may share a key, and names of one file may have different keys.
 func TestOldLinkKeys(t *testing.T) {
+	t.Parallel()
+
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	for name, content := range map[string]string{"/a": "one", "/b": "two", "/clone": "one", "/moved": "six"} {
 		noError(t, writeLinked(dir+name, content))
@@ -99,6 +103,8 @@ func TestOldLinkKeys(t *testing.T) {
 }
 
 func TestRightsOfCreatedFolders(t *testing.T) {
+	t.Parallel()
+
 	if os.Geteuid() != 0 {
 		t.Skip("SKIPPED: only root can change owners")
 	}
@@ -133,6 +139,8 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 
 // Archives have no access control lists, so the group must not get the rights of the mask.
 func TestModeInArchives(t *testing.T) {
+	t.Parallel()
+
 	w, dir := newRepository(t, Options{}), t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": ""})
 	if err := unix.Setxattr(dir+"/f", attributes.AccessACL, accessList(0, 6), 0); err != nil {
@@ -154,6 +162,8 @@ func TestModeInArchives(t *testing.T) {
 var nodeFiles = map[string]string{"identity/key": "secret", "endpoints.json": "", "lock": ""}
 
 func TestNoRestoreIntoNodeData(t *testing.T) {
+	t.Parallel()
+
 	w := newRepository(t, Options{})
 	dir := t.TempDir()
 	host := t.TempDir()

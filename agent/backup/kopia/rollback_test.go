@@ -37,6 +37,8 @@ func (w *testEnv) image() (putBack func()) {
 // A storage that was restored from an older copy lacks newer data. A backup must not assume
 // that this data exists, neither from the engine's memory nor from its cache.
 func TestBackupAfterStorageRollback(t *testing.T) {
+	t.Parallel()
+
 	for name, again := range map[string]func(w *testEnv) *testEnv{
 		"the same process": func(w *testEnv) *testEnv { return w },
 		"a new process": func(w *testEnv) *testEnv {
