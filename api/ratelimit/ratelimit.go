@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"golang.org/x/time/rate"
 
 	"bcm/fsm"
@@ -16,7 +17,7 @@ const (
 	minHashes    = 2 // at the same time; otherwise half of the processors
 	maxHashes    = 16
 	queuedHashes = 16
-	maxNetworks  = 20_000 // that are tracked
+	maxNetworks  = 20_000 // for which each limit keeps a token bucket
 )
 
 // Limits are the limits of one manager. They are safe for concurrent use.
@@ -25,9 +26,8 @@ type Limits struct {
 	hashes chan struct{} // one entry for each running password hash
 	queue  chan struct{} // one entry for each running or waiting password hash
 
-	mu      sync.Mutex
-	lookups map[string]*rate.Limiter // by network
-	joins   map[string]*rate.Limiter // by network
+	lookups *networkLimit
+	joins   *networkLimit
 }
 
 // New returns unused limits that read the time from now.
@@ -37,14 +37,14 @@ func New(now func() time.Time) *Limits {
 		now:     now,
 		hashes:  make(chan struct{}, parallel),
 		queue:   make(chan struct{}, parallel+queuedHashes),
-		lookups: make(map[string]*rate.Limiter),
-		joins:   make(map[string]*rate.Limiter),
+		lookups: newNetworkLimit(5, 20),
+		joins:   newNetworkLimit(50, 500),
 	}
 }
 
-// Hash calls do, which hashes a password, as soon as few enough others are running. It
-// returns an error without calling do when too many are waiting or ctx ends.
-func (l *Limits) Hash(ctx context.Context, do func()) error {
+// Hash calls hash, which hashes a password, as soon as few enough others are running. It
+// returns an error without calling hash when too many are waiting or ctx ends.
+func (l *Limits) Hash(ctx context.Context, hash func()) error {
 	select {
 	case l.queue <- struct{}{}:
 		defer func() { <-l.queue }()
@@ -59,35 +59,50 @@ func (l *Limits) Hash(ctx context.Context, do func()) error {
 		return ctx.Err()
 	}
 
-	do()
+	hash()
 	return nil
 }
 
 // Lookup reports whether this manager may ask the leader about an unknown token that was
 // sent from address.
 func (l *Limits) Lookup(address string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return limiter(l.lookups, Network(address), 5, 20).AllowN(l.now(), 1)
+	return l.lookups.allow(Network(address), l.now)
 }
 
 // Join reports whether a node at address may try to join now.
 func (l *Limits) Join(address string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return limiter(l.joins, Network(address), 50, 500).AllowN(l.now(), 1)
+	return l.joins.allow(Network(address), l.now)
 }
 
-// limiter returns the token bucket for a key. It forgets all buckets when there are too many.
-func limiter(all map[string]*rate.Limiter, key string, perSecond rate.Limit, burst int) *rate.Limiter {
-	l, ok := all[key]
-	if !ok {
-		if len(all) >= maxNetworks {
-			clear(all)
-		}
-		l = rate.NewLimiter(perSecond, burst)
-		all[key] = l
+// networkLimit has a token bucket for each network. When there are too many, it forgets only the
+// least recently used one, so that requests from many networks don't reset the limit of a busy one.
+type networkLimit struct {
+	perSecond rate.Limit
+	burst     int
+
+	mu      sync.Mutex
+	buckets *simplelru.LRU[string, *rate.Limiter]
+}
+
+func newNetworkLimit(perSecond rate.Limit, burst int) *networkLimit {
+	buckets, err := simplelru.NewLRU[string, *rate.Limiter](maxNetworks, nil)
+	if err != nil {
+		panic(err) // impossible: the size is positive
 	}
 
-	return l
+	return &networkLimit{perSecond: perSecond, burst: burst, buckets: buckets}
+}
+
+// allow takes a token from the bucket of a network, and reports whether there was one.
+func (l *networkLimit) allow(network string, now func() time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	bucket, ok := l.buckets.Get(network)
+	if !ok {
+		bucket = rate.NewLimiter(l.perSecond, l.burst)
+		l.buckets.Add(network, bucket)
+	}
+
+	return bucket.AllowN(now(), 1)
 }

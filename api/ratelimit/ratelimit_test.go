@@ -79,6 +79,29 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 	}
 }
 
+func TestManyNetworksDoNotResetALimit(t *testing.T) {
+	const busy = "192.0.2.1"
+	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	l := New(func() time.Time { return now })
+
+	for name, allow := range map[string]func(string) bool{"lookup": l.Lookup, "join": l.Join} {
+		for range 1000 {
+			allow(busy)
+		}
+
+		for i := range 2 * maxNetworks {
+			allow(fmt.Sprintf("2001:db8:%x::1", i))
+			if i%1000 == 0 && allow(busy) {
+				t.Fatalf("%s after %d other networks: got allowed, want refused", name, i+1)
+			}
+		}
+	}
+
+	if got := l.lookups.buckets.Len(); got != maxNetworks {
+		t.Errorf("got %d buckets, want %d", got, maxNetworks)
+	}
+}
+
 func TestNetwork(t *testing.T) {
 	for address, want := range map[string]string{
 		"192.0.2.7":            "192.0.2.7",
