@@ -17,7 +17,7 @@ import (
 )
 
 // sendChat sends a message to a chat service, given as a URL of the shoutrrr library. If the URL
-// names several chats, each gets the message by itself; only limits them unless it is empty.
+// names several chats, each gets its own message. A non-empty only restricts them to those listed.
 func sendChat(ctx context.Context, address string, only []string, m Message) error {
 	u, err := parseChatURL(address)
 	if err != nil {
@@ -82,14 +82,16 @@ func serviceOf(u *url.URL) string {
 func chatForm(u *url.URL) string {
 	const teams = "teams://?host=URL, with the percent-encoded URL of the workflow"
 
-	for domain, form := range map[string]string{
+	forms := map[string]string{
 		".hooks.slack.com":       "slack://hook:A-B-C@webhook for https://hooks.slack.com/services/A/B/C",
 		".discord.com":           "discord://TOKEN@ID for https://discord.com/api/webhooks/ID/TOKEN",
 		".api.telegram.org":      "telegram://TOKEN@telegram?chats=CHAT",
 		".chat.googleapis.com":   "googlechat://chat.googleapis.com/…",
 		".logic.azure.com":       teams,
 		".api.powerplatform.com": teams,
-	} {
+	}
+
+	for domain, form := range forms {
 		if strings.HasSuffix("."+strings.ToLower(u.Hostname()), domain) {
 			return form
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/nicholas-fedor/shoutrrr"
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
+
+	"bcm/backoff"
 )
 
 // A delivery waits this often for a chat service that asks for a short pause. The retries of the
@@ -45,9 +47,7 @@ func postChat(ctx context.Context, u *url.URL, m Message) error {
 
 		pauses++
 
-		select {
-		case <-time.After(answer.retryAfter):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, answer.retryAfter) != nil {
 			return refusal
 		}
 	}

@@ -217,7 +217,8 @@ func sizeOf(alerts ...alerting.NotifiedAlert) (size int) {
 func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time) (untold []alerting.NotifiedAlert) {
 	for _, a := range settled {
 		known, ok := v.KnownAlerts.Get(a.ID)
-		if !wants(&r.Rule, &a) || ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID)) {
+		suppressed := ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID))
+		if !wants(&r.Rule, &a) || suppressed {
 			continue
 		}
 
@@ -232,8 +233,8 @@ func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time
 	return untold
 }
 
-// solvedFor returns the ended alerts that a receiver has got a notification about, as they
-// were told.
+// solvedFor returns the ended alerts that a receiver has been notified of, with the texts
+// of that notification.
 func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []alerting.NotifiedAlert) {
 	known := make(map[string]*alerting.KnownAlert)
 	for _, id := range ended {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/alerting"
 	"bcm/fsm/command/notifycmd"
@@ -164,10 +165,8 @@ func (d *dispatcher) record(ctx context.Context, r *alerting.Receiver, n *alerti
 func withGrace(parent context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
 	stop := context.AfterFunc(parent, func() {
-		select {
-		case <-time.After(grace):
+		if backoff.Sleep(ctx, grace) == nil {
 			cancel()
-		case <-ctx.Done():
 		}
 	})
 

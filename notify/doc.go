@@ -6,7 +6,7 @@
 // leader fails between a delivery and its record, the next one delivers the notification
 // again, with the same id.
 //
-// An alert that lasts only a few seconds is not told. All alerts of the same moment, and those
+// An alert that lasts only a few seconds is not sent. All alerts of the same moment, and those
 // of the minutes after a notification, share one notification: a storage that fails causes one
 // message and not one for each client.
 //

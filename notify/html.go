@@ -20,7 +20,8 @@ var page = template.Must(template.New("mail").Parse(`<!doctype html>
 <meta name="color-scheme" content="light dark">
 <title>{{.Subject}}</title>
 </head>
-<body style="margin:0;padding:24px 16px;font-family:system-ui,-apple-system,'Segoe UI',Roboto,sans-serif;font-size:15px;line-height:1.5">
+<body style="margin:0;padding:24px 16px;font-family:system-ui,-apple-system,'Segoe UI',Roboto,sans-serif;` +
+	`font-size:15px;line-height:1.5">
 <div style="max-width:640px;margin:0 auto;overflow-wrap:anywhere">
 <h1 style="margin:0 0 16px;font-size:20px;line-height:1.3">{{.Title}}</h1>
 {{- range .Blocks}}
@@ -34,7 +35,8 @@ var page = template.Must(template.New("mail").Parse(`<!doctype html>
 <ul style="margin:0 0 16px;padding:0;list-style:none">
 {{- range .Items}}
 <li style="margin:0 0 12px;padding:0 0 0 12px;border-left:4px solid {{.Colour}};white-space:pre-line">
-{{- if .Severity}}<span style="display:inline-block;margin-right:8px;padding:0 8px;border-radius:4px;background:{{.Colour}};color:#fff;font-size:13px;font-weight:600">{{.Severity}}</span>{{end}}{{.Text}}</li>
+{{- if .Severity}}<span style="display:inline-block;margin-right:8px;padding:0 8px;border-radius:4px;` +
+	`background:{{.Colour}};color:#fff;font-size:13px;font-weight:600">{{.Severity}}</span>{{end}}{{.Text}}</li>
 {{- end}}
 </ul>
 {{- end}}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/alerting"
 	"bcm/fsm/receiver"
@@ -15,12 +16,12 @@ import (
 
 // Quorum is the group of managers as one of them sees it.
 type Quorum struct {
-	Manager   string // name of the manager that looks
+	Manager   string // name of this manager
 	HasLeader bool
 	Reporter  bool // this manager reports for all that can reach each other
 }
 
-// leaderlessRetry is the first pause between two attempts to deliver a message without a leader.
+// leaderlessRetry is the initial pause of a delivery without a leader. Each failure doubles it.
 const leaderlessRetry = 15 * time.Second
 
 // WatchLeader tells the receivers when there is no leader, who would send all other messages. Every
@@ -148,7 +149,10 @@ func (n *Notifier) keepSending(
 
 	all := pending.To
 
-	for pause := leaderlessRetry; ; {
+	pause := leaderlessRetry
+	retries := backoff.New(2*leaderlessRetry, n.cfg.Timing.RetryWithin)
+
+	for {
 		if awake(&r.Rule, time.Now()) {
 			err := n.cfg.Send(ctx, pending, m)
 			if err == nil {
@@ -159,7 +163,7 @@ func (n *Notifier) keepSending(
 			}
 
 			n.cfg.Log.Warn("notification not delivered", "receiver", r.Name, "error", err)
-			pause = min(2*pause, n.cfg.Timing.RetryWithin)
+			pause = retries.Next()
 		}
 
 		select {

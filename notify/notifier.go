@@ -11,6 +11,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/alerting"
+	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 )
 
@@ -80,7 +81,8 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 	if err != nil {
 		return err
 	}
-	if v.Version() < since || v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0 {
+	unused := v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0
+	if v.Version() < since || unused {
 		return nil
 	}
 
@@ -94,28 +96,12 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 	ended = slices.DeleteFunc(ended, func(id string) bool { return beingTold(v, id, busy) })
 	changes := n.decide(v, settled, ended, now)
 
-	text := sync.OnceValues(func() (string, error) {
-		clients, err := n.cfg.Protection(v)
-		return report(v, clients, alerts, now), err
-	})
-	for r := range v.Receivers.All() {
-		if !r.Enabled || !reportDue(r, now) {
-			continue
-		}
-
-		daily, err := text()
-		if err != nil {
-			return fmt.Errorf("daily report: %w", err)
-		}
-
-		changes = append(changes, queueOne(alerting.NewNotification{
-			ID:       n.cfg.NewID(),
-			Receiver: r.ID,
-			Type:     alerting.ReportNotification,
-			Report:   daily,
-		}))
+	reports, err := n.dueReports(v, alerts, now)
+	if err != nil {
+		return err
 	}
 
+	changes = append(changes, reports...)
 	for _, q := range changes {
 		result, err := n.cfg.Cluster.Apply(ctx, by, q)
 		if err != nil {
@@ -134,6 +120,34 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 	}
 
 	return nil
+}
+
+// dueReports returns the changes that queue the daily reports that are due.
+func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*notifycmd.QueueNotifications, error) {
+	reportText := sync.OnceValues(func() (string, error) {
+		clients, err := n.cfg.Protection(v)
+		return report(v, clients, alerts, now), err
+	})
+	var changes []*notifycmd.QueueNotifications
+	for r := range v.Receivers.All() {
+		if !r.Enabled || !reportDue(r, now) {
+			continue
+		}
+
+		daily, err := reportText()
+		if err != nil {
+			return nil, fmt.Errorf("daily report: %w", err)
+		}
+
+		changes = append(changes, queueOne(alerting.NewNotification{
+			ID:       n.cfg.NewID(),
+			Receiver: r.ID,
+			Type:     alerting.ReportNotification,
+			Report:   daily,
+		}))
+	}
+
+	return changes, nil
 }
 
 // beingTold reports whether an alert may be on its way to a busy receiver. If the alert ended now,

@@ -57,10 +57,10 @@ func (t Target) Place() (string, error) {
 
 	u, err := url.Parse(t.URL)
 	switch {
-	case err != nil || u.Scheme == "" || u.User == nil && strings.Contains(u.Fragment, "@"):
+	case err != nil || u.Scheme == "" || hasUnescapedPassword(u):
 		return "", errcode.InvalidField("url", "is not a URL, such as https://hooks.example.org/bcm; "+
 			"in a password or token, write %s", "# as %23, % as %25, / as %2F and ? as %3F")
-	case t.Type == receiver.Webhook && (u.Scheme != "https" && u.Scheme != "http" || u.Host == ""):
+	case t.Type == receiver.Webhook && !isHTTP(u):
 		return "", errcode.InvalidField("url", "a webhook needs a URL that begins with https://")
 	case t.Type == receiver.Email:
 		return "", errcode.InvalidField("url", "a receiver of type email has addresses and no URL")
@@ -69,4 +69,14 @@ func (t Target) Place() (string, error) {
 	}
 
 	return u.Scheme + "://" + u.Host + "/…", nil
+}
+
+// hasUnescapedPassword reports whether a # in the password has turned the host into a fragment.
+func hasUnescapedPassword(u *url.URL) bool {
+	return u.User == nil && strings.Contains(u.Fragment, "@")
+}
+
+// isHTTP reports whether a URL is an HTTP or HTTPS address with a host.
+func isHTTP(u *url.URL) bool {
+	return (u.Scheme == "https" || u.Scheme == "http") && u.Host != ""
 }

@@ -18,7 +18,7 @@ type Protection struct {
 	Problems []string // a line for each client that needs attention, worst first
 }
 
-// summary begins the report: is all data protected?
+// summary says how many clients need attention, for the subject of the report.
 func (p *Protection) summary() string {
 	switch problems := len(p.Problems); {
 	case p.Clients == 0:
@@ -103,7 +103,8 @@ func lastDay(v *fsm.View, now time.Time) (counts results, failed []string) {
 		}
 
 		result := b.Result()
-		if b.FinishedAt < begin || result != fsm.Succeeded && result != fsm.Warning && result != fsm.Failed {
+		completed := result == fsm.Succeeded || result == fsm.Warning || result == fsm.Failed
+		if b.FinishedAt < begin || !completed {
 			continue
 		}
 

@@ -84,7 +84,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// dialer returns a dialer that refuses addresses that no receiver has.
+// dialer returns a dialer that refuses the addresses that [checkAddress] forbids.
 func dialer() *net.Dialer {
 	return &net.Dialer{Timeout: 10 * time.Second, Control: checkAddress}
 }
@@ -104,7 +104,7 @@ func httpClient(trust *tls.Config) *client {
 	}}
 }
 
-// checkAddress keeps messages from addresses that no receiver has.
+// checkAddress refuses connections to addresses that [dialcheck.Address] forbids.
 func checkAddress(_, to string, _ syscall.RawConn) error {
 	_, err := dialcheck.Address(to)
 	return err

@@ -18,7 +18,7 @@ type Timing struct {
 	RetryWithin time.Duration
 }
 
-// DefaultTiming returns pauses that keep brief problems and floods of messages from people.
+// DefaultTiming returns pauses that suppress brief problems and prevent floods of messages.
 func DefaultTiming() Timing {
 	return Timing{
 		Delay:       30 * time.Second,

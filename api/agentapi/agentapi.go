@@ -75,14 +75,11 @@ const (
 
 func (a *API) orders(w http.ResponseWriter, r *http.Request) {
 	wait := min(max(preferredWait(r.Header), usualWait), longestWait)
-	handleWithin(
-		timeout+wait,
-		a,
-		a.caller,
-		func(ctx context.Context, node string, in ordersRequest) (fsm.Orders, error) {
-			return a.Cluster.Orders(ctx, node, in.After, wait)
-		},
-	).ServeHTTP(w, r)
+	poll := func(ctx context.Context, node string, in ordersRequest) (fsm.Orders, error) {
+		return a.Cluster.Orders(ctx, node, in.After, wait)
+	}
+
+	handleWithin(timeout+wait, a, a.caller, poll).ServeHTTP(w, r)
 }
 
 // preferredWait returns how long a client is ready to wait for an answer, as in "Prefer: wait=15"
@@ -149,7 +146,7 @@ func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*no
 	return nil, nil
 }
 
-// folder takes the contents of a folder that a manager has requested with the node's orders.
+// folder receives the contents of a folder that a manager has requested with the node's orders.
 func (a *API) folder(ctx context.Context, node string, in fsm.FolderAnswer) (*nothing, error) {
 	a.Cluster.Seen(node)
 	return nil, a.Cluster.AnswerFolder(ctx, node, in)

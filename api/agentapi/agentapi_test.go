@@ -107,8 +107,12 @@ func TestCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := pkitest.Leaf(t, fresh.Certificate)
-	if id, err := pki.IdentityOf(next); err != nil || id.ID != "n9" || next.SerialNumber.Cmp(n.cert.SerialNumber) == 0 {
-		t.Errorf("renewed as %+v, %v", id, err)
+	id, parseErr := pki.IdentityOf(next)
+	if parseErr != nil || id.ID != "n9" {
+		t.Errorf("renewed identity: got %+v, %v; want node n9", id, parseErr)
+	}
+	if next.SerialNumber.Cmp(n.cert.SerialNumber) == 0 {
+		t.Errorf("got the old serial number %v, want a new one", next.SerialNumber)
 	}
 	if row, _ := w.State.Now().Nodes.Get("n9"); row.Certificate != next.SerialNumber.Text(16) {
 		t.Errorf("the node's certificate is %s", row.Certificate)

@@ -16,6 +16,7 @@ import (
 // schedules have the same limit.
 const mostAhead = 5 * time.Minute
 
+// ofCluster reports problems of the managers as a group, such as a missing leader.
 func (a *collector) ofCluster() {
 	s := a.Status()
 	cluster := naming.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}

@@ -95,6 +95,7 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 	}
 }
 
+// ofCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
 func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, repository naming.Object) {
 	storage := naming.Node(a.View, h.Storage)
 	clients := listed(a.clientsOf(r))
@@ -123,7 +124,9 @@ func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, rep
 		a.add(p)
 	}
 
-	if h.Storage != r.Storages[0] && h.Extra > 0 && h.TrimmedAt != 0 && h.TrimmedAt == h.AsOf {
+	secondary := h.Storage != r.Storages[0]
+	justTrimmed := h.TrimmedAt != 0 && h.TrimmedAt == h.AsOf
+	if secondary && justTrimmed && h.Extra > 0 {
 		p.severity = warning
 		p.kind = "copy_untrimmed"
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)

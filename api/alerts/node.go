@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/grid"
 )
 
+// ofNode reports the problems of a node, unless it is in maintenance.
 func (a *collector) ofNode(n *grid.Node) {
 	if n.Mode == grid.Maintenance {
 		return
@@ -72,6 +73,13 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 		command:  "systemctl start " + unitOf(n),
 	}
 
+	a.describeOutage(&p, n)
+	a.add(p)
+}
+
+// describeOutage sets the harm that an offline node causes, and adjusts the severity and the next
+// step to it.
+func (a *collector) describeOutage(p *problem, n *grid.Node) {
 	offline := "offline since " + a.at(p.since)
 	been := "has been offline since " + a.at(p.since)
 	if p.since == 0 {
@@ -114,8 +122,6 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 	default:
 		p.harm = n.Name + " " + been
 	}
-
-	a.add(p)
 }
 
 // anyReady reports whether a node with the role can take work.
@@ -129,8 +135,8 @@ func (a *collector) anyReady(role string) bool {
 	return false
 }
 
-// strandedTasks returns the names of the enabled tasks that a backup manager may run, and no
-// available one. Tasks that the user may not see appear once, as "a task".
+// strandedTasks returns the names of the enabled tasks that n may run, but no available backup
+// manager. Tasks that the user may not see appear once, as "a task".
 func (a *collector) strandedTasks(n *grid.Node) (names []string) {
 	if !n.Has(grid.RoleBackupManager) {
 		return nil

@@ -3,6 +3,7 @@ package alerts
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"bcm/api/naming"
@@ -13,7 +14,7 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// problem is what an alert tells. Its texts are sentences without the full stop at the end.
+// problem is the content of an alert. Its texts are sentences without the full stop at the end.
 type problem struct {
 	severity, kind string
 	impact         Impact
@@ -25,7 +26,7 @@ type problem struct {
 	command        string // for the next step
 	related        *naming.Object
 	action         *Action
-	outage         bool // a node is away, since the start of the problem
+	outage         bool // the cause is a node that has been unreachable since the problem began
 }
 
 // collector collects the current problems that the user may see.
@@ -92,14 +93,12 @@ func listed(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
+// needsQuotes matches a character that may have a special meaning for a shell.
+var needsQuotes = regexp.MustCompile(`[^-_./:@+,=0-9A-Za-z]`)
+
 // word returns a name for a command, in quotes if the shell would split it.
 func word(name string) string {
-	if strings.ContainsFunc(name, func(r rune) bool {
-		return !strings.ContainsRune("-_./:@+,=", r) &&
-			(r < '0' || r > '9') &&
-			(r < 'A' || r > 'Z') &&
-			(r < 'a' || r > 'z')
-	}) {
+	if needsQuotes.MatchString(name) {
 		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 	}
 

@@ -66,8 +66,8 @@ func (a *collector) ofConflicts() {
 	}
 
 	for _, c := range sesamsync.SyncConflicts(v.Tables) {
-		if drifted[object{c.Kind, c.Name}] ||
-			!a.Sees(&sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}) {
+		row := &sesamstate.RemoteObject{Kind: c.Kind, Observed: fsm.Observed{Name: c.Name}}
+		if drifted[object{c.Kind, c.Name}] || !a.Sees(row) {
 			continue
 		}
 

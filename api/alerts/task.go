@@ -19,12 +19,14 @@ const settled = 24 * time.Hour
 
 // ofClients reports clients and tasks whose data is not backed up as it should be.
 func (a *collector) ofClients(last stats.Last) {
-	for _, c := range protection.Of(protection.Input{
+	clients := protection.Of(protection.Input{
 		View: a.View,
 		Now:  a.Now,
 		Last: last,
 		Sees: a.Sees,
-	}) {
+	})
+
+	for _, c := range clients {
 		a.ofClient(&c)
 		for i := range c.Tasks {
 			a.ofTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])

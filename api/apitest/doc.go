@@ -1,4 +1,3 @@
-// Package apitest has what the tests of the API, of the packages below it, and of
-// package httpscert share: a cluster of one manager without a network, and stand-ins
-// for SEP sesam servers and their clients.
+// Package apitest provides test helpers for the API and its packages: a cluster of one manager
+// without a network, and fake SEP sesam servers and clients.
 package apitest

@@ -63,7 +63,7 @@ func (s inSession) RoundTrip(r *http.Request) (*http.Response, error) {
 	return s.RoundTripper.RoundTrip(r)
 }
 
-// AddSesam starts a SEP sesam server that handler plays, and adds it to the grid with
+// AddSesam starts a fake SEP sesam server with a handler, and adds it to the grid with
 // passthrough.
 func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler http.HandlerFunc) *httptest.Server {
 	t.Helper()
@@ -123,7 +123,7 @@ type Socket struct {
 // OpenSocket opens a socket at an address, with a bearer token.
 func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token string) *Socket {
 	t.Helper()
-	conn, err := tls.Dial("tcp", address, secure) //nolint:noctx // a test's
+	conn, err := tls.Dial("tcp", address, secure) //nolint:noctx // the test's own server
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 
 	resp, err := http.ReadResponse(s.in, nil)
 	if err != nil || resp.StatusCode != 101 {
-		t.Fatalf("%s: %v %v", path, resp, err)
+		t.Fatalf("%s: got %v, %v; want status 101", path, resp, err)
 	}
 
 	return s
@@ -148,7 +148,7 @@ func (s *Socket) Works(t testing.TB, what string) {
 	fmt.Fprintln(s, what)
 	line, err := s.in.ReadString('\n')
 	if err != nil || line != what+"\n" {
-		t.Errorf("%s: %q %v", what, line, err)
+		t.Errorf("echo: got %q, %v; want %q", line, err, what+"\n")
 	}
 }
 
@@ -157,7 +157,8 @@ func (s *Socket) Ends(t testing.TB, what string) {
 	t.Helper()
 	_, err := s.in.ReadByte()
 	timeout, ok := err.(net.Error)
-	if err == nil || ok && timeout.Timeout() {
-		t.Errorf("%s: the connection stays open, %v", what, err)
+	timedOut := ok && timeout.Timeout()
+	if err == nil || timedOut {
+		t.Errorf("%s: got an open connection (%v), want a closed one", what, err)
 	}
 }

@@ -109,11 +109,12 @@ func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.R
 		Mode:    int64(mode.Perm()),
 	}
 
-	for bit, special := range map[int64]fs.FileMode{
+	specialBits := map[int64]fs.FileMode{
 		0o1000: fs.ModeSticky,
 		0o2000: fs.ModeSetgid,
 		0o4000: fs.ModeSetuid,
-	} {
+	}
+	for bit, special := range specialBits {
 		if mode&special != 0 {
 			h.Mode |= bit
 		}

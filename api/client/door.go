@@ -210,7 +210,7 @@ func (d *Door) call(ctx context.Context, limit time.Duration, path string, in, o
 	return d.ask(ctx, limit, path, in, out, func(l *line) *http.Client { return l.http })
 }
 
-// ask is like call, but uses the HTTP client that by returns for a manager.
+// ask is like call, but gets the HTTP client for each manager from clientFor.
 func (d *Door) ask(
 	ctx context.Context,
 	limit time.Duration,
@@ -241,7 +241,7 @@ func (d *Door) ask(
 		}
 
 		refused := new(fsm.Error)
-		if errors.As(err, &refused) && !refused.Code.NotDone() && !(path == renewal && refused.Code == fsm.Denied) {
+		if errors.As(err, &refused) && isFinalRefusal(path, refused.Code) {
 			d.hear()
 			return err
 		}
@@ -251,6 +251,15 @@ func (d *Door) ask(
 	}
 
 	return errors.Join(errs...)
+}
+
+// isFinalRefusal reports whether asking another manager is useless after a refusal with this code.
+func isFinalRefusal(path string, code fsm.Code) bool {
+	if path == renewal && code == fsm.Denied {
+		return false
+	}
+
+	return !code.NotDone()
 }
 
 // headers returns the headers of a request.
@@ -331,8 +340,8 @@ func (d *Door) learn(managers []fsm.Peer) {
 		have[i] = l.Peer
 	}
 
-	if len(have) == len(managers) &&
-		!slices.ContainsFunc(managers, func(m fsm.Peer) bool { return !slices.Contains(have, m) }) {
+	isNew := func(m fsm.Peer) bool { return !slices.Contains(have, m) }
+	if len(have) == len(managers) && !slices.ContainsFunc(managers, isNew) {
 		return
 	}
 

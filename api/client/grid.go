@@ -130,15 +130,19 @@ func baseOf(address string) (*url.URL, error) {
 	}
 
 	u, err := url.Parse(address)
-	if err != nil ||
-		u.Host == "" ||
-		u.Scheme != "https" && u.Scheme != "http" ||
-		strings.Trim(u.Path, "/") != "" ||
-		u.RawQuery != "" {
+	if err != nil || !isOrigin(u) {
 		return nil, fmt.Errorf("%w: %q; one looks like https://host:7443", ErrNoAddress, address)
 	}
 
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
+}
+
+// isOrigin reports whether a URL is an HTTP or HTTPS address without a path or a query.
+func isOrigin(u *url.URL) bool {
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	onlyHost := strings.Trim(u.Path, "/") == "" && u.RawQuery == ""
+
+	return isHTTP && u.Host != "" && onlyHost
 }
 
 // Close closes idle connections.
@@ -270,7 +274,8 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 			return resp, nil
 		}
 
-		if req.Context().Err() != nil || !elsewhere(err) || req.Body != nil && req.GetBody == nil {
+		repeatable := req.Body == nil || req.GetBody != nil
+		if req.Context().Err() != nil || !elsewhere(err) || !repeatable {
 			return nil, err
 		}
 

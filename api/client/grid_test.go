@@ -147,9 +147,11 @@ func TestRetriesShareRequestID(t *testing.T) {
 	if _, err := g.Call(t.Context(), http.MethodPost, "/v1/backups", nil, map[string]string{"task": "t1"}); err == nil {
 		t.Fatal("no manager answered, but the call succeeded")
 	}
-	a, b, c := <-ids, <-ids, <-ids
+	a := <-ids
+	b := <-ids
+	c := <-ids
 	if a == "" || a != b || b != c {
-		t.Errorf("the attempts have the request ids %q, %q and %q", a, b, c)
+		t.Errorf("the attempts have the request ids %q, %q and %q, want the same one three times", a, b, c)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/pki"
 )
@@ -103,7 +104,8 @@ func joinAddress(word string) (string, error) {
 
 	bare := strings.Trim(word, "[]")
 	ip := net.ParseIP(bare)
-	if bare == "" || ip == nil && strings.ContainsAny(bare, ":/@ ") {
+	invalidName := ip == nil && strings.ContainsAny(bare, ":/@ ")
+	if bare == "" || invalidName {
 		return "", fmt.Errorf("%w: %q is neither a join token nor an address such as host:7443", ErrJoinWords, word)
 	}
 
@@ -124,7 +126,7 @@ func Join(
 	node fsm.NewNode,
 	refused func(error),
 ) (Admission, error) {
-	wait := joinFirst
+	pauses := backoff.New(joinFirst, joinMost)
 	for {
 		var errs []error
 		final := len(addresses) > 0
@@ -149,15 +151,10 @@ func Join(
 			refused(err)
 		}
 
-		t := time.NewTimer(wait/2 + rand.N(wait))
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		pause := pauses.Next()
+		if backoff.Sleep(ctx, pause/2+rand.N(pause)) != nil {
 			return Admission{}, errors.Join(ctx.Err(), err)
 		}
-
-		wait = min(2*wait, joinMost)
 	}
 }
 
@@ -225,9 +222,9 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 	defer cancel()
 
 	body, err := json.Marshal(joinRequest{
-		token.String(),
-		string(csr),
-		joinNode{
+		Token: token.String(),
+		CSR:   string(csr),
+		Node: joinNode{
 			ID:          n.ID,
 			Name:        n.Name,
 			Roles:       n.Roles,

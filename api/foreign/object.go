@@ -64,7 +64,8 @@ func nextOf(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
 			}
 		}
 
-		if name == "" || !at.IsZero() && (soonest.IsZero() || at.Before(soonest)) {
+		sooner := !at.IsZero() && (soonest.IsZero() || at.Before(soonest))
+		if name == "" || sooner {
 			name, soonest = schedule, at
 		}
 	}
@@ -126,7 +127,7 @@ func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
 	}
 }
 
-// firstSeen returns the first server, by id, that has an object of this name.
+// firstSeen returns the lowest id among the servers that have an object of this name.
 func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *sesamstate.RemoteObject) string {
 	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
 		return other.Server
@@ -134,8 +135,8 @@ func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *sesamstate.RemoteObject) str
 	return m.Server
 }
 
-// Origins returns everything that has an object of this name: the cluster if ours is true,
-// and servers.
+// Origins returns the names of the servers that have an object of this name. If ours is true, the
+// list begins with the cluster.
 func Origins(v *fsm.View, kind fsm.RemoteKind, name string, ours bool) []string {
 	origins := []string{}
 	for m := range sesamsync.RemoteObjectsNamed(v.Tables, kind, name) {

@@ -40,7 +40,11 @@ func (f *Filter) seesNotification(n *alerting.Notification) bool {
 		return false
 	}
 
-	return len(n.Alerts) == 0 || f.SeesAlert(n.Alerts[0].ID) && !f.mentions(n.Alerts[0].Text)
+	if len(n.Alerts) == 0 {
+		return true
+	}
+
+	return f.SeesAlert(n.Alerts[0].ID) && !f.mentions(n.Alerts[0].Text)
 }
 
 func (f *Filter) seesEvent(e *audit.Event) bool {

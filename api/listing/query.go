@@ -39,8 +39,11 @@ type sortField[T any] struct {
 // page, which is "" on the last one.
 func (q *Query[T]) Page() (rows []*T, total int, next string) {
 	best, count := q.narrowest()
-	few := count <= FewRows || q.hits != nil && len(q.hits) <= FewRows
-	if len(q.sort) == 1 && q.sort[0].Index != "" && !few {
+	fewHits := q.hits != nil && len(q.hits) <= FewRows
+	manyRows := count > FewRows && !fewHits
+	sortedByIndex := len(q.sort) == 1 && q.sort[0].Index != ""
+
+	if sortedByIndex && manyRows {
 		walked := q.walk()
 		rows, total = q.arrange(Chain(slices.Values(walked), q.matchingForeign()))
 		if q.from == nil || q.from.Total == 0 {
@@ -78,7 +81,11 @@ func (q *Query[T]) matches(row *T, foreign bool) bool {
 		return false
 	}
 
-	return q.text == "" || q.table.Matches(row, q.text) || q.texts != nil && q.texts(row)
+	if q.text == "" || q.table.Matches(row, q.text) {
+		return true
+	}
+
+	return q.texts != nil && q.texts(row)
 }
 
 // narrowest returns the condition whose index leaves the fewest rows, and their number.
@@ -174,7 +181,8 @@ func (q *Query[T]) walk() []*T {
 		if !q.matches(row, false) {
 			continue
 		}
-		if rows = append(rows, row); len(rows) > q.limit {
+		rows = append(rows, row)
+		if len(rows) > q.limit {
 			break
 		}
 	}
@@ -185,7 +193,8 @@ func (q *Query[T]) walk() []*T {
 // count returns the number of matching rows in the table. If an index knows it, count looks at no
 // row.
 func (q *Query[T]) count(best *Condition[T], count int) int {
-	if q.text == "" && (len(q.conditions) == 0 || len(q.conditions) == 1 && best != nil && len(best.Keys) == 1) {
+	singleIndexKey := len(q.conditions) == 1 && best != nil && len(best.Keys) == 1
+	if q.text == "" && (len(q.conditions) == 0 || singleIndexKey) {
 		return count
 	}
 
@@ -213,9 +222,10 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 	most := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
 	for row := range all {
 		total++
-		s := (sortable{*q.cursorOf(row), row})
+		s := sortable{*q.cursorOf(row), row}
 		if q.from == nil || q.compare(&s.cursor, q.from) > 0 {
-			if found = append(found, s); len(found) == most {
+			found = append(found, s)
+			if len(found) == most {
 				sort()
 			}
 		}
@@ -251,7 +261,8 @@ func (q *Query[T]) search(keys map[string]map[string]bool) {
 	}
 
 	for row := range q.table.Search(q.text) {
-		if hits[row] = true; len(hits) > most {
+		hits[row] = true
+		if len(hits) > most {
 			return
 		}
 	}

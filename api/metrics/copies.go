@@ -42,7 +42,10 @@ func (s *stateCollector) copies(put putter, v *fsm.View) {
 
 	for h := range v.RepositoryCopies.All() {
 		r, ok := v.Repositories.Get(h.Repository)
-		if !ok || !slices.Contains(r.Storages, h.Storage) || !all && wellKept(v, r, h) {
+		if !ok || !slices.Contains(r.Storages, h.Storage) {
+			continue
+		}
+		if !all && wellKept(v, r, h) {
 			continue
 		}
 

@@ -110,7 +110,7 @@ func (m *Metrics) Applied(cmd fsm.Command, err error, took time.Duration) {
 	m.applies.WithLabelValues(machine.KindOf(cmd), code).Inc()
 }
 
-// Request counts a request from its begin. The caller calls done after the answer, with the path of
+// Request starts measuring a request. The caller calls done after the answer, with the path of
 // the route, or "" if there was none.
 func (m *Metrics) Request(method string) (done func(route string, status int)) {
 	begin := time.Now()

@@ -131,53 +131,11 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 			count[key{role, string(n.Status)}]++
 		}
 
-		if n.NotAfter != 0 {
-			kind := "member"
-			if _, ok := v.Servers.Get(n.ID); ok {
-				kind = string(grid.HTTPSCertificate)
-			}
-
-			put("bcm_certificate_not_after_timestamp_seconds",
-				"When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
-		}
-
-		if h, err := v.CertificateTarget(n.ID); err == nil {
-			put("bcm_certificate_install_failures",
-				"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
-				float64(h.Pair().Failures), "node", n.Name)
-			c, ok := v.Certificates.Get(h.Pair().Certificate)
-			if ok {
-				put("bcm_certificate_not_before_timestamp_seconds",
-					"When the HTTPS certificate of a node became valid.",
-					seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
-			}
-
-			if ok && h.Server == nil {
-				put("bcm_certificate_not_after_timestamp_seconds",
-					"When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name,
-					"kind", string(grid.HTTPSCertificate))
-			}
-		}
-
+		collectCertificates(put, v, n)
 		put("bcm_node_up", "1 for a node that is online.", bit(n.Up()),
 			"node", n.Name, "mode", string(n.Mode))
 		if n.Has(grid.RoleStorage) {
-			put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
-			put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
-			put("bcm_storage_free_bytes", "Free space of a storage for backups.",
-				float64(n.Capacity.Free), "node", n.Name)
-
-			if n.Capacity.Files > 0 {
-				put("bcm_storage_inodes", "Inodes of a storage's file system.",
-					float64(n.Capacity.Files), "node", n.Name)
-				put("bcm_storage_free_inodes", "Free inodes of a storage's file system.",
-					float64(n.Capacity.FreeFiles), "node", n.Name)
-			}
-
-			put("bcm_storage_growth_bytes_per_day",
-				"Recent decrease of a storage's free space per day.", float64(n.Capacity.Grows), "node", n.Name)
-			put("bcm_storage_lost_blobs", "Blobs that are damaged or missing.",
-				float64(n.Capacity.Lost), "node", n.Name)
+			collectStorage(put, n)
 		}
 	}
 
@@ -202,6 +160,57 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 	}
 }
 
+// collectCertificates sends the metrics of the certificates of a node.
+func collectCertificates(put putter, v *fsm.View, n *grid.Node) {
+	if n.NotAfter != 0 {
+		kind := "member"
+		if _, ok := v.Servers.Get(n.ID); ok {
+			kind = string(grid.HTTPSCertificate)
+		}
+
+		put("bcm_certificate_not_after_timestamp_seconds",
+			"When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
+	}
+
+	if h, err := v.CertificateTarget(n.ID); err == nil {
+		put("bcm_certificate_install_failures",
+			"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
+			float64(h.Pair().Failures), "node", n.Name)
+		c, ok := v.Certificates.Get(h.Pair().Certificate)
+		if ok {
+			put("bcm_certificate_not_before_timestamp_seconds",
+				"When the HTTPS certificate of a node became valid.",
+				seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
+		}
+
+		if ok && h.Server == nil {
+			put("bcm_certificate_not_after_timestamp_seconds",
+				"When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name,
+				"kind", string(grid.HTTPSCertificate))
+		}
+	}
+}
+
+// collectStorage sends the metrics of a storage node.
+func collectStorage(put putter, n *grid.Node) {
+	put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
+	put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
+	put("bcm_storage_free_bytes", "Free space of a storage for backups.",
+		float64(n.Capacity.Free), "node", n.Name)
+
+	if n.Capacity.Files > 0 {
+		put("bcm_storage_inodes", "Inodes of a storage's file system.",
+			float64(n.Capacity.Files), "node", n.Name)
+		put("bcm_storage_free_inodes", "Free inodes of a storage's file system.",
+			float64(n.Capacity.FreeFiles), "node", n.Name)
+	}
+
+	put("bcm_storage_growth_bytes_per_day",
+		"Recent decrease of a storage's free space per day.", float64(n.Capacity.Grows), "node", n.Name)
+	put("bcm_storage_lost_blobs", "Blobs that are damaged or missing.",
+		float64(n.Capacity.Lost), "node", n.Name)
+}
+
 // backups sends the metrics of runs, and the size of the state.
 func (s *stateCollector) backups(put putter, v *fsm.View) {
 	for _, known := range stats.RunStatuses() {
@@ -214,8 +223,16 @@ func (s *stateCollector) backups(put putter, v *fsm.View) {
 	waiting := v.Backups.Count("status", string(fsm.Queued)) + v.Backups.Count("status", string(fsm.Interrupted))
 	put("bcm_backup_queue_length", "Backups that are waiting for a node.", float64(waiting))
 
-	for noun, n := range map[string]int{"users": v.Users.Len(), "groups": v.Groups.Len(), "clients": v.Clients.Len(),
-		"tasks": v.Tasks.Len(), "backups": v.Backups.Len(), "events": v.Events.Len(), "tokens": v.Tokens.Len()} {
+	objects := map[string]int{
+		"users":   v.Users.Len(),
+		"groups":  v.Groups.Len(),
+		"clients": v.Clients.Len(),
+		"tasks":   v.Tasks.Len(),
+		"backups": v.Backups.Len(),
+		"events":  v.Events.Len(),
+		"tokens":  v.Tokens.Len(),
+	}
+	for noun, n := range objects {
 		put("bcm_objects", "Number of objects, by type.", float64(n), "noun", noun)
 	}
 }
@@ -236,11 +253,13 @@ func (s *stateCollector) tasks(put putter) {
 			seconds(at), labels(k)...)
 	}
 
-	for _, c := range protection.Of(protection.Input{
+	clients := protection.Of(protection.Input{
 		View: last.View,
 		Now:  last.View.At.Time(),
 		Last: last,
-	}) {
+	})
+
+	for _, c := range clients {
 		for _, t := range c.Tasks {
 			if t.TooOldAt != 0 {
 				put("bcm_backup_overdue_timestamp_seconds",

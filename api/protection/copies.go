@@ -47,8 +47,10 @@ func (j *judge) copies(c *Client, r *catalog.Repository) {
 		n, ok := v.Nodes.Get(storage)
 		since := LacksSince(v, r, storage)
 		h, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+		outdated := since != 0 && since.Add(Lag) < fsm.At(j.Now)
+
 		switch {
-		case !ok || since != 0 && since.Add(Lag) < fsm.At(j.Now):
+		case !ok || outdated:
 		case Missing(n):
 			offline = append(offline, n.Name)
 		case since != 0 && (!began || h.AsOf == 0):

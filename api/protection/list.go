@@ -70,7 +70,8 @@ func (p *Client) Show(in Input) ClientProtection {
 		}
 
 		out.DrilledAt = earlier(out.DrilledAt, one.DrilledAt)
-		if out.TooOldAt == nil || one.TooOldAt != nil && one.TooOldAt.Before(*out.TooOldAt) {
+		sooner := out.TooOldAt != nil && one.TooOldAt != nil && one.TooOldAt.Before(*out.TooOldAt)
+		if out.TooOldAt == nil || sooner {
 			out.TooOldAt = one.TooOldAt
 		}
 
@@ -92,7 +93,7 @@ func earlier(a, b *time.Time) *time.Time {
 	return a
 }
 
-// Listing lists clients by their protection. by has the protection of each client by id.
+// Listing lists clients by their protection. byID has the protection of each client by id.
 func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
 	var known []string
 	for _, s := range Statuses() {

@@ -237,7 +237,10 @@ func (j *judge) task(t *catalog.Task) Task {
 // newest returns the newest backup of a task that is neither lost nor damaged, or nil.
 func (j *judge) newest(t *catalog.Task) *catalog.Backup {
 	b := j.Last.Good[t.ID]
-	if b == nil || !j.damaged[b.ID] && !j.View.Lost(b) {
+	if b == nil {
+		return nil
+	}
+	if !j.damaged[b.ID] && !j.View.Lost(b) {
 		return b
 	}
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"bcm/api/ratelimit"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
 )
@@ -22,20 +23,20 @@ import (
 type EntranceConfig struct {
 	ID     string                                                    // of the manager's node
 	Listen func(ctx context.Context, port int) (net.Listener, error) // opens a port
-	// the port where the TLS server name (SNI) selects the server; nil if there is none
+	// Shared is the port where the TLS server name (SNI) selects the server; nil if there is none.
 	Shared net.Listener
-	// until the next attempt after a port could not be opened
+	// Retry is the pause before the next attempt to open a port.
 	Retry time.Duration
 }
 
 const (
-	updatesPerSecond = 20               // at most, of the listeners
+	updatesPerSecond = 20               // limits how often the listeners are updated
 	reportTimeout    = 15 * time.Second // to report closed ports to the cluster
 	acceptPause      = time.Second      // after an error, which is probably a lack of file descriptors
 )
 
-// opening is a way for TCP connections to a server: a port of its own, or a name at the shared
-// port.
+// opening is where TCP connections for a server arrive: at a port of its own, or with a name at
+// the shared port.
 type opening struct {
 	server string // id
 	kind   string
@@ -44,7 +45,7 @@ type opening struct {
 	name   string // the TLS server name
 }
 
-// listener is an opening that accepts connections.
+// listener is an endpoint that accepts connections.
 type listener struct {
 	relay func(net.Conn)
 	close func()
@@ -119,7 +120,7 @@ func (l *listeners) end() {
 	l.running.Wait()
 }
 
-// openings returns everything that should be open according to the state.
+// openings returns the endpoints that should be open according to the state.
 func openings(v *fsm.View) map[opening]bool {
 	all := make(map[opening]bool)
 	for s := range v.Servers.All() {
@@ -189,7 +190,7 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 	return v, closed, nil
 }
 
-// listen opens the port of an opening, if it has one of its own.
+// listen opens the port of an endpoint, if it has one of its own.
 func (l *listeners) listen(ctx context.Context, o opening) (listener, error) {
 	ctx, cut := context.WithCancel(ctx)
 	it := listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, close: cut}
@@ -259,10 +260,7 @@ func (l *listeners) accept(ctx context.Context, port net.Listener, relay func(ne
 			return
 		default:
 			l.log.Warn("connection not accepted", "at", port.Addr(), "error", err)
-			select {
-			case <-time.After(acceptPause):
-			case <-ctx.Done():
-			}
+			_ = backoff.Sleep(ctx, acceptPause) // if ctx has ended, the next attempt returns
 		}
 	}
 }
@@ -290,7 +288,7 @@ func (l *listeners) relayByName(ctx context.Context, conn net.Conn) {
 
 // requested returns the listener for the server name that a client requests. If the name is
 // unknown, it waits for the newest state: the client may have learned the name from a manager
-// that is ahead of this one. The listeners that it opens end with ctx, not with staying, which
+// that is ahead of this one. The listeners that it opens end with ctx, not with connCtx, which
 // is the context of this connection.
 func (l *listeners) requested(ctx, staying context.Context, conn net.Conn) (it listener, whole net.Conn, err error) {
 	name, whole, err := serverName(conn)

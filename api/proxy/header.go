@@ -14,8 +14,14 @@ const sandbox = "sandbox allow-downloads allow-forms allow-modals allow-popups a
 
 // identifying are the request headers that identify a user or the page that a request comes
 // from.
-var identifying = map[string]bool{"Authorization": true, "Cookie": true, "Origin": true, "Referer": true,
-	textproto.CanonicalMIMEHeaderKey(sessionHeader): true}
+var identifying = map[string]bool{
+	"Authorization": true,
+	"Cookie":        true,
+	"Origin":        true,
+	"Referer":       true,
+
+	textproto.CanonicalMIMEHeaderKey(sessionHeader): true,
+}
 
 // originWide are the response headers that apply to the whole origin, which the server shares
 // with the console.
@@ -35,7 +41,8 @@ var originWide = []string{
 // and, if the request uses an account of the cluster, everything that identifies the user.
 func (q *Request) cleanRequest(h http.Header) {
 	for name := range h {
-		if strings.HasPrefix(name, "Bcm-") || q.kind == KindUser && identifying[name] {
+		identifiesUser := q.kind == KindUser && identifying[name]
+		if strings.HasPrefix(name, "Bcm-") || identifiesUser {
 			delete(h, name)
 		}
 	}
@@ -62,7 +69,8 @@ func (q *Request) cleanRequest(h http.Header) {
 		}
 	}
 
-	if h.Del("Cookie"); len(kept) > 0 {
+	h.Del("Cookie")
+	if len(kept) > 0 {
 		h.Set("Cookie", strings.Join(kept, "; "))
 	}
 }
@@ -75,9 +83,8 @@ func (q *Request) cleanResponse(h http.Header) {
 	}
 
 	for name := range h {
-		if strings.HasPrefix(name, "Bcm-") ||
-			q.kind == KindUser && (strings.HasPrefix(name, "Access-Control-") || name == "Set-Cookie" ||
-				name == "Www-Authenticate" || identifying[name]) {
+		hiddenFromUser := q.kind == KindUser && isAuthHeader(name)
+		if strings.HasPrefix(name, "Bcm-") || hiddenFromUser {
 			delete(h, name)
 		}
 	}
@@ -95,6 +102,16 @@ func (q *Request) cleanResponse(h http.Header) {
 	}
 }
 
+// isAuthHeader reports whether a response header concerns sessions, credentials or cross-origin
+// access.
+func isAuthHeader(name string) bool {
+	if name == "Set-Cookie" || name == "Www-Authenticate" {
+		return true
+	}
+
+	return strings.HasPrefix(name, "Access-Control-") || identifying[name]
+}
+
 // scopeCookies limits the server's cookies to the paths that lead to this server. Other
 // servers don't get them, and they can't replace the console's cookie.
 func (q *Request) scopeCookies(h http.Header) {
@@ -106,10 +123,12 @@ func (q *Request) scopeCookies(h http.Header) {
 	h.Del("Set-Cookie")
 
 	for _, c := range cookies {
-		if strings.HasPrefix(c.Name, "__Host-") || strings.HasPrefix(c.Name, "__Secure-") && !c.Secure {
+		falselySecure := strings.HasPrefix(c.Name, "__Secure-") && !c.Secure
+		if strings.HasPrefix(c.Name, "__Host-") || falselySecure {
 			continue
 		}
-		if c.Domain = ""; !strings.HasPrefix(c.Path, "/") {
+		c.Domain = ""
+		if !strings.HasPrefix(c.Path, "/") {
 			c.Path = "/"
 		}
 

@@ -141,7 +141,8 @@ func (q *Request) relocateHeader(resp *http.Response, name string) bool {
 // isServer reports whether a URL is on the server. Old servers answer http and https on one
 // port, so the scheme doesn't matter.
 func (q *Request) isServer(to *url.URL) bool {
-	if to.Scheme != "https" && to.Scheme != "http" || to.User != nil || to.Opaque != "" {
+	isHTTP := to.Scheme == "https" || to.Scheme == "http"
+	if !isHTTP || to.User != nil || to.Opaque != "" {
 		return false
 	}
 	return strings.EqualFold(withPort(to.Host, to.Scheme), withPort(q.host, "https"))

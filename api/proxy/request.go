@@ -33,7 +33,7 @@ type Request struct {
 }
 
 // send sends the request to the server, and the answer back to the client, without storing
-// either. who is counted for the limit on concurrent requests.
+// either. client is the user or network whose concurrent requests are limited.
 func (q *Request) send(to http.RoundTripper, who string) error {
 	counters := q.metrics.counters(q.kind, q.node.Name)
 	leave, err := q.requests.enter(q.node.ID, q.node.ID+" "+who)
@@ -124,7 +124,7 @@ func (q *Request) fail(err error) {
 	problem.Write(q.Log, q.w, refusal)
 }
 
-// failure returns what the client is told about err.
+// failure converts err to the error that the client gets.
 func (q *Request) failure(err error) error {
 	if _, ours := errors.AsType[*fsm.Error](err); ours {
 		return err

@@ -32,7 +32,7 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 
 	n, found := v.Nodes.Get(o.server)
 	s, ok := v.Servers.Get(o.server)
-	if !found || !ok || !s.PassThrough { // the state has changed, and the opening is about to be closed
+	if !found || !ok || !s.PassThrough { // the state has changed, and the endpoint is about to be closed
 		return
 	}
 

@@ -68,7 +68,8 @@ func renameCookie(h http.Header, name string) {
 		}
 	}
 
-	if h.Del("Cookie"); len(kept) > 0 {
+	h.Del("Cookie")
+	if len(kept) > 0 {
 		h.Set("Cookie", strings.Join(kept, "; "))
 	}
 }

@@ -23,7 +23,8 @@ func (t *Trust) client(peer netip.Addr, h http.Header) netip.Addr {
 		if err != nil {
 			return peer
 		}
-		if peer = ip; !t.trusts(ip) {
+		peer = ip
+		if !t.trusts(ip) {
 			return ip
 		}
 	}
@@ -72,7 +73,8 @@ func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, strin
 // has not come through the console's address; removePath returns "" for it.
 func (t *Trust) removePath(r *http.Request) string {
 	rest, ok := strings.CutPrefix(r.URL.Path, t.path)
-	if !ok || rest != "" && rest[0] != '/' {
+	endsSegment := rest == "" || rest[0] == '/'
+	if !ok || !endsSegment {
 		return ""
 	}
 

@@ -126,8 +126,9 @@ func (l *Last) forget(v *fsm.View) {
 
 func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 	result := b.Result()
-	good := result == fsm.Succeeded || result == fsm.Warning || result == fsm.Deleted && b.Stats.Files > 0
-	k := (Task{b.Client, b.Task})
+	deletedWithData := result == fsm.Deleted && b.Stats.Files > 0
+	good := result == fsm.Succeeded || result == fsm.Warning || deletedWithData
+	k := Task{b.Client, b.Task}
 	if good && b.Task != "" && b.FinishedAt > r.last.Succeeded[k] {
 		r.last.Succeeded[k] = b.FinishedAt
 	}
@@ -135,7 +136,8 @@ func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 	r.latest(b)
 	r.newestGood(v, b)
 	r.newest = max(r.newest, b.FinishedAt)
-	if b.Index > r.from && result.Ended() && result != fsm.Deleted && b.FinishedAt > r.counted {
+	unreported := b.Index > r.from && b.FinishedAt > r.counted
+	if unreported && result.Ended() && result != fsm.Deleted {
 		r.ended(v, b)
 	}
 }
@@ -172,7 +174,8 @@ func (r *Results) newestGood(v *fsm.View, b *catalog.Backup) {
 
 func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 	b, ok := v.Backups.Get(j.Backup)
-	if j.Kind != catalog.DrillJob || !j.Status.Ended() || j.Status == fsm.Cancelled || !ok || b.Task == "" {
+	finishedDrill := j.Kind == catalog.DrillJob && j.Status.Ended() && j.Status != fsm.Cancelled
+	if !finishedDrill || !ok || b.Task == "" {
 		return
 	}
 
@@ -188,7 +191,9 @@ func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 
 // seeVerification remembers the last full verification of a repository.
 func (r *Results) seeVerification(j *catalog.Job) {
-	if j.Kind != catalog.VerifyJob || j.Backup != "" || j.Status != fsm.Succeeded && j.Status != fsm.Failed {
+	fullVerification := j.Kind == catalog.VerifyJob && j.Backup == ""
+	hasResult := j.Status == fsm.Succeeded || j.Status == fsm.Failed
+	if !fullVerification || !hasResult {
 		return
 	}
 

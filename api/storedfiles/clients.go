@@ -24,7 +24,7 @@ type Client struct {
 	Backups []*catalog.Backup
 }
 
-// Compare compares the place of the client in a search with that of another one, whose newest
+// Compare compares the position of the client in a search with that of another one, whose newest
 // backup began at a time. Those with newer backups come first.
 func (c Client) Compare(at fsm.Time, id string) int {
 	return cmp.Or(cmp.Compare(at, c.Backups[0].StartedAt), cmp.Compare(c.ID, id))
@@ -54,7 +54,9 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		if one.In, err = s.Open(c.Backups); err != nil {
 			return 0, err
 		}
-		if all, at = append(all, one), append(at, i); len(all) == maxPart {
+		all = append(all, one)
+		at = append(at, i)
+		if len(all) == maxPart {
 			break
 		}
 	}

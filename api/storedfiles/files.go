@@ -67,15 +67,12 @@ func (f *Files) Walk(
 ) error {
 	r := f.begin(ctx, s)
 	defer r.end()
-	return r.explain(f.files.Walk(
-		r,
-		s,
-		path,
-		func(rel string, file backend.File, open func() (io.ReadCloser, error)) error {
-			r.answered()
-			return visit(rel, file, open)
-		},
-	))
+	visitAnswered := func(rel string, file backend.File, open func() (io.ReadCloser, error)) error {
+		r.answered()
+		return visit(rel, file, open)
+	}
+
+	return r.explain(f.files.Walk(r, s, path, visitAnswered))
 }
 
 // Open implements [backend.Files]. Once the storage has answered, reading waits for it longer.

@@ -28,7 +28,8 @@ func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, 
 		mu.Lock()
 		defer mu.Unlock()
 
-		if next == len(all) || ctx.Err() != nil || next > 0 && time.Now().After(until) {
+		timeIsUp := next > 0 && time.Now().After(until) // the first query always runs
+		if next == len(all) || ctx.Err() != nil || timeIsUp {
 			return 0, false
 		}
 
