@@ -57,7 +57,7 @@ func parseChatURL(address string) (*url.URL, error) {
 	}
 
 	if u.Scheme == "http" || u.Scheme == "https" {
-		form := cmp.Or(chatForm(u), "ntfy://HOST/TOPIC")
+		form := cmp.Or(suggestedChatURL(u), "ntfy://HOST/TOPIC")
 		return nil, fmt.Errorf("the URL of a chat service must begin with the name of the service, as in %s", form)
 	}
 
@@ -77,9 +77,9 @@ func serviceOf(u *url.URL) string {
 	return service
 }
 
-// chatForm says how to write a URL that was copied from a well-known chat service. It returns ""
-// for other URLs.
-func chatForm(u *url.URL) string {
+// suggestedChatURL says how to write a URL that was copied from a well-known chat service. It
+// returns "" for other URLs.
+func suggestedChatURL(u *url.URL) string {
 	const teams = "teams://?host=URL, with the percent-encoded URL of the workflow"
 
 	forms := map[string]string{
@@ -100,9 +100,9 @@ func chatForm(u *url.URL) string {
 	return ""
 }
 
-// chatTrust applies the options of a URL that turn off the check of certificates. The library
+// chatTLSConfig applies the options of a URL that turn off the check of certificates. The library
 // ignores them when it is given a client.
-func chatTrust(u *url.URL) *tls.Config {
+func chatTLSConfig(u *url.URL) *tls.Config {
 	option, ok := map[string]string{"ntfy": "disabletlsverification", "gotify": "insecureskipverify"}[serviceOf(u)]
 	if !ok {
 		return nil

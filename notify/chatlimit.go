@@ -22,11 +22,11 @@ func chatLimit(service string) int {
 	return 3500 // many take 4096, including a title
 }
 
-// shorter returns the message with half of its text, for a server that has refused its size. It
+// halved returns the message with half of its text, for a server that has refused its size. It
 // returns false if the text is too short to be the cause.
-func (m Message) shorter() (Message, bool) {
-	const least = 400
-	if len(m.Text) < 2*least {
+func (m Message) halved() (Message, bool) {
+	const minLength = 400
+	if len(m.Text) < 2*minLength {
 		return m, false
 	}
 
@@ -41,8 +41,8 @@ func shorten(text string, limit int) string {
 		return text
 	}
 
-	const room = 80 // for the last line
-	end := limit - room
+	const reserved = 80 // for the last line
+	end := limit - reserved
 	kept := strings.ToValidUTF8(text[:end], "") + "…"
 
 	// Keep whole items, unless a long one would leave the message nearly empty.

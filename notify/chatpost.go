@@ -27,14 +27,14 @@ const (
 // postChat sends the text of a message to one chat, within the service's limits on size and rate.
 func postChat(ctx context.Context, u *url.URL, m Message) error {
 	for pauses := 0; ; {
-		c := &chatClient{client: httpClient(chatTrust(u))}
+		c := &chatClient{client: httpClient(chatTLSConfig(u))}
 		err := c.post(u, m.Text)
 		answer := c.last.Load()
 		if err == nil || answer == nil {
 			return err
 		}
 
-		short, ok := m.shorter()
+		short, ok := m.halved()
 		if ok && answer.status == http.StatusRequestEntityTooLarge {
 			m = short
 			continue
@@ -77,7 +77,7 @@ func (c *chatClient) Do(r *http.Request) (*http.Response, error) {
 // post sends a text once.
 func (c *chatClient) post(u *url.URL, text string) error {
 	address := u.String()
-	sender, err := shoutrrr.CreateSenderWithOptions(types.SenderOptions{HTTPClient: c, Timeout: sendLimit}, address)
+	sender, err := shoutrrr.CreateSenderWithOptions(types.SenderOptions{HTTPClient: c, Timeout: sendTimeout}, address)
 	if err != nil {
 		return fmt.Errorf("the URL of the chat service: %s", redacted(err, address, publicHost(u)))
 	}

@@ -23,9 +23,9 @@ type Alert struct {
 	Outage   bool     // a node has been away since then, and may just be rebooting
 }
 
-// watch remembers since when alerts exist, and since when known ones are gone. A new leader
+// alertTracker remembers since when alerts exist, and since when known ones are gone. A new leader
 // begins with an empty one, which only delays notifications.
-type watch struct {
+type alertTracker struct {
 	timing     Timing
 	began      time.Time // of the first update
 	seen, gone map[string]time.Time
@@ -34,21 +34,21 @@ type watch struct {
 
 // update compares the current alerts with the known ones. It returns the alerts that have
 // existed for long enough, and the ids of known ones whose problem is solved.
-func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Alert, ended []string) {
+func (w *alertTracker) update(v *fsm.View, alerts []Alert, now time.Time) (stable []Alert, ended []string) {
 	if w.began.IsZero() {
 		w.began = now
 	}
 
 	seen := make(map[string]time.Time, len(alerts))
-	for _, a := range merged(alerts) {
+	for _, a := range mergeByID(alerts) {
 		since, ok := w.seen[a.ID]
 		if !ok {
 			since = now
 		}
 
 		seen[a.ID] = since
-		if w.settled(&a, since, now) {
-			settled = append(settled, a)
+		if w.isStable(&a, since, now) {
+			stable = append(stable, a)
 		}
 	}
 
@@ -70,11 +70,11 @@ func (w *watch) update(v *fsm.View, alerts []Alert, now time.Time) (settled []Al
 	}
 
 	w.seen, w.gone = seen, gone
-	return settled, ended
+	return stable, ended
 }
 
-// settled reports whether an alert that was first seen at some time has existed for long enough.
-func (w *watch) settled(a *Alert, seen, now time.Time) bool {
+// isStable reports whether an alert that was first seen at some time has existed for long enough.
+func (w *alertTracker) isStable(a *Alert, seen, now time.Time) bool {
 	if !a.Outage || a.Since == 0 || !w.timing.allowsReboots() {
 		return now.Sub(seen) >= w.timing.Delay
 	}
@@ -83,9 +83,9 @@ func (w *watch) settled(a *Alert, seen, now time.Time) bool {
 	return now.Sub(a.Since.Time()) >= w.timing.outageDelay() && now.Sub(w.began) >= w.timing.Delay
 }
 
-// merged joins alerts with the same id, such as those about two copies of one repository. The state
-// refuses a notification that names an id twice.
-func merged(alerts []Alert) (all []Alert) {
+// mergeByID joins alerts with the same id, such as those about two copies of one repository. The
+// state refuses a notification that names an id twice.
+func mergeByID(alerts []Alert) (all []Alert) {
 	position := make(map[string]int, len(alerts))
 	for _, a := range alerts {
 		if i, ok := position[a.ID]; ok {
@@ -101,7 +101,7 @@ func merged(alerts []Alert) (all []Alert) {
 }
 
 // due returns the notifications to deliver now, by receiver.
-func (w *watch) due(v *fsm.View, now time.Time) map[string][]*alerting.Notification {
+func (w *alertTracker) due(v *fsm.View, now time.Time) map[string][]*alerting.Notification {
 	due := make(map[string][]*alerting.Notification)
 	tried := make(map[string]time.Time)
 
@@ -120,14 +120,14 @@ func (w *watch) due(v *fsm.View, now time.Time) map[string][]*alerting.Notificat
 	return due
 }
 
-// maxChange bounds the size of a change of the state, in bytes. The log refuses more than 2 MiB.
-// Thousands of clients can fail at once, so one notification can't always list all alerts.
-const maxChange = 1 << 20
+// maxChangeSize bounds the size of a change of the state, in bytes. The log refuses more than 2
+// MiB. Thousands of clients can fail at once, so one notification can't always list all alerts.
+const maxChangeSize = 1 << 20
 
 // decide returns the changes that queue notifications and forget alerts that have ended.
 func (n *Notifier) decide(
 	v *fsm.View,
-	settled []Alert,
+	stable []Alert,
 	ended []string,
 	now time.Time,
 ) (all []*notifycmd.QueueNotifications) {
@@ -137,18 +137,18 @@ func (n *Notifier) decide(
 	}
 
 	for r := range v.Receivers.All() {
-		if !r.Enabled || !awake(&r.Rule, now) {
+		if !r.Enabled || !inActiveHours(&r.Rule, now) {
 			continue
 		}
 
-		untold := untoldFor(v, r, settled, now)
-		untold = untold[:fitting(untold)]
-		if len(untold) > 0 && n.mayTell(v, r, untold, now) {
+		unsent := unsentAlerts(v, r, stable, now)
+		unsent = unsent[:countFitting(unsent)]
+		if len(unsent) > 0 && n.mayNotify(v, r, unsent, now) {
 			all = append(all, queueOne(alerting.NewNotification{
 				ID:       newID(),
 				Receiver: r.ID,
 				Type:     alerting.AlertNotification,
-				Alerts:   untold,
+				Alerts:   unsent,
 			}))
 		}
 	}
@@ -171,7 +171,7 @@ func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.Qu
 			continue
 		}
 
-		if solved := solvedFor(v, r, ended); len(solved) > 0 {
+		if solved := resolvedAlerts(v, r, ended); len(solved) > 0 {
 			q.Items = append(q.Items, alerting.NewNotification{
 				ID:       newID(),
 				Receiver: r.ID,
@@ -183,7 +183,7 @@ func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.Qu
 		}
 	}
 
-	if size <= maxChange || len(ended) == 1 {
+	if size <= maxChangeSize || len(ended) == 1 {
 		return []*notifycmd.QueueNotifications{q}
 	}
 
@@ -191,12 +191,12 @@ func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.Qu
 	return append(endAlerts(v, ended[:half], newID), endAlerts(v, ended[half:], newID)...)
 }
 
-// fitting returns how many of the alerts fit into one change, at least one.
-func fitting(alerts []alerting.NotifiedAlert) int {
+// countFitting returns how many of the alerts fit into one change, at least one.
+func countFitting(alerts []alerting.NotifiedAlert) int {
 	size := 0
 	for i, a := range alerts {
 		size += sizeOf(a)
-		if size > maxChange && i > 0 {
+		if size > maxChangeSize && i > 0 {
 			return i
 		}
 	}
@@ -206,23 +206,23 @@ func fitting(alerts []alerting.NotifiedAlert) int {
 
 // sizeOf returns about how many bytes alerts take in a change.
 func sizeOf(alerts ...alerting.NotifiedAlert) (size int) {
-	const rest = 50 // names of fields, severity and time
+	const overhead = 50 // names of fields, severity and time
 	for _, a := range alerts {
-		size += len(a.ID) + len(a.Text) + rest
+		size += len(a.ID) + len(a.Text) + overhead
 	}
 	return size
 }
 
-// untoldFor returns the alerts that a receiver should be told about.
-func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time) (untold []alerting.NotifiedAlert) {
-	for _, a := range settled {
+// unsentAlerts returns the alerts that a receiver should be told about.
+func unsentAlerts(v *fsm.View, r *alerting.Receiver, stable []Alert, now time.Time) (unsent []alerting.NotifiedAlert) {
+	for _, a := range stable {
 		known, ok := v.KnownAlerts.Get(a.ID)
 		suppressed := ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID))
-		if !wants(&r.Rule, &a) || suppressed {
+		if !matchesRule(&r.Rule, &a) || suppressed {
 			continue
 		}
 
-		untold = append(untold, alerting.NotifiedAlert{
+		unsent = append(unsent, alerting.NotifiedAlert{
 			ID:       a.ID,
 			Severity: a.Severity,
 			Text:     a.Text,
@@ -230,12 +230,12 @@ func untoldFor(v *fsm.View, r *alerting.Receiver, settled []Alert, now time.Time
 		})
 	}
 
-	return untold
+	return unsent
 }
 
-// solvedFor returns the ended alerts that a receiver has been notified of, with the texts
+// resolvedAlerts returns the ended alerts that a receiver has been notified of, with the texts
 // of that notification.
-func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []alerting.NotifiedAlert) {
+func resolvedAlerts(v *fsm.View, r *alerting.Receiver, ended []string) (solved []alerting.NotifiedAlert) {
 	known := make(map[string]*alerting.KnownAlert)
 	for _, id := range ended {
 		a, ok := v.KnownAlerts.Get(id)
@@ -248,7 +248,7 @@ func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []aler
 		return nil
 	}
 
-	told := make(map[string]alerting.NotifiedAlert)
+	notified := make(map[string]alerting.NotifiedAlert)
 	for n := range v.Notifications.By("receiver", r.ID) {
 		for _, a := range n.Alerts {
 			k := known[a.ID]
@@ -258,13 +258,13 @@ func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []aler
 
 			reachedSome := partial.Is(n.Error) && n.CreatedAt >= k.CreatedAt
 			if reachedSome || slices.Contains(k.Got, r.ID) {
-				told[a.ID] = a
+				notified[a.ID] = a
 			}
 		}
 	}
 
 	for _, id := range ended {
-		if a, ok := told[id]; ok {
+		if a, ok := notified[id]; ok {
 			solved = append(solved, a)
 		}
 	}
@@ -272,19 +272,21 @@ func solvedFor(v *fsm.View, r *alerting.Receiver, ended []string) (solved []aler
 	return solved
 }
 
-// massFailure is the number of alerts from which a message does not wait for the whole interval.
-const massFailure = 10
+// massFailureAlerts is the number of alerts from which a message does not wait for the whole
+// interval.
+const massFailureAlerts = 10
 
-// mayTell reports whether enough time has passed since a receiver's last message about new alerts.
-func (n *Notifier) mayTell(v *fsm.View, r *alerting.Receiver, untold []alerting.NotifiedAlert, now time.Time) bool {
-	last := lastTold(v, r)
-	if last == nil || slices.ContainsFunc(untold, isNodeOffline) {
+// mayNotify reports whether enough time has passed since a receiver's last message about new
+// alerts.
+func (n *Notifier) mayNotify(v *fsm.View, r *alerting.Receiver, unsent []alerting.NotifiedAlert, now time.Time) bool {
+	last := lastAlertNotification(v, r)
+	if last == nil || slices.ContainsFunc(unsent, isNodeOffline) {
 		return true // an outage has waited for a reboot already
 	}
 
 	// A mass failure takes a while, so the message after it may have its last few alerts.
 	pause := n.cfg.Timing.Interval
-	if len(untold) >= massFailure || len(last.Alerts) >= massFailure {
+	if len(unsent) >= massFailureAlerts || len(last.Alerts) >= massFailureAlerts {
 		pause /= 10
 	}
 
@@ -293,8 +295,8 @@ func (n *Notifier) mayTell(v *fsm.View, r *alerting.Receiver, untold []alerting.
 
 func isNodeOffline(a alerting.NotifiedAlert) bool { return strings.HasPrefix(a.ID, "node_offline:") }
 
-// lastTold returns the newest notification about alerts for a receiver, or nil.
-func lastTold(v *fsm.View, r *alerting.Receiver) (last *alerting.Notification) {
+// lastAlertNotification returns the newest notification about alerts for a receiver, or nil.
+func lastAlertNotification(v *fsm.View, r *alerting.Receiver) (last *alerting.Notification) {
 	for n := range v.Notifications.By("receiver", r.ID) {
 		if n.Type == alerting.AlertNotification && (last == nil || n.CreatedAt > last.CreatedAt) {
 			last = n

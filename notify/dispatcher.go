@@ -78,7 +78,7 @@ func (d *dispatcher) deliver(
 	slices.SortFunc(queue, func(a, b *alerting.Notification) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
 
 	// A running delivery outlasts the term, because the next leader would repeat it.
-	ctx, cancel := withGrace(term, sendLimit)
+	ctx, cancel := withGrace(term, sendTimeout)
 	defer cancel()
 
 	t, unreadable := TargetOf(v, r, d.cfg.Open)
@@ -150,10 +150,10 @@ func (d *dispatcher) record(ctx context.Context, r *alerting.Receiver, n *alerti
 		log.Warn("notification not delivered; trying again later", "error", failure)
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
 	defer cancel()
 
-	_, err := d.cfg.Cluster.Apply(ctx, by, record)
+	_, err := d.cfg.Cluster.Apply(ctx, actor, record)
 	if err != nil {
 		log.Warn("delivery of a notification not recorded; it may arrive twice", "error", err)
 	}

@@ -10,9 +10,9 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// page is the HTML version of an e-mail. Styles are inline, because many mail programs ignore
-// others. Text and background have the colours of the reader's theme.
-var page = template.Must(template.New("mail").Parse(`<!doctype html>
+// mailTemplate is the HTML version of an e-mail. Styles are inline, because many mail programs
+// ignore others. Text and background have the colours of the reader's theme.
+var mailTemplate = template.Must(template.New("mail").Parse(`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -46,8 +46,8 @@ var page = template.Must(template.New("mail").Parse(`<!doctype html>
 </html>
 `))
 
-// letter is the content of [page].
-type letter struct {
+// mailContent is the content of [page].
+type mailContent struct {
 	Subject, Title string
 	Blocks         []*block
 }
@@ -78,10 +78,10 @@ func (i *item) Colour() template.CSS {
 	return "#6b7280"
 }
 
-// letterOf divides the text of a message into headings, paragraphs and lists, so that its HTML
+// mailContentOf divides the text of a message into headings, paragraphs and lists, so that its HTML
 // version says the same.
-func letterOf(m Message) letter {
-	l := letter{Subject: m.Subject, Title: strings.TrimPrefix(m.Subject, "bcm: ")}
+func mailContentOf(m Message) mailContent {
+	l := mailContent{Subject: m.Subject, Title: strings.TrimPrefix(m.Subject, "bcm: ")}
 	if first, size := utf8.DecodeRuneInString(l.Title); size > 0 {
 		l.Title = string(unicode.ToUpper(first)) + l.Title[size:]
 	}

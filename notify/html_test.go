@@ -23,7 +23,7 @@ These problems are solved:
 	}
 
 	var b strings.Builder
-	if err := page.Execute(&b, letterOf(m)); err != nil {
+	if err := mailTemplate.Execute(&b, mailContentOf(m)); err != nil {
 		t.Fatal(err)
 	}
 

@@ -68,8 +68,8 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 		solved = end
 		alert := leaderlessAlert(v, q.Manager, time.Now().Add(-waited))
 		for r := range v.Receivers.All() {
-			if r.Enabled && wants(&r.Rule, &alert) {
-				running.Go(func() { n.tellDirectly(ctx, v, r, alert, end) })
+			if r.Enabled && matchesRule(&r.Rule, &alert) {
+				running.Go(func() { n.notifyDirectly(ctx, v, r, alert, end) })
 			}
 		}
 	}
@@ -90,8 +90,8 @@ func leaderlessAlert(v *fsm.View, manager string, since time.Time) Alert {
 	}
 }
 
-// tellDirectly tells a receiver about an alert, and again when its problem is solved.
-func (n *Notifier) tellDirectly(
+// notifyDirectly tells a receiver about an alert, and again when its problem is solved.
+func (n *Notifier) notifyDirectly(
 	ctx context.Context,
 	v *fsm.View,
 	r *alerting.Receiver,
@@ -153,7 +153,7 @@ func (n *Notifier) keepSending(
 	retries := backoff.New(2*leaderlessRetry, n.cfg.Timing.RetryWithin)
 
 	for {
-		if awake(&r.Rule, time.Now()) {
+		if inActiveHours(&r.Rule, time.Now()) {
 			err := n.cfg.Send(ctx, pending, m)
 			if err == nil {
 				return true

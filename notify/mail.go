@@ -13,9 +13,9 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 )
 
-// confirmLimit is how long a server may take to accept a message that it has received. Giving up
+// confirmTimeout is how long a server may take to accept a message that it has received. Giving up
 // earlier causes duplicates (RFC 5321, 4.5.3.2.6).
-const confirmLimit = 10 * time.Minute
+const confirmTimeout = 10 * time.Minute
 
 // errUnconfirmed means that the server has the whole message, and may or may not deliver it.
 var errUnconfirmed = errors.New("it received the message, but did not confirm it")
@@ -125,7 +125,7 @@ func (s *MailServer) transact(ctx context.Context, to []string, m Message) (bega
 	if !ok || answer.Code != tooMuchData {
 		return began, err
 	}
-	if short, ok := m.shorter(); ok {
+	if short, ok := m.halved(); ok {
 		return s.transact(ctx, to, short)
 	}
 
@@ -150,7 +150,7 @@ func (s *MailServer) submit(c *smtp.Client, to []string, m Message) error {
 	var accepted []string
 
 	for _, address := range to {
-		if err := c.UpdateDeadline(sendLimit); err != nil {
+		if err := c.UpdateDeadline(sendTimeout); err != nil {
 			return err
 		}
 
@@ -197,7 +197,7 @@ func writeData(c *smtp.Client, msg *mail.Msg) error {
 	if err != nil {
 		return err
 	}
-	if err := c.UpdateDeadline(confirmLimit); err != nil {
+	if err := c.UpdateDeadline(confirmTimeout); err != nil {
 		return err
 	}
 	if _, err := msg.WriteTo(data); err != nil {
@@ -228,5 +228,5 @@ func (s *MailServer) compose(to []string, m Message) (*mail.Msg, error) {
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")       // no automatic replies
 	msg.SetBodyString(mail.TypeTextPlain, m.Text)
 
-	return msg, msg.AddAlternativeHTMLTemplate(page, letterOf(m))
+	return msg, msg.AddAlternativeHTMLTemplate(mailTemplate, mailContentOf(m))
 }

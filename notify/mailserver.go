@@ -68,7 +68,7 @@ func (s *MailServer) client(ctx context.Context) (*mail.Client, error) {
 	}
 
 	options := []mail.Option{
-		mail.WithTimeout(sendLimit),
+		mail.WithTimeout(sendTimeout),
 		mail.WithPort(int(number)),
 		mail.WithTLSPolicy(mail.TLSMandatory),
 	}
@@ -144,8 +144,8 @@ func isASCII(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII })
 }
 
-// quitLimit bounds the wait for the answer to QUIT.
-const quitLimit = 10 * time.Second
+// quitTimeout bounds the wait for the answer to QUIT.
+const quitTimeout = 10 * time.Second
 
 // session connects to the server, logs in, calls use and disconnects.
 func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) error {
@@ -163,7 +163,7 @@ func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) 
 	}
 
 	err = use(c)
-	if c.UpdateDeadline(quitLimit) == nil {
+	if c.UpdateDeadline(quitTimeout) == nil {
 		_ = c.Quit() //nolint:errcheck // an accepted message stays accepted
 	}
 	if err != nil {

@@ -69,14 +69,14 @@ func render(v *fsm.View, n alerting.Notification, zone *time.Location) Message {
 		alerts[i].Text = inZone(alerts[i].Text, zone)
 	}
 
-	return m.about(alerts)
+	return m.withAlerts(alerts)
 }
 
-// about returns the message with the subject and the text for some alerts.
-func (m Message) about(alerts []alerting.NotifiedAlert) Message {
+// withAlerts returns the message with the subject and the text for some alerts.
+func (m Message) withAlerts(alerts []alerting.NotifiedAlert) Message {
 	n := &alerting.Notification{Type: alerting.NotificationType(m.Type), Alerts: alerts}
 	m.Alerts = alerts
-	m.Subject, m.Text = Subject(n), listed(alerts)
+	m.Subject, m.Text = Subject(n), formatAlertList(alerts)
 
 	if n.Type == alerting.ResolvedNotification {
 		m.Text = "These problems are solved:\n\n" + m.Text
@@ -138,8 +138,8 @@ func summary(alerts []alerting.NotifiedAlert) string {
 	return first
 }
 
-// listed returns the alerts as a list.
-func listed(alerts []alerting.NotifiedAlert) string {
+// formatAlertList returns the alerts as a list.
+func formatAlertList(alerts []alerting.NotifiedAlert) string {
 	var b strings.Builder
 	for _, a := range alerts {
 		fmt.Fprintf(&b, "- %s: %s\n", a.Severity, a.Text)

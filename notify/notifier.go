@@ -41,10 +41,10 @@ type Notifier struct{ cfg Config }
 func New(cfg Config) *Notifier { return &Notifier{cfg} }
 
 const (
-	// by is the author of all changes.
-	by = "system:notify"
-	// since is the version of the stored formats that has notifications.
-	since = 4
+	// actor is the author of all changes.
+	actor = "system:notify"
+	// minFormatVersion is the version of the stored formats that has notifications.
+	minFormatVersion = 4
 )
 
 // Run works until the term of the leader ends.
@@ -52,7 +52,7 @@ func (n *Notifier) Run(term context.Context) error {
 	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
 
-	w := &watch{timing: n.cfg.Timing}
+	w := &alertTracker{timing: n.cfg.Timing}
 	d := &dispatcher{
 		cfg:    n.cfg,
 		busy:   make(map[string]bool),
@@ -67,22 +67,23 @@ func (n *Notifier) Run(term context.Context) error {
 			return nil
 		}
 
-		err := n.look(term, w, d)
+		err := n.runOnce(term, w, d)
 		if err != nil && term.Err() == nil {
 			return err
 		}
 	}
 }
 
-// look queues notifications about what has changed, and delivers those that are due.
-func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
+// runOnce queues notifications about what has changed, and delivers those that are due.
+func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) error {
 	busy := d.busyNow() // before the view, which then has the records of all finished deliveries
 	v, err := n.cfg.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return err
 	}
+
 	unused := v.Receivers.Len() == 0 && v.KnownAlerts.Len() == 0
-	if v.Version() < since || unused {
+	if v.Version() < minFormatVersion || unused {
 		return nil
 	}
 
@@ -92,9 +93,9 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 	}
 
 	now := time.Now()
-	settled, ended := w.update(v, alerts, now)
-	ended = slices.DeleteFunc(ended, func(id string) bool { return beingTold(v, id, busy) })
-	changes := n.decide(v, settled, ended, now)
+	stable, ended := w.update(v, alerts, now)
+	ended = slices.DeleteFunc(ended, func(id string) bool { return isBeingDelivered(v, id, busy) })
+	changes := n.decide(v, stable, ended, now)
 
 	reports, err := n.dueReports(v, alerts, now)
 	if err != nil {
@@ -103,7 +104,7 @@ func (n *Notifier) look(ctx context.Context, w *watch, d *dispatcher) error {
 
 	changes = append(changes, reports...)
 	for _, q := range changes {
-		result, err := n.cfg.Cluster.Apply(ctx, by, q)
+		result, err := n.cfg.Cluster.Apply(ctx, actor, q)
 		if err != nil {
 			return err
 		}
@@ -128,6 +129,7 @@ func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*no
 		clients, err := n.cfg.Protection(v)
 		return report(v, clients, alerts, now), err
 	})
+
 	var changes []*notifycmd.QueueNotifications
 	for r := range v.Receivers.All() {
 		if !r.Enabled || !reportDue(r, now) {
@@ -150,9 +152,9 @@ func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*no
 	return changes, nil
 }
 
-// beingTold reports whether an alert may be on its way to a busy receiver. If the alert ended now,
-// that receiver would never hear that the problem is solved.
-func beingTold(v *fsm.View, alert string, busy map[string]bool) bool {
+// isBeingDelivered reports whether an alert may be on its way to a busy receiver. If the alert
+// ended now, that receiver would never hear that the problem is solved.
+func isBeingDelivered(v *fsm.View, alert string, busy map[string]bool) bool {
 	known, ok := v.KnownAlerts.Get(alert)
 
 	return ok && slices.ContainsFunc(known.Told, func(id string) bool {

@@ -37,7 +37,7 @@ func (p *Protection) summary() string {
 // report returns the daily report: a subject line, and which clients are not protected, what ran,
 // what failed and what fills up.
 func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) string {
-	counts, failed := lastDay(v, now)
+	counts, failed := lastDayResults(v, now)
 	var full, others []string
 	for _, a := range alerts {
 		kind, _ := alerttype.Named(a.Kind)
@@ -53,11 +53,11 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 
 	var b strings.Builder
 	fmt.Fprintf(&b, "bcm: daily report: %s, %s failed\n\n", clients.summary(), fsm.Plural(counts[fsm.Failed], "backup"))
-	section(&b, "Clients that need attention", clients.Problems)
-	section(&b, "Nearly full", full)
-	section(&b, "Other alerts", others)
-	section(&b, "Failed backups", failed)
-	blank(&b)
+	writeSection(&b, "Clients that need attention", clients.Problems)
+	writeSection(&b, "Nearly full", full)
+	writeSection(&b, "Other alerts", others)
+	writeSection(&b, "Failed backups", failed)
+	endSection(&b)
 	fmt.Fprintf(&b, "Backups in the last 24 hours: %d succeeded, %d with warnings, %d failed.\n",
 		counts[fsm.Succeeded], counts[fsm.Warning], counts[fsm.Failed])
 
@@ -67,12 +67,12 @@ func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) stri
 // maxListed bounds the length of each list in a report.
 const maxListed = 50
 
-func section(b *strings.Builder, title string, lines []string) {
+func writeSection(b *strings.Builder, title string, lines []string) {
 	if len(lines) == 0 {
 		return
 	}
 
-	blank(b)
+	endSection(b)
 	fmt.Fprintf(b, "%s:\n", title)
 
 	for _, line := range lines[:min(len(lines), maxListed)] {
@@ -84,19 +84,19 @@ func section(b *strings.Builder, title string, lines []string) {
 	}
 }
 
-// blank ends a section with an empty line.
-func blank(b *strings.Builder) {
+// endSection ends a section with an empty line.
+func endSection(b *strings.Builder) {
 	if !strings.HasSuffix(b.String(), "\n\n") {
 		b.WriteString("\n")
 	}
 }
 
-type results map[fsm.Status]int
+type statusCounts map[fsm.Status]int
 
-// lastDay counts the backups that ended in the last 24 hours, and lists those that failed.
-func lastDay(v *fsm.View, now time.Time) (counts results, failed []string) {
+// lastDayResults counts the backups that ended in the last 24 hours, and lists those that failed.
+func lastDayResults(v *fsm.View, now time.Time) (counts statusCounts, failed []string) {
 	begin := fsm.At(now.Add(-24 * time.Hour))
-	counts = make(results)
+	counts = make(statusCounts)
 	for _, b := range v.Backups.Walk(table.ChangedIndex, true, nil) {
 		if b.UpdatedAt < begin {
 			break

@@ -10,14 +10,14 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// wants reports whether a receiver gets an alert.
-func wants(r *receiver.Rule, a *Alert) bool {
+// matchesRule reports whether a receiver gets an alert.
+func matchesRule(r *receiver.Rule, a *Alert) bool {
 	return a.Severity.Rank() <= r.Severity.Rank() && (len(r.Alerts) == 0 || slices.Contains(r.Alerts, a.Kind))
 }
 
-// awake reports whether a receiver gets notifications at this time. Hours that go past
+// inActiveHours reports whether a receiver gets notifications at this time. Hours that go past
 // midnight belong to the day on which they begin.
-func awake(r *receiver.Rule, now time.Time) bool {
+func inActiveHours(r *receiver.Rule, now time.Time) bool {
 	local := now.In(zoneOf(r))
 	minute := local.Hour()*60 + local.Minute()
 	day := int(local.Weekday())

@@ -33,7 +33,7 @@ func TestAwake(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := awake(&c.rule, at); got != c.want {
+		if got := inActiveHours(&c.rule, at); got != c.want {
 			t.Errorf("%+v at %s: %v", c.rule, c.at, got)
 		}
 	}
@@ -52,7 +52,7 @@ func TestWants(t *testing.T) {
 	} {
 		got := ""
 		for _, severity := range receiver.Severities() {
-			if wants(&c.rule, &Alert{Kind: "node_offline", Severity: severity}) {
+			if matchesRule(&c.rule, &Alert{Kind: "node_offline", Severity: severity}) {
 				got += " " + string(severity)
 			}
 		}

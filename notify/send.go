@@ -40,13 +40,13 @@ func (t Target) recipients() []string {
 	return chatsOf(u)
 }
 
-// sendLimit bounds a request to a webhook or chat service, and each step before the content of an
+// sendTimeout bounds a request to a webhook or chat service, and each step before the content of an
 // e-mail.
-const sendLimit = 30 * time.Second
+const sendTimeout = 30 * time.Second
 
 // Send delivers a message.
 func Send(ctx context.Context, t Target, m Message) error {
-	ctx, cancel := context.WithTimeout(ctx, sendLimit+confirmLimit)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout+confirmTimeout)
 	defer cancel()
 	switch t.Type {
 	case receiver.Email:
@@ -93,7 +93,7 @@ func dialer() *net.Dialer {
 // redirects: most would lose the message, and the others could send it to any host.
 func httpClient(trust *tls.Config) *client {
 	return &client{http.Client{
-		Timeout: sendLimit,
+		Timeout: sendTimeout,
 		Transport: &http.Transport{
 			Proxy:             http.ProxyFromEnvironment,
 			DialContext:       dialer().DialContext,

@@ -404,7 +404,7 @@ func TestWebhookWithLimitGetsEachAlertOnce(t *testing.T) {
 		alerts[i] = alerting.NotifiedAlert{ID: strconv.Itoa(i), Severity: receiver.Critical, Text: "a backup failed"}
 	}
 
-	m := Message{ID: "n1", Type: "alert"}.about(alerts)
+	m := Message{ID: "n1", Type: "alert"}.withAlerts(alerts)
 	if err := Send(t.Context(), Target{Type: receiver.Webhook, URL: hook.URL, Key: NewKey()}, m); err != nil {
 		t.Fatal(err)
 	}

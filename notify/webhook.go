@@ -121,7 +121,7 @@ func sendWebhook(ctx context.Context, url, key string, m Message) error {
 // repetitions.
 func sendSmaller(ctx context.Context, url, key string, m Message, refusal error) error {
 	if len(m.Alerts) < 2 {
-		short, ok := m.shorter()
+		short, ok := m.halved()
 		if !ok {
 			return refusal
 		}
@@ -131,7 +131,7 @@ func sendSmaller(ctx context.Context, url, key string, m Message, refusal error)
 
 	half := len(m.Alerts) / 2
 	for i, alerts := range [][]alerting.NotifiedAlert{m.Alerts[:half], m.Alerts[half:]} {
-		part := m.about(alerts)
+		part := m.withAlerts(alerts)
 		part.ID = fmt.Sprintf("%s-%d", m.ID, i+1)
 
 		if err := sendWebhook(ctx, url, key, part); err != nil {
@@ -153,7 +153,7 @@ func (e *webhookError) Error() string { return e.text }
 
 // refusalOf explains an answer that is no success.
 func refusalOf(answer *http.Response) *webhookError {
-	said, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) //nolint:errcheck // it only explains the status
+	excerpt, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) //nolint:errcheck // it only explains the status
 	e := &webhookError{
 		text:       "the webhook answered " + answer.Status,
 		retryAfter: retryAfter(answer.Header.Get("Retry-After")),
@@ -165,14 +165,14 @@ func refusalOf(answer *http.Response) *webhookError {
 		return e // the body repeats the URL with its secrets
 	}
 
-	if said = bytes.TrimSpace(said); len(said) > 0 {
-		e.text += ": " + string(said)
+	if excerpt = bytes.TrimSpace(excerpt); len(excerpt) > 0 {
+		e.text += ": " + string(excerpt)
 	}
 
 	if answer.StatusCode == http.StatusGone {
 		e.text += "; it wants no more messages, so change or remove the receiver"
 		e.retryAfter = time.Hour
-	} else if form := chatForm(answer.Request.URL); form != "" {
+	} else if form := suggestedChatURL(answer.Request.URL); form != "" {
 		e.text += "; this is a chat service, so use --chat " + form
 	}
 

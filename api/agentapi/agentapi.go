@@ -54,10 +54,10 @@ func New(cfg Config) *API { return &API{cfg} }
 func (a *API) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/agent/orders", a.orders)
-	mux.Handle("POST /v1/agent/report", handle(a, a.caller, a.report))
-	mux.Handle("POST /v1/agent/progress", handle(a, a.caller, a.progress))
-	mux.Handle("POST /v1/agent/folder", handle(a, a.caller, a.folder))
-	mux.Handle("POST "+renewPath, handle(a, a.caller, a.renew))
+	mux.Handle("POST /v1/agent/report", handle(a, a.authenticate, a.report))
+	mux.Handle("POST /v1/agent/progress", handle(a, a.authenticate, a.progress))
+	mux.Handle("POST /v1/agent/folder", handle(a, a.authenticate, a.answerFolder))
+	mux.Handle("POST "+renewPath, handle(a, a.authenticate, a.renew))
 
 	return mux
 }
@@ -69,17 +69,17 @@ type ordersRequest struct {
 
 // Limits of how long a request for orders is held. Nodes that can wait longer than usual say so.
 const (
-	usualWait   = 3 * time.Second
-	longestWait = 30 * time.Second
+	defaultWait = 3 * time.Second
+	maxWait     = 30 * time.Second
 )
 
 func (a *API) orders(w http.ResponseWriter, r *http.Request) {
-	wait := min(max(preferredWait(r.Header), usualWait), longestWait)
+	wait := min(max(preferredWait(r.Header), defaultWait), maxWait)
 	poll := func(ctx context.Context, node string, in ordersRequest) (fsm.Orders, error) {
 		return a.Cluster.Orders(ctx, node, in.After, wait)
 	}
 
-	handleWithin(timeout+wait, a, a.caller, poll).ServeHTTP(w, r)
+	handleWithin(requestTimeout+wait, a, a.authenticate, poll).ServeHTTP(w, r)
 }
 
 // preferredWait returns how long a client is ready to wait for an answer, as in "Prefer: wait=15"
@@ -130,7 +130,7 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 }
 
 // progress records the progress of the node's own runs.
-func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*nothing, error) {
+func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*noContent, error) {
 	view, err := a.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return nil, err
@@ -146,8 +146,9 @@ func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*no
 	return nil, nil
 }
 
-// folder receives the contents of a folder that a manager has requested with the node's orders.
-func (a *API) folder(ctx context.Context, node string, in fsm.FolderAnswer) (*nothing, error) {
+// answerFolder receives the contents of a folder that a manager has requested with the node's
+// orders.
+func (a *API) answerFolder(ctx context.Context, node string, in fsm.FolderAnswer) (*noContent, error) {
 	a.Cluster.Seen(node)
 	return nil, a.Cluster.AnswerFolder(ctx, node, in)
 }

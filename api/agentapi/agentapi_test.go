@@ -18,7 +18,7 @@ import (
 )
 
 func TestCalls(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	h := w.api.Handler()
 	n := w.join(t, "n9", grid.RoleBackupManager)
 	other := w.join(t, "n1", grid.RoleBackupManager)
@@ -106,6 +106,7 @@ func TestCalls(t *testing.T) {
 	if _, err := w.call(t, h, n.cert, "renew", renewRequest{n.csr}, &fresh); err != nil {
 		t.Fatal(err)
 	}
+
 	next := pkitest.Leaf(t, fresh.Certificate)
 	id, parseErr := pki.IdentityOf(next)
 	if parseErr != nil || id.ID != "n9" {
@@ -123,7 +124,7 @@ func TestCalls(t *testing.T) {
 }
 
 func TestRefusedCalls(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	h := w.api.Handler()
 	n := w.join(t, "n9", grid.RoleBackupManager)
 
@@ -168,7 +169,7 @@ func TestRefusedCalls(t *testing.T) {
 
 // A request for orders is held for three seconds, or longer if the node says that it can wait.
 func TestWaitForOrders(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	n := w.join(t, "n9", grid.RoleBackupManager)
 	for _, tt := range []struct {
 		prefer string

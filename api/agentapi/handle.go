@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	mediaType  = "application/cbor"
-	maxRequest = 4 << 20
-	timeout    = 10 * time.Second // agents wait longer than that
+	mediaType      = "application/cbor"
+	maxRequest     = 4 << 20
+	requestTimeout = 10 * time.Second // agents wait longer than that
 )
 
-// nothing is an answer without a body.
-type nothing struct{}
+// noContent is the type of a response without a body.
+type noContent struct{}
 
 // handle returns a handler that decodes the request, calls h and encodes the answer. caller
 // authenticates the request and returns the id of the node.
@@ -30,7 +30,7 @@ func handle[I, O any](
 	caller func(*http.Request) (string, error),
 	h func(ctx context.Context, node string, in I) (O, error),
 ) http.Handler {
-	return handleWithin(timeout, a, caller, h)
+	return handleWithin(requestTimeout, a, caller, h)
 }
 
 // handleWithin is handle with another limit on the duration of h.
@@ -68,19 +68,19 @@ func handleWithin[I, O any](
 			return h(ctx, node, in)
 		}()
 
-		a.answer(w, out, err)
+		a.writeResponse(w, out, err)
 	})
 }
 
-// answer writes an answer, or an error with its HTTP status.
-func (a *API) answer(w http.ResponseWriter, out any, err error) {
+// writeResponse writes an answer, or an error with its HTTP status.
+func (a *API) writeResponse(w http.ResponseWriter, out any, err error) {
 	status := http.StatusOK
 	if err != nil {
 		e := problem.Known(a.Log, "of a node", err)
 		out, status = e, problem.Status(e.Code)
 	}
 
-	empty, ok := out.(*nothing)
+	empty, ok := out.(*noContent)
 	if ok && empty == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
@@ -100,8 +100,8 @@ func (a *API) answer(w http.ResponseWriter, out any, err error) {
 	}
 }
 
-// peer returns the node in the client certificate of a request.
-func peer(r *http.Request) (pki.Identity, error) {
+// peerIdentity returns the node in the client certificate of a request.
+func peerIdentity(r *http.Request) (pki.Identity, error) {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return pki.Identity{}, fsm.Errorf(fsm.Unauthorized, "this port is for nodes, with their certificates")
 	}
@@ -114,9 +114,9 @@ func peer(r *http.Request) (pki.Identity, error) {
 	return id, nil
 }
 
-// caller returns the id of the calling node if the state admits it.
-func (a *API) caller(r *http.Request) (string, error) {
-	id, err := peer(r)
+// authenticate returns the id of the calling node if the state admits it.
+func (a *API) authenticate(r *http.Request) (string, error) {
+	id, err := peerIdentity(r)
 	if err != nil {
 		return "", err
 	}
@@ -126,7 +126,7 @@ func (a *API) caller(r *http.Request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if admitted(v, id, serial) == nil {
+	if checkAdmitted(v, id, serial) == nil {
 		return id.ID, nil
 	}
 
@@ -137,11 +137,11 @@ func (a *API) caller(r *http.Request) (string, error) {
 		return "", err
 	}
 
-	return id.ID, admitted(v, id, serial)
+	return id.ID, checkAdmitted(v, id, serial)
 }
 
-// admitted returns an error if the node or its certificate is not accepted any more.
-func admitted(v *fsm.View, id pki.Identity, serial string) error {
+// checkAdmitted returns an error if the node or its certificate is not accepted any more.
+func checkAdmitted(v *fsm.View, id pki.Identity, serial string) error {
 	if id.Cluster != string(v.Setting(fsm.ClusterID)) {
 		return fsm.Errorf(fsm.Unauthorized, "the certificate is of cluster %s", id.Cluster)
 	}

@@ -55,8 +55,8 @@ func (a *API) issue(ctx context.Context, v *fsm.View, by, node string, csr []byt
 	return renewResponse{row.PEM, v.Setting(fsm.CACertificate)}, nil
 }
 
-// lateRenewal is the actor in the audit trail for renewals of expired certificates.
-const lateRenewal = "system:late-renewal"
+// lateRenewalActor is the actor in the audit trail for renewals of expired certificates.
+const lateRenewalActor = "system:late-renewal"
 
 // LateRenewals returns a handler that renews expired certificates of nodes, for the same key, and
 // does nothing else. Requests must have the state of their TLS connection, whose handshake proves
@@ -65,7 +65,7 @@ func (a *API) LateRenewals() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+renewPath, func(w http.ResponseWriter, r *http.Request) {
 		caller := func(r *http.Request) (string, error) {
-			id, err := peer(r)
+			id, err := peerIdentity(r)
 			return id.ID, err
 		}
 
@@ -104,7 +104,7 @@ func (a *API) renewLate(ctx context.Context, node string, old *x509.Certificate,
 		return renewResponse{}, err
 	}
 
-	out, err := a.issue(ctx, v, lateRenewal, node, csr)
+	out, err := a.issue(ctx, v, lateRenewalActor, node, csr)
 	if err == nil {
 		a.Log.Info("expired certificate renewed", "node", node, "expired", old.NotAfter.UTC())
 	}

@@ -18,7 +18,7 @@ import (
 // A node that was away for longer than its certificate was valid renews it with its old key, as
 // long as it is a member and its certificate was not revoked.
 func TestLateRenewal(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	n := w.join(t, "n9", grid.RoleBackupManager)
 	renew := func(csr []byte) (out renewResponse, refused *fsm.Error) {
 		t.Helper()
@@ -38,7 +38,7 @@ func TestLateRenewal(t *testing.T) {
 		t.Errorf("renewed as %+v until %v, %v", id, next.NotAfter, err)
 	}
 
-	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewal }
+	recorded := func(e *audit.Event) bool { return e.Action == "certificate.issue" && e.By == lateRenewalActor }
 	if !slices.ContainsFunc(slices.Collect(w.State.Now().Events.All()), recorded) {
 		t.Error("the audit trail does not have it")
 	}

@@ -86,7 +86,7 @@ const (
 	notice   = string(receiver.Notice)
 )
 
-func rank(a Alert) int { return receiver.Severity(a.Severity).Rank() }
+func severityRank(a Alert) int { return receiver.Severity(a.Severity).Rank() }
 
 // Input is what alerts are computed from.
 type Input struct {
@@ -107,24 +107,24 @@ type Input struct {
 func Of(in Input) (Alerts, error) {
 	a := &collector{Input: in, items: []Alert{}}
 	if a.Access.May(access.ClusterRead) {
-		a.ofCluster()
-		a.ofNotifications()
+		a.checkCluster()
+		a.checkNotifications()
 	}
 
 	if a.Access.May(access.NodesRead) {
 		for n := range a.View.Nodes.All() {
-			a.ofNode(n)
+			a.checkNode(n)
 		}
-		a.ofServers()
+		a.checkServerSync()
 	}
 
 	if a.Access.May(access.UsersRead) {
-		a.ofConflicts()
+		a.checkConflicts()
 	}
 
 	if a.Access.May(access.DataRead) {
-		a.ofCopies()
-		a.ofApprovals()
+		a.checkCopies()
+		a.checkApprovals()
 	}
 
 	if a.Access.May(access.BackupsRead) {
@@ -133,11 +133,11 @@ func Of(in Input) (Alerts, error) {
 			return Alerts{}, err
 		}
 
-		a.ofClients(last)
-		a.ofTaskNodes()
-		a.ofServerTasks()
-		a.ofDamage(last)
-		a.ofDrills(last)
+		a.checkClients(last)
+		a.checkTaskNodes()
+		a.checkServerTasks()
+		a.checkDamagedBackups(last)
+		a.checkDrills(last)
 	}
 
 	for i := range a.items {
@@ -145,7 +145,7 @@ func Of(in Input) (Alerts, error) {
 	}
 
 	slices.SortStableFunc(a.items, func(a, b Alert) int {
-		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(rank(a), rank(b)),
+		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(severityRank(a), severityRank(b)),
 			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
 	})
 

@@ -12,40 +12,42 @@ import (
 
 // These thresholds match the alert rules for Prometheus.
 const (
-	endsSoon = 4 * time.Hour // remaining lifetime of a member's certificate, which should have been renewed by then
-	// httpsEndsSoon is longer, because an external authority may have to issue a server's
+	// remaining lifetime of a member's certificate, which should have been renewed by then
+	memberExpiryWarning = 4 * time.Hour
+	// httpsExpiryWarning is longer, because an external authority may have to issue a server's
 	// certificate.
-	httpsEndsSoon = 14 * 24 * time.Hour
+	httpsExpiryWarning = 14 * 24 * time.Hour
 
-	// lastPart limits the warning time of a short-lived HTTPS certificate to the last quarter of
-	// its lifetime. Renewals are due earlier, when a third is left.
-	lastPart = 4
+	// lifetimeDivisor limits the warning time of a short-lived HTTPS certificate to the last
+	// quarter of its lifetime. Renewals are due earlier, when a third is left.
+	lifetimeDivisor = 4
 )
 
-// ofMemberCertificate reports a member's certificate that has expired or was not renewed.
-func (a *collector) ofMemberCertificate(n *grid.Node, node naming.Object) {
+// checkMemberCertificate reports a member's certificate that has expired or was not renewed.
+func (a *collector) checkMemberCertificate(n *grid.Node, node naming.Object) {
 	p := problem{
-		object:  node,
-		impact:  AtRisk,
-		next:    "Its log says why. Restart it to renew the certificate",
-		command: "systemctl restart " + unitOf(n),
+		object:   node,
+		impact:   AtRisk,
+		nextStep: "Its log says why. Restart it to renew the certificate",
+		command:  "systemctl restart " + unitOf(n),
 	}
 
-	a.ofCertificate(p, n.NotAfter, endsSoon, n.Name+" loses its connection to the grid", "Its certificate")
+	a.checkExpiry(p, n.NotAfter, memberExpiryWarning, n.Name+" loses its connection to the grid", "Its certificate")
 }
 
-// ofHTTPSCertificate reports an HTTPS certificate that has expired or was not renewed.
-func (a *collector) ofHTTPSCertificate(node naming.Object, ends fsm.Time) {
+// checkHTTPSExpiry reports an HTTPS certificate that has expired or was not renewed.
+func (a *collector) checkHTTPSExpiry(node naming.Object, expiry fsm.Time) {
 	installed := a.installedCertificate(node.ID)
 
-	soon := httpsEndsSoon
+	warnBefore := httpsExpiryWarning
 	if installed != nil {
-		soon = min(soon, installed.NotAfter.Sub(installed.NotBefore)/lastPart)
+		warnBefore = min(warnBefore, installed.NotAfter.Sub(installed.NotBefore)/lifetimeDivisor)
 	}
 
 	p := problem{object: node, impact: Other}
 	a.adviseReplacement(&p, installed)
-	a.ofCertificate(p, ends, soon, "Browsers and programs refuse to connect to "+node.Name, "Its HTTPS certificate")
+	a.checkExpiry(p, expiry, warnBefore, "Browsers and programs refuse to connect to "+node.Name,
+		"Its HTTPS certificate")
 }
 
 // installedCertificate returns the HTTPS certificate that the cluster has installed on a node, or
@@ -64,49 +66,49 @@ func (a *collector) installedCertificate(node string) *grid.Certificate {
 // adviseReplacement sets the next step of a problem: getting a certificate from the same source as
 // c, which may be nil. Clients would not trust one from another source.
 func (a *collector) adviseReplacement(p *problem, c *grid.Certificate) {
-	name := word(p.object.Name)
+	name := shellQuote(p.object.Name)
 
 	switch {
 	case c != nil && c.Directory != "" && a.ACME:
-		p.next = "Check https.acme in the configuration of the managers, and the alert acme_failing"
+		p.nextStep = "Check https.acme in the configuration of the managers, and the alert acme_failing"
 	case c != nil && (c.Imported || c.Directory != ""):
-		p.next = "Get a new certificate from its authority, and import it"
+		p.nextStep = "Get a new certificate from its authority, and import it"
 		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
 	case c != nil:
-		p.next = "Replace the certificate"
-		p.command = "bcm cert rotate " + word(c.ID) // keeps its host names
-		p.action = post("Replace certificate", access.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
+		p.nextStep = "Replace the certificate"
+		p.command = "bcm cert rotate " + shellQuote(c.ID) // keeps its host names
+		p.action = postAction("Replace certificate", access.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
 	default:
-		p.next = "Issue a new certificate"
+		p.nextStep = "Issue a new certificate"
 		p.command = "bcm cert issue " + name
 	}
 }
 
-// ofCertificate reports that a certificate has expired, or will soon. harm says what happens
+// checkExpiry reports that a certificate has expired, or will soon. harm says what happens
 // when it expires.
-func (a *collector) ofCertificate(p problem, ends fsm.Time, soon time.Duration, harm, what string) {
-	left := ends.Time().Sub(a.Now)
+func (a *collector) checkExpiry(p problem, expiry fsm.Time, warnBefore time.Duration, harm, subject string) {
+	left := expiry.Time().Sub(a.Now)
 	switch {
-	case ends == 0 || left >= soon:
+	case expiry == 0 || left >= warnBefore:
 		return
 	case left <= 0:
 		p.severity = critical
 		p.kind = "certificate_ended"
-		p.since = ends
-		p.harm, p.cause = harm, what+" expired at "+a.at(ends)
+		p.since = expiry
+		p.harm, p.cause = harm, subject+" expired at "+a.formatTime(expiry)
 	default:
 		p.severity, p.kind = warning, "certificate_ends"
-		p.harm = harm + " at " + a.at(ends)
-		p.cause = what + " expires then, and was not renewed"
+		p.harm = harm + " at " + a.formatTime(expiry)
+		p.cause = subject + " expires then, and was not renewed"
 	}
 
 	a.add(p)
 }
 
-// ofPair reports a server or manager that could not install its next HTTPS certificate, and a
-// manager's HTTPS certificate that expires soon. [collector.ofNode] checks the certificates of
-// servers.
-func (a *collector) ofPair(n *grid.Node, node naming.Object) {
+// checkHTTPSCertificate reports a server or manager that could not install its next HTTPS
+// certificate, and a manager's HTTPS certificate that expires soon. [collector.checkNode] checks
+// the certificates of servers.
+func (a *collector) checkHTTPSCertificate(n *grid.Node, node naming.Object) {
 	target, err := a.View.CertificateTarget(n.ID)
 	if err != nil {
 		return // the node gets no HTTPS certificates
@@ -125,12 +127,12 @@ func (a *collector) ofPair(n *grid.Node, node naming.Object) {
 		}
 
 		a.adviseReplacement(&p, cmp.Or(a.failedImport(n.ID), installed))
-		p.next = "Fix the cause before the old certificate expires. " + p.next
+		p.nextStep = "Fix the cause before the old certificate expires. " + p.nextStep
 		a.add(p)
 	}
 
 	if installed != nil && target.Server == nil {
-		a.ofHTTPSCertificate(node, installed.NotAfter)
+		a.checkHTTPSExpiry(node, installed.NotAfter)
 	}
 }
 

@@ -12,19 +12,19 @@ import (
 	"bcm/fsm/grid"
 )
 
-// mostAhead is how far the time of the log may be ahead of the local clock. The slots of
+// maxClockSkew is how far the time of the log may be ahead of the local clock. The slots of
 // schedules have the same limit.
-const mostAhead = 5 * time.Minute
+const maxClockSkew = 5 * time.Minute
 
-// ofCluster reports problems of the managers as a group, such as a missing leader.
-func (a *collector) ofCluster() {
+// checkCluster reports problems of the managers as a group, such as a missing leader.
+func (a *collector) checkCluster() {
 	s := a.Status()
 	cluster := naming.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
-	a.ofACME(cluster)
-	a.ofStateCopies(cluster)
+	a.checkACME(cluster)
+	a.checkStateCopies(cluster)
 
 	ahead := a.View.At.Time().Sub(a.Now)
-	if a.View.At != 0 && ahead > mostAhead {
+	if a.View.At != 0 && ahead > maxClockSkew {
 		a.add(problem{
 			severity: critical,
 			kind:     "clock_ahead",
@@ -34,12 +34,12 @@ func (a *collector) ofCluster() {
 			cause: fmt.Sprintf(
 				"The cluster's time is ahead of the clock of %s, because a manager led with a wrong clock",
 				a.Manager),
-			next:    "Correct the clocks of all managers. Run important tasks by hand until this alert is gone",
-			command: "bcm task run TASK",
+			nextStep: "Correct the clocks of all managers. Run important tasks by hand until this alert is gone",
+			command:  "bcm task run TASK",
 		})
 	}
 
-	explained := a.ofManagers(s.Members)
+	explained := a.checkManagers(s.Members)
 	var voters, failed []string
 	for _, m := range s.Members {
 		if m.Voter {
@@ -59,7 +59,7 @@ func (a *collector) ofCluster() {
 			object:   cluster,
 			harm:     "No new backups start, and nothing can be changed",
 			cause:    "The managers have no leader, because most of them are down or can't reach each other",
-			next:     "Start the missing managers",
+			nextStep: "Start the missing managers",
 			command:  "systemctl start bcm-manager",
 		})
 	case len(voters) > 1 && s.FailureTolerance == 0 && !explained:
@@ -73,7 +73,7 @@ func (a *collector) ofCluster() {
 			outage:   since != 0,
 			harm:     "If one more manager fails, no new backups start and nothing can be changed",
 			cause:    whyNoTolerance(voters, failed),
-			next:     "Start failed managers, or add managers until at least three are running",
+			nextStep: "Start failed managers, or add managers until at least three are running",
 			command:  "systemctl start bcm-manager",
 		})
 	case len(voters) == 1:
@@ -84,7 +84,7 @@ func (a *collector) ofCluster() {
 			object:   cluster,
 			harm:     "If " + voters[0] + " fails, no new backups start and nothing can be changed",
 			cause:    "It is the only manager",
-			next:     "Add two managers, so that one may fail",
+			nextStep: "Add two managers, so that one may fail",
 			command:  "bcm token create --roles cluster-manager --uses 2",
 		})
 	}
@@ -107,15 +107,15 @@ func (a *collector) firstOutage(members []backend.Member) (first fsm.Time) {
 
 func whyNoTolerance(voters, failed []string) string {
 	if len(failed) > 0 && len(failed) < len(voters) {
-		return listed(failed) + " failed"
+		return joinNames(failed) + " failed"
 	}
 	return fmt.Sprintf("There are %d managers", len(voters))
 }
 
-// ofManagers reports managers with a damaged state or with a full or nearly full disk. It
+// checkManagers reports managers with a damaged state or with a full or nearly full disk. It
 // returns true if these problems, restarts or maintenance explain all unhealthy voters.
-func (a *collector) ofManagers(members []backend.Member) (explained bool) {
-	others := false
+func (a *collector) checkManagers(members []backend.Member) (explained bool) {
+	unexplained := false
 	for _, m := range members {
 		p := problem{
 			severity: critical,
@@ -127,24 +127,24 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 			p.kind = "state_differs"
 			p.harm = m.Name + " can't lead and counts as failed"
 			p.cause = "Its state differs from that of the other managers, because its memory or disk is faulty"
-			p.next = "Remove it, check its hardware, and let it join again with an empty directory"
-			p.command = "bcm node remove " + word(m.Name)
+			p.nextStep = "Remove it, check its hardware, and let it join again with an empty directory"
+			p.command = "bcm node remove " + shellQuote(m.Name)
 			a.add(p)
 		}
 
 		if m.Full != "" {
 			p.kind = "manager_disk_full"
 			p.harm = m.Name + " accepts no changes and counts as failed"
-			p.cause = firstUpper(m.Full)
-			p.next = "Delete files there, or enlarge the file system. The manager then recovers by itself"
+			p.cause = capitalise(m.Full)
+			p.nextStep = "Delete files there, or enlarge the file system. The manager then recovers by itself"
 			p.command = ""
 			a.add(p)
 		} else if m.Low != "" {
 			p.severity = warning
 			p.kind = "manager_disk_low"
 			p.harm = m.Name + " will soon accept no changes and count as failed"
-			p.cause = firstUpper(m.Low)
-			p.next = "Delete files there, or enlarge the file system"
+			p.cause = capitalise(m.Low)
+			p.nextStep = "Delete files there, or enlarge the file system"
 			p.command = ""
 			a.add(p)
 		}
@@ -152,11 +152,11 @@ func (a *collector) ofManagers(members []backend.Member) (explained bool) {
 		if m.Voter && !m.Healthy {
 			known := m.Damaged || m.Full != "" || a.plannedAbsence(m.ID)
 			explained = explained || known
-			others = others || !known
+			unexplained = unexplained || !known
 		}
 	}
 
-	return explained && !others
+	return explained && !unexplained
 }
 
 // plannedAbsence reports whether a node is in maintenance, or was shut down and may just be
@@ -167,24 +167,24 @@ func (a *collector) plannedAbsence(id string) bool {
 	return ok && (n.Status == grid.Left || n.Mode == grid.Maintenance)
 }
 
-func firstUpper(text string) string {
+func capitalise(text string) string {
 	if text == "" {
 		return ""
 	}
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// ofACME reports that an external authority does not sign the managers' certificate.
-func (a *collector) ofACME(cluster naming.Object) {
-	is := a.View.ACME()
-	if is.Error == "" || !a.ACME {
+// checkACME reports that an external authority does not sign the managers' certificate.
+func (a *collector) checkACME(cluster naming.Object) {
+	acme := a.View.ACME()
+	if acme.Error == "" || !a.ACME {
 		return
 	}
 
 	harm := "Browsers warn about the certificate of the managers, which use their own"
-	if is.Certificate != nil && is.Certificate.NotAfter.Time().After(a.Now) {
+	if acme.Certificate != nil && acme.Certificate.NotAfter.Time().After(a.Now) {
 		harm = "Browsers will warn about the certificate of the managers when it expires at " +
-			a.at(is.Certificate.NotAfter)
+			a.formatTime(acme.Certificate.NotAfter)
 	}
 
 	a.add(problem{
@@ -194,15 +194,15 @@ func (a *collector) ofACME(cluster naming.Object) {
 		object:   cluster,
 		harm:     harm,
 		cause: fmt.Sprintf("%s issued no certificate for %s: %s",
-			is.Directory, strings.Join(is.Domains, ", "), is.Error),
-		next: fmt.Sprintf(
+			acme.Directory, strings.Join(acme.Domains, ", "), acme.Error),
+		nextStep: fmt.Sprintf(
 			"Check https.acme in the configuration and the DNS records of the domains. The next attempt is at %s",
-			a.at(is.RetryAt)),
+			a.formatTime(acme.RetryAt)),
 	})
 }
 
-// ofApprovals reports changes that need the approval of a second user.
-func (a *collector) ofApprovals() {
+// checkApprovals reports changes that need the approval of a second user.
+func (a *collector) checkApprovals() {
 	for row := range a.View.Approvals.By("status", string(access.Pending)) {
 		if row.At(fsm.At(a.Now)) != access.Pending || !a.Sees(row) {
 			continue
@@ -217,7 +217,7 @@ func (a *collector) ofApprovals() {
 			since:    row.CreatedAt,
 			harm:     "A change that " + by + " requested has not been made yet",
 			cause:    "Another user must approve it, because " + row.Reason,
-			next:     "Grant or deny it",
+			nextStep: "Grant or deny it",
 			command:  "bcm approval list",
 		})
 	}

@@ -13,11 +13,11 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// failuresTold is the number of failed jobs in a row after which a copy has an alert.
-const failuresTold = 3
+// failuresBeforeAlert is the number of failed jobs in a row after which a copy has an alert.
+const failuresBeforeAlert = 3
 
-// ofCopies reports missing, damaged and outdated copies of repositories.
-func (a *collector) ofCopies() {
+// checkCopies reports missing, damaged and outdated copies of repositories.
+func (a *collector) checkCopies() {
 	v := a.View
 	for r := range v.Repositories.All() {
 		if !r.Filled || len(r.Storages) == 0 || !a.Sees(r) {
@@ -26,26 +26,26 @@ func (a *collector) ofCopies() {
 
 		repository := naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name)
 		for _, storage := range r.Storages {
-			if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
-				a.ofCopy(r, h, repository)
+			if replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
+				a.checkCopy(r, replica, repository)
 			}
 		}
 
-		a.ofMissing(r, repository)
-		a.ofPutBack(r, repository)
-		a.ofEmptied(r, repository)
-		a.ofQuota(r, repository)
+		a.checkMissingCopies(r, repository)
+		a.checkRolledBackStorage(r, repository)
+		a.checkMovedData(r, repository)
+		a.checkQuota(r, repository)
 	}
 }
 
-// ofMissing reports a repository with fewer copies than its clients want: no suitable storage
-// was found, or a storage has lacked data for a day.
-func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
+// checkMissingCopies reports a repository with fewer copies than its clients want: no suitable
+// storage was found, or a storage has lacked data for a day.
+func (a *collector) checkMissingCopies(r *catalog.Repository, repository naming.Object) {
 	v, clients := a.View, a.clientsOf(r)
-	there, wanted := 0, v.WantedCopies(r.ID)
+	existing, wanted := 0, v.WantedCopies(r.ID)
 	for _, storage := range r.Storages {
 		if _, ok := v.Nodes.Get(storage); ok {
-			there++
+			existing++
 		}
 	}
 
@@ -55,13 +55,13 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 		object:   repository,
 	}
 
-	if there < wanted {
+	if existing < wanted {
 		p.kind = "copy_missing"
 		p.harm = fmt.Sprintf("The data of %s is on %s instead of %d",
-			listed(clients), fsm.Plural(there, "storage"), wanted)
+			joinNames(clients), fsm.Plural(existing, "storage"), wanted)
 		p.cause = "No other storage is suitable"
-		p.next = "Add a storage, or change the client's placement. See what is wrong with each storage"
-		p.command = "bcm client explain " + word(clients[0])
+		p.nextStep = "Add a storage, or change the client's placement. See what is wrong with each storage"
+		p.command = "bcm client explain " + shellQuote(clients[0])
 		a.add(p)
 
 		return
@@ -75,19 +75,20 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 		}
 
 		p.since = since
-		p.next = "Check that all storages of the repository are online and have free space, then copy it"
-		p.command = fmt.Sprintf("bcm repository copy %s --to %s", word(r.Name), word(name))
-		p.action = post("Copy now", access.DataWrite, "/v1/repositories/"+r.ID+"/copy", map[string]any{"to": storage})
+		p.nextStep = "Check that all storages of the repository are online and have free space, then copy it"
+		p.command = fmt.Sprintf("bcm repository copy %s --to %s", shellQuote(r.Name), shellQuote(name))
+		p.action = postAction("Copy now", access.DataWrite, "/v1/repositories/"+r.ID+"/copy",
+			map[string]any{"to": storage})
 
-		h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-		if !ok || h.AsOf == 0 {
+		replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+		if !ok || replica.AsOf == 0 {
 			p.kind = "copy_missing"
-			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", listed(clients))
+			p.harm = fmt.Sprintf("The data of %s has one copy fewer than it should", joinNames(clients))
 			p.cause = name + " should have one, but has none"
 		} else {
 			p.kind = "copy_behind"
 			p.harm = fmt.Sprintf("If another storage fails, the backups of %s since %s may be lost",
-				listed(clients), a.at(since))
+				joinNames(clients), a.formatTime(since))
 			p.cause = "The copy on " + name + " lacks them"
 		}
 
@@ -95,59 +96,59 @@ func (a *collector) ofMissing(r *catalog.Repository, repository naming.Object) {
 	}
 }
 
-// ofCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
-func (a *collector) ofCopy(r *catalog.Repository, h *catalog.RepositoryCopy, repository naming.Object) {
-	storage := naming.Node(a.View, h.Storage)
-	clients := listed(a.clientsOf(r))
+// checkCopy reports a copy whose jobs keep failing, or whose data differs from the primary copy.
+func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.RepositoryCopy, repository naming.Object) {
+	storage := naming.Node(a.View, replica.Storage)
+	clients := joinNames(a.clientsOf(r))
 	p := problem{
 		severity: warning,
 		impact:   AtRisk,
 		object:   repository,
-		since:    h.TriedAt,
+		since:    replica.TriedAt,
 	}
 
-	if h.Failures >= failuresTold {
+	if replica.Failures >= failuresBeforeAlert {
 		p.kind = "copy_failed"
 		p.harm = fmt.Sprintf("The copy of the data of %s on %s may be outdated or damaged", clients, storage)
-		p.cause = because(fmt.Sprintf("The last %d jobs for it failed", h.Failures), h.Error)
-		p.next = "Fix the cause. The grid then tries again by itself"
+		p.cause = withReason(fmt.Sprintf("The last %d jobs for it failed", replica.Failures), replica.Error)
+		p.nextStep = "Fix the cause. The grid then tries again by itself"
 		a.add(p)
 	}
 
-	if h.Differ > 0 {
+	if replica.Differ > 0 {
 		p.severity = critical
 		p.kind = "copy_differs"
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
-			fsm.Plural(int(h.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
-		p.next = "Find out which of the two storages was changed before you restore anything from it"
+			fsm.Plural(int(replica.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
+		p.nextStep = "Find out which of the two storages was changed before you restore anything from it"
 		a.add(p)
 	}
 
-	secondary := h.Storage != r.Storages[0]
-	justTrimmed := h.TrimmedAt != 0 && h.TrimmedAt == h.AsOf
-	if secondary && justTrimmed && h.Extra > 0 {
+	secondary := replica.Storage != r.Storages[0]
+	justTrimmed := replica.TrimmedAt != 0 && replica.TrimmedAt == replica.AsOf
+	if secondary && justTrimmed && replica.Extra > 0 {
 		p.severity = warning
 		p.kind = "copy_untrimmed"
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
 		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
-			storage, fsm.Plural(int(h.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
-		p.next = "If it was deleted on purpose, delete it there too"
-		p.command = fmt.Sprintf("bcm repository copy %s --to %s --trim", word(r.Name), word(storage))
+			storage, fsm.Plural(int(replica.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
+		p.nextStep = "If it was deleted on purpose, delete it there too"
+		p.command = fmt.Sprintf("bcm repository copy %s --to %s --trim", shellQuote(r.Name), shellQuote(storage))
 		a.add(p)
 	}
 }
 
-// ofPutBack adds alerts about data that a repository lost because the disk of its first storage
-// was lost or restored from an older image.
-func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
+// checkRolledBackStorage adds alerts about data that a repository lost because the disk of its
+// first storage was lost or restored from an older image.
+func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository naming.Object) {
 	v := a.View
 	storage := naming.Node(a.View, r.Storages[0])
-	clients := listed(a.clientsOf(r))
+	clients := joinNames(a.clientsOf(r))
 	cause := "The disk of " + storage + " was lost or restored from an older image"
 
-	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if ok && h.Heal != "" && slices.Contains(r.Storages, h.Heal) {
+	replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	if ok && replica.Heal != "" && slices.Contains(r.Storages, replica.Heal) {
 		a.add(problem{
 			severity: warning,
 			kind:     "storage_put_back",
@@ -155,8 +156,8 @@ func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
 			object:   repository,
 			cause:    cause,
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
-				storage, clients, naming.Node(v, h.Heal)),
-			next: "Keep both storages online",
+				storage, clients, naming.Node(v, replica.Heal)),
+			nextStep: "Keep both storages online",
 		})
 	}
 
@@ -168,21 +169,21 @@ func (a *collector) ofPutBack(r *catalog.Repository, repository naming.Object) {
 			impact:   Lost,
 			object:   repository,
 			since:    last.FinishedAt,
-			related:  object(v.Backups.Name(), last.ID, r.Name),
+			related:  relatedObject(v.Backups.Name(), last.ID, r.Name),
 			harm:     fmt.Sprintf("%s of %s can't be restored any more", fsm.Plural(len(lost), "backup"), clients),
 			cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
-				cause, a.at(lost[0].FinishedAt), a.at(last.FinishedAt), last.ID),
-			next: "Run these backups again, then verify the repository and delete the backups " +
+				cause, a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
+			nextStep: "Run these backups again, then verify the repository and delete the backups " +
 				"that are reported as damaged",
-			command: "bcm repository verify " + word(r.Name),
-			action:  verify(r),
+			command: "bcm repository verify " + shellQuote(r.Name),
+			action:  verifyAction(r),
 		})
 	}
 }
 
-// ofDamage reports repositories whose last full verification found damaged backups that still
-// exist.
-func (a *collector) ofDamage(last stats.Last) {
+// checkDamagedBackups reports repositories whose last full verification found damaged backups that
+// still exist.
+func (a *collector) checkDamagedBackups(last stats.Last) {
 	v := a.View
 	for r := range v.Repositories.All() {
 		j := last.Verified[r.ID]
@@ -201,13 +202,13 @@ func (a *collector) ofDamage(last stats.Last) {
 			impact:   Lost,
 			object:   naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name),
 			since:    j.FinishedAt,
-			related:  object(v.Backups.Name(), damaged[0].ID, r.Name),
+			related:  relatedObject(v.Backups.Name(), damaged[0].ID, r.Name),
 			harm: fmt.Sprintf("%s of %s can't be restored completely",
-				fsm.Plural(len(damaged), "backup"), listed(a.clientsOf(r))),
+				fsm.Plural(len(damaged), "backup"), joinNames(a.clientsOf(r))),
 			cause: fmt.Sprintf("A verification found damaged data at %s, for example in %s",
-				a.at(j.FinishedAt), damaged[0].ID),
-			next:    "Restore what is left of them, or delete them, and run new backups. List them",
-			command: "bcm job show " + j.ID,
+				a.formatTime(j.FinishedAt), damaged[0].ID),
+			nextStep: "Restore what is left of them, or delete them, and run new backups. List them",
+			command:  "bcm job show " + j.ID,
 		})
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"bcm/fsm/grid"
 )
 
-// ofNode reports the problems of a node, unless it is in maintenance.
-func (a *collector) ofNode(n *grid.Node) {
+// checkNode reports the problems of a node, unless it is in maintenance.
+func (a *collector) checkNode(n *grid.Node) {
 	if n.Mode == grid.Maintenance {
 		return
 	}
@@ -21,10 +21,10 @@ func (a *collector) ofNode(n *grid.Node) {
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
 	case protection.Missing(n):
-		a.ofOffline(n, node)
+		a.reportOffline(n, node)
 	case n.Status == grid.Degraded:
 		if n.Has(grid.RoleManager) && a.Access.May(access.ClusterRead) {
-			break // [collector.ofManagers] reports it
+			break // [collector.checkManagers] reports it
 		}
 
 		a.add(problem{
@@ -33,22 +33,22 @@ func (a *collector) ofNode(n *grid.Node) {
 			impact:   AtRisk,
 			object:   node,
 			harm:     n.Name + " works only in part",
-			cause:    firstUpper(n.Reason),
-			next:     "Fix the cause. Its log has details",
+			cause:    capitalise(n.Reason),
+			nextStep: "Fix the cause. Its log has details",
 			command:  "journalctl -u " + unitOf(n),
 		})
 	}
 
-	a.ofStorage(n, node)
-	a.ofDirectoryCopies(n, node)
+	a.checkStorage(n, node)
+	a.checkClonedNode(n, node)
 	if s, ok := a.View.Servers.Get(n.ID); ok {
-		a.ofHTTPSCertificate(node, n.NotAfter)
-		a.ofEntrances(s, node)
+		a.checkHTTPSExpiry(node, n.NotAfter)
+		a.checkEntrances(s, node)
 	} else if n.Status != grid.Left && n.Status != grid.Joining {
-		a.ofMemberCertificate(n, node)
+		a.checkMemberCertificate(n, node)
 	}
 
-	a.ofPair(n, node)
+	a.checkHTTPSCertificate(n, node)
 }
 
 // unitOf returns the systemd unit that runs a node.
@@ -59,8 +59,8 @@ func unitOf(n *grid.Node) string {
 	return "bcm-agent"
 }
 
-// ofOffline reports an offline node, and which data or work depends on it.
-func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
+// reportOffline reports an offline node, and which data or work depends on it.
+func (a *collector) reportOffline(n *grid.Node, node naming.Object) {
 	p := problem{
 		severity: critical,
 		kind:     "node_offline",
@@ -68,8 +68,8 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 		object:   node,
 		since:    n.LastSeen,
 		outage:   true,
-		cause:    firstUpper(n.Reason),
-		next:     "Start its agent",
+		cause:    capitalise(n.Reason),
+		nextStep: "Start its agent",
 		command:  "systemctl start " + unitOf(n),
 	}
 
@@ -80,35 +80,36 @@ func (a *collector) ofOffline(n *grid.Node, node naming.Object) {
 // describeOutage sets the harm that an offline node causes, and adjusts the severity and the next
 // step to it.
 func (a *collector) describeOutage(p *problem, n *grid.Node) {
-	offline := "offline since " + a.at(p.since)
-	been := "has been offline since " + a.at(p.since)
+	offline := "offline since " + a.formatTime(p.since)
+	offlinePredicate := "has been offline since " + a.formatTime(p.since)
 	if p.since == 0 {
-		offline, been = "offline", "is offline"
+		offline, offlinePredicate = "offline", "is offline"
 	}
 
-	only, newest := a.onlyOn(n)
+	only, newest := a.clientsDependingOn(n)
 	stranded := a.strandedTasks(n)
 	switch {
 	case n.Has(grid.RoleSesam):
 		p.impact = Other
-		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, been)
-		p.next = "Check that the server is running and connected to the network"
+		p.harm = fmt.Sprintf("%s can't be managed here, because it %s", n.Name, offlinePredicate)
+		p.nextStep = "Check that the server is running and connected to the network"
 		p.command = ""
 	case len(only) > 0:
-		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", listed(only), n.Name, offline)
+		p.harm = fmt.Sprintf("The only copy for %s is on %s, %s", joinNames(only), n.Name, offline)
 	case len(newest) > 0:
-		p.harm = fmt.Sprintf("The newest backups of %s are only on %s, %s", listed(newest), n.Name, offline)
+		p.harm = fmt.Sprintf("The newest backups of %s are only on %s, %s", joinNames(newest), n.Name, offline)
 	case n.Has(grid.RoleManager):
-		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, been)
-		p.next = "Start the manager"
+		p.harm = fmt.Sprintf("One manager fewer may fail: %s %s", n.Name, offlinePredicate)
+		p.nextStep = "Start the manager"
 	case a.View.Repositories.Count("storage", n.ID) > 0:
-		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, been)
+		p.harm = fmt.Sprintf("Backups have one copy fewer: %s %s", n.Name, offlinePredicate)
 	case n.Has(grid.RoleStorage) && !a.anyReady(grid.RoleStorage):
-		p.harm = fmt.Sprintf("No backups run, because no storage is available: %s %s", n.Name, been)
+		p.harm = fmt.Sprintf("No backups run, because no storage is available: %s %s", n.Name, offlinePredicate)
 	case n.Has(grid.RoleBackupManager) && !a.anyReady(grid.RoleBackupManager):
-		p.harm = fmt.Sprintf("No backups run, because no backup manager is available: %s %s", n.Name, been)
+		p.harm = fmt.Sprintf("No backups run, because no backup manager is available: %s %s", n.Name, offlinePredicate)
 	case len(stranded) > 0:
-		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s", listed(stranded), n.Name, been)
+		p.harm = fmt.Sprintf("No other node may run the backups of %s: %s %s",
+			joinNames(stranded), n.Name, offlinePredicate)
 	case n.Has(grid.RoleStorage):
 		p.impact = Other
 		p.harm = fmt.Sprintf("Other storages take the backups instead of %s, %s", n.Name, offline)
@@ -118,9 +119,9 @@ func (a *collector) describeOutage(p *problem, n *grid.Node) {
 	case n.Has(grid.RoleClient): // a machine may be switched off at night; an alert tells when its backup is too old
 		p.severity = warning
 		p.impact = Other
-		p.harm = fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, been)
+		p.harm = fmt.Sprintf("New data of %s is not backed up: its agent %s", n.Name, offlinePredicate)
 	default:
-		p.harm = n.Name + " " + been
+		p.harm = n.Name + " " + offlinePredicate
 	}
 }
 
@@ -176,14 +177,14 @@ func (a *collector) strandedTasks(n *grid.Node) (names []string) {
 	return slices.Compact(names)
 }
 
-// onlyOn returns the clients whose only copy is on a storage, and those of which other storages
-// have only older data.
-func (a *collector) onlyOn(n *grid.Node) (only, newest []string) {
+// clientsDependingOn returns the clients whose only copy is on a storage, and those of which other
+// storages have only older data.
+func (a *collector) clientsDependingOn(n *grid.Node) (only, newest []string) {
 	for _, r := range a.View.OnlyCopies(n) {
 		older := slices.ContainsFunc(r.Storages, func(id string) bool {
 			other, ok := a.View.Nodes.Get(id)
-			h, copied := a.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-			return ok && id != n.ID && other.Up() && copied && h.AsOf != 0
+			replica, copied := a.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+			return ok && id != n.ID && other.Up() && copied && replica.AsOf != 0
 		})
 
 		for _, name := range a.clientsOf(r) {
@@ -221,8 +222,8 @@ func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
 	return names
 }
 
-// ofDirectoryCopies reports processes that run with a copy of the node's directory.
-func (a *collector) ofDirectoryCopies(n *grid.Node, node naming.Object) {
+// checkClonedNode reports processes that run with a copy of the node's directory.
+func (a *collector) checkClonedNode(n *grid.Node, node naming.Object) {
 	for _, c := range n.Beside(fsm.At(a.Now)) {
 		a.add(problem{
 			severity: critical,
@@ -233,7 +234,8 @@ func (a *collector) ofDirectoryCopies(n *grid.Node, node naming.Object) {
 			harm:     n.Name + " runs twice, and the second process is refused",
 			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory",
 				n.Instance.Place, c.Place),
-			next: "If the second one is the copy, stop it, empty its directory, and let it join with its own token. " +
+			nextStep: "If the second one is the copy, stop it, empty its directory, " +
+				"and let it join with its own token. " +
 				"If it is the original, stop the first one; the second one then takes over within minutes",
 		})
 	}

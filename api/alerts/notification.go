@@ -13,15 +13,15 @@ import (
 
 // An undelivered notification causes an alert after this many attempts, or after this time.
 const (
-	failingDeliveries = 5
-	failingFor        = 15 * time.Minute
+	deliveryAttemptsBeforeAlert = 5
+	deliveryDelayBeforeAlert    = 15 * time.Minute
 )
 
 // permanentRefusal matches the answer of a mail server that waiting won't change.
 var permanentRefusal = regexp.MustCompile(`: 5\d\d `)
 
-// ofNotifications reports receivers whose notifications don't arrive, or not at all addresses.
-func (a *collector) ofNotifications() {
+// checkNotifications reports receivers whose notifications don't arrive, or not at all addresses.
+func (a *collector) checkNotifications() {
 	for r := range a.View.Receivers.All() {
 		p := problem{
 			severity: warning,
@@ -37,17 +37,17 @@ func (a *collector) ofNotifications() {
 				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
 			}
 
-			p.cause = because("Notifications have not arrived since "+a.at(n.CreatedAt), n.Error)
-			p.next = "Check the receiver and the mail server, and send a test message"
-			p.command = "bcm receiver test " + word(r.Name)
-			p.action = post("Send test message", access.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
+			p.cause = withReason("Notifications have not arrived since "+a.formatTime(n.CreatedAt), n.Error)
+			p.nextStep = "Check the receiver and the mail server, and send a test message"
+			p.command = "bcm receiver test " + shellQuote(r.Name)
+			p.action = postAction("Send test message", access.ClusterWrite, "/v1/receivers/"+r.ID+"/test", nil)
 			a.add(p)
 		} else if n := a.newestRefused(r); n != nil {
 			pending, reason := partial.Pending(r.To, n.Error)
-			p.harm = "Messages about problems don't reach " + listed(pending)
-			p.cause = firstUpper(reason)
-			p.next = "Repair the mailbox, or give the receiver only addresses that work"
-			p.command = "bcm receiver update " + word(r.Name) + " --email ADDRESS"
+			p.harm = "Messages about problems don't reach " + joinNames(pending)
+			p.cause = capitalise(reason)
+			p.nextStep = "Repair the mailbox, or give the receiver only addresses that work"
+			p.command = "bcm receiver update " + shellQuote(r.Name) + " --email ADDRESS"
 			a.add(p)
 		}
 	}
@@ -62,8 +62,8 @@ func (a *collector) oldestUndelivered(r *alerting.Receiver) (oldest *alerting.No
 			continue
 		}
 
-		late := r.Enabled && n.CreatedAt.Add(failingFor) <= fsm.At(a.Now)
-		if !late && n.Failures < failingDeliveries {
+		late := r.Enabled && n.CreatedAt.Add(deliveryDelayBeforeAlert) <= fsm.At(a.Now)
+		if !late && n.Failures < deliveryAttemptsBeforeAlert {
 			continue
 		}
 		if oldest == nil || n.CreatedAt < oldest.CreatedAt {
@@ -82,7 +82,7 @@ func (a *collector) newestRefused(r *alerting.Receiver) (newest *alerting.Notifi
 		if n.Status == alerting.NotificationDelivered {
 			delivered = max(delivered, n.EndedAt)
 		}
-		if refused(r, n) && (newest == nil || n.CreatedAt > newest.CreatedAt) {
+		if keepsBeingRefused(r, n) && (newest == nil || n.CreatedAt > newest.CreatedAt) {
 			newest = n
 		}
 	}
@@ -94,13 +94,13 @@ func (a *collector) newestRefused(r *alerting.Receiver) (newest *alerting.Notifi
 	return newest
 }
 
-// refused reports whether some current addresses of a receiver keep refusing an e-mail.
-func refused(r *alerting.Receiver, n *alerting.Notification) bool {
+// keepsBeingRefused reports whether some current addresses of a receiver keep refusing an e-mail.
+func keepsBeingRefused(r *alerting.Receiver, n *alerting.Notification) bool {
 	if !r.Enabled || !partial.Is(n.Error) {
 		return false
 	}
 
 	pending, reason := partial.Pending(r.To, n.Error)
 
-	return len(pending) > 0 && (n.Failures >= failingDeliveries || permanentRefusal.MatchString(reason))
+	return len(pending) > 0 && (n.Failures >= deliveryAttemptsBeforeAlert || permanentRefusal.MatchString(reason))
 }

@@ -22,7 +22,7 @@ type problem struct {
 	since          fsm.Time
 	harm           string // the first thing that people read, also in the subject of e-mails
 	cause          string
-	next           string
+	nextStep       string
 	command        string // for the next step
 	related        *naming.Object
 	action         *Action
@@ -44,7 +44,7 @@ func (a *collector) add(p problem) {
 		Impact:   p.impact,
 		Harm:     sentence(p.harm),
 		Cause:    sentence(p.cause),
-		NextStep: sentence(p.next),
+		NextStep: sentence(p.nextStep),
 		Command:  p.command,
 		Related:  p.related,
 		Action:   p.action,
@@ -74,14 +74,14 @@ func sentence(text string) string {
 	return text + "."
 }
 
-// at formats a time for the text of an alert.
-func (a *collector) at(t fsm.Time) string { return protection.Moment(t) }
+// formatTime formats a time for the text of an alert.
+func (a *collector) formatTime(t fsm.Time) string { return protection.Moment(t) }
 
 // maxNamed is the number of objects that a text names.
 const maxNamed = 3
 
-// listed joins names for a text: "a, b and c", or "a, b, c and 7 more".
-func listed(names []string) string {
+// joinNames joins names for a text: "a, b and c", or "a, b, c and 7 more".
+func joinNames(names []string) string {
 	if more := len(names) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
 	}
@@ -96,8 +96,8 @@ func listed(names []string) string {
 // needsQuotes matches a character that may have a special meaning for a shell.
 var needsQuotes = regexp.MustCompile(`[^-_./:@+,=0-9A-Za-z]`)
 
-// word returns a name for a command, in quotes if the shell would split it.
-func word(name string) string {
+// shellQuote returns a name for a command, in quotes if the shell would split it.
+func shellQuote(name string) string {
 	if needsQuotes.MatchString(name) {
 		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 	}
@@ -105,13 +105,13 @@ func word(name string) string {
 	return name
 }
 
-func object(kind, id, name string) *naming.Object {
+func relatedObject(kind, id, name string) *naming.Object {
 	o := naming.ObjectOf(kind, id, name)
 	return &o
 }
 
-// post returns an action that sends a POST request.
-func post(label string, right access.Right, path string, body map[string]any) *Action {
+// postAction returns an action that sends a POST request.
+func postAction(label string, right access.Right, path string, body map[string]any) *Action {
 	if body == nil {
 		body = map[string]any{}
 	}
@@ -125,7 +125,7 @@ func post(label string, right access.Right, path string, body map[string]any) *A
 	}
 }
 
-// runTask returns the action that backs up a task now.
-func runTask(t *catalog.Task) *Action {
-	return post("Run task", access.BackupsRun, "/v1/backups", map[string]any{"task": t.ID})
+// runTaskAction returns the action that backs up a task now.
+func runTaskAction(t *catalog.Task) *Action {
+	return postAction("Run task", access.BackupsRun, "/v1/backups", map[string]any{"task": t.ID})
 }

@@ -16,12 +16,12 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// ofServers reports managed SEP sesam servers that are out of sync with the cluster.
-func (a *collector) ofServers() {
+// checkServerSync reports managed SEP sesam servers that are out of sync with the cluster.
+func (a *collector) checkServerSync() {
 	v := a.View
 	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		n, ok := v.Nodes.Get(s.ID)
-		if !ok || n.Mode == grid.Maintenance || !s.Reachable() { // [collector.ofNode] reports an unreachable one
+		if !ok || n.Mode == grid.Maintenance || !s.Reachable() { // [collector.checkNode] reports an unreachable one
 			continue
 		}
 
@@ -32,9 +32,9 @@ func (a *collector) ofServers() {
 			p.kind = "sync_failing"
 			p.harm = "Users and rights on " + n.Name + " are outdated: people may still have access that was taken away"
 			p.cause = "The server can't be synchronised with the cluster: " + s.Sync.Error
-			p.next = "Fix the cause, then synchronise it"
-			p.command = "bcm sync run " + word(n.Name)
-			p.action = post("Synchronise", access.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
+			p.nextStep = "Fix the cause, then synchronise it"
+			p.command = "bcm sync run " + shellQuote(n.Name)
+			p.action = postAction("Synchronise", access.UsersWrite, "/v1/sync", map[string]any{"nodes": []string{n.ID}})
 			a.add(p)
 		case len(s.Sync.Drift) > 0:
 			p.severity = warning
@@ -42,16 +42,16 @@ func (a *collector) ofServers() {
 			p.since = s.Sync.At
 			p.harm = fmt.Sprintf("%s differs from the cluster in %s", n.Name, fsm.Plural(len(s.Sync.Drift), "object"))
 			p.cause = "The server was changed directly"
-			p.next = "Decide which side is right"
+			p.nextStep = "Decide which side is right"
 			p.command = "bcm sync conflicts"
 			a.add(p)
 		}
 	}
 }
 
-// ofConflicts reports objects that servers have with different properties, so that a person must
-// decide. [collector.ofServers] reports the drift of managed servers.
-func (a *collector) ofConflicts() {
+// checkConflicts reports objects that servers have with different properties, so that a person must
+// decide. [collector.checkServerSync] reports the drift of managed servers.
+func (a *collector) checkConflicts() {
 	v := a.View
 	type object struct {
 		kind fsm.RemoteKind
@@ -86,24 +86,24 @@ func (a *collector) ofConflicts() {
 			kind:     "sync_conflict",
 			impact:   Other,
 			object:   naming.ObjectOf(string(c.Kind)+"s", c.Name, c.Name),
-			harm:     fmt.Sprintf("%s %s differs between %s", firstUpper(kind), c.Name, listed(sides)),
-			cause:    differs(c.Fields),
-			next:     "Decide which one is right",
-			command:  fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, word(c.Name)),
+			harm:     fmt.Sprintf("%s %s differs between %s", capitalise(kind), c.Name, joinNames(sides)),
+			cause:    describeDifferences(c.Fields),
+			nextStep: "Decide which one is right",
+			command:  fmt.Sprintf("bcm sync resolve %s %s --take cluster", c.Kind, shellQuote(c.Name)),
 		})
 	}
 }
 
-// differs says in which properties an object differs.
-func differs(fields []string) string {
+// describeDifferences says in which properties an object differs.
+func describeDifferences(fields []string) string {
 	if slices.Contains(fields, "exists") {
 		return "It exists only on one side"
 	}
 	return "Different: " + strings.Join(fields, ", ")
 }
 
-// ofEntrances reports ports that are closed to the clients of a server.
-func (a *collector) ofEntrances(s *sesamstate.SesamServer, node naming.Object) {
+// checkEntrances reports ports that are closed to the clients of a server.
+func (a *collector) checkEntrances(s *sesamstate.SesamServer, node naming.Object) {
 	for _, w := range proxy.Ways(a.View, s) {
 		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
 			what := "The name " + s.SNI
@@ -118,16 +118,16 @@ func (a *collector) ofEntrances(s *sesamstate.SesamServer, node naming.Object) {
 				object:   node,
 				harm:     fmt.Sprintf("Clients of %s can't connect to it through %s", node.Name, manager),
 				cause:    what + " is not open there: " + w.Closed[manager],
-				next:     "Fix the cause, or change the entrance",
-				command:  "bcm node entrances " + word(node.Name),
+				nextStep: "Fix the cause, or change the entrance",
+				command:  "bcm node entrances " + shellQuote(node.Name),
 			})
 		}
 	}
 }
 
-// ofServerTasks reports tasks of SEP sesam servers whose last backup failed, or ended in a state
+// checkServerTasks reports tasks of SEP sesam servers whose last backup failed, or ended in a state
 // that isn't known as a success.
-func (a *collector) ofServerTasks() {
+func (a *collector) checkServerTasks() {
 	v := a.View
 	for m := range v.RemoteObjects.By("kind", string(fsm.ServerTask)) {
 		status := fsm.Status(m.State)
@@ -146,9 +146,9 @@ func (a *collector) ofServerTasks() {
 			object:   naming.ObjectOf(v.Tasks.Name(), m.ID, m.Name),
 			harm:     fmt.Sprintf("The newest data of task %s on %s is not backed up", m.Name, server),
 			cause:    "Its last backup failed",
-			next:     "Look for the cause on the SEP sesam server, then start the task again",
-			command:  fmt.Sprintf("bcm node start %s %s", word(server), word(m.Name)),
-			action: post("Run task", access.BackupsRun, "/v1/nodes/"+m.Server+"/start",
+			nextStep: "Look for the cause on the SEP sesam server, then start the task again",
+			command:  fmt.Sprintf("bcm node start %s %s", shellQuote(server), shellQuote(m.Name)),
+			action: postAction("Run task", access.BackupsRun, "/v1/nodes/"+m.Server+"/start",
 				map[string]any{"task": m.Name}),
 		}
 

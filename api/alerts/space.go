@@ -15,8 +15,8 @@ import (
 	"bcm/fsm/placement"
 )
 
-// ofKept reports old copies that take space on a storage until a user releases them.
-func (a *collector) ofKept(n *grid.Node, node naming.Object, old []copies.OldCopies) {
+// checkOldCopies reports old copies that take space on a storage until a user releases them.
+func (a *collector) checkOldCopies(n *grid.Node, node naming.Object, old []copies.OldCopies) {
 	var bytes int64
 	var reasons []string
 	for _, o := range old {
@@ -37,34 +37,34 @@ func (a *collector) ofKept(n *grid.Node, node naming.Object, old []copies.OldCop
 		object:   node,
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
 			n.Name, bytesize.Format(bytes)),
-		cause:   "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		next:    "Verify these repositories, then delete the old copies",
-		command: "bcm node reclaim " + word(n.Name),
+		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
+		nextStep: "Verify these repositories, then delete the old copies",
+		command:  "bcm node reclaim " + shellQuote(n.Name),
 	})
 }
 
-// comingBack says how much space old copies will free, and when. Each sentence begins with the
-// full stop of the one before.
-func (a *collector) comingBack(old []copies.OldCopies) string {
+// describeReclaimableSpace says how much space old copies will free, and when. Each sentence begins
+// with the full stop of the one before.
+func (a *collector) describeReclaimableSpace(old []copies.OldCopies) string {
 	var text strings.Builder
 	for _, o := range old {
 		fmt.Fprintf(&text, ". %s of data that has moved away ", bytesize.Format(o.Bytes))
 
 		switch o.State {
 		case copies.Scheduled:
-			text.WriteString("will be freed by " + a.at(fsm.At(*o.FreedAt)))
+			text.WriteString("will be freed by " + a.formatTime(fsm.At(*o.FreedAt)))
 		case copies.Waiting:
 			text.WriteString("can't be freed yet, because " + o.Reason)
 		default:
-			text.WriteString("can be freed with bcm node reclaim " + word(o.Storage))
+			text.WriteString("can be freed with bcm node reclaim " + shellQuote(o.Storage))
 		}
 	}
 
 	return text.String()
 }
 
-// ofEmptied reports a repository whose data is not where a restored state expects it.
-func (a *collector) ofEmptied(r *catalog.Repository, repository naming.Object) {
+// checkMovedData reports a repository whose data is not where a restored state expects it.
+func (a *collector) checkMovedData(r *catalog.Repository, repository naming.Object) {
 	if !placement.Emptied(a.View, r) {
 		return
 	}
@@ -82,21 +82,21 @@ func (a *collector) ofEmptied(r *catalog.Repository, repository naming.Object) {
 		kind:     "data_moved",
 		impact:   AtRisk,
 		object:   repository,
-		harm:     "The data of " + listed(a.clientsOf(r)) + " can't be backed up or restored",
+		harm:     "The data of " + joinNames(a.clientsOf(r)) + " can't be backed up or restored",
 		cause:    "The cluster's state was restored from before the data moved away from " + primary,
-		next:     next,
+		nextStep: next,
 	})
 }
 
-// ofQuota reports a repository whose quota is or will soon be used up.
-func (a *collector) ofQuota(r *catalog.Repository, repository naming.Object) {
+// checkQuota reports a repository whose quota is or will soon be used up.
+func (a *collector) checkQuota(r *catalog.Repository, repository naming.Object) {
 	if r.Quota == 0 {
 		return
 	}
 
 	used := copies.Used(a.View, r)
 	days := copies.QuotaFullIn(a.View, r)
-	clients := listed(a.clientsOf(r))
+	clients := joinNames(a.clientsOf(r))
 	p := problem{
 		severity: warning,
 		kind:     "quota_nearly_full",
@@ -110,15 +110,15 @@ func (a *collector) ofQuota(r *catalog.Repository, repository naming.Object) {
 	case copies.QuotaFull(a.View, r):
 		p.kind = "quota_full"
 		p.harm = "New backups of " + clients + " don't fit into the quota"
-	case days != nil && *days < fillsUp:
+	case days != nil && *days < fullWarningDays:
 		p.harm = fmt.Sprintf("The backups of %s will reach the quota in %s", clients, fsm.Plural(*days, "day"))
-	case float64(r.Quota-used) < nearlyFull*float64(r.Quota):
+	case float64(r.Quota-used) < minFreeShare*float64(r.Quota):
 		p.harm = "The backups of " + clients + " will soon reach the quota"
 	default:
 		return
 	}
 
-	a.raiseQuota(&p, r)
+	a.adviseRaisingQuota(&p, r)
 	a.add(p)
 }
 
@@ -141,10 +141,10 @@ func (a *collector) blockingQuota(b *catalog.Backup) *catalog.Repository {
 	return r
 }
 
-// raiseQuota makes a quota of twice the size the next step of a problem.
-func (a *collector) raiseQuota(p *problem, r *catalog.Repository) {
-	p.next = "Raise the quota"
-	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", word(r.Name))
+// adviseRaisingQuota makes a quota of twice the size the next step of a problem.
+func (a *collector) adviseRaisingQuota(p *problem, r *catalog.Repository) {
+	p.nextStep = "Raise the quota"
+	p.command = fmt.Sprintf("bcm repository update %s --quota SIZE", shellQuote(r.Name))
 	p.action = &Action{
 		Label:  "Raise the quota",
 		Method: http.MethodPatch,

@@ -25,10 +25,10 @@ func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 			impact:   AtRisk,
 			since:    s.Copy.At,
 			harm:     "A recovery after the loss of all managers would lack recent changes",
-			cause:    because("The cluster's state was not copied in time", s.Copying.Error),
-			next:     "Check that the storages are online, then copy the state",
+			cause:    withReason("The cluster's state was not copied in time", s.Copying.Error),
+			nextStep: "Check that the storages are online, then copy the state",
 			command:  "bcm operator state-copies copy",
-			action:   stateCopies("Copy state", "copy"),
+			action:   stateCopiesAction("Copy state", "copy"),
 		})
 	} else if s.Copying.Error != "" {
 		a.add(problem{
@@ -37,10 +37,10 @@ func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 			impact:   AtRisk,
 			since:    s.Copy.At,
 			harm:     "A recovery after the loss of all managers depends on fewer copies",
-			cause:    because("Some storages lack the newest copy of the cluster's state", s.Copying.Error),
-			next:     "Check that all storages are online, then copy the state",
+			cause:    withReason("Some storages lack the newest copy of the cluster's state", s.Copying.Error),
+			nextStep: "Check that all storages are online, then copy the state",
 			command:  "bcm operator state-copies copy",
-			action:   stateCopies("Copy state", "copy"),
+			action:   stateCopiesAction("Copy state", "copy"),
 		})
 	}
 
@@ -51,10 +51,10 @@ func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 			impact:   AtRisk,
 			since:    s.Rehearsal.At,
 			harm:     "A recovery after the loss of all managers may fail",
-			cause:    because("The last rehearsal of a recovery failed", s.Trying.Error),
-			next:     "Fix the cause, then rehearse it again",
+			cause:    withReason("The last rehearsal of a recovery failed", s.Trying.Error),
+			nextStep: "Fix the cause, then rehearse it again",
 			command:  "bcm operator state-copies rehearse",
-			action:   stateCopies("Rehearse recovery", "rehearse"),
+			action:   stateCopiesAction("Rehearse recovery", "rehearse"),
 		})
 	} else if late(s.RehearsalLateAt()) {
 		a.add(problem{
@@ -64,35 +64,35 @@ func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 			since:    s.Rehearsed,
 			harm:     "A recovery after the loss of all managers may no longer work",
 			cause:    "It was not rehearsed in time",
-			next:     "Rehearse it",
+			nextStep: "Rehearse it",
 			command:  "bcm operator state-copies rehearse",
-			action:   stateCopies("Rehearse recovery", "rehearse"),
+			action:   stateCopiesAction("Rehearse recovery", "rehearse"),
 		})
 	}
 
 	return a.items
 }
 
-func because(what, why string) string {
+func withReason(what, why string) string {
 	if why == "" {
 		return what
 	}
 	return what + ": " + why
 }
 
-// stateCopies returns the action that requests a copy of the state or a rehearsal.
-func stateCopies(label, what string) *Action {
+// stateCopiesAction returns the action that requests a copy of the state or a rehearsal.
+func stateCopiesAction(label, field string) *Action {
 	return &Action{
 		Label:  label,
 		Method: http.MethodPatch,
 		Path:   "/v1/cluster/state-copies",
-		Body:   map[string]any{what: true},
+		Body:   map[string]any{field: true},
 		Right:  string(access.ClusterWrite),
 	}
 }
 
-// ofStateCopies reports problems that would prevent a recovery after the loss of all managers.
-func (a *collector) ofStateCopies(cluster naming.Object) {
+// checkStateCopies reports problems that would prevent a recovery after the loss of all managers.
+func (a *collector) checkStateCopies(cluster naming.Object) {
 	s := a.View.StateCopies()
 	if s.Key == nil && a.View.Version() >= 2 {
 		a.add(problem{
@@ -102,7 +102,7 @@ func (a *collector) ofStateCopies(cluster naming.Object) {
 			object:   cluster,
 			harm:     "If all managers are lost, the cluster can't be recovered from its storages",
 			cause:    "Its state is not copied there, because no passphrase is set",
-			next:     "Set a passphrase",
+			nextStep: "Set a passphrase",
 			command:  "bcm operator state-copies set",
 		})
 	}

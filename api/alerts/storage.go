@@ -14,19 +14,19 @@ import (
 
 // Thresholds for alerts about storages. They match the alert rules for Prometheus.
 const (
-	nearlyFull  = 0.1 // free share of a storage
-	fillsUp     = 14  // days until a storage is full
-	fillsUpSoon = 3   // days
+	minFreeShare     = 0.1 // free share of a storage
+	fullWarningDays  = 14  // days until a storage is full
+	fullCriticalDays = 3   // days
 )
 
-// makeRoom is the next step for a full storage.
-const makeRoom = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
+// freeSpaceAdvice is the next step for a full storage.
+const freeSpaceAdvice = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
 	"but only after storage.keep_deleted, three days by default"
 
-// ofStorage reports a storage that is or will soon be full, or that has lost data.
-func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
+// checkStorage reports a storage that is or will soon be full, or that has lost data.
+func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 	c, old := n.Capacity, copies.OldOn(a.View, n.ID)
-	a.ofKept(n, node, old)
+	a.checkOldCopies(n, node, old)
 
 	p := problem{
 		severity: warning,
@@ -34,49 +34,49 @@ func (a *collector) ofStorage(n *grid.Node, node naming.Object) {
 		object:   node,
 	}
 
-	if c.Total > 0 && float64(c.Free) < nearlyFull*float64(c.Total) {
+	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
-		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.comingBack(old)
-		p.next = makeRoom
+		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.describeReclaimableSpace(old)
+		p.nextStep = freeSpaceAdvice
 		a.add(p)
 	}
 
 	days, ok := c.FullIn()
-	if ok && days < fillsUp {
-		if days < fillsUpSoon {
+	if ok && days < fullWarningDays {
+		if days < fullCriticalDays {
 			p.severity = critical
 		}
 
 		p.kind = "storage_fills_up"
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
-		p.cause = "Its disk fills up at the current rate" + a.comingBack(old)
-		p.next = makeRoom
+		p.cause = "Its disk fills up at the current rate" + a.describeReclaimableSpace(old)
+		p.nextStep = freeSpaceAdvice
 		a.add(p)
 	}
 
-	if left := c.InodesLeft(); left < nearlyFull {
+	if left := c.InodesLeft(); left < minFreeShare {
 		p.severity = warning
-		if left < nearlyFull/10 {
+		if left < minFreeShare/10 {
 			p.severity = critical
 		}
 
 		p.kind = "storage_inodes_low"
 		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
-		p.next = "Delete small files on its disk, or move the storage to a file system with more " +
+		p.nextStep = "Delete small files on its disk, or move the storage to a file system with more " +
 			"inodes. See how many are free"
 		p.command = "df -i"
 		a.add(p)
 	}
 
 	if c.Lost > 0 {
-		a.ofLost(n, node)
+		a.reportLostBlobs(n, node)
 	}
 }
 
-// ofLost reports damaged or missing blobs of a storage.
-func (a *collector) ofLost(n *grid.Node, node naming.Object) {
+// reportLostBlobs reports damaged or missing blobs of a storage.
+func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
 	p := problem{
 		severity: critical,
 		kind:     "storage_damaged",
@@ -85,38 +85,38 @@ func (a *collector) ofLost(n *grid.Node, node naming.Object) {
 		harm: fmt.Sprintf("%s has %s, so some backups may not be restorable",
 			n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
 		cause: "Its disk has lost or changed them",
-		next: "Check the disk. Blobs that another storage has are repaired automatically. " +
+		nextStep: "Check the disk. Blobs that another storage has are repaired automatically. " +
 			"Find the affected backups",
 		command: "bcm repository verify REPOSITORY",
 	}
 
-	var hit []*catalog.Repository
-	for h := range a.View.RepositoryCopies.By("storage", n.ID) {
-		r, ok := a.View.Repositories.Get(h.Repository)
-		if ok && h.Lost > 0 && a.Sees(r) {
-			hit = append(hit, r)
+	var affected []*catalog.Repository
+	for replica := range a.View.RepositoryCopies.By("storage", n.ID) {
+		r, ok := a.View.Repositories.Get(replica.Repository)
+		if ok && replica.Lost > 0 && a.Sees(r) {
+			affected = append(affected, r)
 		}
 	}
 
-	if len(hit) > 0 && a.Access.May(access.DataRead) {
+	if len(affected) > 0 && a.Access.May(access.DataRead) {
 		var names []string
-		for _, r := range hit {
+		for _, r := range affected {
 			names = append(names, r.Name)
 		}
 
 		slices.Sort(names)
-		p.cause += ". They belong to repository " + listed(names)
+		p.cause += ". They belong to repository " + joinNames(names)
 	}
 
-	if len(hit) == 1 && a.Access.May(access.DataRead) {
-		p.command = "bcm repository verify " + word(hit[0].Name)
-		p.action = verify(hit[0])
+	if len(affected) == 1 && a.Access.May(access.DataRead) {
+		p.command = "bcm repository verify " + shellQuote(affected[0].Name)
+		p.action = verifyAction(affected[0])
 	}
 
 	a.add(p)
 }
 
-// verify returns the action that finds the damaged backups of a repository.
-func verify(r *catalog.Repository) *Action {
-	return post("Find affected backups", access.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
+// verifyAction returns the action that finds the damaged backups of a repository.
+func verifyAction(r *catalog.Repository) *Action {
+	return postAction("Find affected backups", access.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
 }

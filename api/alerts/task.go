@@ -13,12 +13,12 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// settled is how long a client may be without a task, and a task without a schedule, before there
-// is an alert. People need some time to set them up.
-const settled = 24 * time.Hour
+// setupGracePeriod is how long a client may be without a task, and a task without a schedule,
+// before there is an alert. People need some time to set them up.
+const setupGracePeriod = 24 * time.Hour
 
-// ofClients reports clients and tasks whose data is not backed up as it should be.
-func (a *collector) ofClients(last stats.Last) {
+// checkClients reports clients and tasks whose data is not backed up as it should be.
+func (a *collector) checkClients(last stats.Last) {
 	clients := protection.Of(protection.Input{
 		View: a.View,
 		Now:  a.Now,
@@ -27,18 +27,18 @@ func (a *collector) ofClients(last stats.Last) {
 	})
 
 	for _, c := range clients {
-		a.ofClient(&c)
+		a.checkClient(&c)
 		for i := range c.Tasks {
-			a.ofTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])
+			a.checkTask(&c.Tasks[i], last.Backups[c.Tasks[i].Task.ID])
 		}
 	}
 }
 
-// ofClient reports a client whose backups were all deleted, or that no task backs up.
-func (a *collector) ofClient(c *protection.Client) {
+// checkClient reports a client whose backups were all deleted, or that no task backs up.
+func (a *collector) checkClient(c *protection.Client) {
 	p := problem{object: naming.ObjectOf(a.View.Clients.Name(), c.Client.ID, c.Client.Name)}
 	if len(c.Tasks) > 0 {
-		p.action = runTask(c.Tasks[0].Task)
+		p.action = runTaskAction(c.Tasks[0].Task)
 	}
 
 	if deleted := a.View.AllDeleted(c.Client.ID); deleted != 0 {
@@ -47,14 +47,14 @@ func (a *collector) ofClient(c *protection.Client) {
 		p.impact = Lost
 		p.since = deleted
 		p.harm = "Nothing of " + c.Client.Name + " can be restored"
-		p.cause = "All its backups were deleted, the last one at " + a.at(deleted)
-		p.next = "Back it up again, or delete the client"
+		p.cause = "All its backups were deleted, the last one at " + a.formatTime(deleted)
+		p.nextStep = "Back it up again, or delete the client"
 		a.add(p)
 
 		return
 	}
 
-	if len(c.Tasks) > 0 || c.Client.CreatedAt.Add(settled) > fsm.At(a.Now) {
+	if len(c.Tasks) > 0 || c.Client.CreatedAt.Add(setupGracePeriod) > fsm.At(a.Now) {
 		return
 	}
 
@@ -64,25 +64,26 @@ func (a *collector) ofClient(c *protection.Client) {
 	p.since = c.Client.CreatedAt
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
-	p.next = "Create or enable a task for it, or delete the client"
-	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", word(c.Client.Name))
+	p.nextStep = "Create or enable a task for it, or delete the client"
+	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
 	a.add(p)
 }
 
-// ofTask reports what is wrong with the last backup b of a task, which may be nil, and a missing
+// checkTask reports what is wrong with the last backup b of a task, which may be nil, and a missing
 // backup or schedule.
-func (a *collector) ofTask(p *protection.Task, b *catalog.Backup) {
+func (a *collector) checkTask(p *protection.Task, b *catalog.Backup) {
 	t := p.Task
 	task := naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name)
 	if b != nil {
-		a.ofBackup(p, b, task)
+		a.checkLastBackup(p, b, task)
 	}
 
 	switch {
 	case p.TooOldAt != 0 && p.TooOldAt <= fsm.At(a.Now):
-		cause := "A new backup was due by " + a.at(p.TooOldAt)
+		cause := "A new backup was due by " + a.formatTime(p.TooOldAt)
 		for open := range a.View.Backups.By("open", t.ID) {
-			cause += fmt.Sprintf(". One has been %s since %s", open.Status, a.at(max(open.StartedAt, open.CreatedAt)))
+			cause += fmt.Sprintf(". One has been %s since %s",
+				open.Status, a.formatTime(max(open.StartedAt, open.CreatedAt)))
 		}
 
 		a.add(problem{
@@ -91,13 +92,13 @@ func (a *collector) ofTask(p *protection.Task, b *catalog.Backup) {
 			impact:   AtRisk,
 			object:   task,
 			since:    p.BackedUpAt(),
-			harm:     a.unsaved(p),
+			harm:     a.describeBackupGap(p),
 			cause:    cause,
-			next:     "Check its last backups and its nodes, then run it",
-			command:  "bcm task run " + word(t.Name),
-			action:   runTask(t),
+			nextStep: "Check its last backups and its nodes, then run it",
+			command:  "bcm task run " + shellQuote(t.Name),
+			action:   runTaskAction(t),
 		})
-	case p.TooOldAt == 0 && t.CreatedAt.Add(settled) <= fsm.At(a.Now):
+	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= fsm.At(a.Now):
 		cause := "It has no schedule"
 		if s, ok := a.View.Schedules.Get(t.Schedule); ok {
 			cause = "Its schedule " + s.Name + " is paused, disabled or has no more dates"
@@ -110,79 +111,79 @@ func (a *collector) ofTask(p *protection.Task, b *catalog.Backup) {
 			object:   task,
 			harm: fmt.Sprintf("Task %s backs up %s only when somebody starts it",
 				t.Name, naming.Client(a.View, t.Client)),
-			cause:   cause,
-			next:    "Give it a schedule, or a maximum age so that you are warned when its newest backup is too old",
-			command: fmt.Sprintf("bcm task update %s --max-age 2d", word(t.Name)),
+			cause:    cause,
+			nextStep: "Give it a schedule, or a maximum age so that you are warned when its newest backup is too old",
+			command:  fmt.Sprintf("bcm task update %s --max-age 2d", shellQuote(t.Name)),
 		})
 	}
 }
 
-// unsaved says since when a task has not backed up its client.
-func (a *collector) unsaved(p *protection.Task) string {
+// describeBackupGap says since when a task has not backed up its client.
+func (a *collector) describeBackupGap(p *protection.Task) string {
 	client := naming.Client(a.View, p.Task.Client)
 	if p.Newest == nil {
 		return fmt.Sprintf("Task %s has no backup of %s that can be restored", p.Task.Name, client)
 	}
-	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.at(p.Newest.FinishedAt))
+	return fmt.Sprintf("Task %s has not backed up %s since %s", p.Task.Name, client, a.formatTime(p.Newest.FinishedAt))
 }
 
-// ofBackup reports that the last backup of a task failed or is incomplete.
-func (a *collector) ofBackup(p *protection.Task, b *catalog.Backup, task naming.Object) {
+// checkLastBackup reports that the last backup of a task failed or is incomplete.
+func (a *collector) checkLastBackup(p *protection.Task, b *catalog.Backup, task naming.Object) {
 	t := p.Task
-	at := problem{
+	issue := problem{
 		impact:  AtRisk,
 		object:  task,
 		since:   b.FinishedAt,
-		related: object(a.View.Backups.Name(), b.ID, t.Name),
-		command: "bcm task run " + word(t.Name),
-		action:  runTask(t),
+		related: relatedObject(a.View.Backups.Name(), b.ID, t.Name),
+		command: "bcm task run " + shellQuote(t.Name),
+		action:  runTaskAction(t),
 	}
 
 	switch {
 	case b.Status == fsm.Failed:
-		at.severity = critical
-		at.kind = "backup_failed"
-		at.harm = a.unsaved(p)
-		at.cause = because("Its last backup failed at "+a.at(b.FinishedAt), b.Error)
+		issue.severity = critical
+		issue.kind = "backup_failed"
+		issue.harm = a.describeBackupGap(p)
+		issue.cause = withReason("Its last backup failed at "+a.formatTime(b.FinishedAt), b.Error)
 
-		at.next = "Fix the cause, then run the task again"
+		issue.nextStep = "Fix the cause, then run the task again"
 		if r := a.blockingQuota(b); r != nil {
-			a.raiseQuota(&at, r)
+			a.adviseRaisingQuota(&issue, r)
 		}
 
-		a.add(at)
+		a.add(issue)
 	case b.Missing > 0 && b.Status == fsm.Warning:
-		at.severity = warning
-		at.kind = "source_missing"
-		at.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
-		at.cause = firstUpper(b.Error)
-		at.next = "Restore these paths or remove them from the task, then run it again"
-		a.add(at)
+		issue.severity = warning
+		issue.kind = "source_missing"
+		issue.harm = fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(b.Missing, "source path"))
+		issue.cause = capitalise(b.Error)
+		issue.nextStep = "Restore these paths or remove them from the task, then run it again"
+		a.add(issue)
 	}
 
 	if b.Anomaly != "" {
-		at.severity = critical
-		at.kind = "backup_odd"
-		at.harm = "The last backup of task " + t.Name + " may lack most of its data"
-		at.cause = firstUpper(b.Anomaly)
-		at.next = "Check its files. Older backups are kept until you accept it"
-		at.command = "bcm backup accept " + b.ID
-		at.action = nil
-		a.add(at)
+		issue.severity = critical
+		issue.kind = "backup_odd"
+		issue.harm = "The last backup of task " + t.Name + " may lack most of its data"
+		issue.cause = capitalise(b.Anomaly)
+		issue.nextStep = "Check its files. Older backups are kept until you accept it"
+		issue.command = "bcm backup accept " + b.ID
+		issue.action = nil
+		a.add(issue)
 	}
 
-	a.ofUnread(t, b, task)
+	a.checkUnreadFiles(t, b, task)
 }
 
-// ofUnread reports files and folders that the last backup of a task could not read.
-func (a *collector) ofUnread(t *catalog.Task, b *catalog.Backup, task naming.Object) {
+// checkUnreadFiles reports files and folders that the last backup of a task could not read.
+func (a *collector) checkUnreadFiles(t *catalog.Task, b *catalog.Backup, task naming.Object) {
 	if b.Status != fsm.Warning {
 		return
 	}
 
 	list, ok := a.View.WarningLists.Get(b.ID)
 	if !ok || list.Missing <= int64(b.Missing) {
-		return // [collector.ofBackup] reports missing source paths
+		return // [collector.checkLastBackup] reports missing source paths
 	}
 
 	paths := strings.Join(list.Paths, ", ")
@@ -196,17 +197,17 @@ func (a *collector) ofUnread(t *catalog.Task, b *catalog.Backup, task naming.Obj
 		impact:   AtRisk,
 		object:   task,
 		since:    b.FinishedAt,
-		related:  object(a.View.Backups.Name(), b.ID, t.Name),
+		related:  relatedObject(a.View.Backups.Name(), b.ID, t.Name),
 		harm:     fmt.Sprintf("The last backup of task %s left out %s", t.Name, fsm.Plural(list.Missing, "path")),
 		cause:    fmt.Sprintf("The agent on %s could not read: %s", naming.Node(a.View, b.Node), paths),
-		next:     "Give the agent access to them, then run the task again",
-		command:  "bcm task run " + word(t.Name),
-		action:   runTask(t),
+		nextStep: "Give the agent access to them, then run the task again",
+		command:  "bcm task run " + shellQuote(t.Name),
+		action:   runTaskAction(t),
 	})
 }
 
-// ofDrills reports tasks whose last restore drill failed.
-func (a *collector) ofDrills(last stats.Last) {
+// checkDrills reports tasks whose last restore drill failed.
+func (a *collector) checkDrills(last stats.Last) {
 	v := a.View
 	for k, j := range last.Drills {
 		t, ok := v.Tasks.Get(k.ID)
@@ -217,12 +218,12 @@ func (a *collector) ofDrills(last stats.Last) {
 				impact:   AtRisk,
 				object:   naming.ObjectOf(v.Tasks.Name(), t.ID, t.Name),
 				since:    j.FinishedAt,
-				related:  object(v.Backups.Name(), j.Backup, t.Name),
+				related:  relatedObject(v.Backups.Name(), j.Backup, t.Name),
 				harm:     "The backups of task " + t.Name + " may not be restorable",
-				cause:    because("The restore drill at "+a.at(j.FinishedAt)+" failed", j.Error),
-				next:     "Fix the cause, then repeat the drill",
+				cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
+				nextStep: "Fix the cause, then repeat the drill",
 				command:  "bcm backup drill " + j.Backup,
-				action:   post("Repeat drill", access.BackupsRun, "/v1/backups/"+j.Backup+"/drill", nil),
+				action:   postAction("Repeat drill", access.BackupsRun, "/v1/backups/"+j.Backup+"/drill", nil),
 			})
 		}
 	}

@@ -8,16 +8,16 @@ import (
 	"bcm/fsm/placement"
 )
 
-// ofTaskNodes reports problems of tasks with the nodes that run them.
-func (a *collector) ofTaskNodes() {
+// checkTaskNodes reports problems of tasks with the nodes that run them.
+func (a *collector) checkTaskNodes() {
 	for t := range a.View.Tasks.All() {
-		a.ofCleanup(t)
-		a.ofRemovedNodes(t)
+		a.checkPostCommand(t)
+		a.checkRemovedNodes(t)
 	}
 }
 
-// ofCleanup reports that the command after a backup failed the last time.
-func (a *collector) ofCleanup(t *catalog.Task) {
+// checkPostCommand reports that the command after a backup failed the last time.
+func (a *collector) checkPostCommand(t *catalog.Task) {
 	failure := t.CleanupFailure
 	if failure == nil || len(t.Post) == 0 || !a.Sees(t) {
 		return
@@ -30,17 +30,17 @@ func (a *collector) ofCleanup(t *catalog.Task) {
 		impact:   Other,
 		object:   naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		since:    failure.At,
-		related:  object(a.View.Backups.Name(), failure.Backup, t.Name),
+		related:  relatedObject(a.View.Backups.Name(), failure.Backup, t.Name),
 		harm:     fmt.Sprintf("Task %s did not clean up on %s, so a service may still be stopped", t.Name, node),
-		cause:    firstUpper(failure.Error),
-		next:     "Check the machine and fix the cause, then run the task again",
-		command:  "bcm task run " + word(t.Name),
-		action:   runTask(t),
+		cause:    capitalise(failure.Error),
+		nextStep: "Check the machine and fix the cause, then run the task again",
+		command:  "bcm task run " + shellQuote(t.Name),
+		action:   runTaskAction(t),
 	})
 }
 
-// ofRemovedNodes reports a task that may only run on nodes that were removed.
-func (a *collector) ofRemovedNodes(t *catalog.Task) {
+// checkRemovedNodes reports a task that may only run on nodes that were removed.
+func (a *collector) checkRemovedNodes(t *catalog.Task) {
 	why := placement.RemovedNodes(a.View, t)
 	if why == "" || !t.Enabled || !a.Sees(t) {
 		return
@@ -52,8 +52,8 @@ func (a *collector) ofRemovedNodes(t *catalog.Task) {
 		impact:   AtRisk,
 		object:   naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name),
 		harm:     fmt.Sprintf("Task %s can't back up %s any more", t.Name, naming.Client(a.View, t.Client)),
-		cause:    firstUpper(why),
-		next:     "Choose another backup manager for it",
-		command:  fmt.Sprintf("bcm task update %s --node NAME", word(t.Name)),
+		cause:    capitalise(why),
+		nextStep: "Choose another backup manager for it",
+		command:  fmt.Sprintf("bcm task update %s --node NAME", shellQuote(t.Name)),
 	})
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// silent returns a logger for HTTP servers whose errors belong to the test.
-func silent() *log.Logger { return log.New(io.Discard, "", 0) }
+// discardLogger returns a logger for HTTP servers whose errors belong to the test.
+func discardLogger() *log.Logger { return log.New(io.Discard, "", 0) }
 
 // Recorder is a response recorder that supports deadlines and records them.
 type Recorder struct {

@@ -52,12 +52,12 @@ func (s *Servers) Plain(fsm.ServerAccess) http.RoundTripper { return s.transport
 // Account returns a transport that adds the session "of the account".
 func (s *Servers) Account(to fsm.ServerAccess) http.RoundTripper {
 	s.Accounts = append(s.Accounts, to)
-	return inSession{s.transport()}
+	return sessionTransport{s.transport()}
 }
 
-type inSession struct{ http.RoundTripper }
+type sessionTransport struct{ http.RoundTripper }
 
-func (s inSession) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s sessionTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("X-SEP-Session", "of the account")
 	return s.RoundTripper.RoundTrip(r)
@@ -68,7 +68,7 @@ func (s inSession) RoundTrip(r *http.Request) (*http.Response, error) {
 func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler http.HandlerFunc) *httptest.Server {
 	t.Helper()
 	server := testenv.UnstartedServer(t, handler)
-	server.Config.ErrorLog = silent()
+	server.Config.ErrorLog = discardLogger()
 	server.StartTLS()
 	t.Cleanup(server.Close)
 
@@ -90,7 +90,7 @@ func Front(t testing.TB, s *http.Server) (*httptest.Server, *http.Client) {
 	t.Helper()
 	front := httptest.NewUnstartedServer(nil)
 	front.Config = s
-	front.Config.ErrorLog = silent()
+	front.Config.ErrorLog = discardLogger()
 	front.StartTLS()
 	t.Cleanup(front.Close)
 	client := front.Client()

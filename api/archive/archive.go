@@ -31,10 +31,10 @@ type Writer struct{ packer packer }
 // New returns a writer for one of the formats in [Types].
 func New(format string, to io.Writer) *Writer {
 	if format == "zip" {
-		return &Writer{&zipped{zip.NewWriter(to)}}
+		return &Writer{&zipPacker{zip.NewWriter(to)}}
 	}
 	packed := gzip.NewWriter(to)
-	return &Writer{&tarred{tar.NewWriter(packed), packed}}
+	return &Writer{&tarPacker{tar.NewWriter(packed), packed}}
 }
 
 // Close writes the end of the archive. Without it, the archive is incomplete.
@@ -95,13 +95,13 @@ func copyAll(to io.Writer, f backend.File, content io.Reader) error {
 	return err
 }
 
-// tarred is a tar archive, compressed with gzip.
-type tarred struct {
+// tarPacker is a tar archive, compressed with gzip.
+type tarPacker struct {
 	*tar.Writer
-	packed *gzip.Writer
+	compressor *gzip.Writer
 }
 
-func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
+func (t *tarPacker) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
 	h := &tar.Header{
 		Name:    name,
 		ModTime: f.ModifiedAt,
@@ -114,6 +114,7 @@ func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.R
 		0o2000: fs.ModeSetgid,
 		0o4000: fs.ModeSetuid,
 	}
+
 	for bit, special := range specialBits {
 		if mode&special != 0 {
 			h.Mode |= bit
@@ -141,7 +142,7 @@ func (t *tarred) add(name string, f backend.File, mode fs.FileMode, content io.R
 	return copyAll(t, f, content)
 }
 
-func (t *tarred) Close() error { return errors.Join(t.Writer.Close(), t.packed.Close()) }
+func (t *tarPacker) Close() error { return errors.Join(t.Writer.Close(), t.compressor.Close()) }
 
 // zipDate returns the nearest date that a zip file can hold.
 func zipDate(at time.Time) time.Time {
@@ -157,10 +158,10 @@ func zipDate(at time.Time) time.Time {
 	return at
 }
 
-// zipped is a zip archive. The format can't store owners.
-type zipped struct{ *zip.Writer }
+// zipPacker is a zip archive. The format can't store owners.
+type zipPacker struct{ *zip.Writer }
 
-func (z *zipped) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
+func (z *zipPacker) add(name string, f backend.File, mode fs.FileMode, content io.Reader) error {
 	h := &zip.FileHeader{
 		Name:     name,
 		Modified: zipDate(f.ModifiedAt),

@@ -5,7 +5,7 @@
 // document that managers serve. The hand-written part adds failover between managers, the
 // token, trust in the cluster's CA, and errors that wrap the original [fsm.Error].
 //
-// [Door] is for nodes, which authenticate with certificates. [Join] obtains the first
+// [AgentClient] is for nodes, which authenticate with certificates. [Join] obtains the first
 // certificate of a node.
 //
 // The program itself prints openapi.json (make gen). A test checks that this file and the

@@ -58,24 +58,24 @@ func (r *Refusal) Unwrap() error { return r.Err }
 var ErrNoAddress = errors.New("no usable address of a manager")
 
 const (
-	answerTimeout = 30 * time.Second
-	dialTimeout   = 3 * time.Second
-	maxProblem    = 1 << 20
-	requestHeader = "Bcm-Request-Id"
+	answerTimeout  = 30 * time.Second
+	dialTimeout    = 3 * time.Second
+	maxProblemSize = 1 << 20
+	requestHeader  = "Bcm-Request-Id"
 )
 
 // New returns a client of a grid. It does not connect yet.
 func New(c Config) (*Grid, error) {
 	r := &sender{token: c.Token}
 	for _, a := range c.Addresses {
-		u, err := baseOf(a)
+		u, err := parseAddress(a)
 		if err != nil {
 			return nil, err
 		}
-		r.to = append(r.to, u)
+		r.managers = append(r.managers, u)
 	}
 
-	if len(r.to) == 0 {
+	if len(r.managers) == 0 {
 		return nil, ErrNoAddress
 	}
 
@@ -114,7 +114,7 @@ func New(c Config) (*Grid, error) {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 
-	raw, err := NewClientWithResponses(r.to[0].String(), WithHTTPClient(r))
+	raw, err := NewClientWithResponses(r.managers[0].String(), WithHTTPClient(r))
 	if err != nil {
 		return nil, err
 	}
@@ -122,8 +122,8 @@ func New(c Config) (*Grid, error) {
 	return &Grid{raw, r}, nil
 }
 
-// baseOf parses the address of a manager.
-func baseOf(address string) (*url.URL, error) {
+// parseAddress parses the address of a manager.
+func parseAddress(address string) (*url.URL, error) {
 	address = strings.TrimSpace(address)
 	if address != "" && !strings.Contains(address, "://") {
 		address = "https://" + address
@@ -178,12 +178,12 @@ func (g *Grid) call(
 	body any,
 	headers http.Header,
 ) (*http.Response, error) {
-	reader, media, err := content(body)
+	reader, media, err := encodeBody(body)
 	if err != nil {
 		return nil, err
 	}
 
-	u := *g.sender.to[0]
+	u := *g.sender.managers[0]
 	target, err := u.Parse(path)
 	if err != nil {
 		return nil, err
@@ -225,7 +225,7 @@ func (g *Grid) Ask(ctx context.Context, method, path string, in, out any) error 
 	return json.NewDecoder(resp.Body).Decode(out)
 }
 
-func content(body any) (r io.Reader, media string, err error) {
+func encodeBody(body any) (r io.Reader, media string, err error) {
 	switch body := body.(type) {
 	case nil:
 		return nil, "", nil
@@ -239,10 +239,10 @@ func content(body any) (r io.Reader, media string, err error) {
 
 // sender sends requests to any manager that answers.
 type sender struct {
-	to    []*url.URL
-	token string
-	http  *http.Client
-	first atomic.Uint32 // index of the manager that answered last
+	managers  []*url.URL
+	token     string
+	http      *http.Client
+	preferred atomic.Uint32 // index of the manager that answered last
 }
 
 // Do tries the managers one after the other until one answers. All attempts of a change have
@@ -256,10 +256,10 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 	}
 
 	var errs []error
-	first := r.first.Load()
-	for i := range r.to {
-		at := (int(first) + i) % len(r.to)
-		try, err := r.aimed(req, at, i > 0)
+	first := r.preferred.Load()
+	for i := range r.managers {
+		at := (int(first) + i) % len(r.managers)
+		try, err := r.requestFor(req, at, i > 0)
 		if err != nil {
 			return nil, errors.Join(append(errs, err)...)
 		}
@@ -270,12 +270,12 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 		}
 
 		if err == nil {
-			r.first.Store(uint32(at))
+			r.preferred.Store(uint32(at))
 			return resp, nil
 		}
 
 		repeatable := req.Body == nil || req.GetBody != nil
-		if req.Context().Err() != nil || !elsewhere(err) || !repeatable {
+		if req.Context().Err() != nil || !shouldFailOver(err) || !repeatable {
 			return nil, err
 		}
 
@@ -289,11 +289,11 @@ func (r *sender) Do(req *http.Request) (*http.Response, error) {
 	return nil, errors.Join(errs...)
 }
 
-// aimed returns a copy of the request for one manager.
-func (r *sender) aimed(req *http.Request, at int, again bool) (*http.Request, error) {
+// requestFor returns a copy of the request for one manager.
+func (r *sender) requestFor(req *http.Request, at int, again bool) (*http.Request, error) {
 	try := req.Clone(req.Context())
-	try.URL.Scheme = r.to[at].Scheme
-	try.URL.Host = r.to[at].Host
+	try.URL.Scheme = r.managers[at].Scheme
+	try.URL.Host = r.managers[at].Host
 	try.Host = ""
 	if again && req.GetBody != nil {
 		body, err := req.GetBody()
@@ -306,9 +306,9 @@ func (r *sender) aimed(req *http.Request, at int, again bool) (*http.Request, er
 	return try, nil
 }
 
-// elsewhere reports whether another manager should be tried, because this one could not be
+// shouldFailOver reports whether another manager should be tried, because this one could not be
 // reached or could not decide.
-func elsewhere(err error) bool {
+func shouldFailOver(err error) bool {
 	if r, ok := errors.AsType[*Refusal](err); ok {
 		return r.Err.Code.NotDone()
 	}
@@ -329,7 +329,7 @@ func refusalOf(resp *http.Response) error {
 		Errors    []fsm.FieldError `json:"errors"`
 	}
 
-	data, err := io.ReadAll(io.LimitReader(resp.Body, maxProblem))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxProblemSize))
 	if err != nil {
 		return err
 	}

@@ -147,6 +147,7 @@ func TestRetriesShareRequestID(t *testing.T) {
 	if _, err := g.Call(t.Context(), http.MethodPost, "/v1/backups", nil, map[string]string{"task": "t1"}); err == nil {
 		t.Fatal("no manager answered, but the call succeeded")
 	}
+
 	a := <-ids
 	b := <-ids
 	c := <-ids
@@ -195,7 +196,7 @@ func TestAddresses(t *testing.T) {
 		"https://x?y":              "",
 		"https://a b":              "",
 	} {
-		u, err := baseOf(address)
+		u, err := parseAddress(address)
 		if err == nil {
 			if got := u.String(); got != want {
 				t.Errorf("%q is parsed as %q", address, got)

@@ -21,9 +21,9 @@ import (
 
 // Timeouts and pauses of Join.
 const (
-	joinCall  = 20 * time.Second
-	joinFirst = 500 * time.Millisecond // pause after the first failed round
-	joinMost  = 15 * time.Second
+	joinTimeout    = 20 * time.Second
+	firstJoinPause = 500 * time.Millisecond // pause after the first failed round
+	maxJoinPause   = 15 * time.Second
 )
 
 // Admission is the result of a successful join.
@@ -32,20 +32,20 @@ type Admission struct {
 	Cluster     string
 	Certificate []byte // of the node, PEM
 	CA          []byte // of the cluster, PEM
-	Managers    []Introduced
+	Managers    []ManagerAddress
 	GossipKey   []byte
 	ClusterKey  []byte // for managers only: encrypts secrets in the state
 }
 
-// Introduced is a manager in the answer to a join, with its addresses as host:port.
-type Introduced struct {
+// ManagerAddress is a manager in the answer to a join, with its addresses as host:port.
+type ManagerAddress struct {
 	ID     string `json:"id"`
 	API    string `json:"api"`
 	Member string `json:"member"`
 	Gossip string `json:"gossip"`
 }
 
-// Peers returns the managers in the form that [NewDoor] takes.
+// Peers returns the managers in the form that [NewAgentClient] takes.
 func (a Admission) Peers() []fsm.Peer {
 	var peers []fsm.Peer
 	for _, m := range a.Managers {
@@ -57,30 +57,30 @@ func (a Admission) Peers() []fsm.Peer {
 	return peers
 }
 
-// ErrJoinWords is wrapped by errors about invalid join arguments.
-var ErrJoinWords = errors.New("cannot join with that")
+// ErrInvalidJoinArgument is wrapped by errors about invalid join arguments.
+var ErrInvalidJoinArgument = errors.New("cannot join with that")
 
-// SplitJoin separates a join token from manager addresses, in any order. It accepts at most
-// one token; token is nil if there is none. Errors wrap [ErrJoinWords] and never contain a
+// SplitJoin separates a join token from manager addresses, in any order. It accepts at most one
+// token; token is nil if there is none. Errors wrap [ErrInvalidJoinArgument] and never contain a
 // token.
-func SplitJoin(words []string) (token *pki.Token, addresses []string, err error) {
-	for _, word := range words {
-		word = strings.TrimSpace(word)
+func SplitJoin(args []string) (token *pki.Token, addresses []string, err error) {
+	for _, arg := range args {
+		arg = strings.TrimSpace(arg)
 		switch {
-		case word == "":
-		case strings.HasPrefix(word, pki.TokenPrefix):
+		case arg == "":
+		case strings.HasPrefix(arg, pki.TokenPrefix):
 			if token != nil {
-				return nil, nil, fmt.Errorf("%w: more than one join token", ErrJoinWords)
+				return nil, nil, fmt.Errorf("%w: more than one join token", ErrInvalidJoinArgument)
 			}
 
-			t, err := pki.ParseToken(word)
+			t, err := pki.ParseToken(arg)
 			if err != nil {
-				return nil, nil, fmt.Errorf("%w: %w", ErrJoinWords, err)
+				return nil, nil, fmt.Errorf("%w: %w", ErrInvalidJoinArgument, err)
 			}
 
 			token = &t
 		default:
-			address, err := joinAddress(word)
+			address, err := joinAddress(arg)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -92,21 +92,22 @@ func SplitJoin(words []string) (token *pki.Token, addresses []string, err error)
 }
 
 // joinAddress parses HOST, HOST:PORT or https://HOST:PORT.
-func joinAddress(word string) (string, error) {
-	word = strings.TrimSuffix(strings.TrimPrefix(word, "https://"), "/")
-	host, port, err := net.SplitHostPort(word)
-	if err == nil && host != "" && !strings.ContainsAny(word, "/@ ") {
+func joinAddress(arg string) (string, error) {
+	arg = strings.TrimSuffix(strings.TrimPrefix(arg, "https://"), "/")
+	host, port, err := net.SplitHostPort(arg)
+	if err == nil && host != "" && !strings.ContainsAny(arg, "/@ ") {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err == nil && n > 0 {
-			return word, nil
+			return arg, nil
 		}
 	}
 
-	bare := strings.Trim(word, "[]")
+	bare := strings.Trim(arg, "[]")
 	ip := net.ParseIP(bare)
 	invalidName := ip == nil && strings.ContainsAny(bare, ":/@ ")
 	if bare == "" || invalidName {
-		return "", fmt.Errorf("%w: %q is neither a join token nor an address such as host:7443", ErrJoinWords, word)
+		return "", fmt.Errorf("%w: %q is neither a join token nor an address such as host:7443",
+			ErrInvalidJoinArgument, arg)
 	}
 
 	return net.JoinHostPort(bare, "7443"), nil
@@ -126,7 +127,7 @@ func Join(
 	node fsm.NewNode,
 	refused func(error),
 ) (Admission, error) {
-	pauses := backoff.New(joinFirst, joinMost)
+	pauses := backoff.New(firstJoinPause, maxJoinPause)
 	for {
 		var errs []error
 		final := len(addresses) > 0
@@ -137,12 +138,12 @@ func Join(
 			}
 
 			errs = append(errs, fmt.Errorf("manager at %s: %w", address, err))
-			final = final && lasting(err)
+			final = final && isPermanent(err)
 		}
 
 		err := errors.Join(errs...)
 		if len(addresses) == 0 {
-			err = fmt.Errorf("%w: no address of a manager", ErrJoinWords)
+			err = fmt.Errorf("%w: no address of a manager", ErrInvalidJoinArgument)
 		}
 		if final || len(addresses) == 0 {
 			return Admission{}, err
@@ -158,8 +159,8 @@ func Join(
 	}
 }
 
-// lasting reports whether the error is permanent, so that a retry at that manager is useless.
-func lasting(err error) bool {
+// isPermanent reports whether the error is permanent, so that a retry at that manager is useless.
+func isPermanent(err error) bool {
 	if errors.Is(err, pki.ErrPin) {
 		return true
 	}
@@ -207,18 +208,18 @@ type joinAddresses struct {
 }
 
 type joinAnswer struct {
-	Node        string       `json:"node"`
-	Cluster     string       `json:"cluster"`
-	Certificate string       `json:"certificate"`
-	CA          string       `json:"ca"`
-	Managers    []Introduced `json:"managers"`
-	GossipKey   []byte       `json:"gossip_key"`
-	ClusterKey  []byte       `json:"cluster_key"`
+	Node        string           `json:"node"`
+	Cluster     string           `json:"cluster"`
+	Certificate string           `json:"certificate"`
+	CA          string           `json:"ca"`
+	Managers    []ManagerAddress `json:"managers"`
+	GossipKey   []byte           `json:"gossip_key"`
+	ClusterKey  []byte           `json:"cluster_key"`
 }
 
 // joinAt sends the join request to one manager.
 func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n fsm.NewNode) (Admission, error) {
-	ctx, cancel := context.WithTimeout(ctx, joinCall)
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 
 	body, err := json.Marshal(joinRequest{
@@ -262,26 +263,26 @@ func joinAt(ctx context.Context, token pki.Token, address string, csr []byte, n 
 	}
 	defer resp.Body.Close()
 
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	response, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if err != nil {
 		return Admission{}, err
 	}
 	if resp.StatusCode >= 300 {
-		return Admission{}, joinRefusal(resp, text)
+		return Admission{}, joinRefusal(resp, response)
 	}
 
-	return admission(text, token.Pin)
+	return decodeAdmission(response, token.Pin)
 }
 
 // joinRefusal returns the error of an error response.
-func joinRefusal(resp *http.Response, text []byte) error {
+func joinRefusal(resp *http.Response, response []byte) error {
 	var p struct {
 		Code   fsm.Code         `json:"code"`
 		Detail string           `json:"detail"`
 		Errors []fsm.FieldError `json:"errors"`
 	}
 
-	err := json.Unmarshal(text, &p)
+	err := json.Unmarshal(response, &p)
 	if err != nil || p.Code == "" {
 		return fmt.Errorf("answered %s", resp.Status)
 	}
@@ -293,19 +294,19 @@ func joinRefusal(resp *http.Response, text []byte) error {
 	}
 }
 
-// admission decodes a manager's answer. It returns an error if the CA in it is not the one
+// decodeAdmission decodes a manager's answer. It returns an error if the CA in it is not the one
 // that the token pins.
-func admission(text []byte, pin string) (Admission, error) {
+func decodeAdmission(response []byte, pin string) (Admission, error) {
 	var a joinAnswer
-	if err := json.Unmarshal(text, &a); err != nil {
+	if err := json.Unmarshal(response, &a); err != nil {
 		return Admission{}, fmt.Errorf("an answer that cannot be read: %w", err)
 	}
 
-	shown, err := pki.Pin([]byte(a.CA))
+	actual, err := pki.Pin([]byte(a.CA))
 	if err != nil {
 		return Admission{}, err
 	}
-	if shown != pin {
+	if actual != pin {
 		return Admission{}, fmt.Errorf("%w: the answer has another one", pki.ErrPin)
 	}
 

@@ -20,8 +20,8 @@ import (
 	"bcm/testenv"
 )
 
-// doorman starts a test server for POST /v1/join with a certificate of the grid.
-func (g *testGrid) doorman(
+// joinServer starts a test server for POST /v1/join with a certificate of the grid.
+func (g *testGrid) joinServer(
 	t *testing.T,
 	kind pki.Kind,
 	answer func(n int64, r joinRequest) (int, any),
@@ -77,7 +77,7 @@ func (g *testGrid) admit(t *testing.T) func(int64, joinRequest) (int, any) {
 			Certificate: string(cert),
 			CA:          string(g.ca.CertPEM()),
 			GossipKey:   []byte("key"),
-			Managers:    []Introduced{{ID: "m1", Member: "m1:7444"}},
+			Managers:    []ManagerAddress{{ID: "m1", Member: "m1:7444"}},
 		}
 	}
 }
@@ -93,7 +93,7 @@ func TestJoin(t *testing.T) {
 		return g.admit(t)(n, r)
 	}
 
-	address, asked := g.doorman(t, pki.Manager, busy)
+	address, asked := g.joinServer(t, pki.Manager, busy)
 	key, csr := pkitest.Request(t)
 	var rounds int
 	managers := []string{testenv.ReserveAddress(t), address}
@@ -126,9 +126,9 @@ func TestJoinRefused(t *testing.T) {
 	used := func(int64, joinRequest) (int, any) {
 		return http.StatusUnauthorized, map[string]string{"code": "unauthorized", "detail": "the token has been used"}
 	}
-	refuses, refusals := g.doorman(t, pki.Manager, used)
-	other, others := foreign.doorman(t, pki.Manager, foreign.admit(t))
-	agent, agents := g.doorman(t, pki.Agent, g.admit(t))
+	refuses, refusals := g.joinServer(t, pki.Manager, used)
+	other, others := foreign.joinServer(t, pki.Manager, foreign.admit(t))
+	agent, agents := g.joinServer(t, pki.Agent, g.admit(t))
 	_, csr := pkitest.Request(t)
 	token := pki.NewToken(false, g.ca.Pin())
 
@@ -175,7 +175,7 @@ func TestSplitJoin(t *testing.T) {
 		{token, token}, {token[:len(token)-3]}, {"http://x/y"}, {"user@host:1"}, {":7443"}, {"host:"}, {"a b"},
 	} {
 		_, _, err := SplitJoin(words)
-		if !errors.Is(err, ErrJoinWords) {
+		if !errors.Is(err, ErrInvalidJoinArgument) {
 			t.Errorf("%q: %v", words, err)
 		} else if strings.Contains(err.Error(), strings.Split(token, "-")[3]) {
 			t.Errorf("the error contains the token's secret: %v", err)

@@ -10,13 +10,13 @@ import (
 // port.
 const renewProtocol = "bcm-renew/1"
 
-// renewal is the path of the renewal call. If one manager refuses it, the others are tried as
+// renewPath is the path of the renewal call. If one manager refuses it, the others are tried as
 // well, because each has its own limit on how late a certificate may be renewed.
-const renewal = "renew"
+const renewPath = "renew"
 
 // Renew requests the node's next certificate. All values are in PEM. A node with an expired
 // certificate can still renew it with the same key, as long as it belongs to the grid.
-func (d *Door) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err error) {
+func (c *AgentClient) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err error) {
 	request := struct {
 		CSR []byte `cbor:"csr"`
 	}{csr}
@@ -25,16 +25,16 @@ func (d *Door) Renew(ctx context.Context, csr []byte) (cert, ca []byte, err erro
 		CA          []byte `cbor:"ca"`
 	}
 
-	by := func(l *line) *http.Client { return l.http }
-	if !d.identity.Valid(time.Now()) {
-		by = func(l *line) *http.Client {
-			once := d.speak(renewProtocol, l.Peer)
-			once.Transport.(*http.Transport).DisableKeepAlives = true
-			return once
+	clientFor := func(conn *managerConn) *http.Client { return conn.http }
+	if !c.identity.Valid(time.Now()) {
+		clientFor = func(conn *managerConn) *http.Client {
+			singleUse := c.newHTTPClient(renewProtocol, conn.Peer)
+			singleUse.Transport.(*http.Transport).DisableKeepAlives = true
+			return singleUse
 		}
 	}
 
-	if err := d.ask(ctx, doorReport, renewal, request, &answer, by); err != nil {
+	if err := c.callWith(ctx, agentReportTimeout, renewPath, request, &answer, clientFor); err != nil {
 		return nil, nil, err
 	}
 

@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"go/ast"
@@ -48,7 +49,7 @@ func TestLostNamesAreReported(t *testing.T) {
 	got := lostNames(before, []string{"client.A.Name int", "client.C int", "client.D"})
 	want := []string{"lost or changed: client.A.Name string", "lost or changed: client.B()"}
 	if !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -144,6 +145,10 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 		})
 	}
 
+	if name == "client" {
+		r.readDeprecated(filepath.Join(r.root, dir, "deprecated.go"))
+	}
+
 	for alias, of := range r.moved {
 		if old, ok := r.old[alias]; ok {
 			r.old[fmt.Sprint(of.X)+"."+of.Sel.Name] = old
@@ -155,6 +160,42 @@ func (r *surfaceReader) parse(name, dir string) []*ast.File {
 	}
 
 	return r.files[name]
+}
+
+// readDeprecated notes the old names of renamed types and variables. Only a true alias, or a
+// variable without a type of its own that is set to the new one, stands for the current
+// declaration.
+func (r *surfaceReader) readDeprecated(path string) {
+	file, err := parser.ParseFile(r.fset, path, nil, parser.SkipObjectResolution)
+	if errors.Is(err, os.ErrNotExist) {
+		return // older releases have no such file
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	note := func(old *ast.Ident, value ast.Expr) {
+		if current, ok := value.(*ast.Ident); ok {
+			r.old["client."+current.Name] = old.Name
+		}
+	}
+
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			return false
+		case *ast.TypeSpec:
+			if n.Assign.IsValid() {
+				note(n.Name, n.Type)
+			}
+		case *ast.ValueSpec:
+			if n.Type == nil && len(n.Values) == 1 {
+				note(n.Names[0], n.Values[0])
+			}
+		}
+
+		return true
+	})
 }
 
 // restoreNames lists renamed types under the names that 9d6f5da exported. Programs that use

@@ -28,19 +28,19 @@ type Copy struct {
 // Of describes the copy of a repository on a storage.
 func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
-	if h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
-		out.AsOf = model.Moment(h.AsOf)
-		out.ScrubbedAt = model.Moment(h.ScrubbedAt)
-		out.Lost = h.Lost
-		out.Differ = h.Differ
+	if replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
+		out.AsOf = model.Moment(replica.AsOf)
+		out.ScrubbedAt = model.Moment(replica.ScrubbedAt)
+		out.Lost = replica.Lost
+		out.Differ = replica.Differ
 
-		out.Extra = h.Extra
-		if h.Error != "" {
-			out.Error = &h.Error
+		out.Extra = replica.Extra
+		if replica.Error != "" {
+			out.Error = &replica.Error
 		}
 	}
 
-	stored := size(v, r.ID, storage)
+	stored := reportedSize(v, r.ID, storage)
 	out.Blobs = stored.Blobs
 	out.Bytes = stored.Bytes
 	out.Deleted = stored.Deleted
@@ -50,13 +50,13 @@ func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 
 // copyState returns the most important state of a copy.
 func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
-	h, known := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	if _, there := v.Nodes.Get(storage); !there {
+	replica, known := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	if _, exists := v.Nodes.Get(storage); !exists {
 		return "gone"
 	}
 
 	switch {
-	case known && h.Lost > 0:
+	case known && replica.Lost > 0:
 		return "damaged"
 	case storage == r.Storages[0]:
 		return "written"
@@ -70,16 +70,16 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 		}
 	}
 
-	if known && h.AsOf != 0 {
+	if known && replica.AsOf != 0 {
 		return "behind"
 	}
 
 	return "empty"
 }
 
-// size returns the figures of a copy as its storage has reported them. Until it does, which older
-// versions never do, they are those of the last job.
-func size(v *fsm.View, repository, storage string) usage.Report {
+// reportedSize returns the figures of a copy as its storage has reported them. Until it does, which
+// older versions never do, they are those of the last job.
+func reportedSize(v *fsm.View, repository, storage string) usage.Report {
 	u := v.UsageOf(repository, storage)
 	c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))
 	if ok && u.Reported == 0 {

@@ -29,7 +29,7 @@ type OldCopies struct {
 	Reason  string     `json:"reason" doc:"Why the data is waiting or kept"`
 }
 
-var whyKept = map[usage.Reason]string{
+var keptReasons = map[usage.Reason]string{
 	usage.Unrecorded:    "the cluster has no record of the move, as after an upgrade or a restore of its state",
 	usage.Restored:      "the cluster's state was restored after the move",
 	usage.AfterLoss:     "it may have data that another storage has lost",
@@ -90,7 +90,7 @@ func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 	}
 
 	if !u.Released(v.Epoch()) {
-		out.State, out.Reason = Kept, whyKept[u.WhyKept(v.Epoch())]
+		out.State, out.Reason = Kept, keptReasons[u.WhyKept(v.Epoch())]
 	} else if why := whyWaiting(v, u); why != "" {
 		out.State, out.Reason = Waiting, why
 	} else {

@@ -6,12 +6,12 @@ import (
 )
 
 // Used returns the bytes of the largest copy of a repository, as they count towards the quota.
-func Used(v *fsm.View, r *catalog.Repository) (most int64) {
+func Used(v *fsm.View, r *catalog.Repository) (largest int64) {
 	for _, storage := range r.Storages {
-		most = max(most, size(v, r.ID, storage).Used())
+		largest = max(largest, reportedSize(v, r.ID, storage).Used())
 	}
 
-	return most
+	return largest
 }
 
 // QuotaFull reports whether the quota of a repository is used up, or was too small for an upload
@@ -20,7 +20,7 @@ func QuotaFull(v *fsm.View, r *catalog.Repository) bool {
 	if r.Quota == 0 || len(r.Storages) == 0 {
 		return false
 	}
-	if size(v, r.ID, r.Storages[0]).Used() >= r.Quota {
+	if reportedSize(v, r.ID, r.Storages[0]).Used() >= r.Quota {
 		return true
 	}
 

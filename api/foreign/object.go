@@ -43,14 +43,14 @@ func Task(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Task {
 		Meta:     m.Meta,
 		Name:     m.Name,
 		Client:   m.Parent,
-		Schedule: nextOf(v, m),
+		Schedule: nextSchedule(v, m),
 		Enabled:  m.Facts.Enabled,
 	}
 }
 
-// nextOf returns the schedule that starts a server's task next. On servers, a task may have
+// nextSchedule returns the schedule that starts a server's task next. On servers, a task may have
 // several schedules.
-func nextOf(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
+func nextSchedule(v *fsm.View, task *sesamstate.RemoteObject) (name string) {
 	if len(task.Schedules) == 1 {
 		return task.Schedules[0]
 	}
@@ -98,7 +98,7 @@ func Repository(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Repository {
 // and for all but the first server that has the user, so that lists show each user once.
 func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
 	_, known := v.Users.Find(m.Name)
-	if known || firstSeen(v, fsm.ServerUser, m) != m.Server {
+	if known || lowestServerID(v, fsm.ServerUser, m) != m.Server {
 		return nil
 	}
 
@@ -115,7 +115,7 @@ func User(v *fsm.View, m *sesamstate.RemoteObject) *access.User {
 // Group converts a group of a server. It leaves out the same ones as [User].
 func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
 	_, known := v.Groups.Find(m.Name)
-	if known || firstSeen(v, fsm.ServerGroup, m) != m.Server {
+	if known || lowestServerID(v, fsm.ServerGroup, m) != m.Server {
 		return nil
 	}
 
@@ -127,8 +127,8 @@ func Group(v *fsm.View, m *sesamstate.RemoteObject) *access.Group {
 	}
 }
 
-// firstSeen returns the lowest id among the servers that have an object of this name.
-func firstSeen(v *fsm.View, kind fsm.RemoteKind, m *sesamstate.RemoteObject) string {
+// lowestServerID returns the lowest id among the servers that have an object of this name.
+func lowestServerID(v *fsm.View, kind fsm.RemoteKind, m *sesamstate.RemoteObject) string {
 	for other := range sesamsync.RemoteObjectsNamed(v.Tables, kind, m.Name) {
 		return other.Server
 	}

@@ -19,7 +19,7 @@ type Filter struct {
 	user   *access.User
 	exempt bool // no access list applies to the user
 
-	index *index // built when it is first needed
+	index *hiddenIndex // built when it is first needed
 }
 
 // For returns the filter for a user.

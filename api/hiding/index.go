@@ -6,28 +6,29 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// index has the objects that are hidden from a user.
-type index struct {
+// hiddenIndex has the objects that are hidden from a user.
+type hiddenIndex struct {
 	lists         []*access.ACL   // that don't include the user
 	agents        map[string]bool // ids of the nodes of hidden clients
 	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
-	names         map[name]bool
+	names         map[objectName]bool
 	longest       int // bytes of the longest name
 }
 
-// name is the name of an object in the table noun. With an empty noun, it stands for any table.
-type name struct{ noun, text string }
+// objectName is the name of an object in the table noun. With an empty noun, it stands for any
+// table.
+type objectName struct{ noun, text string }
 
 // hidden returns the index. Its cost depends on the number of access lists, not on that of objects.
-func (f *Filter) hidden() *index {
+func (f *Filter) hidden() *hiddenIndex {
 	if f.index != nil {
 		return f.index
 	}
 
-	f.index = &index{
+	f.index = &hiddenIndex{
 		agents:        map[string]bool{},
 		removedAgents: map[string]bool{},
-		names:         map[name]bool{},
+		names:         map[objectName]bool{},
 	}
 
 	for list := range f.view.ACLs.All() {
@@ -77,8 +78,8 @@ func (f *Filter) addClient(c *catalog.Client) {
 	}
 }
 
-func (x *index) add(noun, text string) {
-	x.names[name{noun, text}] = true
-	x.names[name{"", text}] = true
+func (x *hiddenIndex) add(noun, text string) {
+	x.names[objectName{noun, text}] = true
+	x.names[objectName{"", text}] = true
 	x.longest = max(x.longest, len(text))
 }

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm"
 )
 
-// reference matches the words with which messages introduce a name: "client " or "clients/".
-var reference = regexp.MustCompile(`\b(client|task|schedule|repositor|node)(?:y | |s/|ies/)`)
+// nounPattern matches the words with which messages introduce a name: "client " or "clients/".
+var nounPattern = regexp.MustCompile(`\b(client|task|schedule|repositor|node)(?:y | |s/|ies/)`)
 
 // Redact replaces "client NAME" by "a hidden client" in a message, and likewise for the other
 // nouns. Names that the user has sent in the request stay. Words without such a noun before them
@@ -23,7 +23,7 @@ func (f *Filter) Redact(message, request string) string {
 
 	var out strings.Builder
 	done := 0
-	for _, at := range reference.FindAllStringSubmatchIndex(message, -1) {
+	for _, at := range nounPattern.FindAllStringSubmatchIndex(message, -1) {
 		singular, plural := nounOf(message[at[2]:at[3]])
 		found := f.hidden().nameAt(plural, message, at[1])
 		if at[0] < done || found == "" || hasWord(strings.ToLower(request), strings.ToLower(found)) {
@@ -79,9 +79,9 @@ func (f *Filter) mentions(text string) bool {
 }
 
 // nameAt returns the longest hidden name that begins at a position of a text, or "".
-func (x *index) nameAt(noun, text string, start int) string {
+func (x *hiddenIndex) nameAt(noun, text string, start int) string {
 	for end := min(len(text), start+x.longest); end > start; end-- {
-		if endsWord(text, end) && x.names[name{noun, text[start:end]}] {
+		if endsWord(text, end) && x.names[objectName{noun, text[start:end]}] {
 			return text[start:end]
 		}
 	}

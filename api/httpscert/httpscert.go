@@ -20,10 +20,10 @@ type Issuer struct{ agentapi.Issuer }
 
 // Host returns the name or address at which clients reach a SEP sesam server or a manager.
 // It removes the final dot of a fully qualified name, which certificates do not have.
-func Host(h sesamstate.CertificateTarget) string {
-	address := h.Node.Addresses.API
-	if h.Server != nil {
-		address = strings.TrimPrefix(h.Server.Address, "https://")
+func Host(target sesamstate.CertificateTarget) string {
+	address := target.Node.Addresses.API
+	if target.Server != nil {
+		address = strings.TrimPrefix(target.Server.Address, "https://")
 	}
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		address = host
@@ -49,7 +49,7 @@ func (i Issuer) Renew(v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 
 func (i Issuer) complete(v *fsm.View, cmd *certcmd.InstallKeyPair) error {
 	if cmd.Certificate.Directory != "" {
-		return i.share(v, &cmd.Certificate)
+		return i.copyACMECertificate(v, &cmd.Certificate)
 	}
 
 	old, ok := v.Certificates.Find(cmd.Renews)
@@ -60,8 +60,8 @@ func (i Issuer) complete(v *fsm.View, cmd *certcmd.InstallKeyPair) error {
 	return i.Next(v, &cmd.Certificate, old)
 }
 
-// share copies the certificate of the external authority for a manager.
-func (i Issuer) share(v *fsm.View, row *grid.Certificate) error {
+// copyACMECertificate copies the certificate of the external authority for a manager.
+func (i Issuer) copyACMECertificate(v *fsm.View, row *grid.Certificate) error {
 	shared := v.ACME().Certificate
 	if shared == nil {
 		return fsm.Errorf(fsm.Conflict, "no external authority has issued a certificate yet")
@@ -89,8 +89,8 @@ func (i Issuer) Next(v *fsm.View, row, old *grid.Certificate) error {
 	if err != nil {
 		return err
 	}
-	if h, err := v.CertificateTarget(row.Node); err == nil {
-		hosts = append([]string{Host(h)}, hosts...)
+	if target, err := v.CertificateTarget(row.Node); err == nil {
+		hosts = append([]string{Host(target)}, hosts...)
 	}
 
 	return i.Issue(v, row, hosts)
@@ -119,9 +119,9 @@ func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error 
 // server must be valid for the server's address. A manager uses an imported certificate only
 // for clients that request one of its host names, and its own certificate for all others.
 // Therefore, the manager's address matters only if the imported certificate has no host name.
-func (i Issuer) Import(row *grid.Certificate, certificate, key string, h sesamstate.CertificateTarget) error {
-	host := Host(h)
-	if h.Server == nil && pki.NamesHost([]byte(certificate)) {
+func (i Issuer) Import(row *grid.Certificate, certificate, key string, target sesamstate.CertificateTarget) error {
+	host := Host(target)
+	if target.Server == nil && pki.NamesHost([]byte(certificate)) {
 		host = ""
 	}
 

@@ -47,7 +47,7 @@ func readCursor(s, sort string, fields int) (*cursor, error) {
 // cursorOf returns the position of a row.
 func (q *Query[T]) cursorOf(row *T) *cursor {
 	c := &cursor{
-		Sort: q.sorting,
+		Sort: q.sortParam,
 		ID:   q.meta(row).ID,
 		Keys: make([][]byte, len(q.sort)),
 	}
@@ -66,14 +66,14 @@ func (q *Query[T]) compare(a, b *cursor) int {
 	for i := range q.sort {
 		descending = q.sort[i].descending
 		if c := bytes.Compare(a.Keys[i], b.Keys[i]); c != 0 {
-			return direct(c, descending)
+			return applyDirection(c, descending)
 		}
 	}
 
-	return direct(cmp.Compare(a.ID, b.ID), descending)
+	return applyDirection(cmp.Compare(a.ID, b.ID), descending)
 }
 
-func direct(c int, descending bool) int {
+func applyDirection(c int, descending bool) int {
 	if descending {
 		return -c
 	}

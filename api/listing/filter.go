@@ -70,20 +70,20 @@ func (f *Filter[T]) read(v *fsm.View, value string) (string, error) {
 }
 
 // Since returns a filter for rows at or after a time.
-func Since[T any](name, says string, at func(*T) fsm.Time) Filter[T] {
+func Since[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
-		Summary: says,
+		Summary: summary,
 		Key:     timeKey(name),
 		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) >= key },
 	}
 }
 
 // Before returns a filter for rows before a time.
-func Before[T any](name, says string, at func(*T) fsm.Time) Filter[T] {
+func Before[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
-		Summary: says,
+		Summary: summary,
 		Key:     timeKey(name),
 		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) < key },
 	}
@@ -100,11 +100,11 @@ func timeKey(name string) func(*fsm.View, string) (string, error) {
 }
 
 // YesNo returns a filter with the values true and false.
-func YesNo[T any](name, says string, is func(*T) bool) Filter[T] {
+func YesNo[T any](name, summary string, predicate func(*T) bool) Filter[T] {
 	return Filter[T]{
 		Name:    name,
-		Summary: says,
+		Summary: summary,
 		Known:   []string{"true", "false"},
-		Has:     func(row *T, key string) bool { return strconv.FormatBool(is(row)) == key },
+		Has:     func(row *T, key string) bool { return strconv.FormatBool(predicate(row)) == key },
 	}
 }

@@ -58,11 +58,11 @@ func (l *Listing[T]) Params() []Param {
 	}
 
 	for _, f := range l.Filters {
-		says := f.Summary
+		summary := f.Summary
 		if len(f.Known) > 0 {
-			says += ": " + strings.Join(f.Known, ", ")
+			summary += ": " + strings.Join(f.Known, ", ")
 		}
-		params = append(params, Param{f.Name, "array", says})
+		params = append(params, Param{f.Name, "array", summary})
 	}
 
 	return params
@@ -80,18 +80,18 @@ func (l *Listing[T]) sortable() []string {
 // Read reads the query parameters of a request. within are conditions that all rows must meet.
 func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T]) (*Query[T], error) {
 	q := &Query[T]{
-		view:    v,
-		table:   l.Table(v),
-		meta:    l.Meta,
-		text:    strings.ToLower(params.Get("q")),
-		sorting: cmp.Or(params.Get("sort"), l.Sort),
+		view:       v,
+		table:      l.Table(v),
+		meta:       l.Meta,
+		searchText: strings.ToLower(params.Get("q")),
+		sortParam:  cmp.Or(params.Get("sort"), l.Sort),
 	}
 
 	var err error
 	if q.conditions, err = l.conditions(v, params, within); err != nil {
 		return nil, err
 	}
-	if q.sort, err = l.sort(q.sorting); err != nil {
+	if q.sort, err = l.sort(q.sortParam); err != nil {
 		return nil, err
 	}
 	if q.limit, err = Limit(params); err != nil {
@@ -99,7 +99,7 @@ func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T])
 	}
 
 	if s := params.Get("next"); s != "" {
-		if q.from, err = readCursor(s, q.sorting, len(q.sort)); err != nil {
+		if q.from, err = readCursor(s, q.sortParam, len(q.sort)); err != nil {
 			return nil, err
 		}
 	}
@@ -107,11 +107,11 @@ func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T])
 	if l.Foreign != nil {
 		q.foreign = slices.Collect(l.Foreign(v))
 	}
-	if q.text != "" && l.Texts != nil {
-		q.texts = l.Texts(v, q.text)
+	if q.searchText != "" && l.Texts != nil {
+		q.matchesRelated = l.Texts(v, q.searchText)
 	}
-	if q.text != "" && l.Found != nil && q.table.Len() > FewRows {
-		q.search(l.Found(v, q.text))
+	if q.searchText != "" && l.Found != nil && q.table.Len() > FewRows {
+		q.search(l.Found(v, q.searchText))
 	}
 
 	return q, nil

@@ -15,18 +15,18 @@ const FewRows = 4096
 
 // Query is one request for a page.
 type Query[T any] struct {
-	view       *fsm.View
-	table      fsm.Table[T]
-	meta       func(*T) *fsm.Meta
-	conditions []Condition[T]
-	text       string // to search for, in lower case
-	texts      func(row *T) bool
-	hits       map[*T]bool // all rows of the table that the search finds; nil if unknown
-	foreign    []*T        // rows that are not in the table
-	sort       []sortField[T]
-	sorting    string // sort as the client wrote it
-	limit      int
-	from       *cursor // nil for the first page
+	view           *fsm.View
+	table          fsm.Table[T]
+	meta           func(*T) *fsm.Meta
+	conditions     []Condition[T]
+	searchText     string // to search for, in lower case
+	matchesRelated func(row *T) bool
+	hits           map[*T]bool // all rows of the table that the search finds; nil if unknown
+	foreign        []*T        // rows that are not in the table
+	sort           []sortField[T]
+	sortParam      string // sort as the client wrote it
+	limit          int
+	from           *cursor // nil for the first page
 }
 
 // sortField is a field to sort by, with its direction.
@@ -45,14 +45,14 @@ func (q *Query[T]) Page() (rows []*T, total int, next string) {
 
 	if sortedByIndex && manyRows {
 		walked := q.walk()
-		rows, total = q.arrange(Chain(slices.Values(walked), q.matchingForeign()))
+		rows, total = q.sortPage(Chain(slices.Values(walked), q.matchingForeign()))
 		if q.from == nil || q.from.Total == 0 {
 			total += q.count(best, count) - len(walked) // walked is only a part of the table
 		} else {
 			total = q.from.Total
 		}
 	} else {
-		rows, total = q.arrange(Chain(q.matchingOwn(best, count), q.matchingForeign()))
+		rows, total = q.sortPage(Chain(q.matchingOwn(best, count), q.matchingForeign()))
 	}
 
 	if len(rows) > q.limit {
@@ -81,11 +81,11 @@ func (q *Query[T]) matches(row *T, foreign bool) bool {
 		return false
 	}
 
-	if q.text == "" || q.table.Matches(row, q.text) {
+	if q.searchText == "" || q.table.Matches(row, q.searchText) {
 		return true
 	}
 
-	return q.texts != nil && q.texts(row)
+	return q.matchesRelated != nil && q.matchesRelated(row)
 }
 
 // narrowest returns the condition whose index leaves the fewest rows, and their number.
@@ -181,6 +181,7 @@ func (q *Query[T]) walk() []*T {
 		if !q.matches(row, false) {
 			continue
 		}
+
 		rows = append(rows, row)
 		if len(rows) > q.limit {
 			break
@@ -194,7 +195,7 @@ func (q *Query[T]) walk() []*T {
 // row.
 func (q *Query[T]) count(best *Condition[T], count int) int {
 	singleIndexKey := len(q.conditions) == 1 && best != nil && len(best.Keys) == 1
-	if q.text == "" && (len(q.conditions) == 0 || singleIndexKey) {
+	if q.searchText == "" && (len(q.conditions) == 0 || singleIndexKey) {
 		return count
 	}
 
@@ -206,8 +207,8 @@ func (q *Query[T]) count(best *Condition[T], count int) int {
 	return n
 }
 
-// arrange sorts rows. It returns those of the page and one more, and the number of all.
-func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
+// sortPage sorts rows. It returns those of the page and one more, and the number of all.
+func (q *Query[T]) sortPage(all iter.Seq[*T]) (rows []*T, total int) {
 	type sortable struct {
 		cursor
 		row *T
@@ -219,13 +220,13 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 		found = found[:min(len(found), q.limit+1)]
 	}
 
-	most := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
+	maxBuffered := 8 * (q.limit + 1) // sorting in parts keeps the memory for a long list small
 	for row := range all {
 		total++
 		s := sortable{*q.cursorOf(row), row}
 		if q.from == nil || q.compare(&s.cursor, q.from) > 0 {
 			found = append(found, s)
-			if len(found) == most {
+			if len(found) == maxBuffered {
 				sort()
 			}
 		}
@@ -239,18 +240,18 @@ func (q *Query[T]) arrange(all iter.Seq[*T]) (rows []*T, total int) {
 	return rows, total
 }
 
-// maxShare limits the hits that a search remembers to this part of the table. Above that, looking
-// at each row is as fast.
-const maxShare = 8
+// hitsDivisor limits the hits that a search remembers to this part of the table. Above that,
+// looking at each row is as fast.
+const hitsDivisor = 8
 
 // search finds the matching rows of a large table by the table's search and by keys of indexes,
 // unless there are very many.
 func (q *Query[T]) search(keys map[string]map[string]bool) {
-	most := max(q.table.Len()/maxShare, FewRows)
+	maxHits := max(q.table.Len()/hitsDivisor, FewRows)
 	hits := make(map[*T]bool)
 	for index, wanted := range keys {
 		for key := range wanted {
-			if len(hits)+q.table.Count(index, key) > most {
+			if len(hits)+q.table.Count(index, key) > maxHits {
 				return
 			}
 
@@ -260,9 +261,9 @@ func (q *Query[T]) search(keys map[string]map[string]bool) {
 		}
 	}
 
-	for row := range q.table.Search(q.text) {
+	for row := range q.table.Search(q.searchText) {
 		hits[row] = true
-		if len(hits) > most {
+		if len(hits) > maxHits {
 			return
 		}
 	}

@@ -9,75 +9,79 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// fewRepositories is the maximum number of repositories for which a scrape returns all
+// maxDetailedRepositories is the maximum number of repositories for which a scrape returns all
 // metrics. Above it, only copies with problems have metrics: a series for each copy would take
 // more memory and time than the rest of the manager.
-const fewRepositories = 10_000
+const maxDetailedRepositories = 10_000
 
-// scrubbedLately is shorter than the time after which a missing scrub raises an alert.
-const scrubbedLately = 14 * 24 * time.Hour
+// recentScrubAge is shorter than the time after which a missing scrub raises an alert.
+const recentScrubAge = 14 * 24 * time.Hour
 
-// wellKept reports whether a storage's copy of a repository is complete, undamaged and
+// isHealthyCopy reports whether a storage's copy of a repository is complete, undamaged and
 // recently scrubbed.
-func wellKept(v *fsm.View, r *catalog.Repository, h *catalog.RepositoryCopy) bool {
-	return h.Lost == 0 &&
-		h.Failures == 0 &&
-		v.Complete(r, h.Storage) &&
-		(h.ScrubbedAt == 0 || v.At.Sub(h.ScrubbedAt) < scrubbedLately)
+func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.RepositoryCopy) bool {
+	return replica.Lost == 0 &&
+		replica.Failures == 0 &&
+		v.Complete(r, replica.Storage) &&
+		(replica.ScrubbedAt == 0 || v.At.Sub(replica.ScrubbedAt) < recentScrubAge)
 }
 
-// copies sends the metrics of the copies of repositories.
-func (s *stateCollector) copies(put putter, v *fsm.View) {
-	all := v.Repositories.Len() <= fewRepositories
+// collectCopies sends the metrics of the copies of repositories.
+func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
+	all := v.Repositories.Len() <= maxDetailedRepositories
 	for r := range v.Repositories.All() {
-		if r.Filled && (all || wholeCopies(v, r) < v.WantedCopies(r.ID)) {
+		if r.Filled && (all || completeCopies(v, r) < v.WantedCopies(r.ID)) {
 			put("bcm_repository_copies_wanted",
 				"Number of storages that should have a copy of a repository.",
 				float64(v.WantedCopies(r.ID)), "repository", r.Name)
 			put("bcm_repository_copies_whole",
 				"Number of storages with a complete copy of a repository.",
-				float64(wholeCopies(v, r)), "repository", r.Name)
+				float64(completeCopies(v, r)), "repository", r.Name)
 		}
 	}
 
-	for h := range v.RepositoryCopies.All() {
-		r, ok := v.Repositories.Get(h.Repository)
-		if !ok || !slices.Contains(r.Storages, h.Storage) {
+	for replica := range v.RepositoryCopies.All() {
+		r, ok := v.Repositories.Get(replica.Repository)
+		if !ok || !slices.Contains(r.Storages, replica.Storage) {
 			continue
 		}
-		if !all && wellKept(v, r, h) {
+		if !all && isHealthyCopy(v, r, replica) {
 			continue
 		}
 
-		labels := []string{"repository", r.Name, "node", naming.Node(v, h.Storage)}
+		labels := []string{"repository", r.Name, "node", naming.Node(v, replica.Storage)}
 		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.",
-			bit(v.Complete(r, h.Storage)), labels...)
-		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(h.Lost), labels...)
-		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(h.Failures), labels...)
+			boolValue(v.Complete(r, replica.Storage)), labels...)
+		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(replica.Lost), labels...)
+		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(replica.Failures), labels...)
 
-		if h.AsOf != 0 {
+		if replica.AsOf != 0 {
 			put("bcm_copy_as_of_timestamp_seconds",
-				"A storage's copy contains everything that was stored before this time.", seconds(h.AsOf), labels...)
+				"A storage's copy contains everything that was stored before this time.",
+				seconds(replica.AsOf), labels...)
 		}
-		if h.ScrubbedAt != 0 {
+
+		if replica.ScrubbedAt != 0 {
 			put("bcm_storage_scrubbed_timestamp_seconds",
-				"When a storage last checked all its data of a repository.", seconds(h.ScrubbedAt), labels...)
+				"When a storage last checked all its data of a repository.", seconds(replica.ScrubbedAt), labels...)
 		}
 	}
 }
 
-// wholeCopies returns the number of storages with a complete copy of a repository.
-func wholeCopies(v *fsm.View, r *catalog.Repository) (n int) {
+// completeCopies returns the number of storages with a complete copy of a repository.
+func completeCopies(v *fsm.View, r *catalog.Repository) (n int) {
 	for _, storage := range r.Storages {
-		n += int(bit(v.Complete(r, storage)))
+		n += int(boolValue(v.Complete(r, storage)))
 	}
 	return n
 }
 
-// stateCopies collects the metrics of copies of the state and of rehearsals.
-func (s *stateCollector) stateCopies(put putter, v *fsm.View) {
+// collectStateCopies collects the metrics of copies of the state and of rehearsals.
+func (s *stateCollector) collectStateCopies(put emitFunc, v *fsm.View) {
 	c := v.StateCopies()
-	put("bcm_state_copies_enabled", "1 if a passphrase for copies of the cluster's state is set.", bit(c.Key != nil))
+	put("bcm_state_copies_enabled", "1 if a passphrase for copies of the cluster's state is set.",
+		boolValue(c.Key != nil))
+
 	if c.Key == nil {
 		return
 	}

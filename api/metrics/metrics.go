@@ -42,7 +42,7 @@ type Metrics struct {
 
 // New returns the metrics with a registry of their own.
 func New(cfg Config) *Metrics {
-	ended := newEnded()
+	ended := newBackupMetrics()
 	m := &Metrics{
 		Registry: prometheus.NewRegistry(),
 		Results:  stats.NewResults(cfg.Cluster, ended.count),
@@ -139,16 +139,16 @@ func methodLabel(method string) string {
 	return "other"
 }
 
-// ended counts the backups that have ended since this manager started.
-type ended struct {
+// backupMetrics counts the backups that have ended since this manager started.
+type backupMetrics struct {
 	duration *prometheus.HistogramVec
 	read     *prometheus.CounterVec
 	written  *prometheus.CounterVec
 	finished *prometheus.CounterVec
 }
 
-func newEnded() *ended {
-	e := &ended{
+func newBackupMetrics() *backupMetrics {
+	e := &backupMetrics{
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "bcm_backup_duration_seconds",
 			Help:    "Duration of backups.",
@@ -180,7 +180,7 @@ func startAtZero(counters *prometheus.CounterVec, labels ...string) {
 	}
 }
 
-func (e *ended) count(v *fsm.View, b *catalog.Backup) {
+func (e *backupMetrics) count(v *fsm.View, b *catalog.Backup) {
 	result := string(b.Result())
 	e.finished.WithLabelValues(result).Inc()
 	if b.StartedAt != 0 {
@@ -192,7 +192,7 @@ func (e *ended) count(v *fsm.View, b *catalog.Backup) {
 	e.written.WithLabelValues(client).Add(float64(b.Stats.NewBytes))
 }
 
-func (e *ended) collect(ch chan<- prometheus.Metric) {
+func (e *backupMetrics) collect(ch chan<- prometheus.Metric) {
 	e.duration.Collect(ch)
 	e.read.Collect(ch)
 	e.written.Collect(ch)

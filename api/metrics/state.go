@@ -18,8 +18,8 @@ import (
 // stateCollector reads the metrics of the state and of the group of managers at each scrape.
 type stateCollector struct {
 	Config
-	results *stats.Results
-	ended   *ended
+	results  *stats.Results
+	finished *backupMetrics
 }
 
 // Describe sends nothing, because the metrics depend on the state.
@@ -36,23 +36,23 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	put := gauges(ch)
 	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version",
 		s.Version, "go", runtime.Version())
-	s.group(put, v)
-	s.acme(put, v)
-	s.stateCopies(put, v)
-	s.nodes(put, v)
-	s.copies(put, v)
-	s.tunnels(put, metricsOf(ch, prometheus.CounterValue), v)
-	s.backups(put, v)
-	s.tasks(put)
-	s.ended.collect(ch)
+	s.collectManagers(put, v)
+	s.collectACME(put, v)
+	s.collectStateCopies(put, v)
+	s.collectNodes(put, v)
+	s.collectCopies(put, v)
+	s.collectTunnels(put, metricsOf(ch, prometheus.CounterValue), v)
+	s.collectBackups(put, v)
+	s.collectTasks(put)
+	s.finished.collect(ch)
 }
 
-// putter sends one value. Labels are pairs of name and value.
-type putter func(name, help string, value float64, labels ...string)
+// emitFunc sends one value. Labels are pairs of name and value.
+type emitFunc func(name, help string, value float64, labels ...string)
 
-func gauges(ch chan<- prometheus.Metric) putter { return metricsOf(ch, prometheus.GaugeValue) }
+func gauges(ch chan<- prometheus.Metric) emitFunc { return metricsOf(ch, prometheus.GaugeValue) }
 
-func metricsOf(ch chan<- prometheus.Metric, kind prometheus.ValueType) putter {
+func metricsOf(ch chan<- prometheus.Metric, kind prometheus.ValueType) emitFunc {
 	return func(name, help string, value float64, labels ...string) {
 		var names, values []string
 		for i := 0; i < len(labels); i += 2 {
@@ -64,11 +64,11 @@ func metricsOf(ch chan<- prometheus.Metric, kind prometheus.ValueType) putter {
 	}
 }
 
-// group sends the metrics of the managers.
-func (s *stateCollector) group(put putter, v *fsm.View) {
+// collectManagers sends the metrics of the managers.
+func (s *stateCollector) collectManagers(put emitFunc, v *fsm.View) {
 	st := s.Cluster.Status()
-	put("bcm_raft_is_leader", "1 if this manager is the leader.", bit(st.IsLeader))
-	put("bcm_raft_has_leader", "1 while this manager knows a leader.", bit(st.Leader != ""))
+	put("bcm_raft_is_leader", "1 if this manager is the leader.", boolValue(st.IsLeader))
+	put("bcm_raft_has_leader", "1 while this manager knows a leader.", boolValue(st.Leader != ""))
 	put("bcm_raft_term", "Current raft term.", float64(st.Term))
 	put("bcm_raft_commit_index", "Last committed index that this manager knows.", float64(st.CommitIndex))
 	put("bcm_raft_applied_index", "Last applied index of this manager.", float64(v.Index))
@@ -79,23 +79,23 @@ func (s *stateCollector) group(put putter, v *fsm.View) {
 
 	voters := 0
 	for _, m := range st.Members {
-		voters += int(bit(m.Voter))
+		voters += int(boolValue(m.Voter))
 		put("bcm_raft_member_healthy", "1 for a manager that is reachable and up to date.",
-			bit(m.Healthy), "manager", m.Name)
+			boolValue(m.Healthy), "manager", m.Name)
 		put("bcm_raft_member_damaged",
-			"1 for a manager whose state differs from that of the majority.", bit(m.Damaged), "manager", m.Name)
+			"1 for a manager whose state differs from that of the majority.", boolValue(m.Damaged), "manager", m.Name)
 		put("bcm_manager_disk_full",
 			"1 for a manager that accepts no changes because its disk is full or has no free inodes.",
-			bit(m.Full != ""), "manager", m.Name)
+			boolValue(m.Full != ""), "manager", m.Name)
 		put("bcm_manager_disk_low", "1 for a manager whose disk will soon be full.",
-			bit(m.Low != ""), "manager", m.Name)
+			boolValue(m.Low != ""), "manager", m.Name)
 		put("bcm_manager_disk_free_bytes", "Free space on the disk of a manager's data directory.",
 			float64(m.FreeBytes), "manager", m.Name)
 		put("bcm_manager_disk_free_inodes", "Free inodes of the disk of a manager's data directory.",
 			float64(m.FreeFiles), "manager", m.Name)
 		put("bcm_raft_member_differs",
 			"1 for a manager whose state differs from this manager's at the same index.",
-			bit(m.Differs), "manager", m.Name)
+			boolValue(m.Differs), "manager", m.Name)
 	}
 
 	put("bcm_raft_voters", "Number of voting managers.", float64(voters))
@@ -107,17 +107,17 @@ func (s *stateCollector) group(put putter, v *fsm.View) {
 	}
 }
 
-// acme sends the metrics of the external authority that signs the managers' HTTPS certificate, if
-// any.
-func (s *stateCollector) acme(put putter, v *fsm.View) {
-	is := v.ACME()
+// collectACME sends the metrics of the external authority that signs the managers' HTTPS
+// certificate, if any.
+func (s *stateCollector) collectACME(put emitFunc, v *fsm.View) {
+	acme := v.ACME()
 	put("bcm_acme_failures",
 		"Consecutive failures to get the managers' next HTTPS certificate from an external authority.",
-		float64(is.Failures))
+		float64(acme.Failures))
 }
 
-// nodes sends the metrics of nodes, their certificates and storages.
-func (s *stateCollector) nodes(put putter, v *fsm.View) {
+// collectNodes sends the metrics of nodes, their certificates and storages.
+func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 	type key struct{ role, status string }
 	count := make(map[key]int)
 	for _, role := range grid.Roles() {
@@ -132,8 +132,9 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 		}
 
 		collectCertificates(put, v, n)
-		put("bcm_node_up", "1 for a node that is online.", bit(n.Up()),
+		put("bcm_node_up", "1 for a node that is online.", boolValue(n.Up()),
 			"node", n.Name, "mode", string(n.Mode))
+
 		if n.Has(grid.RoleStorage) {
 			collectStorage(put, n)
 		}
@@ -161,7 +162,7 @@ func (s *stateCollector) nodes(put putter, v *fsm.View) {
 }
 
 // collectCertificates sends the metrics of the certificates of a node.
-func collectCertificates(put putter, v *fsm.View, n *grid.Node) {
+func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 	if n.NotAfter != 0 {
 		kind := "member"
 		if _, ok := v.Servers.Get(n.ID); ok {
@@ -172,18 +173,18 @@ func collectCertificates(put putter, v *fsm.View, n *grid.Node) {
 			"When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
 	}
 
-	if h, err := v.CertificateTarget(n.ID); err == nil {
+	if target, err := v.CertificateTarget(n.ID); err == nil {
 		put("bcm_certificate_install_failures",
 			"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
-			float64(h.Pair().Failures), "node", n.Name)
-		c, ok := v.Certificates.Get(h.Pair().Certificate)
+			float64(target.Pair().Failures), "node", n.Name)
+		c, ok := v.Certificates.Get(target.Pair().Certificate)
 		if ok {
 			put("bcm_certificate_not_before_timestamp_seconds",
 				"When the HTTPS certificate of a node became valid.",
 				seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
 		}
 
-		if ok && h.Server == nil {
+		if ok && target.Server == nil {
 			put("bcm_certificate_not_after_timestamp_seconds",
 				"When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name,
 				"kind", string(grid.HTTPSCertificate))
@@ -192,7 +193,7 @@ func collectCertificates(put putter, v *fsm.View, n *grid.Node) {
 }
 
 // collectStorage sends the metrics of a storage node.
-func collectStorage(put putter, n *grid.Node) {
+func collectStorage(put emitFunc, n *grid.Node) {
 	put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
 	put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
 	put("bcm_storage_free_bytes", "Free space of a storage for backups.",
@@ -211,8 +212,8 @@ func collectStorage(put putter, n *grid.Node) {
 		float64(n.Capacity.Lost), "node", n.Name)
 }
 
-// backups sends the metrics of runs, and the size of the state.
-func (s *stateCollector) backups(put putter, v *fsm.View) {
+// collectBackups sends the metrics of runs, and the size of the state.
+func (s *stateCollector) collectBackups(put emitFunc, v *fsm.View) {
 	for _, known := range stats.RunStatuses() {
 		status := string(known)
 		put("bcm_backups", "Backups by status.", float64(v.Backups.Count("status", status)), "status", status)
@@ -232,13 +233,14 @@ func (s *stateCollector) backups(put putter, v *fsm.View) {
 		"events":  v.Events.Len(),
 		"tokens":  v.Tokens.Len(),
 	}
+
 	for noun, n := range objects {
 		put("bcm_objects", "Number of objects, by type.", float64(n), "noun", noun)
 	}
 }
 
-// tasks sends the metrics of the last results of tasks.
-func (s *stateCollector) tasks(put putter) {
+// collectTasks sends the metrics of the last results of tasks.
+func (s *stateCollector) collectTasks(put emitFunc) {
 	last, err := s.results.Read()
 	if err != nil {
 		s.Log.Warn("metrics not collected: no state", "error", err)
@@ -277,23 +279,23 @@ func (s *stateCollector) tasks(put putter) {
 
 func seconds(t fsm.Time) float64 { return float64(t) / 1e9 }
 
-// bit returns 1 for true.
-func bit(b bool) float64 {
+// boolValue returns 1 for true.
+func boolValue(b bool) float64 {
 	if b {
 		return 1
 	}
 	return 0
 }
 
-// tunnels sends the metrics of the nodes through which this manager reaches servers.
-func (s *stateCollector) tunnels(put, count putter, v *fsm.View) {
+// collectTunnels sends the metrics of the nodes through which this manager reaches servers.
+func (s *stateCollector) collectTunnels(put, count emitFunc, v *fsm.View) {
 	if s.Servers == nil {
 		return
 	}
 
 	for _, t := range s.Servers.Tunnels() {
 		node := naming.Node(v, t.Node)
-		put("bcm_tunnel_open", "1 while the node has a tunnel to this manager.", bit(t.Open), "node", node)
+		put("bcm_tunnel_open", "1 while the node has a tunnel to this manager.", boolValue(t.Open), "node", node)
 		put("bcm_tunnel_streams", "Connections through the tunnel, including waiting ones.",
 			float64(t.Streams), "node", node)
 		count("bcm_tunnel_bytes_total",

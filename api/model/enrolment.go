@@ -46,9 +46,9 @@ const (
 	nightlyJitter = 2 * time.Hour
 )
 
-// temporary lists what a backup of a whole machine leaves out. Kernel file systems such as /proc
-// and the data of nodes are always left out.
-func temporary() []string {
+// defaultExcludes lists what a backup of a whole machine leaves out. Kernel file systems such as
+// /proc and the data of nodes are always left out.
+func defaultExcludes() []string {
 	return []string{"/run/*", "/tmp/*", "/var/tmp/*", "/var/cache/*", "/swapfile", "/swap.img", "/lost+found"}
 }
 
@@ -100,7 +100,7 @@ func (t *EnrolmentTask) source(version int) Source {
 
 	if len(s.Paths) == 0 {
 		s.Paths = []string{"/"}
-		s.Exclude = append(temporary(), s.Exclude...)
+		s.Exclude = append(defaultExcludes(), s.Exclude...)
 	}
 
 	s.ExcludeSnapshots = slices.Contains(s.Paths, "/") && version >= options.SourceOptionsSince

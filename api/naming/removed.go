@@ -38,8 +38,8 @@ func NodesOf(v *fsm.View, t *catalog.Task) []string {
 	return names
 }
 
-// like returns the ids of the present and the removed objects whose name contains q.
-func like[T any](v *fsm.View, t fsm.Table[T], q string) map[string]bool {
+// idsLike returns the ids of the present and the removed objects whose name contains q.
+func idsLike[T any](v *fsm.View, t fsm.Table[T], q string) map[string]bool {
 	ids := Matching(t, q, func(row *T) string { return t.Meta(row).ID }, t.Label)
 	for removed := range v.Tombstones.All() {
 		if removed.Object.Noun == t.Name() && Contains(q, removed.Object.Name) {

@@ -22,17 +22,17 @@ func Matching[T any](t fsm.Table[T], q string, id, name func(*T) string) map[str
 
 // ClientsLike returns the ids of the clients whose name contains q.
 func ClientsLike(v *fsm.View, q string) map[string]bool {
-	return like(v, v.Clients, q)
+	return idsLike(v, v.Clients, q)
 }
 
 // TasksLike returns the ids of the tasks whose name contains q.
 func TasksLike(v *fsm.View, q string) map[string]bool {
-	return like(v, v.Tasks, q)
+	return idsLike(v, v.Tasks, q)
 }
 
 // NodesLike returns the ids of the nodes whose name contains q.
 func NodesLike(v *fsm.View, q string) map[string]bool {
-	return like(v, v.Nodes, q)
+	return idsLike(v, v.Nodes, q)
 }
 
 // Contains reports whether one of the names contains q. Rows of servers have names instead of

@@ -18,18 +18,18 @@ func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 		return 0
 	}
 
-	h, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	if !ok || h.AsOf == 0 {
+	replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	if !ok || replica.AsOf == 0 {
 		return r.UpdatedAt // when the storage was chosen
 	}
-	if h.Lost > 0 {
-		return h.AsOf
+	if replica.Lost > 0 {
+		return replica.AsOf
 	}
 
 	var first fsm.Time // end of the first backup that the copy lacks
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("restorable", c.ID) {
-			if b.FinishedAt > h.AsOf && (first == 0 || b.FinishedAt < first) {
+			if b.FinishedAt > replica.AsOf && (first == 0 || b.FinishedAt < first) {
 				first = b.FinishedAt
 			}
 		}
@@ -38,22 +38,22 @@ func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 	return first
 }
 
-// copies counts the copies of a client's data from which it could be restored now.
-func (j *judge) copies(c *Client, r *catalog.Repository) {
-	v := j.View
+// countCopies counts the copies of a client's data from which it could be restored now.
+func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
+	v := e.View
 	var offline []string
 	pending := 0 // storages that were chosen lately and get their first copy
 	for _, storage := range r.Storages {
 		n, ok := v.Nodes.Get(storage)
 		since := LacksSince(v, r, storage)
-		h, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-		outdated := since != 0 && since.Add(Lag) < fsm.At(j.Now)
+		replica, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+		outdated := since != 0 && since.Add(Lag) < fsm.At(e.Now)
 
 		switch {
 		case !ok || outdated:
 		case Missing(n):
 			offline = append(offline, n.Name)
-		case since != 0 && (!began || h.AsOf == 0):
+		case since != 0 && (!began || replica.AsOf == 0):
 			pending++
 		default:
 			c.Copies++

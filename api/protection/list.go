@@ -94,7 +94,7 @@ func earlier(a, b *time.Time) *time.Time {
 }
 
 // Listing lists clients by their protection. byID has the protection of each client by id.
-func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
+func Listing(in Input, byID map[string]*Client) *listing.Listing[catalog.Client] {
 	var known []string
 	for _, s := range Statuses() {
 		known = append(known, string(s))
@@ -109,15 +109,15 @@ func Listing(in Input, by map[string]*Client) *listing.Listing[catalog.Client] {
 				Name:    "status",
 				Summary: "Status of the protection",
 				Known:   known,
-				Has:     func(c *catalog.Client, key string) bool { return string(by[c.ID].Status) == key },
+				Has:     func(c *catalog.Client, key string) bool { return string(byID[c.ID].Status) == key },
 			},
 		},
 		Orders: []listing.Order[catalog.Client]{
-			listing.ByNumber("status", func(c *catalog.Client) int64 { return int64(by[c.ID].Status.Rank()) }),
+			listing.ByNumber("status", func(c *catalog.Client) int64 { return int64(byID[c.ID].Status.Rank()) }),
 			listing.ByName("client", func(c *catalog.Client) string { return c.Name }),
-			listing.ByTime("backed_up_at", "", func(c *catalog.Client) fsm.Time { return by[c.ID].BackedUpAt }),
+			listing.ByTime("backed_up_at", "", func(c *catalog.Client) fsm.Time { return byID[c.ID].BackedUpAt }),
 			listing.ByTime("newest_backup_at", "", func(c *catalog.Client) fsm.Time {
-				return by[c.ID].newestBackupAt(in)
+				return byID[c.ID].newestBackupAt(in)
 			}),
 		},
 	}

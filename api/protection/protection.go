@@ -79,55 +79,55 @@ type Input struct {
 	Sees func(row any) bool // whether the user may see a client or a task; nil shows all
 }
 
-// judge computes the protection of clients. It reads each schedule once.
-type judge struct {
+// evaluator computes the protection of clients. It reads each schedule once.
+type evaluator struct {
 	Input
-	limits  map[string]*limit // by the id of the schedule
-	damaged map[string]bool   // ids of backups in which a verification found damage
+	limits  map[string]*ageLimit // by the id of the schedule
+	damaged map[string]bool      // ids of backups in which a verification found damage
 }
 
 // Of returns the protection of all clients of the cluster. Clients that only SEP sesam servers have
 // are not included.
 func Of(in Input) []Client {
 	v := in.View
-	j := &judge{
+	e := &evaluator{
 		Input:   in,
-		limits:  make(map[string]*limit),
+		limits:  make(map[string]*ageLimit),
 		damaged: make(map[string]bool),
 	}
 
 	for _, job := range in.Last.Verified {
 		for _, b := range stats.Damaged(v, job) {
-			j.damaged[b.ID] = true
+			e.damaged[b.ID] = true
 		}
 	}
 
 	all := make([]Client, 0, v.Clients.Len())
 	for c := range v.Clients.All() {
 		if in.Sees == nil || in.Sees(c) {
-			all = append(all, j.client(c))
+			all = append(all, e.evaluateClient(c))
 		}
 	}
 
 	return all
 }
 
-func (j *judge) client(c *catalog.Client) Client {
+func (e *evaluator) evaluateClient(c *catalog.Client) Client {
 	out := Client{
 		Client: c,
 		Status: Protected,
 		Wanted: c.WantedCopies(),
 	}
-	if r, ok := j.View.Repositories.Get(c.Repository); ok {
-		out.QuotaFull = copies.QuotaFull(j.View, r)
+	if r, ok := e.View.Repositories.Get(c.Repository); ok {
+		out.QuotaFull = copies.QuotaFull(e.View, r)
 	}
-	if j.View.AllDeleted(c.ID) != 0 {
+	if e.View.AllDeleted(c.ID) != 0 {
 		out.worsen(Unprotected, "All its backups were deleted.")
 	}
 
 	disabled := ""
-	for t := range j.View.Tasks.By("client", c.ID) {
-		if j.Sees != nil && !j.Sees(t) {
+	for t := range e.View.Tasks.By("client", c.ID) {
+		if e.Sees != nil && !e.Sees(t) {
 			continue
 		}
 
@@ -136,22 +136,22 @@ func (j *judge) client(c *catalog.Client) Client {
 			continue
 		}
 
-		task := j.task(t)
+		task := e.evaluateTask(t)
 		out.Tasks = append(out.Tasks, task)
 		out.worsen(task.Status, task.Reason)
 	}
 
 	slices.SortFunc(out.Tasks, func(a, b Task) int { return strings.Compare(a.Task.Name, b.Task.Name) })
 	if len(out.Tasks) == 0 {
-		j.withoutTask(&out, disabled)
+		e.evaluateWithoutTask(&out, disabled)
 	} else {
 		oldest := slices.MinFunc(out.Tasks, func(a, b Task) int { return cmp.Compare(a.BackedUpAt(), b.BackedUpAt()) })
 		out.BackedUpAt = oldest.BackedUpAt()
 	}
 
-	r, ok := j.View.Repositories.Get(c.Repository)
+	r, ok := e.View.Repositories.Get(c.Repository)
 	if ok && r.Filled {
-		j.copies(&out, r)
+		e.countCopies(&out, r)
 	}
 
 	return out
@@ -164,16 +164,16 @@ func (c *Client) worsen(s Status, reason string) {
 	}
 }
 
-// withoutTask judges a client that no enabled task backs up. disabled is the name of a disabled
-// one.
-func (j *judge) withoutTask(c *Client, disabled string) {
+// evaluateWithoutTask judges a client that no enabled task backs up. disabled is the name of a
+// disabled one.
+func (e *evaluator) evaluateWithoutTask(c *Client, disabled string) {
 	reason := "No task backs it up"
 	if disabled != "" {
 		reason += ", because " + disabled + " is disabled"
 	}
 
-	for b := range j.View.Backups.By("restorable", c.Client.ID) {
-		if !j.damaged[b.ID] && !j.View.Lost(b) {
+	for b := range e.View.Backups.By("restorable", c.Client.ID) {
+		if !e.damaged[b.ID] && !e.View.Lost(b) {
 			c.BackedUpAt = max(c.BackedUpAt, b.FinishedAt)
 		}
 	}
@@ -186,24 +186,24 @@ func (j *judge) withoutTask(c *Client, disabled string) {
 	c.worsen(Unscheduled, reason+". Its newest backup is from "+Moment(c.BackedUpAt)+".")
 }
 
-// task judges an enabled task.
-func (j *judge) task(t *catalog.Task) Task {
+// evaluateTask judges an enabled task.
+func (e *evaluator) evaluateTask(t *catalog.Task) Task {
 	out := Task{
 		Task:   t,
 		Status: Protected,
-		Newest: j.newest(t),
+		Newest: e.newestGoodBackup(t),
 	}
 
 	key := stats.Task{Client: t.Client, ID: t.ID}
-	out.ProvedAt = j.Last.Proved[key]
+	out.ProvedAt = e.Last.Proved[key]
 	from := t.CreatedAt
 	if out.Newest != nil {
 		from = out.Newest.FinishedAt
 	}
 
-	out.TooOldAt = j.tooOldAt(t, from)
-	late := out.TooOldAt != 0 && out.TooOldAt <= fsm.At(j.Now)
-	drill := j.Last.Drills[key]
+	out.TooOldAt = e.tooOldAt(t, from)
+	late := out.TooOldAt != 0 && out.TooOldAt <= fsm.At(e.Now)
+	drill := e.Last.Drills[key]
 	switch {
 	case out.Newest == nil && out.TooOldAt == 0:
 		out.Status = Unprotected
@@ -212,10 +212,10 @@ func (j *judge) task(t *catalog.Task) Task {
 		out.Status = Unprotected
 		out.Reason = fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
 			t.Name, Moment(out.TooOldAt))
-	case out.Newest == nil && j.Last.Backups[t.ID] != nil && j.Last.Backups[t.ID].Status == fsm.Failed:
+	case out.Newest == nil && e.Last.Backups[t.ID] != nil && e.Last.Backups[t.ID].Status == fsm.Failed:
 		out.Status = Unprotected
 		out.Reason = fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.",
-			t.Name, Moment(j.Last.Backups[t.ID].FinishedAt))
+			t.Name, Moment(e.Last.Backups[t.ID].FinishedAt))
 	case out.Newest == nil:
 		out.Status = New
 		out.Reason = fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
@@ -234,18 +234,18 @@ func (j *judge) task(t *catalog.Task) Task {
 	return out
 }
 
-// newest returns the newest backup of a task that is neither lost nor damaged, or nil.
-func (j *judge) newest(t *catalog.Task) *catalog.Backup {
-	b := j.Last.Good[t.ID]
+// newestGoodBackup returns the newest backup of a task that is neither lost nor damaged, or nil.
+func (e *evaluator) newestGoodBackup(t *catalog.Task) *catalog.Backup {
+	b := e.Last.Good[t.ID]
 	if b == nil {
 		return nil
 	}
-	if !j.damaged[b.ID] && !j.View.Lost(b) {
+	if !e.damaged[b.ID] && !e.View.Lost(b) {
 		return b
 	}
 
-	for _, older := range j.View.GoodBackups(t.ID) { // without lost ones
-		if !j.damaged[older.ID] {
+	for _, older := range e.View.GoodBackups(t.ID) { // without lost ones
+		if !e.damaged[older.ID] {
 			return older
 		}
 	}

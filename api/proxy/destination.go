@@ -101,11 +101,11 @@ func (p *Proxy) reachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) 
 	return " through node " + via.Name, nil
 }
 
-// find sets the destination of the request.
-func (q *Request) find() error {
+// findDestination sets the destination of the request.
+func (q *Request) findDestination() error {
 	name := q.name
 	if q.kind == KindClient {
-		s, err := q.responsible()
+		s, err := q.responsibleServer()
 		if err != nil {
 			return err
 		}

@@ -35,9 +35,9 @@ const (
 	acceptPause      = time.Second      // after an error, which is probably a lack of file descriptors
 )
 
-// opening is where TCP connections for a server arrive: at a port of its own, or with a name at
+// endpoint is where TCP connections for a server arrive: at a port of its own, or with a name at
 // the shared port.
-type opening struct {
+type endpoint struct {
 	server string // id
 	kind   string
 	listen int    // the manager's port; 0 for a name
@@ -59,7 +59,7 @@ type listeners struct {
 	running sync.WaitGroup // listeners and connections
 
 	mu   sync.Mutex
-	open map[opening]listener // nil after the end
+	open map[endpoint]listener // nil after the end
 }
 
 // Entrances opens the ports that the state lists for SEP sesam servers, and relays the
@@ -74,9 +74,9 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 		Proxy: p,
 		cfg:   cfg,
 		log:   p.Log.Named("entrance"),
-		open:  make(map[opening]listener),
+		open:  make(map[endpoint]listener),
 	}
-	defer l.end()
+	defer l.closeAll()
 
 	if cfg.Shared != nil {
 		l.running.Go(func() { l.accept(ctx, cfg.Shared, func(conn net.Conn) { l.relayByName(ctx, conn) }) })
@@ -104,15 +104,15 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 	return nil
 }
 
-// end closes all listeners and waits for the connections to end.
-func (l *listeners) end() {
+// closeAll closes all listeners and waits for the connections to end.
+func (l *listeners) closeAll() {
 	if l.cfg.Shared != nil {
 		_ = l.cfg.Shared.Close()
 	}
 
 	l.mu.Lock()
-	for _, it := range l.open {
-		it.close()
+	for _, entry := range l.open {
+		entry.close()
 	}
 
 	l.open = nil
@@ -120,16 +120,16 @@ func (l *listeners) end() {
 	l.running.Wait()
 }
 
-// openings returns the endpoints that should be open according to the state.
-func openings(v *fsm.View) map[opening]bool {
-	all := make(map[opening]bool)
+// wantedEndpoints returns the endpoints that should be open according to the state.
+func wantedEndpoints(v *fsm.View) map[endpoint]bool {
+	all := make(map[endpoint]bool)
 	for s := range v.Servers.All() {
 		if !s.PassThrough {
 			continue
 		}
 
 		if s.SNI != "" {
-			all[opening{
+			all[endpoint{
 				server: s.ID,
 				kind:   KindSNI,
 				name:   s.SNI,
@@ -137,7 +137,7 @@ func openings(v *fsm.View) map[opening]bool {
 		}
 
 		for _, port := range s.Entrances {
-			all[opening{
+			all[endpoint{
 				server: s.ID,
 				kind:   KindOf(port),
 				listen: port.Listen,
@@ -164,10 +164,10 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 		return nil, nil, err
 	}
 
-	wanted := openings(v)
-	for o, it := range l.open {
+	wanted := wantedEndpoints(v)
+	for o, entry := range l.open {
 		if !wanted[o] {
-			it.close()
+			entry.close()
 			delete(l.open, o)
 		}
 	}
@@ -178,40 +178,40 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 			continue
 		}
 
-		it, err := l.listen(ctx, o)
+		entry, err := l.listen(ctx, o)
 		if err != nil {
 			closed[o.listen] = whyClosed(err)
 			continue
 		}
 
-		l.open[o] = it
+		l.open[o] = entry
 	}
 
 	return v, closed, nil
 }
 
 // listen opens the port of an endpoint, if it has one of its own.
-func (l *listeners) listen(ctx context.Context, o opening) (listener, error) {
-	ctx, cut := context.WithCancel(ctx)
-	it := listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, close: cut}
+func (l *listeners) listen(ctx context.Context, o endpoint) (listener, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	entry := listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, close: cancel}
 	if o.listen == 0 {
-		return it, nil
+		return entry, nil
 	}
 
 	port, err := l.cfg.Listen(ctx, o.listen)
 	if err != nil {
-		cut()
-		return it, err
+		cancel()
+		return entry, err
 	}
 
-	it.close = func() {
-		cut()
+	entry.close = func() {
+		cancel()
 		_ = port.Close()
 	}
 
-	l.running.Go(func() { l.accept(ctx, port, it.relay) })
+	l.running.Go(func() { l.accept(ctx, port, entry.relay) })
 	l.log.Info("port opened for the clients of a SEP sesam server", "server", o.server, "port", o.listen, "to", o.to)
-	return it, nil
+	return entry, nil
 }
 
 // whyClosed says in an alert why a port can't be opened.
@@ -269,57 +269,60 @@ func (l *listeners) accept(ctx context.Context, port net.Listener, relay func(ne
 // names.
 func (l *listeners) relayByName(ctx context.Context, conn net.Conn) {
 	network := ratelimit.Network(hostOf(conn.RemoteAddr()))
-	staying, leave := l.pending.enter(ctx, network)
-	stop := context.AfterFunc(staying, func() { _ = conn.Close() })
-	it, whole, err := l.requested(ctx, staying, conn)
-	stayed := stop()
+	connCtx, leave := l.pending.enter(ctx, network)
+	stop := context.AfterFunc(connCtx, func() { _ = conn.Close() })
+	entry, replay, err := l.requestedListener(ctx, connCtx, conn)
+	stillOpen := stop()
 	leave()
 
 	switch {
-	case !stayed:
+	case !stillOpen:
 		l.metrics.connection(KindSNI, "", resultRefused)
 	case err != nil:
 		l.log.Debug("connection names no known server", "from", network, "error", err)
 		l.metrics.connection(KindSNI, "", resultUnknown)
 	default:
-		it.relay(whole)
+		entry.relay(replay)
 	}
 }
 
-// requested returns the listener for the server name that a client requests. If the name is
+// requestedListener returns the listener for the server name that a client requests. If the name is
 // unknown, it waits for the newest state: the client may have learned the name from a manager
 // that is ahead of this one. The listeners that it opens end with ctx, not with connCtx, which
 // is the context of this connection.
-func (l *listeners) requested(ctx, staying context.Context, conn net.Conn) (it listener, whole net.Conn, err error) {
-	name, whole, err := serverName(conn)
+func (l *listeners) requestedListener(
+	ctx, connCtx context.Context,
+	conn net.Conn,
+) (entry listener, replay net.Conn, err error) {
+	name, replay, err := serverName(conn)
 	if err != nil {
-		return it, nil, err
+		return entry, nil, err
 	}
 
-	it, ok := l.named(name)
+	entry, ok := l.listenerNamed(name)
 	if ok {
-		return it, whole, nil
+		return entry, replay, nil
 	}
-	if _, err := l.Cluster.View(staying, fsm.Linearizable()); err != nil {
-		return it, nil, err
+	if _, err := l.Cluster.View(connCtx, fsm.Linearizable()); err != nil {
+		return entry, nil, err
 	}
 	if _, _, err := l.update(ctx); err != nil {
-		return it, nil, err
+		return entry, nil, err
 	}
-	if it, ok = l.named(name); !ok {
+	if entry, ok = l.listenerNamed(name); !ok {
 		err = fmt.Errorf("no server is called %q", name)
 	}
 
-	return it, whole, err
+	return entry, replay, err
 }
 
-// named returns the listener for a TLS server name.
-func (l *listeners) named(name string) (listener, bool) {
+// listenerNamed returns the listener for a TLS server name.
+func (l *listeners) listenerNamed(name string) (listener, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for o, it := range l.open {
+	for o, entry := range l.open {
 		if o.name == name && name != "" {
-			return it, true
+			return entry, true
 		}
 	}
 

@@ -23,7 +23,7 @@ type ports struct {
 	open  map[int]net.Listener
 	taken map[int]bool
 	moved chan struct{} // closed when a port is opened or closed
-	w     *world
+	w     *testEnv
 	end   func() // closes all
 }
 
@@ -84,7 +84,7 @@ func (p *ports) at(port int) string {
 
 // open runs the entrances of a manager until the test ends. Other programs use the ports in
 // taken. shared is the address where the server name selects the server.
-func (w *world) open(t *testing.T, taken ...int) (p *ports, shared string) {
+func (w *testEnv) open(t *testing.T, taken ...int) (p *ports, shared string) {
 	t.Helper()
 	p = &ports{
 		open:  make(map[int]net.Listener),
@@ -172,7 +172,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 		}
 	}()
 
-	w, server := newWorld(t, nil)
+	w, server := newTestEnv(t, nil)
 	w.servers.Moved = map[string]string{
 		"127.0.0.1:11000":                          echo.Addr().String(),
 		"127.0.0.1:11001":                          echo.Addr().String(),
@@ -237,7 +237,7 @@ func TestEntrancesFollowTheState(t *testing.T) {
 }
 
 func TestPortsThatAreTaken(t *testing.T) {
-	w, _ := newWorld(t, nil)
+	w, _ := newTestEnv(t, nil)
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}}})
 	p, _ := w.open(t, 18401)
 	p.becomes(t, "the other port is open", func() bool { return p.at(21000) != "" })

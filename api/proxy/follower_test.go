@@ -13,7 +13,7 @@ import (
 func TestPassThroughAtFollower(t *testing.T) {
 	const basic = "Basic YWRhOnNlY3JldA=="
 
-	w, _ := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") == "" {
 			rw.Header().Set("WWW-Authenticate", "Basic")
 			rw.WriteHeader(http.StatusUnauthorized)
@@ -72,7 +72,7 @@ func (c laggingCluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, e
 }
 
 func TestPassThroughAtLaggingFollower(t *testing.T) {
-	w, _ := newWorld(t, func(http.ResponseWriter, *http.Request) {})
+	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
 	w.leader = "leader:7443"
 
 	off, on := false, true

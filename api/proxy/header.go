@@ -8,13 +8,13 @@ import (
 	"bcm/pki"
 )
 
-// sandbox is a Content-Security-Policy for the server's pages. Browsers load them from the
+// sandboxPolicy is a Content-Security-Policy for the server's pages. Browsers load them from the
 // origin of the console; without a sandbox, their scripts could use the console's session.
-const sandbox = "sandbox allow-downloads allow-forms allow-modals allow-popups allow-scripts"
+const sandboxPolicy = "sandbox allow-downloads allow-forms allow-modals allow-popups allow-scripts"
 
-// identifying are the request headers that identify a user or the page that a request comes
+// identifyingHeaders are the request headers that identify a user or the page that a request comes
 // from.
-var identifying = map[string]bool{
+var identifyingHeaders = map[string]bool{
 	"Authorization": true,
 	"Cookie":        true,
 	"Origin":        true,
@@ -23,9 +23,9 @@ var identifying = map[string]bool{
 	textproto.CanonicalMIMEHeaderKey(sessionHeader): true,
 }
 
-// originWide are the response headers that apply to the whole origin, which the server shares
-// with the console.
-var originWide = []string{
+// originWideHeaders are the response headers that apply to the whole origin, which the server
+// shares with the console.
+var originWideHeaders = []string{
 	"Strict-Transport-Security",
 	"Clear-Site-Data",
 	"Service-Worker-Allowed",
@@ -41,7 +41,7 @@ var originWide = []string{
 // and, if the request uses an account of the cluster, everything that identifies the user.
 func (q *Request) cleanRequest(h http.Header) {
 	for name := range h {
-		identifiesUser := q.kind == KindUser && identifying[name]
+		identifiesUser := q.kind == KindUser && identifyingHeaders[name]
 		if strings.HasPrefix(name, "Bcm-") || identifiesUser {
 			delete(h, name)
 		}
@@ -78,7 +78,7 @@ func (q *Request) cleanRequest(h http.Header) {
 // cleanResponse removes the headers that the client must not see, and keeps the server's
 // pages apart from the console.
 func (q *Request) cleanResponse(h http.Header) {
-	for _, name := range originWide {
+	for _, name := range originWideHeaders {
 		delete(h, name)
 	}
 
@@ -95,7 +95,7 @@ func (q *Request) cleanResponse(h http.Header) {
 		delete(ours, name) // the server's header replaces ours
 	}
 
-	ours["Content-Security-Policy"] = []string{sandbox} // browsers enforce the server's policy, too
+	ours["Content-Security-Policy"] = []string{sandboxPolicy} // browsers enforce the server's policy, too
 	if q.kind == KindUser {
 		ours.Set("Cache-Control", "no-store")
 		h.Del("Cache-Control")
@@ -109,7 +109,7 @@ func isAuthHeader(name string) bool {
 		return true
 	}
 
-	return strings.HasPrefix(name, "Access-Control-") || identifying[name]
+	return strings.HasPrefix(name, "Access-Control-") || identifyingHeaders[name]
 }
 
 // scopeCookies limits the server's cookies to the paths that lead to this server. Other
@@ -127,6 +127,7 @@ func (q *Request) scopeCookies(h http.Header) {
 		if strings.HasPrefix(c.Name, "__Host-") || falselySecure {
 			continue
 		}
+
 		c.Domain = ""
 		if !strings.HasPrefix(c.Path, "/") {
 			c.Path = "/"

@@ -12,17 +12,17 @@ const (
 	maxPerClient = 128 // to one server, for one user or network
 )
 
-// limit bounds how many requests or connections the proxy handles at the same time.
-type limit struct {
+// concurrencyLimit bounds how many requests or connections the proxy handles at the same time.
+type concurrencyLimit struct {
 	mu   sync.Mutex
 	busy map[string]int
 }
 
-func newLimit() *limit { return &limit{busy: make(map[string]int)} }
+func newConcurrencyLimit() *concurrencyLimit { return &concurrencyLimit{busy: make(map[string]int)} }
 
-// enter counts a request to a server until leave is called. client identifies the server and
+// acquire counts a request to a server until leave is called. client identifies the server and
 // the client together. It returns an error if there are too many.
-func (l *limit) enter(server, client string) (leave func(), err error) {
+func (l *concurrencyLimit) acquire(server, client string) (leave func(), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

@@ -8,10 +8,10 @@ import (
 )
 
 func TestLimit(t *testing.T) {
-	l := newLimit()
+	l := newConcurrencyLimit()
 	var leave []func()
 	enter := func(client string) error {
-		out, err := l.enter("v1", client)
+		out, err := l.acquire("v1", client)
 		if err == nil {
 			leave = append(leave, out)
 		}

@@ -73,9 +73,9 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 type counters struct {
 	total    *prometheus.CounterVec // by status code
 	ok       prometheus.Counter     // total for status 200
-	took     prometheus.Observer
+	duration prometheus.Observer
 	to, from prometheus.Counter // bytes
-	now      prometheus.Gauge
+	inFlight prometheus.Gauge
 }
 
 // counters returns the counters for a kind of route and a node. They are kept, because finding
@@ -88,12 +88,12 @@ func (m *metrics) counters(kind, node string) *counters {
 	c := m.known[key]
 	if c == nil {
 		c = &counters{
-			total: m.requests.MustCurryWith(prometheus.Labels{"way": kind, "node": node}),
-			ok:    m.requests.WithLabelValues(kind, node, "200"),
-			took:  m.duration.WithLabelValues(kind),
-			to:    m.bytes.WithLabelValues(kind, node, "to"),
-			from:  m.bytes.WithLabelValues(kind, node, "from"),
-			now:   m.inFlight.WithLabelValues(kind, node),
+			total:    m.requests.MustCurryWith(prometheus.Labels{"way": kind, "node": node}),
+			ok:       m.requests.WithLabelValues(kind, node, "200"),
+			duration: m.duration.WithLabelValues(kind),
+			to:       m.bytes.WithLabelValues(kind, node, "to"),
+			from:     m.bytes.WithLabelValues(kind, node, "from"),
+			inFlight: m.inFlight.WithLabelValues(kind, node),
 		}
 
 		m.known[key] = c
@@ -104,14 +104,14 @@ func (m *metrics) counters(kind, node string) *counters {
 
 // finished counts a request that has been answered.
 func (c *counters) finished(status int, took time.Duration, to, from int64) {
-	c.now.Dec()
+	c.inFlight.Dec()
 	if status == http.StatusOK {
 		c.ok.Inc()
 	} else {
 		c.total.WithLabelValues(strconv.Itoa(status)).Inc()
 	}
 
-	c.took.Observe(took.Seconds())
+	c.duration.Observe(took.Seconds())
 	c.to.Add(float64(to))
 	c.from.Add(float64(from))
 }

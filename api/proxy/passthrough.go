@@ -89,18 +89,18 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 	if strings.HasPrefix(r.URL.Path, Root+"-/") {
 		q.kind, route = KindClient, ClientRoute
 	}
-	if err := q.split(route); err != nil {
+	if err := q.splitPath(route); err != nil {
 		return err
 	}
 
-	if !q.staysHere() {
+	if !q.servedByFollower() {
 		redirected, err := p.Redirect(w, r)
 		if redirected || err != nil {
 			return err
 		}
 	}
 
-	if err := q.findFresh(); err != nil {
+	if err := q.findDestinationFresh(); err != nil {
 		return err
 	}
 

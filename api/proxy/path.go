@@ -9,10 +9,10 @@ import (
 	"bcm/fsm"
 )
 
-// split cuts the path of a request in two: the part that leads to the server, and the part that
+// splitPath cuts the path of a request in two: the part that leads to the server, and the part that
 // the server gets. route is the pattern of the path, of the form /before/{name}/between/{path}.
 // It refuses a path that the server could understand differently from the manager.
-func (q *Request) split(route string) error {
+func (q *Request) splitPath(route string) error {
 	if q.r.URL.Host != "" || q.r.URL.Opaque != "" {
 		return problem.Invalid("path", "must be a path; which server it is for says the name in it, and no host")
 	}

@@ -21,7 +21,7 @@ func elsewhere(t *testing.T) string {
 
 // No spelling of a path leads out of its directory or to another host.
 func TestPathsThatLeadElsewhere(t *testing.T) {
-	w, _ := newWorld(t, func(_ http.ResponseWriter, r *http.Request) {
+	w, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) {
 		t.Errorf("the server was asked for %s", r.RequestURI)
 	})
 	other := elsewhere(t)
@@ -91,7 +91,7 @@ func unescaped(s string) string {
 
 func TestPathsArriveUnchanged(t *testing.T) {
 	var got string
-	w, _ := newWorld(t, func(_ http.ResponseWriter, r *http.Request) { got = r.RequestURI })
+	w, _ := newTestEnv(t, func(_ http.ResponseWriter, r *http.Request) { got = r.RequestURI })
 	for _, good := range []string{
 		"/",
 		"/sep/api/",
@@ -119,7 +119,7 @@ func TestPathsArriveUnchanged(t *testing.T) {
 func TestRedirectsStayWithTheServer(t *testing.T) {
 	var status int
 	var location string
-	w, server := newWorld(t, func(rw http.ResponseWriter, _ *http.Request) {
+	w, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Location", location)
 		rw.WriteHeader(status)
 		_, _ = io.WriteString(rw, "body")

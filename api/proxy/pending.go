@@ -9,36 +9,38 @@ import (
 // maxPending bounds the connections that have not yet sent a server name.
 const maxPending = 512
 
-// pending holds the connections that have not yet sent a server name. It always accepts a new
+// pendingConns holds the connections that have not yet sent a server name. It always accepts a new
 // connection. If there are too many, it drops the oldest one of the network that has the most:
 // silent connections can't keep others out, while a client that sends its handshake at once has
 // left before it could be dropped.
-type pending struct {
-	places int
+type pendingConns struct {
+	capacity int
 
 	mu     sync.Mutex
-	all    []*waiting     // oldest first
-	number map[string]int // by network
+	all    []*pendingConn // oldest first
+	counts map[string]int // by network
 }
 
-// waiting is one pending connection.
-type waiting struct {
+// pendingConn is one pending connection.
+type pendingConn struct {
 	network string
 	drop    context.CancelFunc
 }
 
-func newPending(places int) *pending { return &pending{places: places, number: make(map[string]int)} }
+func newPending(capacity int) *pendingConns {
+	return &pendingConns{capacity: capacity, counts: make(map[string]int)}
+}
 
 // enter adds a connection. The returned context ends when the connection is dropped or leaves.
-func (p *pending) enter(ctx context.Context, network string) (staying context.Context, leave func()) {
+func (p *pendingConns) enter(ctx context.Context, network string) (connCtx context.Context, leave func()) {
 	ctx, drop := context.WithCancel(ctx)
-	c := &waiting{network, drop}
+	c := &pendingConn{network, drop}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	p.all = append(p.all, c)
-	p.number[network]++
-	if len(p.all) > p.places {
+	p.counts[network]++
+	if len(p.all) > p.capacity {
 		p.remove(p.oldest())
 	}
 
@@ -50,9 +52,9 @@ func (p *pending) enter(ctx context.Context, network string) (staying context.Co
 }
 
 // oldest returns the oldest connection of the network that has the most.
-func (p *pending) oldest() (c *waiting) {
+func (p *pendingConns) oldest() (c *pendingConn) {
 	for _, other := range p.all {
-		if c == nil || p.number[other.network] > p.number[c.network] {
+		if c == nil || p.counts[other.network] > p.counts[c.network] {
 			c = other
 		}
 	}
@@ -60,15 +62,15 @@ func (p *pending) oldest() (c *waiting) {
 	return c
 }
 
-func (p *pending) remove(c *waiting) {
+func (p *pendingConns) remove(c *pendingConn) {
 	at := slices.Index(p.all, c)
 	if at < 0 {
 		return // it was dropped before
 	}
 
 	p.all = slices.Delete(p.all, at, at+1)
-	if p.number[c.network]--; p.number[c.network] == 0 {
-		delete(p.number, c.network)
+	if p.counts[c.network]--; p.counts[c.network] == 0 {
+		delete(p.counts, c.network)
 	}
 
 	c.drop()

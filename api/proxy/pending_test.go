@@ -32,15 +32,15 @@ func TestPending(t *testing.T) {
 		leave[name]()
 	}
 
-	if len(p.all) > 0 || len(p.number) > 0 {
-		t.Errorf("left behind: %v %v", p.all, p.number)
+	if len(p.all) > 0 || len(p.counts) > 0 {
+		t.Errorf("left behind: %v %v", p.all, p.counts)
 	}
 }
 
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
-	w, _ := newWorld(t, nil)
+	w, _ := newTestEnv(t, nil)
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1")})
-	w.proxy.pending.places = 1
+	w.proxy.pending.capacity = 1
 	silent, _ := w.proxy.pending.enter(t.Context(), "127.0.0.1")
 	p, shared := w.open(t)
 
@@ -61,8 +61,8 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 }
 
 func TestDroppedConnectionsAreClosed(t *testing.T) {
-	w, _ := newWorld(t, nil)
-	w.proxy.pending.places = 0
+	w, _ := newTestEnv(t, nil)
+	w.proxy.pending.capacity = 0
 	p, shared := w.open(t)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", shared)
 	if err != nil {

@@ -55,9 +55,9 @@ type Redirect func(w http.ResponseWriter, r *http.Request) (bool, error)
 type Proxy struct {
 	Config
 	metrics      *metrics
-	requests     *limit // of requests
-	connections  *limit // of TCP connections
-	pending      *pending
+	requests     *concurrencyLimit // of requests
+	connections  *concurrencyLimit // of TCP connections
+	pending      *pendingConns
 	sessions     *sessions
 	destinations destinations
 	buffers      *bufferPool
@@ -74,8 +74,8 @@ func New(cfg Config) (*Proxy, error) {
 	return &Proxy{
 		Config:      cfg,
 		metrics:     newMetrics(cfg.Metrics),
-		requests:    newLimit(),
-		connections: newLimit(),
+		requests:    newConcurrencyLimit(),
+		connections: newConcurrencyLimit(),
 		pending:     newPending(maxPending),
 		sessions:    sessions,
 		buffers:     new(bufferPool),

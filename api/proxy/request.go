@@ -34,9 +34,9 @@ type Request struct {
 
 // send sends the request to the server, and the answer back to the client, without storing
 // either. client is the user or network whose concurrent requests are limited.
-func (q *Request) send(to http.RoundTripper, who string) error {
+func (q *Request) send(to http.RoundTripper, client string) error {
 	counters := q.metrics.counters(q.kind, q.node.Name)
-	leave, err := q.requests.enter(q.node.ID, q.node.ID+" "+who)
+	leave, err := q.requests.acquire(q.node.ID, q.node.ID+" "+client)
 	if err != nil {
 		counters.refused(err)
 		problem.Write(q.Log, q.w, err)
@@ -49,7 +49,7 @@ func (q *Request) send(to http.RoundTripper, who string) error {
 	defer body.release()
 
 	q.w, q.body = w, body
-	counters.now.Inc()
+	counters.inFlight.Inc()
 	defer func() { counters.finished(q.status, time.Since(begin), body.n.Load(), w.n) }()
 
 	if isRead(r) && r.ContentLength == 0 {
@@ -72,7 +72,7 @@ func (q *Request) send(to http.RoundTripper, who string) error {
 // rewrite addresses an outgoing request to the server.
 func (q *Request) rewrite(out *http.Request) {
 	path, err := url.PathUnescape(q.path)
-	if err != nil { // impossible: split has decoded the path before
+	if err != nil { // impossible: splitPath has decoded the path before
 		path = q.path
 	}
 
@@ -110,7 +110,7 @@ func (q *Request) modifyResponse(resp *http.Response) error {
 	q.cleanResponse(resp.Header)
 
 	if resp.StatusCode == http.StatusSwitchingProtocols {
-		q.endWithRight(resp)
+		q.closeWhenRevoked(resp)
 	}
 
 	return nil
@@ -119,13 +119,13 @@ func (q *Request) modifyResponse(resp *http.Response) error {
 // fail answers the client when there is no answer of the server.
 func (q *Request) fail(err error) {
 	q.Log.Debug("request to server failed", "server", q.node.Name, "kind", q.kind, "error", err)
-	refusal := q.failure(err)
+	refusal := q.clientError(err)
 	q.status = problem.Status(fsm.CodeOf(refusal))
 	problem.Write(q.Log, q.w, refusal)
 }
 
-// failure converts err to the error that the client gets.
-func (q *Request) failure(err error) error {
+// clientError converts err to the error that the client gets.
+func (q *Request) clientError(err error) error {
 	if _, ours := errors.AsType[*fsm.Error](err); ours {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 func TestPassThroughChangesNothing(t *testing.T) {
 	var got *http.Request
 	var body string
-	w, server := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		data, _ := io.ReadAll(r.Body)
 		got, body = r, string(data)
 		rw.Header().Set("X-Theirs", "yes")
@@ -75,7 +75,7 @@ func TestPassThroughChangesNothing(t *testing.T) {
 }
 
 func TestPassThroughIsOffByDefault(t *testing.T) {
-	w, _ := newWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
+	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
 	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
 	texts := make(map[string]bool)
 	for _, node := range []string{"sesam-1", "sesam-9", "manager-1"} {
@@ -92,7 +92,7 @@ func TestPassThroughIsOffByDefault(t *testing.T) {
 }
 
 func TestPassThroughRefuses(t *testing.T) {
-	w, _ := newWorld(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
+	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) { t.Error("the server was asked") })
 	for _, path := range []string{"/sesam/", "/sesam/sesam-1"} {
 		if p := refusal(t, w.ask(t, "GET", path, "")); p.Status != 404 {
 			t.Errorf("%s: %+v", path, p)
@@ -112,7 +112,7 @@ func TestPassThroughRefuses(t *testing.T) {
 // The cache of destinations must not outlive the state that it was made from.
 func TestDestinationsFollowTheState(t *testing.T) {
 	asked := ""
-	w, server := newWorld(t, func(http.ResponseWriter, *http.Request) { asked = "the old one" })
+	w, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked = "the old one" })
 	other := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = "the new one" }))
 	defer other.Close()
 
@@ -139,7 +139,7 @@ func TestDestinationsFollowTheState(t *testing.T) {
 
 func TestFailuresOfTheServer(t *testing.T) {
 	release := make(chan struct{})
-	w, server := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/html":
 			rw.Header().Set("Content-Type", "text/html")
@@ -200,7 +200,7 @@ func TestFailuresOfTheServer(t *testing.T) {
 
 func TestServersBehindANode(t *testing.T) {
 	asked := 0
-	w, server := newWorld(t, func(http.ResponseWriter, *http.Request) { asked++ })
+	w, server := newTestEnv(t, func(http.ResponseWriter, *http.Request) { asked++ })
 	w.Admit(t, "n7", "near-1", grid.RoleSesam)
 	w.update(t, &sesamcmd.UpdateServer{Via: new("near-1")})
 	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "n7", From: grid.Online, To: grid.Offline})
@@ -229,10 +229,10 @@ func TestServersBehindANode(t *testing.T) {
 }
 
 func TestTooManyRequests(t *testing.T) {
-	w, _ := newWorld(t, func(http.ResponseWriter, *http.Request) {})
+	w, _ := newTestEnv(t, func(http.ResponseWriter, *http.Request) {})
 	for _, client := range []string{"v1 admin", "v1 192.0.2.1"} {
 		for range maxPerClient {
-			leave, err := w.proxy.requests.enter("v1", client)
+			leave, err := w.proxy.requests.acquire("v1", client)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -15,7 +15,7 @@ func (q *Request) roundTrip(w *streamWriter, to http.RoundTripper) {
 	out.Body = nil
 	out.RequestURI = ""
 	out.Close = false
-	for _, name := range forwarded {
+	for _, name := range forwardedHeaders {
 		delete(out.Header, name)
 	}
 
@@ -88,8 +88,8 @@ func (q *Request) copyBody(w *streamWriter, resp *http.Response) error {
 	}
 }
 
-// forwarded are the headers in which proxies name the original client.
-var forwarded = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"}
+// forwardedHeaders are the headers in which proxies name the original client.
+var forwardedHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"}
 
 // hopByHop are the headers that apply to a single connection (RFC 9110, section 7.6.1).
 var hopByHop = []string{

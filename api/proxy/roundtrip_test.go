@@ -28,7 +28,7 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 
 	var got http.Header
 	var target string
-	w, _ := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		got, target = r.Header, r.Method+" "+r.Host+r.RequestURI
 		name := strings.TrimPrefix(r.URL.Path, "/")
 		maps.Copy(rw.Header(), answers[name])
@@ -102,7 +102,9 @@ func TestRoundTripDoesWhatTheLibraryDoes(t *testing.T) {
 // must not be read as the next request: neither when the server answers early, nor when it is
 // not running and the proxy answers.
 func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
-	w, server := newWorld(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusUnauthorized) })
+	w, server := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
+		rw.WriteHeader(http.StatusUnauthorized)
+	})
 	front, client := w.serve(t)
 	for _, want := range []int{401, 502} {
 		conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
@@ -141,7 +143,7 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 // A client of an event stream waits for its header, and for each event.
 func TestEventStreamsAreNotDelayed(t *testing.T) {
 	more := make(chan string)
-	w, _ := newWorld(t, func(rw http.ResponseWriter, _ *http.Request) {
+	w, _ := newTestEnv(t, func(rw http.ResponseWriter, _ *http.Request) {
 		rw.Header().Set("Content-Type", "text/event-stream")
 		_ = http.NewResponseController(rw).Flush()
 		for part := range more {

@@ -26,9 +26,9 @@ import (
 // request goes to the responsible server; if that doesn't know the session, the client logs in
 // again.
 const (
-	maxSessions   = 1 << 16
-	sessionExpiry = 24 * time.Hour // after the last use
-	maxLogin      = 8 << 10        // bytes of the answer to a login
+	maxSessions      = 1 << 16
+	sessionExpiry    = 24 * time.Hour // after the last use
+	maxLoginResponse = 8 << 10        // bytes of the answer to a login
 )
 
 // sessionHeader has the id of a session at a SEP sesam server.
@@ -75,10 +75,10 @@ func (s *sessions) remember(client, id, server string) {
 	}
 }
 
-// responsible returns the server for a client's request: the one that opened its session, or
+// responsibleServer returns the server for a client's request: the one that opened its session, or
 // else the one that is responsible for the client. Only servers with passthrough count, since
 // the client is not authenticated yet and must not learn about others.
-func (q *Request) responsible() (*sesamstate.SesamServer, error) {
+func (q *Request) responsibleServer() (*sesamstate.SesamServer, error) {
 	client := q.name
 	if id := q.sessions.server(client, q.r.Header.Get(sessionHeader)); id != "" {
 		s, ok := q.view.Servers.Get(id)
@@ -130,7 +130,7 @@ func (q *Request) openedSession(resp *http.Response) string {
 		return ""
 	}
 
-	head, err := io.ReadAll(io.LimitReader(resp.Body, maxLogin))
+	head, err := io.ReadAll(io.LimitReader(resp.Body, maxLoginResponse))
 	resp.Body = struct {
 		io.Reader
 		io.Closer

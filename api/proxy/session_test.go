@@ -41,10 +41,10 @@ func sesam(name string) http.HandlerFunc {
 	}
 }
 
-// newPair returns a world with the servers sesam-1 and sesam-2, which know these clients.
-func newPair(t *testing.T, clients [2][]string) *world {
+// newPair returns an environment with the servers sesam-1 and sesam-2, which know these clients.
+func newPair(t *testing.T, clients [2][]string) *testEnv {
 	t.Helper()
-	w, _ := newWorld(t, sesam("sesam-1"))
+	w, _ := newTestEnv(t, sesam("sesam-1"))
 	w.AddSesam(t, w.key, "v2", "sesam-2", sesam("sesam-2"))
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 
@@ -67,7 +67,7 @@ func newPair(t *testing.T, clients [2][]string) *world {
 	return w
 }
 
-func (w *world) login(t *testing.T, client, user string) (session string) {
+func (w *testEnv) login(t *testing.T, client, user string) (session string) {
 	t.Helper()
 	rec := w.ask(t, "POST", "/sesam/-/"+client+"/sep/api/v2/auth/login", user)
 	if rec.Code != 200 {

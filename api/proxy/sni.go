@@ -19,7 +19,7 @@ var errNameRead = errors.New("the server name has been read")
 
 // serverName reads the server name (SNI) from a client's TLS handshake. It sends nothing: the
 // client does the handshake with the server itself. replay reads the connection from its start.
-func serverName(conn net.Conn) (name string, whole net.Conn, err error) {
+func serverName(conn net.Conn) (name string, replay net.Conn, err error) {
 	if err := conn.SetReadDeadline(time.Now().Add(helloTimeout)); err != nil {
 		return "", nil, err
 	}

@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	idleTimeout = 2 * time.Minute // for each read from the client and each write to it
-	bufferSize  = 64 << 10
-	unflushed   = 2 << 10 // bytes that net/http buffers before it writes to the connection
+	idleTimeout    = 2 * time.Minute // for each read from the client and each write to it
+	bufferSize     = 64 << 10
+	httpBufferSize = 2 << 10 // bytes that net/http buffers before it writes to the connection
 )
 
 // streamBody is a request body of any size, for which only each single read has a timeout.
 type streamBody struct {
 	io.ReadCloser
-	control *http.ResponseController
-	n       atomic.Int64 // bytes read
-	failed  atomic.Bool
-	more    atomic.Bool // the client may still send a part of it
+	control    *http.ResponseController
+	n          atomic.Int64 // bytes read
+	failed     atomic.Bool
+	incomplete atomic.Bool // the client may still send a part of it
 
 	mu       sync.Mutex
 	released bool
@@ -55,7 +55,7 @@ func (b *streamBody) Read(p []byte) (int, error) {
 	b.failed.Store(err != nil && !ended)
 
 	if ended {
-		b.more.Store(false)
+		b.incomplete.Store(false)
 	}
 
 	return n, err
@@ -78,14 +78,14 @@ type streamWriter struct {
 // is closed after the response: in full-duplex mode net/http does not skip the rest of the
 // body, and would read it as the next request.
 func (w *streamWriter) WriteHeader(status int) {
-	if status >= http.StatusOK && w.body.more.Load() {
+	if status >= http.StatusOK && w.body.incomplete.Load() {
 		w.Header().Set("Connection", "close")
 	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
 func (w *streamWriter) Write(p []byte) (int, error) {
-	if w.n+int64(len(p)) <= unflushed { // can't block, and setting deadlines costs time
+	if w.n+int64(len(p)) <= httpBufferSize { // can't block, and setting deadlines costs time
 		n, err := w.ResponseWriter.Write(p)
 		w.n += int64(n)
 		return n, err
@@ -120,7 +120,7 @@ func stream(to http.ResponseWriter, r *http.Request) (*streamWriter, *http.Reque
 	}
 
 	_ = control.EnableFullDuplex() // HTTP/2 always is, and returns an error
-	body.more.Store(r.ProtoMajor == 1)
+	body.incomplete.Store(r.ProtoMajor == 1)
 	r = r.WithContext(r.Context())
 	r.Body = body
 

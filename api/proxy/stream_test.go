@@ -17,7 +17,7 @@ import (
 // limit the pauses of the other side, or the next request of the connection.
 func TestDeadlinesOfStreams(t *testing.T) {
 	rec := apitest.NewRecorder()
-	part := func() io.Reader { return strings.NewReader(strings.Repeat("a", 2*unflushed)) }
+	part := func() io.Reader { return strings.NewReader(strings.Repeat("a", 2*httpBufferSize)) }
 	in := httptest.NewRequestWithContext(t.Context(), "POST", "/", io.MultiReader(part(), part()))
 	out, r, body := stream(rec, in)
 	if _, err := io.Copy(out, r.Body); err != nil {
@@ -37,7 +37,7 @@ func TestDeadlinesOfStreams(t *testing.T) {
 		}
 	}
 
-	if out.n != 4*unflushed || body.n.Load() != 4*unflushed || body.failed.Load() {
+	if out.n != 4*httpBufferSize || body.n.Load() != 4*httpBufferSize || body.failed.Load() {
 		t.Errorf("counted %d and %d", out.n, body.n.Load())
 	}
 
@@ -69,7 +69,7 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 
 func TestLargeBodiesInBothDirections(t *testing.T) {
 	const size = 5 << 20
-	w, _ := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, _ := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(rw).EnableFullDuplex()
 		if _, err := io.Copy(rw, r.Body); err != nil {
 			t.Error(err)

@@ -24,7 +24,7 @@ const connectionIdle = time.Hour
 // relay connects a client to a server and copies all bytes, until ctx ends. If it can't, it
 // returns and the connection is closed: the protocol is unknown, so there is no way to tell
 // the client the reason.
-func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
+func (l *listeners) relay(ctx context.Context, o endpoint, client net.Conn) {
 	v, err := l.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return
@@ -42,7 +42,7 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 	}
 
 	network := ratelimit.Network(hostOf(client.RemoteAddr()))
-	leave, err := l.connections.enter(n.ID, n.ID+" "+network)
+	leave, err := l.connections.acquire(n.ID, n.ID+" "+network)
 	if err != nil {
 		l.log.Debug("connection refused: too many", "server", n.Name, "from", network, "error", err)
 		l.metrics.connection(o.kind, n.Name, resultRefused)
@@ -62,7 +62,7 @@ func (l *listeners) relay(ctx context.Context, o opening, client net.Conn) {
 	to, from, closed := l.metrics.opened(o.kind, n.Name)
 	defer closed()
 
-	l.join(ctx, client, server, to, from)
+	l.splice(ctx, client, server, to, from)
 }
 
 // dial connects to a port of a server's host, or to the registered port if port is 0.
@@ -83,18 +83,18 @@ func (p *Proxy) dial(ctx context.Context, access fsm.ServerAccess, port int) (ne
 	return p.Servers.Dial(ctx, access, net.JoinHostPort(u.Hostname(), to))
 }
 
-// join copies bytes in both directions. It returns when both sides have finished, one
+// splice copies bytes in both directions. It returns when both sides have finished, one
 // connection has failed, ctx ends, or nothing has arrived for [connectionIdle].
-func (p *Proxy) join(ctx context.Context, client, server net.Conn, to, from prometheus.Counter) {
-	ctx, cut := context.WithCancel(ctx)
-	defer cut()
+func (p *Proxy) splice(ctx context.Context, client, server net.Conn, to, from prometheus.Counter) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 
 	context.AfterFunc(ctx, func() {
 		_ = client.Close()
 		_ = server.Close()
 	})
 
-	idle := time.AfterFunc(connectionIdle, cut)
+	idle := time.AfterFunc(connectionIdle, cancel)
 	defer idle.Stop()
 
 	copyTo := func(to, from net.Conn, count prometheus.Counter) {
@@ -106,14 +106,14 @@ func (p *Proxy) join(ctx context.Context, client, server net.Conn, to, from prom
 			if n > 0 {
 				count.Add(float64(n))
 				if _, err := to.Write(buffer[:n]); err != nil {
-					cut()
+					cancel()
 					return
 				}
 			}
 
 			if err != nil {
 				if !errors.Is(err, io.EOF) || closeWrite(to) != nil {
-					cut()
+					cancel()
 				}
 				return
 			}

@@ -24,7 +24,7 @@ import (
 // A client of a port or of a name does its TLS handshake with the server itself.
 func TestBytesAreRelayedUnchanged(t *testing.T) {
 	const size = 5 << 20
-	w, server := newWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, server := newTestEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/ws" {
 			apitest.Echo(rw, r)
 			return
@@ -105,7 +105,7 @@ func TestBytesAreRelayedUnchanged(t *testing.T) {
 
 // A client may have learned a new name from a manager that is ahead of this one.
 func TestNewNamesWorkAtOnce(t *testing.T) {
-	w, _ := newWorld(t, nil)
+	w, _ := newTestEnv(t, nil)
 	_, shared := w.open(t)
 	for i := range 2 * updatesPerSecond {
 		name := fmt.Sprintf("name-%d.example.org", i)
@@ -128,7 +128,7 @@ func TestPortsRelayPlainHTTP(t *testing.T) {
 	}))
 	defer plain.Close()
 
-	w, server := newWorld(t, nil)
+	w, server := newTestEnv(t, nil)
 	w.servers.Moved = map[string]string{strings.TrimPrefix(server.URL, "https://"): plain.Listener.Addr().String()}
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, _ := w.open(t)
@@ -173,7 +173,7 @@ func TestDataPorts(t *testing.T) {
 		}
 	}()
 
-	w, _ := newWorld(t, nil)
+	w, _ := newTestEnv(t, nil)
 	w.servers.Moved = map[string]string{"127.0.0.1:11000": data.Addr().String()}
 	w.update(t, &sesamcmd.UpdateServer{Entrances: &[]fsm.Entrance{{Listen: 21000, To: 11000}}})
 	p, _ := w.open(t)
@@ -199,7 +199,7 @@ func TestDataPorts(t *testing.T) {
 }
 
 func TestRefusedConnectionsAreClosed(t *testing.T) {
-	w, server := newWorld(t, nil)
+	w, server := newTestEnv(t, nil)
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1"), Entrances: &[]fsm.Entrance{{Listen: 18401}}})
 	p, shared := w.open(t)
 	p.becomes(t, "the port is open", func() bool { return p.at(18401) != "" })
@@ -221,7 +221,7 @@ func TestRefusedConnectionsAreClosed(t *testing.T) {
 
 	var leave []func()
 	for range maxPerClient {
-		out, err := w.proxy.connections.enter("v1", "v1 127.0.0.1")
+		out, err := w.proxy.connections.acquire("v1", "v1 127.0.0.1")
 		if err != nil {
 			t.Fatal(err)
 		}

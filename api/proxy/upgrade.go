@@ -13,10 +13,10 @@ import (
 // state would not be enough, since sessions also end by time.
 const recheckInterval = 250 * time.Millisecond
 
-// endWithRight closes a connection that was upgraded to another protocol, such as WebSocket,
+// closeWhenRevoked closes a connection that was upgraded to another protocol, such as WebSocket,
 // as soon as the same request would be refused, or when the manager shuts down. Nothing else
 // would end such a connection.
-func (q *Request) endWithRight(resp *http.Response) {
+func (q *Request) closeWhenRevoked(resp *http.Response) {
 	ctx, body := resp.Request.Context(), resp.Body
 	go func() {
 		defer body.Close()
@@ -58,11 +58,11 @@ func (q *Request) Check(v *fsm.View) error {
 		return err
 	}
 
-	now, err := sesamsync.AccountOf(v.Tables, s, access)
+	current, err := sesamsync.AccountOf(v.Tables, s, access)
 	if err != nil {
 		return err
 	}
-	if now.Group != q.account.Group || now.Account != q.account.Account {
+	if current.Group != q.account.Group || current.Account != q.account.Account {
 		return fsm.Errorf(fsm.Denied, "your account on server %s has changed; send the request again", q.node.Name)
 	}
 

@@ -11,7 +11,7 @@ import (
 )
 
 func TestUpgradedConnections(t *testing.T) {
-	w, _ := newWorld(t, apitest.Echo)
+	w, _ := newTestEnv(t, apitest.Echo)
 	front, client := w.serve(t)
 	open := func(path string) *apitest.Socket {
 		return apitest.OpenSocket(t, front.Listener.Addr().String(),
@@ -32,7 +32,7 @@ func TestUpgradedConnections(t *testing.T) {
 }
 
 func TestConnectionsByNameEndWithTheServer(t *testing.T) {
-	w, _ := newWorld(t, apitest.Echo)
+	w, _ := newTestEnv(t, apitest.Echo)
 	w.update(t, &sesamcmd.UpdateServer{SNI: new("sesam-1.example.org")})
 	_, shared := w.open(t)
 	s := apitest.OpenSocket(t, shared,

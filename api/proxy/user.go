@@ -40,10 +40,10 @@ func (p *Proxy) Prepare(
 		kind:  KindUser,
 		user:  user,
 	}
-	if err := q.split(route); err != nil {
+	if err := q.splitPath(route); err != nil {
 		return nil, err
 	}
-	if err := q.find(); err != nil {
+	if err := q.findDestination(); err != nil {
 		return nil, err
 	}
 
@@ -85,14 +85,14 @@ func (q *Request) Send() error {
 	return q.send(q.Servers.Account(access), q.user.Name())
 }
 
-// changing matches the paths of GET requests that change a server. The older API of SEP
+// mutatingPath matches the paths of GET requests that change a server. The older API of SEP
 // sesam deletes objects by GET, and a logout would end the session that all users of an
 // account share. The verb can precede or follow the object, and can have parameters.
-var changing = regexp.MustCompile(
+var mutatingPath = regexp.MustCompile(
 	`/(create|update|delete|remove|forceRemove|start|stop|cancel|execute|reset|logout)([A-Z;/]|$)`)
 
 // Changes reports whether a request may change something on a server.
-func Changes(r *http.Request) bool { return !isRead(r) || changing.MatchString(r.URL.Path) }
+func Changes(r *http.Request) bool { return !isRead(r) || mutatingPath.MatchString(r.URL.Path) }
 
 // isRead reports whether the method of a request is one that normally changes nothing. A
 // protocol upgrade may do anything later.

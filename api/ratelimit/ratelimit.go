@@ -90,7 +90,11 @@ func newNetworkLimit(perSecond rate.Limit, burst int) *networkLimit {
 		panic(err) // impossible: the size is positive
 	}
 
-	return &networkLimit{perSecond: perSecond, burst: burst, buckets: buckets}
+	return &networkLimit{
+		perSecond: perSecond,
+		burst:     burst,
+		buckets:   buckets,
+	}
 }
 
 // allow takes a token from the bucket of a network, and reports whether there was one.

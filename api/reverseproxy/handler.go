@@ -20,8 +20,8 @@ func (t *Trust) Handler(cookie string, next http.Handler, fail func(http.Respons
 			return
 		}
 
-		plain := strings.EqualFold(first(r.Header, "X-Forwarded-Proto"), "http")
-		r, prefix, err := t.original(r, peer)
+		plain := strings.EqualFold(firstValue(r.Header, "X-Forwarded-Proto"), "http")
+		r, prefix, err := t.originalRequest(r, peer)
 		if err != nil {
 			fail(w, err)
 			return
@@ -54,7 +54,7 @@ func renameCookie(h http.Header, name string) {
 		return
 	}
 
-	public := onePath + strings.TrimPrefix(name, wholeHost)
+	public := secureCookiePrefix + strings.TrimPrefix(name, hostCookiePrefix)
 	var kept []string
 	for part := range strings.SplitSeq(strings.Join(h["Cookie"], ";"), ";") {
 		part = strings.TrimSpace(part)

@@ -14,15 +14,16 @@ import (
 // as /backup. Handlers behind [Trust.Handler] get it only from trusted proxies.
 const PrefixHeader = "X-Forwarded-Prefix"
 
-// client returns the address from which the first proxy was reached: the last one in
+// clientAddress returns the address from which the first proxy was reached: the last one in
 // X-Forwarded-For that does not belong to a trusted proxy. Anyone can send the addresses before it.
-func (t *Trust) client(peer netip.Addr, h http.Header) netip.Addr {
+func (t *Trust) clientAddress(peer netip.Addr, h http.Header) netip.Addr {
 	hops := strings.Split(strings.Join(h.Values("X-Forwarded-For"), ","), ",")
 	for _, hop := range slices.Backward(hops) {
 		ip, err := parseIP(hop)
 		if err != nil {
 			return peer
 		}
+
 		peer = ip
 		if !t.trusts(ip) {
 			return ip
@@ -32,13 +33,13 @@ func (t *Trust) client(peer netip.Addr, h http.Header) netip.Addr {
 	return peer
 }
 
-// original returns the request as the client sent it to the first proxy, without the public path,
-// and this path. peer is the proxy.
-func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, string, error) {
+// originalRequest returns the request as the client sent it to the first proxy, without the public
+// path, and this path. peer is the proxy.
+func (t *Trust) originalRequest(r *http.Request, peer netip.Addr) (*http.Request, string, error) {
 	out := r.WithContext(r.Context())
 	out.Header = r.Header.Clone()
-	out.RemoteAddr = netip.AddrPortFrom(t.client(peer, r.Header), 0).String()
-	if host := first(r.Header, "X-Forwarded-Host"); host != "" {
+	out.RemoteAddr = netip.AddrPortFrom(t.clientAddress(peer, r.Header), 0).String()
+	if host := firstValue(r.Header, "X-Forwarded-Host"); host != "" {
 		u, err := url.Parse("//" + host)
 		if err != nil || u.Host != host {
 			return nil, "", fsm.Errorf(fsm.Invalid,
@@ -49,7 +50,7 @@ func (t *Trust) original(r *http.Request, peer netip.Addr) (*http.Request, strin
 		out.Host = host
 	}
 
-	prefix, err := parsePath(first(r.Header, PrefixHeader))
+	prefix, err := parsePath(firstValue(r.Header, PrefixHeader))
 	if err != nil {
 		return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent %s: %v; correct its configuration",
 			PrefixHeader, err)
@@ -88,9 +89,9 @@ func (t *Trust) removePath(r *http.Request) string {
 	return t.path
 }
 
-// first returns the first value of a header. If there are several proxies, the first one has set
-// it.
-func first(h http.Header, name string) string {
+// firstValue returns the first value of a header. If there are several proxies, the first one has
+// set it.
+func firstValue(h http.Header, name string) string {
 	value, _, _ := strings.Cut(h.Get(name), ",")
 	return strings.TrimSpace(value)
 }

@@ -10,8 +10,8 @@ import (
 // Cookies with the prefix __Host- are valid for the whole host, and those with __Secure- may be
 // limited to a path.
 const (
-	wholeHost = "__Host-"
-	onePath   = "__Secure-"
+	hostCookiePrefix   = "__Host-"
+	secureCookiePrefix = "__Secure-"
 )
 
 // writer makes the paths in the header of a response public.
@@ -48,8 +48,8 @@ func (w *writer) finish() {
 	for i, line := range cookies {
 		c, err := http.ParseSetCookie(line)
 		if err == nil && strings.HasPrefix(c.Path, "/") {
-			if name, ok := strings.CutPrefix(c.Name, wholeHost); ok {
-				c.Name = onePath + name
+			if name, ok := strings.CutPrefix(c.Name, hostCookiePrefix); ok {
+				c.Name = secureCookiePrefix + name
 			}
 			c.Path = w.prefix + c.Path
 			cookies[i] = c.String()

@@ -16,17 +16,17 @@ type writer struct {
 	watch *Watch
 }
 
-// pass calls write, unless the request has been revoked.
-func (w *Watch) pass(write func() error) error {
+// guardWrite calls write, unless the request has been revoked.
+func (w *Watch) guardWrite(write func() error) error {
 	w.mu.Lock()
 	if w.reason != nil {
 		defer w.mu.Unlock()
-		w.cut = true
+		w.truncated = true
 
 		return w.reason
 	}
 
-	w.begun, w.active = true, true
+	w.responseStarted, w.active = true, true
 	w.writes++
 	w.mu.Unlock()
 
@@ -40,7 +40,7 @@ func (w *Watch) pass(write func() error) error {
 }
 
 func (w *writer) Write(p []byte) (n int, err error) {
-	err = w.watch.pass(func() (err error) {
+	err = w.watch.guardWrite(func() (err error) {
 		n, err = w.ResponseWriter.Write(p)
 		return err
 	})
@@ -51,7 +51,7 @@ func (w *writer) Write(p []byte) (n int, err error) {
 func (w *writer) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
 
 func (w *writer) WriteHeaderNow() {
-	_ = w.watch.pass(func() error {
+	_ = w.watch.guardWrite(func() error {
 		w.ResponseWriter.WriteHeaderNow()
 		return nil
 	})
@@ -60,7 +60,7 @@ func (w *writer) WriteHeaderNow() {
 func (w *writer) Flush() { _ = w.FlushError() }
 
 // FlushError lets [http.ResponseController.Flush] report that the request was revoked.
-func (w *writer) FlushError() error { return w.watch.pass(w.watch.control.Flush) }
+func (w *writer) FlushError() error { return w.watch.guardWrite(w.watch.control.Flush) }
 
 // Hijack hands over the connection. The watch closes it when the request is revoked.
 func (w *writer) Hijack() (net.Conn, *bufio.ReadWriter, error) {
@@ -85,9 +85,9 @@ func (w *writer) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // body passes the body of a request on until the request is revoked.
 type body struct {
 	io.ReadCloser
-	watch *Watch
-	left  int64 // bytes; negative if the length is unknown
-	last  bool  // the checks end with the body
+	watch     *Watch
+	remaining int64 // bytes; negative if the length is unknown
+	stopAtEnd bool  // the checks end with the body
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -97,8 +97,8 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 
 	n, err := b.ReadCloser.Read(p)
-	b.left -= int64(n)
-	if b.last && (b.left == 0 || errors.Is(err, io.EOF)) {
+	b.remaining -= int64(n)
+	if b.stopAtEnd && (b.remaining == 0 || errors.Is(err, io.EOF)) {
 		w.stop()
 	}
 

@@ -28,16 +28,16 @@ type Watch struct {
 	check   Check
 	cancel  context.CancelFunc
 
-	mu       sync.Mutex
-	timer    *time.Timer
-	stopped  bool
-	reason   error // why the request was revoked
-	active   bool
-	reads    int  // in progress
-	writes   int  // in progress
-	begun    bool // a part of the response has been passed on
-	cut      bool // a part of the response has been held back
-	hijacked net.Conn
+	mu              sync.Mutex
+	timer           *time.Timer
+	stopped         bool
+	reason          error // why the request was revoked
+	active          bool
+	reads           int  // in progress
+	writes          int  // in progress
+	responseStarted bool // a part of the response has been passed on
+	truncated       bool // a part of the response has been held back
+	hijacked        net.Conn
 }
 
 // Start watches a request. The caller must call [Watch.End] before its handler returns.
@@ -57,7 +57,7 @@ func Start(g *gin.Context, check Check) *Watch {
 		g.Request.Body = &body{
 			ReadCloser: g.Request.Body,
 			watch:      w,
-			left:       g.Request.ContentLength,
+			remaining:  g.Request.ContentLength,
 		}
 	}
 
@@ -73,7 +73,7 @@ func Start(g *gin.Context, check Check) *Watch {
 // their own right, and must then still be completed.
 func (w *Watch) StopAfterUpload() {
 	if b, ok := w.gin.Request.Body.(*body); ok {
-		b.last = true
+		b.stopAtEnd = true
 	}
 }
 
@@ -109,16 +109,16 @@ func (w *Watch) revoke(reason error) {
 	}
 
 	if w.reads > 0 {
-		_ = w.control.SetReadDeadline(past())
+		_ = w.control.SetReadDeadline(expiredDeadline())
 	}
 
 	if w.writes > 0 {
-		w.cut = true
-		_ = w.control.SetWriteDeadline(past())
+		w.truncated = true
+		_ = w.control.SetWriteDeadline(expiredDeadline())
 	}
 }
 
-func past() time.Time { return time.Unix(1, 0) }
+func expiredDeadline() time.Time { return time.Unix(1, 0) }
 
 func (w *Watch) stop() {
 	w.mu.Lock()
@@ -141,10 +141,10 @@ func (w *Watch) End() error {
 
 	switch {
 	case w.reason == nil || w.hijacked != nil:
-	case !w.begun:
+	case !w.responseStarted:
 		w.resetHeader()
 		return w.reason
-	case w.cut:
+	case w.truncated:
 		w.abort()
 	}
 
@@ -170,7 +170,7 @@ func (w *Watch) resetHeader() {
 
 // abort resets the stream of HTTP/2, or the connection of HTTP/1.
 func (w *Watch) abort() {
-	_ = w.control.SetWriteDeadline(past())
+	_ = w.control.SetWriteDeadline(expiredDeadline())
 
 	// gin's own writer refuses to give up a connection after the response has begun.
 	wrapper, ok := w.inner.(interface{ Unwrap() http.ResponseWriter })

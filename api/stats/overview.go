@@ -108,7 +108,7 @@ type Input struct {
 // Of returns the statistics as the user may see them.
 func Of(in Input) GridStats {
 	v, s := in.View, in.Status
-	sees := in.seesBackups()
+	sees := in.backupVisibility()
 	servers := slices.Collect(foreign.Backups(v))
 	spans, day := timeline(v, servers, in.Now, sees)
 
@@ -116,10 +116,10 @@ func Of(in Input) GridStats {
 		Nodes: NodeStats{
 			ByStatus: make(map[string]int),
 			ByRole:   make(map[string]int),
-			Cells:    cells(in.nodes()),
+			Cells:    countNodeCells(in.nodes()),
 		},
 		Backups: BackupStats{
-			ByStatus: in.tally(servers, sees),
+			ByStatus: in.countByStatus(servers, sees),
 			LastDay:  day,
 			Timeline: spans,
 		},
@@ -191,9 +191,9 @@ func count[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq
 	return n
 }
 
-// tally counts the backups that the user may see by status. Without access lists, it reads the
-// counts of the cluster's own backups from the index.
-func (in Input) tally(servers []*catalog.Backup, sees func(*catalog.Backup) bool) map[string]int {
+// countByStatus counts the backups that the user may see by status. Without access lists, it reads
+// the counts of the cluster's own backups from the index.
+func (in Input) countByStatus(servers []*catalog.Backup, sees func(*catalog.Backup) bool) map[string]int {
 	byStatus := make(map[string]int)
 	all := slices.Values(servers)
 	if in.Sees != nil {
@@ -215,17 +215,17 @@ func (in Input) tally(servers []*catalog.Backup, sees func(*catalog.Backup) bool
 	return byStatus
 }
 
-// seesBackups returns a function that reports whether the user may see a backup. It caches
+// backupVisibility returns a function that reports whether the user may see a backup. It caches
 // decisions, which makes it fast for many backups.
-func (in Input) seesBackups() func(*catalog.Backup) bool {
+func (in Input) backupVisibility() func(*catalog.Backup) bool {
 	if in.Sees == nil {
 		return func(*catalog.Backup) bool { return true }
 	}
 
-	type behind struct{ client, task, repository, server string }
-	known := make(map[behind]bool)
+	type guardKey struct{ client, task, repository, server string }
+	known := make(map[guardKey]bool)
 	return func(b *catalog.Backup) bool {
-		k := behind{
+		k := guardKey{
 			client:     b.Client,
 			task:       b.Task,
 			repository: b.Repository,
@@ -242,8 +242,8 @@ func (in Input) seesBackups() func(*catalog.Backup) bool {
 	}
 }
 
-// cells counts nodes by site, role and status, and sorts them in that order.
-func cells(nodes iter.Seq[*grid.Node]) []NodeCell {
+// countNodeCells counts nodes by site, role and status, and sorts them in that order.
+func countNodeCells(nodes iter.Seq[*grid.Node]) []NodeCell {
 	counts := make(map[NodeCell]int)
 	for n := range nodes {
 		status := string(n.Status)

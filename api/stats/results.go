@@ -19,12 +19,12 @@ type Results struct {
 	cluster backend.Cluster
 	ended   func(v *fsm.View, b *catalog.Backup)
 
-	mu      sync.Mutex
-	last    Last
-	at      uint64   // index up to which it has read
-	from    uint64   // backups that finished before this index are not reported to ended
-	counted fsm.Time // backups that ended by then were reported, and are not reported again when they change
-	newest  fsm.Time // end of the newest reported backup
+	mu            sync.Mutex
+	last          Last
+	readIndex     uint64   // index up to which it has read
+	startIndex    uint64   // backups that finished before this index are not reported to ended
+	reportedUntil fsm.Time // backups that ended by then were reported, and are not reported again when they change
+	newest        fsm.Time // end of the newest reported backup
 }
 
 // Last has the last results of tasks in a state.
@@ -71,24 +71,24 @@ func (r *Results) Read() (Last, error) {
 	if err != nil {
 		return Last{}, err
 	}
-	if r.at == 0 {
-		r.from = v.Index
+	if r.readIndex == 0 {
+		r.startIndex = v.Index
 	}
-	if v.Index < r.at || r.at < v.Replaced() { // a snapshot was restored
-		r.at, r.last = 0, noResults()
-	}
-
-	for b := range v.Backups.Since(r.at) {
-		r.see(v, b)
+	if v.Index < r.readIndex || r.readIndex < v.Replaced() { // a snapshot was restored
+		r.readIndex, r.last = 0, noResults()
 	}
 
-	for j := range v.Jobs.Since(r.at) {
-		r.seeDrill(v, j)
-		r.seeVerification(j)
+	for b := range v.Backups.Since(r.readIndex) {
+		r.recordBackup(v, b)
 	}
 
-	r.at, r.counted = v.Index, r.newest
-	r.last.forget(v)
+	for j := range v.Jobs.Since(r.readIndex) {
+		r.recordDrill(v, j)
+		r.recordVerification(j)
+	}
+
+	r.readIndex, r.reportedUntil = v.Index, r.newest
+	r.last.dropRemoved(v)
 	return Last{
 		View:      v,
 		Backups:   maps.Clone(r.last.Backups),
@@ -100,8 +100,8 @@ func (r *Results) Read() (Last, error) {
 	}, nil
 }
 
-// forget removes the results of tasks that no longer exist.
-func (l *Last) forget(v *fsm.View) {
+// dropRemoved removes the results of tasks that no longer exist.
+func (l *Last) dropRemoved(v *fsm.View) {
 	gone := func(k Task) bool {
 		_, client := v.Clients.Get(k.Client)
 		_, task := v.Tasks.Get(k.ID)
@@ -124,7 +124,7 @@ func (l *Last) forget(v *fsm.View) {
 	})
 }
 
-func (r *Results) see(v *fsm.View, b *catalog.Backup) {
+func (r *Results) recordBackup(v *fsm.View, b *catalog.Backup) {
 	result := b.Result()
 	deletedWithData := result == fsm.Deleted && b.Stats.Files > 0
 	good := result == fsm.Succeeded || result == fsm.Warning || deletedWithData
@@ -133,17 +133,17 @@ func (r *Results) see(v *fsm.View, b *catalog.Backup) {
 		r.last.Succeeded[k] = b.FinishedAt
 	}
 
-	r.latest(b)
-	r.newestGood(v, b)
+	r.recordLastBackup(b)
+	r.recordGoodBackup(v, b)
 	r.newest = max(r.newest, b.FinishedAt)
-	unreported := b.Index > r.from && b.FinishedAt > r.counted
+	unreported := b.Index > r.startIndex && b.FinishedAt > r.reportedUntil
 	if unreported && result.Ended() && result != fsm.Deleted {
 		r.ended(v, b)
 	}
 }
 
-// latest remembers the newest finished backup of a task that is not deleted.
-func (r *Results) latest(b *catalog.Backup) {
+// recordLastBackup remembers the newest finished backup of a task that is not deleted.
+func (r *Results) recordLastBackup(b *catalog.Backup) {
 	old := r.last.Backups[b.Task]
 	switch {
 	case b.Task == "" || !b.Status.Ended():
@@ -156,8 +156,8 @@ func (r *Results) latest(b *catalog.Backup) {
 	}
 }
 
-// newestGood remembers the newest backup of a task that can be restored.
-func (r *Results) newestGood(v *fsm.View, b *catalog.Backup) {
+// recordGoodBackup remembers the newest backup of a task that can be restored.
+func (r *Results) recordGoodBackup(v *fsm.View, b *catalog.Backup) {
 	old := r.last.Good[b.Task]
 	good := b.Snapshot != "" && (b.Status == fsm.Succeeded || b.Status == fsm.Warning)
 	switch {
@@ -172,7 +172,7 @@ func (r *Results) newestGood(v *fsm.View, b *catalog.Backup) {
 	}
 }
 
-func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
+func (r *Results) recordDrill(v *fsm.View, j *catalog.Job) {
 	b, ok := v.Backups.Get(j.Backup)
 	finishedDrill := j.Kind == catalog.DrillJob && j.Status.Ended() && j.Status != fsm.Cancelled
 	if !finishedDrill || !ok || b.Task == "" {
@@ -189,8 +189,8 @@ func (r *Results) seeDrill(v *fsm.View, j *catalog.Job) {
 	}
 }
 
-// seeVerification remembers the last full verification of a repository.
-func (r *Results) seeVerification(j *catalog.Job) {
+// recordVerification remembers the last full verification of a repository.
+func (r *Results) recordVerification(j *catalog.Job) {
 	fullVerification := j.Kind == catalog.VerifyJob && j.Backup == ""
 	hasResult := j.Status == fsm.Succeeded || j.Status == fsm.Failed
 	if !fullVerification || !hasResult {
@@ -205,8 +205,8 @@ func (r *Results) seeVerification(j *catalog.Job) {
 
 // Signed reports whether the node named in the report of a restore drill has signed it.
 func Signed(v *fsm.View, r *fsm.Report) bool {
-	who, err := pki.Signer(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(), r.Signature, r.At.Time())
-	return err == nil && who.ID == r.Node
+	signer, err := pki.Signer(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(), r.Signature, r.At.Time())
+	return err == nil && signer.ID == r.Node
 }
 
 // Damaged returns the existing backups in which a verification has found damage.

@@ -15,8 +15,8 @@ import (
 	"bcm/fsm/placement"
 )
 
-// maxPart is the maximum number of clients in one part of a search.
-const maxPart = 256
+// maxClientsPerPart is the maximum number of clients in one part of a search.
+const maxClientsPerPart = 256
 
 // Client is a client with its backups to search, newest first. There is at least one.
 type Client struct {
@@ -44,9 +44,9 @@ type Search struct {
 // Part searches clients in their order until the time is over, and returns how many it has covered.
 func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery) (done int, err error) {
 	var all []backend.FileQuery
-	var at []int // the index of the client of each query
+	var clientIndexes []int // the index of the client of each query
 	for i, c := range clients {
-		if s.offline(c) != nil {
+		if s.unreachable(c) != nil {
 			continue // it is reported below
 		}
 
@@ -54,37 +54,38 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		if one.In, err = s.Open(c.Backups); err != nil {
 			return 0, err
 		}
+
 		all = append(all, one)
-		at = append(at, i)
-		if len(all) == maxPart {
+		clientIndexes = append(clientIndexes, i)
+		if len(all) == maxClientsPerPart {
 			break
 		}
 	}
 
-	results := queries(ctx, s.Files, all, s.Within)
+	results := runQueries(ctx, s.Files, all, s.Within)
 	done = len(clients)
-	if len(results) < len(all) || len(all) == maxPart {
-		done = at[max(len(results)-1, 0)] + 1
+	if len(results) < len(all) || len(all) == maxClientsPerPart {
+		done = clientIndexes[max(len(results)-1, 0)] + 1
 	}
 
 	n := 0
 	for i, c := range clients[:done] {
-		if n < len(results) && at[n] == i {
+		if n < len(results) && clientIndexes[n] == i {
 			s.add(c, results[n], q.Most)
 			n++
 			continue
 		}
 
-		s.Missed = append(s.Missed, *s.offline(c))
+		s.Missed = append(s.Missed, *s.unreachable(c))
 	}
 
 	slices.SortStableFunc(s.Found, func(a, b backend.ClientFile) int { return b.StartedAt.Compare(a.StartedAt) })
 	return done, ctx.Err()
 }
 
-// offline returns why the backups of a client can't be read, or nil if a storage with its data is
-// online.
-func (s *Search) offline(c Client) *backend.MissedClient {
+// unreachable returns why the backups of a client can't be read, or nil if a storage with its data
+// is online.
+func (s *Search) unreachable(c Client) *backend.MissedClient {
 	r, ok := s.View.Repositories.Get(c.Repository)
 	if !ok {
 		return nil
@@ -111,15 +112,15 @@ func (s *Search) offline(c Client) *backend.MissedClient {
 }
 
 // add adds the result for one client.
-func (s *Search) add(c Client, r result, most int) {
-	by := make(map[string]*catalog.Backup, len(c.Backups))
+func (s *Search) add(c Client, r result, limit int) {
+	byID := make(map[string]*catalog.Backup, len(c.Backups))
 	for _, b := range c.Backups {
-		by[b.ID] = b
+		byID[b.ID] = b
 	}
 
 	for _, f := range r.Found {
-		f.StartedAt = by[f.Backup].StartedAt.Time()
-		if task := by[f.Backup].Task; task != "" {
+		f.StartedAt = byID[f.Backup].StartedAt.Time()
+		if task := byID[f.Backup].Task; task != "" {
 			f.Task = naming.Task(s.View, task)
 		}
 		s.Found = append(s.Found, backend.ClientFile{FoundFile: f, Client: c.Name})
@@ -129,8 +130,8 @@ func (s *Search) add(c Client, r result, most int) {
 	switch {
 	case r.Err != nil:
 		reason = r.Err.Error()
-	case r.Partial && len(r.Found) >= most:
-		reason = fmt.Sprintf("it has more than %d matches; search this client alone", most)
+	case r.Partial && len(r.Found) >= limit:
+		reason = fmt.Sprintf("it has more than %d matches; search this client alone", limit)
 	case r.Partial:
 		reason = fmt.Sprintf("only %d of its %d backups were searched in time; search this client alone",
 			r.Searched, len(c.Backups))

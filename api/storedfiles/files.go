@@ -85,17 +85,17 @@ func (f *Files) Open(ctx context.Context, s backend.Stored, path string) (io.Rea
 	}
 
 	r.answered()
-	return &opened{content, r}, file, nil
+	return &openFile{content, r}, file, nil
 }
 
-// opened is a file whose context ends when it is closed.
-type opened struct {
+// openFile is a file whose context ends when it is closed.
+type openFile struct {
 	io.ReadSeekCloser
-	reading *reading
+	ctx *readContext
 }
 
 // Close implements [io.Closer].
-func (o *opened) Close() error {
-	defer o.reading.end()
+func (o *openFile) Close() error {
+	defer o.ctx.end()
 	return o.ReadSeekCloser.Close()
 }

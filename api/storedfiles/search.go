@@ -8,9 +8,9 @@ import (
 	"bcm/api/backend"
 )
 
-// parallel is how many repositories a search reads at the same time. A manager keeps only a few
-// open.
-const parallel = 3
+// parallelQueries is how many repositories a search reads at the same time. A manager keeps only a
+// few open.
+const parallelQueries = 3
 
 // result is the result of one query.
 type result struct {
@@ -18,13 +18,13 @@ type result struct {
 	Err error
 }
 
-// queries runs queries in different repositories, in their order and a few at a time. It begins no
-// more of them after a while, and returns the results of all that it has begun.
-func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, within time.Duration) []result {
+// runQueries runs queries in different repositories, in their order and a few at a time. It begins
+// no more of them after a while, and returns the results of all that it has begun.
+func runQueries(ctx context.Context, files backend.Files, all []backend.FileQuery, within time.Duration) []result {
 	results := make([]result, len(all))
 	next, until := 0, time.Now().Add(within)
 	var mu sync.Mutex
-	take := func() (int, bool) {
+	claimNext := func() (int, bool) {
 		mu.Lock()
 		defer mu.Unlock()
 
@@ -38,9 +38,9 @@ func queries(ctx context.Context, files backend.Files, all []backend.FileQuery, 
 	}
 
 	var workers sync.WaitGroup
-	for range min(parallel, len(all)) {
+	for range min(parallelQueries, len(all)) {
 		workers.Go(func() {
-			for i, ok := take(); ok; i, ok = take() {
+			for i, ok := claimNext(); ok; i, ok = claimNext() {
 				results[i].FileFindings, results[i].Err = files.Find(ctx, all[i])
 			}
 		})

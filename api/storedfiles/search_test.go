@@ -41,7 +41,7 @@ func TestSearchStopsInTime(t *testing.T) {
 			}
 
 			began := time.Now()
-			results := queries(t.Context(), library{}, all, 3500*time.Millisecond)
+			results := runQueries(t.Context(), library{}, all, 3500*time.Millisecond)
 			took := time.Since(began)
 			if len(results) != c.begun || took != c.took {
 				t.Errorf("%v: %d results after %v, want %d after %v", c.seconds, len(results), took, c.begun, c.took)
@@ -55,7 +55,7 @@ func TestSearchStopsInTime(t *testing.T) {
 		})
 	}
 
-	r := queries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second)
+	r := runQueries(t.Context(), library{}, []backend.FileQuery{{Name: "broken"}}, time.Second)
 	if len(r) != 1 || r[0].Err == nil {
 		t.Errorf("a damaged repository: %+v", r)
 	}

@@ -27,7 +27,7 @@ func ReadCron(text string) (string, error) {
 	}
 
 	if fields := strings.Fields(expression); len(fields) == 5 {
-		if weekdays := sundayIs0(fields[4]); weekdays != fields[4] {
+		if weekdays := normaliseSunday(fields[4]); weekdays != fields[4] {
 			fields[4] = weekdays
 			expression = strings.Join(fields, " ")
 		}
@@ -67,9 +67,9 @@ func explainCron(expression string, err error) string {
 	return err.Error()
 }
 
-// sundayIs0 rewrites a field of weekdays so that Sunday is 0. Cron also permits 7, and Sunday at
-// the end of a range.
-func sundayIs0(field string) string {
+// normaliseSunday rewrites a field of weekdays so that Sunday is 0. Cron also permits 7, and Sunday
+// at the end of a range.
+func normaliseSunday(field string) string {
 	parts := strings.Split(field, ",")
 	for i, part := range parts {
 		days, stepText, stepped := strings.Cut(part, "/")

@@ -9,8 +9,9 @@ const (
 	allExcept = "delivered to all except "
 	onlyTo    = "delivered only to "
 
-	// maxList keeps a list of addresses well below the 4 KiB that the state stores of an error.
-	maxList = 2000
+	// maxListLength keeps a list of addresses well below the 4 KiB that the state stores of an
+	// error.
+	maxListLength = 2000
 )
 
 // Describe returns the error text for an e-mail that has reached all addresses but the pending
@@ -20,7 +21,7 @@ func Describe(all, pending []string, reason string) string {
 	without := strings.Join(pending, ", ")
 	with := strings.Join(reached, ", ")
 
-	if len(without) > max(maxList, len(with)) {
+	if len(without) > max(maxListLength, len(with)) {
 		return onlyTo + with + ": " + reason
 	}
 

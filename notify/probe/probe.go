@@ -18,9 +18,9 @@ import (
 	"bcm/notify"
 )
 
-// limit bounds a test. Virus scanners can be slow, but reverse proxies end a request after a
+// probeTimeout bounds a test. Virus scanners can be slow, but reverse proxies end a request after a
 // minute.
-const limit = 50 * time.Second
+const probeTimeout = 50 * time.Second
 
 // ErrUnsupported means that a manager runs an older program, which can't run tests for others.
 var ErrUnsupported = errors.New("the manager can't run tests")
@@ -41,7 +41,7 @@ type request struct {
 }
 
 func (r request) run(ctx context.Context, send Send) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
 	var err error
@@ -52,7 +52,7 @@ func (r request) run(ctx context.Context, send Send) error {
 	}
 
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("it did not answer within %.0f seconds: %w", limit.Seconds(), err)
+		return fmt.Errorf("it did not answer within %.0f seconds: %w", probeTimeout.Seconds(), err)
 	}
 
 	return err
@@ -79,7 +79,7 @@ type Prober struct {
 
 // MailServer checks a mail server from every running manager.
 func (p Prober) MailServer(ctx context.Context, s notify.MailServer) (warnings []string, err error) {
-	warnings, err = p.everywhere(ctx, request{Target: notify.Target{Type: receiver.Email, Mail: s}})
+	warnings, err = p.runOnAllManagers(ctx, request{Target: notify.Target{Type: receiver.Email, Mail: s}})
 	if isLoopback(s.Address) && p.View.Nodes.Count("role", grid.RoleManager) > 1 {
 		const text = "%s is another machine for each manager, and any manager may send e-mails: " +
 			"run a mail server on each of them, or use one that all can reach"
@@ -92,11 +92,11 @@ func (p Prober) MailServer(ctx context.Context, s notify.MailServer) (warnings [
 // Receiver sends a message from the leader. The other managers ask the mail server whether it would
 // take the e-mail from them too.
 func (p Prober) Receiver(ctx context.Context, to notify.Target, m notify.Message) (warnings []string, err error) {
-	return p.everywhere(ctx, request{Target: to, Message: &m})
+	return p.runOnAllManagers(ctx, request{Target: to, Message: &m})
 }
 
-// everywhere runs a test on the leader, and without its message on the other managers.
-func (p Prober) everywhere(ctx context.Context, r request) (warnings []string, err error) {
+// runOnAllManagers runs a test on the leader, and without its message on the other managers.
+func (p Prober) runOnAllManagers(ctx context.Context, r request) (warnings []string, err error) {
 	leader, ok := p.View.Nodes.Find(p.Leader)
 	if p.Remote == nil || !ok {
 		return nil, r.run(ctx, p.Send)
@@ -146,7 +146,7 @@ func (p Prober) runOn(ctx context.Context, m *grid.Node, r request) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, limit+5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout+5*time.Second)
 	defer cancel()
 
 	return p.Remote.Probe(ctx, m.ID, body)

@@ -19,8 +19,8 @@ import (
 	"bcm/pki"
 )
 
-// world is a proxy in front of the server sesam-1, with the id v1.
-type world struct {
+// testEnv is a proxy in front of the server sesam-1, with the id v1.
+type testEnv struct {
 	*apitest.Cluster
 	key      pki.Key
 	proxy    *Proxy
@@ -30,10 +30,10 @@ type world struct {
 	leader   string // where to redirect; "" while this manager leads
 }
 
-// newWorld returns a world in which handler plays the server.
-func newWorld(t testing.TB, handler http.HandlerFunc) (*world, *httptest.Server) {
+// newTestEnv returns an environment with one fake server, which uses handler.
+func newTestEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *httptest.Server) {
 	t.Helper()
-	w := &world{
+	w := &testEnv{
 		Cluster:  apitest.NewCluster(),
 		key:      pki.Key{1, 2, 3},
 		servers:  new(apitest.Servers),
@@ -61,7 +61,7 @@ func newWorld(t testing.TB, handler http.HandlerFunc) (*world, *httptest.Server)
 	return w, w.AddSesam(t, w.key, "v1", "sesam-1", handler)
 }
 
-func (w *world) redirect(rw http.ResponseWriter, r *http.Request) (bool, error) {
+func (w *testEnv) redirect(rw http.ResponseWriter, r *http.Request) (bool, error) {
 	if w.leader == "" {
 		return false, nil
 	}
@@ -90,7 +90,7 @@ func (u user) Recheck(v *fsm.View) (access.Access, error) {
 var paths = []string{"/sesam/sesam-1", "/v1/nodes/sesam-1/proxy"}
 
 // ServeHTTP plays the API. All users are admin.
-func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
+func (w *testEnv) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	switch {
 	case strings.HasPrefix(r.URL.Path, Root):
 		w.proxy.ServeHTTP(rw, r)
@@ -109,7 +109,7 @@ func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 }
 
 // ask sends a request. Headers come in pairs of name and value.
-func (w *world) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
 	for i := 0; i < len(headers); i += 2 {
@@ -133,13 +133,13 @@ func refusal(t testing.TB, rec *httptest.ResponseRecorder) (p problem.Problem) {
 }
 
 // serve serves HTTPS until the test ends.
-func (w *world) serve(t testing.TB) (*httptest.Server, *http.Client) {
+func (w *testEnv) serve(t testing.TB) (*httptest.Server, *http.Client) {
 	t.Helper()
 	return apitest.Front(t, &http.Server{Handler: w}) //nolint:gosec // a test's own
 }
 
 // counted fails the test unless the metrics have all those lines.
-func (w *world) counted(t testing.TB, lines ...string) {
+func (w *testEnv) counted(t testing.TB, lines ...string) {
 	t.Helper()
 	rec := httptest.NewRecorder()
 	promhttp.HandlerFor(w.registry, promhttp.HandlerOpts{}).ServeHTTP(rec, httptest.NewRequest("GET", "/metrics", nil))
@@ -152,7 +152,7 @@ func (w *world) counted(t testing.TB, lines ...string) {
 }
 
 // update changes the server.
-func (w *world) update(t testing.TB, change *sesamcmd.UpdateServer) {
+func (w *testEnv) update(t testing.TB, change *sesamcmd.UpdateServer) {
 	t.Helper()
 	change.ID = "v1"
 	w.Must(t, "user:admin", change)

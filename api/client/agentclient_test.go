@@ -156,9 +156,9 @@ func (g *testGrid) peers() []fsm.Peer {
 	return list
 }
 
-func TestDoorStaysWithOneManager(t *testing.T) {
+func TestAgentClientStaysWithOneManager(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	for range 5 {
 		o, err := d.Orders(t.Context(), "n1", 3)
 		if err != nil || o.Version != 7 {
@@ -179,9 +179,9 @@ func TestDoorStaysWithOneManager(t *testing.T) {
 }
 
 // Only requests for orders say how long they can wait.
-func TestDoorWaits(t *testing.T) {
+func TestAgentClientWaits(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	d.SetWait(15 * time.Second)
 	_, err := d.Orders(t.Context(), "n1", 3)
 	if err != nil || g.managers[0].preferred != "wait=15" {
@@ -195,9 +195,9 @@ func TestDoorWaits(t *testing.T) {
 }
 
 // A node switches to the next manager when one is down or has no leader.
-func TestDoorFailsOver(t *testing.T) {
+func TestAgentClientFailsOver(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	if err := g.managers[0].server.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -218,9 +218,9 @@ func TestDoorFailsOver(t *testing.T) {
 }
 
 // An error response is final: the caller gets it unchanged, and no other manager is tried.
-func TestDoorRefusal(t *testing.T) {
+func TestAgentClientRefusal(t *testing.T) {
 	g := newGrid(t, "m1", "m2")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 
 	for _, m := range g.managers {
 		m.say(http.StatusConflict, fsm.Errorf(fsm.Conflict, "attempt 1 is over"))
@@ -237,10 +237,10 @@ func TestDoorRefusal(t *testing.T) {
 
 // Managers of the released version reject unknown fields. The node therefore checks their
 // version before it sends new fields.
-func TestDoorSpeaksToOlderManagers(t *testing.T) {
+func TestAgentClientSpeaksToOlderManagers(t *testing.T) {
 	for formats, files := range map[int]int64{0: 0, 2: 5} {
 		g := newGrid(t, "m1")
-		d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 		var told gridcmd.ReportNode
 		g.managers[0].mu.Lock()
 
@@ -275,9 +275,9 @@ func TestDoorSpeaksToOlderManagers(t *testing.T) {
 }
 
 // Many concurrent reports share a few connections.
-func TestDoorConnections(t *testing.T) {
+func TestAgentClientConnections(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), g.peers(), nil)
 	arrived := make(chan struct{}, 8)
 	free := make(chan struct{})
 	g.managers[0].mu.Lock()
@@ -298,23 +298,23 @@ func TestDoorConnections(t *testing.T) {
 		})
 	}
 
-	for range doorConns {
+	for range maxConnsPerManager {
 		<-arrived
 	}
 
 	close(free)
 	all.Wait()
 	asked, conns := g.managers[0].count(), g.managers[0].accepted.Load()
-	if asked != 8 || conns > doorConns {
+	if asked != 8 || conns > maxConnsPerManager {
 		t.Errorf("%d reports used %d connections", asked, conns)
 	}
 }
 
-func TestDoorLearns(t *testing.T) {
+func TestAgentClientLearns(t *testing.T) {
 	g := newGrid(t, "m1", "m2", "m3")
 	var heard [][]fsm.Peer
 	start := []fsm.Peer{{Address: g.managers[0].Address}} // without an id
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), start, func(p []fsm.Peer) { heard = append(heard, p) })
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), start, func(p []fsm.Peer) { heard = append(heard, p) })
 
 	for _, m := range g.managers {
 		m.say(http.StatusOK, fsm.Orders{Version: 7, Managers: g.peers()})
@@ -343,13 +343,13 @@ func TestDoorLearns(t *testing.T) {
 	if _, err := d.Orders(t.Context(), "n1", 0); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(d.all()); n != 2 {
+	if n := len(d.connections()); n != 2 {
 		t.Errorf("%d managers are known, want 2", n)
 	}
 }
 
 // A node sends nothing to agents or to managers of another cluster.
-func TestDoorTrustsManagersOnly(t *testing.T) {
+func TestAgentClientTrustsManagersOnly(t *testing.T) {
 	g, foreign := newGrid(t, "m1"), newGrid(t, "m1")
 	agent := g.start(t, pki.Agent, "n9")
 	for name, peer := range map[string]fsm.Peer{
@@ -357,7 +357,7 @@ func TestDoorTrustsManagersOnly(t *testing.T) {
 		"a manager of another cluster":       {Address: foreign.managers[0].Address},
 		"another manager than the one meant": {ID: "m2", Address: g.managers[0].Address},
 	} {
-		d := NewDoor(g.identity(t, pki.Agent, "n1"), []fsm.Peer{peer}, nil)
+		d := NewAgentClient(g.identity(t, pki.Agent, "n1"), []fsm.Peer{peer}, nil)
 		if _, err := d.Orders(t.Context(), "n1", 0); err == nil {
 			t.Errorf("the call to %s succeeded", name)
 		}
@@ -368,9 +368,9 @@ func TestDoorTrustsManagersOnly(t *testing.T) {
 	}
 }
 
-func TestDoorBounds(t *testing.T) {
+func TestAgentClientBounds(t *testing.T) {
 	g := newGrid(t, "m1")
-	d := NewDoor(g.identity(t, pki.Agent, "n1"), nil, nil)
+	d := NewAgentClient(g.identity(t, pki.Agent, "n1"), nil, nil)
 	if _, err := d.Orders(t.Context(), "n1", 0); !errors.Is(err, errNoManagers) {
 		t.Errorf("without managers: %v", err)
 	}

@@ -11,12 +11,12 @@ import (
 	"bcm/fsm/placement"
 )
 
-// grace is how long a storage that counts as offline may take to answer. It may have lost only its
-// connection to the managers that lead.
-const grace = 3 * time.Second
+// offlineGrace is how long a storage that counts as offline may take to answer. It may have lost
+// only its connection to the managers that lead.
+const offlineGrace = 3 * time.Second
 
-// reading is the context of one access to a storage.
-type reading struct {
+// readContext is the context of one access to a storage.
+type readContext struct {
 	context.Context
 	cancel   context.CancelCauseFunc
 	answered context.CancelFunc // ends the watch over the storage
@@ -24,8 +24,8 @@ type reading struct {
 
 // begin returns the context for an access. It ends with the reason when the storage is offline and
 // does not answer.
-func (f *Files) begin(ctx context.Context, s backend.Stored) *reading {
-	r := &reading{answered: func() {}}
+func (f *Files) begin(ctx context.Context, s backend.Stored) *readContext {
+	r := &readContext{answered: func() {}}
 	r.Context, r.cancel = context.WithCancelCause(ctx)
 	if len(s.Repository.Storages) == 0 {
 		return r
@@ -34,7 +34,7 @@ func (f *Files) begin(ctx context.Context, s backend.Stored) *reading {
 	var watch context.Context
 	watch, r.answered = context.WithCancel(r.Context)
 	go func() {
-		if why := f.offline(watch, s); why != nil {
+		if why := f.waitUntilOffline(watch, s); why != nil {
 			r.cancel(why)
 		}
 	}()
@@ -43,13 +43,13 @@ func (f *Files) begin(ctx context.Context, s backend.Stored) *reading {
 }
 
 // end releases the context.
-func (r *reading) end() {
+func (r *readContext) end() {
 	r.answered()
 	r.cancel(nil)
 }
 
 // explain returns the reason for which the access was given up, or else err.
-func (r *reading) explain(err error) error {
+func (r *readContext) explain(err error) error {
 	why, ok := errors.AsType[*fsm.Error](context.Cause(r))
 	if ok && err != nil {
 		return why
@@ -57,9 +57,9 @@ func (r *reading) explain(err error) error {
 	return err
 }
 
-// offline waits until the storage has been offline for a while, and returns an error that says so.
-// It returns nil when ctx ends.
-func (f *Files) offline(ctx context.Context, s backend.Stored) error {
+// waitUntilOffline waits until the storage has been offline for a while, and returns an error that
+// says so. It returns nil when ctx ends.
+func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 	var late <-chan time.Time
 	for {
 		v, err := f.cluster.View(ctx, fsm.Local())
@@ -71,7 +71,7 @@ func (f *Files) offline(ctx context.Context, s backend.Stored) error {
 		if ok && n.Up() {
 			late = nil
 		} else if late == nil {
-			late = time.After(grace)
+			late = time.After(offlineGrace)
 		}
 
 		select {

@@ -20,8 +20,8 @@ import (
 	"bcm/pki/pkitest"
 )
 
-// world is the API in front of a cluster of one manager.
-type world struct {
+// testEnv is the API in front of a cluster of one manager.
+type testEnv struct {
 	*apitest.Cluster
 	api  *API
 	runs []fsm.Progress // as reported last
@@ -32,9 +32,9 @@ type world struct {
 	folders []string // answers to requests for folders: node and request
 }
 
-func newWorld(t testing.TB) *world {
+func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := &world{Cluster: apitest.NewCluster()}
+	w := &testEnv{Cluster: apitest.NewCluster()}
 	key := pki.Key{1, 2, 3}
 	w.Init(t, key)
 
@@ -48,15 +48,15 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-func (w *world) Orders(_ context.Context, node string, _ uint64, wait time.Duration) (fsm.Orders, error) {
+func (w *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Duration) (fsm.Orders, error) {
 	w.waited = append(w.waited, wait)
 	return dispatch.Orders(w.State.Now(), node), nil
 }
 
-func (w *world) Seen(node string)               { w.seen = append(w.seen, node) }
-func (w *world) SetProgress(all []fsm.Progress) { w.runs = all }
+func (w *testEnv) Seen(node string)               { w.seen = append(w.seen, node) }
+func (w *testEnv) SetProgress(all []fsm.Progress) { w.runs = all }
 
-func (w *world) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {
+func (w *testEnv) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {
 	w.folders = append(w.folders, node+" "+a.Request)
 	return nil
 }
@@ -68,7 +68,7 @@ type node struct {
 }
 
 // join adds a node to the cluster.
-func (w *world) join(t testing.TB, id string, roles ...string) node {
+func (w *testEnv) join(t testing.TB, id string, roles ...string) node {
 	t.Helper()
 	_, csr := pkitest.Request(t)
 	row, err := w.api.Issuer.Sign(w.State.Now(), csr, Subject{ID: id, Roles: roles})
@@ -89,7 +89,13 @@ func (w *world) join(t testing.TB, id string, roles ...string) node {
 
 // call sends a request with a client certificate. It returns the status, and the error if the
 // API answers with one.
-func (w *world) call(t testing.TB, h http.Handler, cert *x509.Certificate, path string, in, out any) (int, *fsm.Error) {
+func (w *testEnv) call(
+	t testing.TB,
+	h http.Handler,
+	cert *x509.Certificate,
+	path string,
+	in, out any,
+) (int, *fsm.Error) {
 	t.Helper()
 	data, err := fsm.Encode(in)
 	if err != nil {

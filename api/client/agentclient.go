@@ -1,0 +1,383 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/machine"
+	"bcm/pki"
+)
+
+// nodeProtocol is the ALPN protocol of agent calls on a manager's member port.
+const nodeProtocol = "bcm-agent/1"
+
+// Limits of a node's calls. Unless [AgentClient.SetWait] says otherwise, a manager answers within
+// three seconds. If it is silent for longer, the node tries another manager well before the cluster
+// considers the node offline.
+const (
+	agentDialTimeout   = 2 * time.Second
+	agentCallTimeout   = 5 * time.Second
+	agentReportTimeout = 12 * time.Second
+	maxAgentResponse   = 16 << 20 // bytes
+
+	// maxConnsPerManager is the maximum number of connections to one manager: one for the pending
+	// Orders call, one for reports. Without a limit, a node that starts four runs at once
+	// would open a connection for each report, and the TLS handshakes would cost more than the
+	// reports.
+	maxConnsPerManager = 2
+)
+
+// ordersPath is the path of the only call that managers hold back until there is something new.
+const ordersPath = "orders"
+
+// errNoManagers is returned when no manager is known.
+var errNoManagers = errors.New("no manager is known; name one, or a gossip address")
+
+// AgentClient calls the managers of a node's cluster. It keeps using one manager until that one
+// fails, then tries the next. It learns the current managers from the answers. Its methods are
+// safe for concurrent use.
+type AgentClient struct {
+	identity   *pki.Holder
+	onManagers func([]fsm.Peer)
+	formats    atomic.Int64  // active version of the managers' state, from their last answer; 0 before the first
+	instance   string        // see [AgentClient.SetInstance]
+	wait       time.Duration // see [AgentClient.SetWait]
+
+	mu         sync.Mutex
+	conns      []*managerConn
+	lastAnswer time.Time       // time of the last answer
+	hostNames  map[string]bool // host names in the managers' certificates
+}
+
+// managerConn is the connection to one manager.
+type managerConn struct {
+	fsm.Peer
+	http *http.Client
+}
+
+// NewAgentClient returns an AgentClient to the managers. An entry without an id stands for any
+// manager that answers at its address. If learned is not nil, it is called whenever the cluster's
+// list of managers changes.
+func NewAgentClient(identity *pki.Holder, managers []fsm.Peer, learned func([]fsm.Peer)) *AgentClient {
+	c := &AgentClient{
+		identity:   identity,
+		onManagers: learned,
+		hostNames:  map[string]bool{},
+	}
+
+	managers = slices.Clone(managers)
+	rand.Shuffle(len(managers), func(i, j int) { managers[i], managers[j] = managers[j], managers[i] })
+	c.Add(managers...)
+
+	return c
+}
+
+// Add adds managers to try. It is for when none of the known managers can be reached.
+func (c *AgentClient) Add(managers ...fsm.Peer) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range managers {
+		known := func(conn *managerConn) bool { return conn.Address == m.Address && (m.ID == "" || conn.ID == m.ID) }
+		if m.Address != "" && !slices.ContainsFunc(c.conns, known) {
+			c.conns = append(c.conns, c.newConn(m))
+		}
+	}
+}
+
+func (c *AgentClient) newConn(m fsm.Peer) *managerConn {
+	return &managerConn{Peer: m, http: c.newHTTPClient(nodeProtocol, m)}
+}
+
+// newHTTPClient returns an HTTP client for one protocol of a manager's member port.
+func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
+	dialer := &net.Dialer{Timeout: agentDialTimeout}
+	trust := c.identity.ClientTLS(protocol, m.ID)
+	verify := trust.VerifyConnection
+	trust.VerifyConnection = func(state tls.ConnectionState) error {
+		err := verify(state)
+		if err == nil {
+			c.recordHostNames(state.PeerCertificates[0].DNSNames)
+		}
+		return err
+	}
+
+	return &http.Client{
+		Transport: &http.Transport{
+			DialContext:         dialer.DialContext,
+			TLSClientConfig:     trust,
+			TLSHandshakeTimeout: agentDialTimeout,
+			MaxConnsPerHost:     maxConnsPerManager,
+			MaxIdleConnsPerHost: maxConnsPerManager,
+			IdleConnTimeout:     time.Minute,
+		},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// SetInstance makes every call identify this process, so that managers can detect a second
+// process with a copy of the node's directory. Call it before any other method.
+func (c *AgentClient) SetInstance(claim fsm.ClaimNode) { c.instance = claim.Header() }
+
+// SetWait lets managers hold each request for orders for that long, in whole seconds, instead of
+// the usual three. Call it before any other method.
+func (c *AgentClient) SetWait(wait time.Duration) { c.wait = wait }
+
+// Refresh closes idle connections, so that new ones use the current certificate.
+func (c *AgentClient) Refresh() {
+	for _, conn := range c.connections() {
+		conn.http.CloseIdleConnections()
+	}
+}
+
+// connections returns the managers to try, the preferred one first.
+func (c *AgentClient) connections() []*managerConn {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.conns)
+}
+
+// demote makes the next manager the preferred one.
+func (c *AgentClient) demote(conn *managerConn) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.conns) > 1 && c.conns[0] == conn {
+		c.conns = append(c.conns[1:], conn)
+	}
+}
+
+// Orders returns what the node should be doing. See agent.Cluster.
+func (c *AgentClient) Orders(ctx context.Context, _ string, after uint64) (fsm.Orders, error) {
+	var orders fsm.Orders
+	request := struct {
+		After uint64 `cbor:"after"`
+	}{after}
+	if err := c.call(ctx, agentCallTimeout+c.wait, ordersPath, request, &orders); err != nil {
+		return fsm.Orders{}, err
+	}
+
+	c.formats.Store(int64(max(orders.Formats, 1))) // older managers don't send it; they have version 1
+	c.updateManagers(orders.Managers)
+	return orders, nil
+}
+
+// Report sends a command of the node to the cluster, without the fields that the managers
+// can't store yet. See agent.Cluster.
+func (c *AgentClient) Report(ctx context.Context, node string, cmd fsm.Command) error {
+	entry, err := machine.NewReport(ctx, "node:"+node, cmd, func() (int, error) {
+		if c.formats.Load() == 0 {
+			if _, err := c.Orders(ctx, node, 0); err != nil {
+				return 0, err
+			}
+		}
+
+		return int(c.formats.Load()), nil
+	})
+	if err != nil {
+		return err
+	}
+
+	report := struct {
+		Entry fsm.Entry `cbor:"entry"`
+	}{entry}
+	var result fsm.Result
+
+	return c.call(ctx, agentReportTimeout, "report", report, &result)
+}
+
+// Progress reports the progress of runs. See agent.Cluster.
+func (c *AgentClient) Progress(ctx context.Context, _ string, p []fsm.Progress) error {
+	return c.call(ctx, agentCallTimeout, "progress", p, nil)
+}
+
+// AnswerFolder answers a manager's request for a folder. See agent.Cluster.
+func (c *AgentClient) AnswerFolder(ctx context.Context, _ string, a fsm.FolderAnswer) error {
+	return c.call(ctx, agentCallTimeout, "folder", a, nil)
+}
+
+// call tries the managers one after the other until one answers.
+func (c *AgentClient) call(ctx context.Context, limit time.Duration, path string, in, out any) error {
+	return c.callWith(ctx, limit, path, in, out, func(conn *managerConn) *http.Client { return conn.http })
+}
+
+// callWith is like call, but gets the HTTP client for each manager from clientFor.
+func (c *AgentClient) callWith(
+	ctx context.Context,
+	limit time.Duration,
+	path string,
+	in, out any,
+	clientFor func(*managerConn) *http.Client,
+) error {
+	body, err := fsm.Encode(in)
+	if err != nil {
+		return err
+	}
+
+	conns := c.connections()
+	if len(conns) == 0 {
+		return errNoManagers
+	}
+
+	var errs []error
+	for _, conn := range conns {
+		err := conn.call(ctx, clientFor(conn), limit, path, c.headers(path), body, out)
+		if err == nil {
+			c.recordAnswer()
+			return nil
+		}
+
+		if ctx.Err() != nil {
+			return err
+		}
+
+		refused := new(fsm.Error)
+		if errors.As(err, &refused) && isFinalRefusal(path, refused.Code) {
+			c.recordAnswer()
+			return err
+		}
+
+		c.demote(conn)
+		errs = append(errs, fmt.Errorf("manager at %s: %w", conn.Address, err))
+	}
+
+	return errors.Join(errs...)
+}
+
+// isFinalRefusal reports whether asking another manager is useless after a refusal with this code.
+func isFinalRefusal(path string, code fsm.Code) bool {
+	if path == renewPath && code == fsm.Denied {
+		return false
+	}
+
+	return !code.NotDone()
+}
+
+// headers returns the headers of a request.
+func (c *AgentClient) headers(path string) http.Header {
+	h := http.Header{"Content-Type": {"application/cbor"}}
+	if c.instance != "" {
+		h.Set(grid.InstanceHeader, c.instance)
+	}
+	if path == ordersPath && c.wait > 0 {
+		h.Set("Prefer", fmt.Sprintf("wait=%d", c.wait/time.Second))
+	}
+
+	return h
+}
+
+// call sends the request to one manager.
+func (conn *managerConn) call(
+	ctx context.Context,
+	clientFor *http.Client,
+	limit time.Duration,
+	path string,
+	headers http.Header,
+	body []byte,
+	out any,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost,
+		"https://"+conn.Address+"/v1/agent/"+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+
+	req.Header = headers
+	resp, err := clientFor.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAgentResponse))
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode >= 300 {
+		return decodeAgentError(resp, answer)
+	}
+	if out == nil {
+		return nil
+	}
+
+	return fsm.Decode(answer, out)
+}
+
+// decodeAgentError decodes the error in a manager's answer.
+func decodeAgentError(resp *http.Response, body []byte) error {
+	e := new(fsm.Error)
+	err := fsm.Decode(body, e)
+	if err != nil || e.Code == "" {
+		return fmt.Errorf("answered %s", resp.Status)
+	}
+
+	return e
+}
+
+// updateManagers replaces the known managers by those that the cluster has now.
+func (c *AgentClient) updateManagers(managers []fsm.Peer) {
+	if len(managers) == 0 {
+		return
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	known := make([]fsm.Peer, len(c.conns))
+	for i, conn := range c.conns {
+		known[i] = conn.Peer
+	}
+
+	isNew := func(m fsm.Peer) bool { return !slices.Contains(known, m) }
+	if len(known) == len(managers) && !slices.ContainsFunc(managers, isNew) {
+		return
+	}
+
+	c.conns = c.merge(managers)
+	if c.onManagers != nil {
+		c.onManagers(slices.Clone(managers))
+	}
+}
+
+// merge returns the connections to managers: existing ones in their order, then new ones.
+// Managers that are no longer listed are dropped.
+func (c *AgentClient) merge(managers []fsm.Peer) []*managerConn {
+	var conns []*managerConn
+	for _, conn := range c.conns {
+		at := slices.IndexFunc(managers, func(m fsm.Peer) bool {
+			return m.Address == conn.Address && (conn.ID == "" || conn.ID == m.ID)
+		})
+		if at < 0 {
+			conn.http.CloseIdleConnections()
+			continue
+		}
+
+		if conn.ID == "" {
+			conn = c.newConn(managers[at])
+		}
+
+		conns = append(conns, conn)
+	}
+
+	for _, m := range managers {
+		if !slices.ContainsFunc(conns, func(conn *managerConn) bool { return conn.Peer == m }) {
+			conns = append(conns, c.newConn(m))
+		}
+	}
+
+	return conns
+}
