@@ -63,8 +63,8 @@ var ErrInvalidJoinArgument = errors.New("cannot join with that")
 // SplitJoin separates a join token from manager addresses, in any order. It accepts at most one
 // token; token is nil if there is none. Errors wrap [ErrInvalidJoinArgument] and never contain a
 // token.
-func SplitJoin(args []string) (token *pki.Token, addresses []string, err error) {
-	for _, arg := range args {
+func SplitJoin(words []string) (token *pki.Token, addresses []string, err error) {
+	for _, arg := range words {
 		arg = strings.TrimSpace(arg)
 		switch {
 		case arg == "":

@@ -285,7 +285,7 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 		r.t.Fatal(err)
 	}
 
-	r.lines[pkg+"."+name+" "+strings.Join(strings.Fields(text.String()), " ")] = true
+	r.lines[pkg+"."+name+" "+oneLine(text.String())] = true
 	ast.Inspect(of, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
@@ -301,6 +301,12 @@ func (r *surfaceReader) line(pkg, name string, of ast.Node) {
 
 		return true
 	})
+}
+
+// oneLine returns a declaration as if it had been written in one line.
+func oneLine(declaration string) string {
+	joined := strings.Join(strings.Fields(declaration), " ")
+	return strings.NewReplacer("( ", "(", ", )", ")").Replace(joined)
 }
 
 // sources are the packages of this module whose types api/client exposes.
