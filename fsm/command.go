@@ -11,13 +11,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// Destructive is a command that may lose data that the cluster had promised to keep, now or
-// later, or that would let one person do that alone.
-type Destructive interface {
-	// DestructiveReason returns what the command would lose in the current state, "" when nothing.
-	DestructiveReason(tx *Tx) string
-}
-
 // Command is a change to the state. The set is closed: see [machine.kinds].
 type Command interface {
 	// Apply changes the state or returns an [*Error]. It returns the id of the object that
@@ -102,4 +95,11 @@ func DecodeBatch(data []byte) ([]Entry, error) {
 func SplitAuthor(by string) (class, name string) {
 	class, name, _ = strings.Cut(by, ":")
 	return class, name
+}
+
+// Destructive is a command that may lose data that the cluster had promised to keep, now or
+// later, or that would let one person do that alone.
+type Destructive interface {
+	// DestructiveReason returns what the command would lose in the current state, "" when nothing.
+	DestructiveReason(tx *Tx) string
 }

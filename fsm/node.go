@@ -73,3 +73,6 @@ func (v *View) JobRun(id string) *Run {
 	}
 	return nil
 }
+
+// Voters tells for the id of each manager with a vote whether it works.
+type Voters map[string]bool

@@ -7,32 +7,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// GossipRing returns the keys of the managers' gossip.
-func (t *Tables) GossipRing() GossipRing {
-	var r GossipRing
-	t.readSetting(GossipSetting, &r)
-	return r
-}
-
-func (tx *Tx) PutRing(r GossipRing) {
-	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
-}
-
-// Voters tells for the id of each manager with a vote whether it works.
-type Voters map[string]bool
-
-// GenerationSetting is the name of the setting with the cluster's generation, a decimal
-// number. See [View.Generation].
-const GenerationSetting = "recovery.generation"
-
-// RecoveryAction is the action in the audit row of a recovery.
-const RecoveryAction = "cluster.recover"
-
-// Generation identifies the cluster since its last recovery. It is the recovery epoch that
-// began then, 0 when there was no recovery. Managers of an older generation are no longer
-// members.
-func (t *Tables) Generation() uint64 { return t.Counter(GenerationSetting) }
-
 // Setting is a named setting of the cluster.
 type Setting struct {
 	Meta         // ID is the name
@@ -152,3 +126,26 @@ func (t *Tables) StateCopies() StateCopies {
 	t.readSetting(StateCopiesSetting, &s)
 	return s
 }
+
+// GossipRing returns the keys of the managers' gossip.
+func (t *Tables) GossipRing() GossipRing {
+	var r GossipRing
+	t.readSetting(GossipSetting, &r)
+	return r
+}
+
+func (tx *Tx) PutRing(r GossipRing) {
+	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
+}
+
+// GenerationSetting is the name of the setting with the cluster's generation, a decimal
+// number. See [View.Generation].
+const GenerationSetting = "recovery.generation"
+
+// RecoveryAction is the action in the audit row of a recovery.
+const RecoveryAction = "cluster.recover"
+
+// Generation identifies the cluster since its last recovery. It is the recovery epoch that
+// began then, 0 when there was no recovery. Managers of an older generation are no longer
+// members.
+func (t *Tables) Generation() uint64 { return t.Counter(GenerationSetting) }

@@ -14,3 +14,8 @@ type Control struct {
 	User string     `cbor:"user"` // name
 	At   table.Time `cbor:"at"`
 }
+
+// EffectsSince is the version of the stored formats from which on the effects of a command decide
+// which rights it needs, and approvals need two independent accounts. Older logs contain changes
+// that these rules refuse.
+const EffectsSince = 7

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"time"
+
 	"bcm/fsm/options"
 	"bcm/fsm/result"
 	"bcm/fsm/run"
@@ -108,3 +110,11 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 
 // NewTable returns an empty table for these rows.
 func (*Backup) NewTable() table.Any { return table.New(BackupSchema) }
+
+// KeepDeleted is how long the rows of deleted backups and of ended jobs are kept.
+const KeepDeleted = 90 * 24 * time.Hour
+
+// IsGood reports whether the backup has stored data and was not deleted.
+func (b *Backup) IsGood() bool {
+	return b.Snapshot != "" && (b.Status == run.Succeeded || b.Status == run.Warning)
+}

@@ -2,45 +2,9 @@ package catalog
 
 import (
 	"fmt"
-	"time"
 
-	"bcm/fsm/options"
-	"bcm/fsm/run"
 	"bcm/fsm/table"
 )
-
-// Kept says whether a backup is kept, and why.
-type Kept struct {
-	Backup  *Backup
-	Keep    bool
-	Reasons []string // such as "daily 3 of 7"; empty when the backup is not kept
-}
-
-// Keep says for each good backup of a task, the newest first, whether a retention keeps it at
-// a moment; see [options.Retention.Keep].
-func Keep(r options.Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []Kept {
-	seen := make([]options.Candidate, len(newestFirst))
-	for i, b := range newestFirst {
-		seen[i] = options.Candidate{
-			StartedAt: b.StartedAt.Time(),
-			Complete:  b.Status == run.Succeeded,
-			Anomaly:   b.Anomaly != "",
-			Protected: b.IsProtected(at),
-		}
-	}
-
-	kept := make([]Kept, len(newestFirst))
-	for i, reasons := range r.Keep(seen, zone, at.Time()) {
-		kept[i] = Kept{newestFirst[i], len(reasons) > 0, reasons}
-	}
-
-	return kept
-}
-
-// IsGood reports whether the backup has stored data and was not deleted.
-func (b *Backup) IsGood() bool {
-	return b.Snapshot != "" && (b.Status == run.Succeeded || b.Status == run.Warning)
-}
 
 // Protection keeps a backup from being deleted, automatically or by people.
 type Protection struct {

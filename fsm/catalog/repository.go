@@ -43,3 +43,10 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 
 // NewTable returns an empty table for these rows.
 func (*Repository) NewTable() table.Any { return table.New(RepositorySchema) }
+
+// NewRepository describes a new repository.
+type NewRepository struct {
+	ID       string `cbor:"id"`
+	Password []byte `cbor:"password"` // sealed
+	Quota    int64  `cbor:"quota,omitempty"`
+}

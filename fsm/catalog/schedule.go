@@ -100,3 +100,17 @@ func (s *Schedule) Check() error {
 
 	return nil
 }
+
+// NewSchedule has the settings with which a schedule is created.
+type NewSchedule struct {
+	ID       string `cbor:"id"`
+	Name     string `cbor:"name"`
+	Cron     string `cbor:"cron"`
+	Zone     string `cbor:"zone,omitempty"`
+	Missed   Missed `cbor:"missed,omitempty"`
+	Disabled bool   `cbor:"disabled,omitempty"`
+
+	Calendar []calendar.Rule `cbor:"calendar,omitempty"` // instead of a cron expression
+	Window   time.Duration   `cbor:"window,omitempty"`
+	Jitter   time.Duration   `cbor:"jitter,omitempty"`
+}

@@ -58,3 +58,17 @@ var TaskSchema = table.Define(table.Schema[Task]{
 
 // NewTable returns an empty table for these rows.
 func (*Task) NewTable() table.Any { return table.New(TaskSchema) }
+
+// NewTask has the settings with which a task is created.
+type NewTask struct {
+	ID                  string            `cbor:"id"`
+	Name                string            `cbor:"name"`
+	Client              string            `cbor:"client"`
+	Source              options.Source    `cbor:"source"`
+	Level               options.Level     `cbor:"level,omitempty"`
+	Retention           options.Retention `cbor:"retention"`
+	Schedule            string            `cbor:"schedule,omitempty"`
+	Disabled            bool              `cbor:"disabled,omitempty"`
+	Nodes               []string          `cbor:"nodes,omitempty"`
+	options.TaskOptions `cbor:"conduct,omitzero"`
+}

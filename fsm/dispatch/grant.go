@@ -7,6 +7,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/grant"
 	"bcm/fsm/grid"
+	"bcm/fsm/usage"
 )
 
 // Grants returns who may do what on a storage node. A node may use a repository of the
@@ -76,4 +77,20 @@ func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
 
 	r, ok := v.Repositories.Get(j.Repository)
 	return ok && slices.Contains(r.Storages, storage)
+}
+
+// Releases returns the old copies that a storage need not keep.
+func Releases(v *fsm.View, storage string) (all []usage.Release) {
+	for u := range v.Usages.By("old", storage) {
+		if u.Released(v.Epoch()) {
+			ready := u.Due() && v.WhyNeeded(u.Repository) == ""
+			all = append(all, usage.Release{
+				Repository: u.Repository,
+				Fence:      u.Release,
+				Delete:     ready,
+			})
+		}
+	}
+
+	return all
 }

@@ -5,7 +5,49 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
 )
+
+func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
+	o := fsm.Order{
+		ID:         j.ID,
+		Kind:       fsm.OrderKind(j.Kind),
+		Role:       j.Kind.Role(),
+		Attempt:    j.Attempt,
+		Fence:      j.Fence,
+		Cancel:     j.Cancel,
+		Repository: access(v, j.Repository, readable(v, j.Repository, j.Storage)),
+	}
+
+	if b, ok := v.Backups.Get(j.Backup); ok {
+		o.Snapshot = b.Snapshot
+		if c, ok := v.Clients.Get(b.Client); ok {
+			o.Client = c.Name
+		}
+	}
+
+	if fill, ok := jobOrders[j.Kind]; ok {
+		fill(v, j, &o)
+	}
+	if o.Role == grid.RoleStorage && o.Repository != nil {
+		o.Repository.Sealed = nil // a storage never holds a key
+	}
+
+	return o
+}
+
+// jobOrders has the functions that add to an order what a node needs for a kind of job.
+var jobOrders = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *fsm.Order){
+	catalog.RestoreJob: fillRestoreOrder,
+	catalog.VerifyJob:  fillVerifyOrder,
+	catalog.DrillJob:   fillDrillOrder,
+	catalog.PruneJob:   fillPruneOrder,
+	catalog.CopyJob:    fillCopyOrder,
+	catalog.ScrubJob:   fillScrubOrder,
+	catalog.LaunchJob:  fillLaunchOrder,
+	catalog.SyncJob:    fillSyncOrder,
+	catalog.CertifyJob: fillCertifyOrder,
+}
 
 func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Trim = j.Trim
@@ -61,4 +103,42 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 
 	slices.Sort(snapshots)
 	return snapshots
+}
+
+func fillLaunchOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+	if setServer(o, v, j) {
+		o.Launch = j.Launch
+	}
+}
+
+func fillSyncOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+	if setServer(o, v, j) {
+		o.Revision, o.Steps = j.Revision, j.Steps
+	}
+}
+
+func fillCertifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+	toServer := setServer(o, v, j)
+	if c, ok := v.Certificates.Get(j.Certificate); ok {
+		if !toServer {
+			o.Role = grid.RoleManager // it is for the manager itself
+		}
+
+		o.Pair = &fsm.KeyPair{
+			ID:          c.ID,
+			Fingerprint: c.Fingerprint,
+			Certificate: c.PEM,
+			Sealed:      c.Sealed,
+		}
+	}
+}
+
+// setServer adds the server that a job is about. It returns false when the job is about none,
+// or when the server has been removed since.
+func setServer(o *fsm.Order, v *fsm.View, j *catalog.Job) bool {
+	s, ok := v.Servers.Get(j.Server)
+	if ok {
+		o.Servers = []fsm.ServerAccess{ServerAccess(v, s)}
+	}
+	return ok
 }

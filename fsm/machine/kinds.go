@@ -28,11 +28,8 @@ var kinds = slices.Concat(
 	notifycmd.Kinds,
 	sesamcmd.Kinds,
 	tokencmd.Kinds,
-	Kinds,
+	approvalCommands,
 )
-
-// Kinds describes the commands of this package.
-var Kinds = approvalCommands
 
 // The kinds by name and by the type of their command.
 var (

@@ -49,3 +49,13 @@ func (h CertificateTarget) Uncertifiable() string {
 	}
 	return h.Server.Uncertifiable()
 }
+
+// Uncertifiable returns why the server cannot get another HTTPS certificate, "" when it
+// can.
+func (s *SesamServer) Uncertifiable() string {
+	if s.Via == "" {
+		return "no agent on its host is known; run one there with the role " + grid.RoleSesam +
+			", and set it as the node that connects to the server (via)"
+	}
+	return s.Lacks[CanCertificates]
+}

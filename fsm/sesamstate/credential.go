@@ -2,7 +2,6 @@ package sesamstate
 
 import (
 	"slices"
-	"time"
 
 	"bcm/fsm/remote"
 	"bcm/fsm/table"
@@ -47,38 +46,3 @@ func (c *Credential) WantedOn(s *SesamServer) bool {
 func (c *Credential) Owed(s *SesamServer) bool {
 	return s.Mode == Managed && c.WantedOn(s) && len(c.Sealed) > 0 && s.Secrets[c.ID] != c.Version
 }
-
-// Password is a new password of a user that some servers have not got yet. The cluster
-// itself only keeps the hash, which is of no use to a server. The row is dropped when all
-// servers have the password.
-type Password struct {
-	table.Meta // ID is that of the user
-	// under "secret/ID"; empty after it has expired, when the user has to set the password again
-	Sealed  []byte     `cbor:"sealed"`
-	Waiting []string   `cbor:"waiting"` // ids of servers, sorted
-	Expires table.Time `cbor:"expires"`
-}
-
-// KeepPasswords is how long a password is kept for servers that are offline. A server that
-// comes back later has an older one, until the user sets a password again.
-const KeepPasswords = 24 * time.Hour
-
-// PasswordSchema describes the table and its indexes.
-var PasswordSchema = table.Define(table.Schema[Password]{
-	Name: "passwords",
-	Meta: func(p *Password) *table.Meta { return &p.Meta },
-	Indexes: []table.Index[Password]{
-		table.ByNumber("expires", func(p *Password) *table.Time { return &p.Expires }, func(p *Password) bool {
-			return len(p.Sealed) > 0
-		}),
-		// the passwords that each server still has to get
-		table.ByEach("waiting", func(p *Password, emit func(string)) {
-			for _, server := range p.Waiting {
-				emit(server)
-			}
-		}),
-	},
-})
-
-// NewTable returns an empty table for these rows.
-func (*Password) NewTable() table.Any { return table.New(PasswordSchema) }

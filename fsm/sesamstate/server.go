@@ -6,16 +6,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// Uncertifiable returns why the server cannot get another HTTPS certificate, "" when it
-// can.
-func (s *SesamServer) Uncertifiable() string {
-	if s.Via == "" {
-		return "no agent on its host is known; run one there with the role " + grid.RoleSesam +
-			", and set it as the node that connects to the server (via)"
-	}
-	return s.Lacks[CanCertificates]
-}
-
 // ClusterMode says who controls the users, groups and access lists of a SEP sesam server.
 type ClusterMode string
 

@@ -13,6 +13,9 @@ import (
 	"bcm/fsm/table"
 )
 
+// Revision returns the revision of what managed servers should have.
+func Revision(t *fsm.Tables) uint64 { return t.Counter(sesamstate.SyncRevision) }
+
 // WantedObjects returns the objects of a kind that the cluster wants on a server, by name.
 func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
 	all := make(map[string]*fsm.Step)

@@ -105,3 +105,23 @@ func markRaised(tx *fsm.Tx, old, g *access.Group) {
 		g.Controls = addControls(tx, old.Controls, "")
 	}
 }
+
+// ChangesOther reports whether the author changes another user while approvals are
+// required. That user can't grant the author's changes from then on.
+func ChangesOther(tx *fsm.Tx, u *access.User) bool {
+	return tx.By != "user:"+u.Name && tx.ApprovalRule().Required
+}
+
+// MarkHandled records that somebody else set a user's password, enabled them or changed
+// their groups. They may be able to log in as that user, or have given them rights.
+func MarkHandled(tx *fsm.Tx, old, u *access.User) {
+	if u.Password == old.Password && u.Enabled == old.Enabled && slices.Equal(u.Groups, old.Groups) {
+		return
+	}
+
+	if ChangesOther(tx, old) {
+		u.HandledAt = tx.At
+	}
+
+	u.Controls = addControls(tx, old.Controls, u.Name)
+}

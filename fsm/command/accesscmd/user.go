@@ -13,40 +13,6 @@ import (
 	"bcm/fsm/table"
 )
 
-// ChangesOther reports whether the author changes another user while approvals are
-// required. That user can't grant the author's changes from then on.
-func ChangesOther(tx *fsm.Tx, u *access.User) bool {
-	return tx.By != "user:"+u.Name && tx.ApprovalRule().Required
-}
-
-// MarkHandled records that somebody else set a user's password, enabled them or changed
-// their groups. They may be able to log in as that user, or have given them rights.
-func MarkHandled(tx *fsm.Tx, old, u *access.User) {
-	if u.Password == old.Password && u.Enabled == old.Enabled && slices.Equal(u.Groups, old.Groups) {
-		return
-	}
-
-	if ChangesOther(tx, old) {
-		u.HandledAt = tx.At
-	}
-
-	u.Controls = addControls(tx, old.Controls, u.Name)
-}
-
-// EndSessions ends all sessions of a user except one.
-func EndSessions(tx *fsm.Tx, user, but string) {
-	var old []string
-	for t := range tx.Tokens.By("user", user) {
-		if t.Kind == access.Session && t.ID != but {
-			old = append(old, t.ID)
-		}
-	}
-
-	for _, id := range old {
-		fsm.Drop(tx, tx.Tokens, id)
-	}
-}
-
 var userCommands = []fsm.CommandKind{
 	fsm.DefineCommand[CreateUser]("user.create", 1, access.UsersWrite, "system"),
 	fsm.DefineCommand[UpdateUser]("user.update", 1, access.UsersWrite, "system"),
@@ -319,4 +285,18 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	}
 
 	fsm.Put(tx, tx.Passwords, p)
+}
+
+// EndSessions ends all sessions of a user except one.
+func EndSessions(tx *fsm.Tx, user, but string) {
+	var old []string
+	for t := range tx.Tokens.By("user", user) {
+		if t.Kind == access.Session && t.ID != but {
+			old = append(old, t.ID)
+		}
+	}
+
+	for _, id := range old {
+		fsm.Drop(tx, tx.Tokens, id)
+	}
 }

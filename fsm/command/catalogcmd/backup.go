@@ -201,21 +201,6 @@ func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (stri
 	return id, nil
 }
 
-// AssignRun assigns a run to a node. from and attempt are what the plan saw.
-func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node string) error {
-	if err := r.Assign(from, attempt, node, fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}); err != nil {
-		return err
-	}
-
-	n, ok := tx.Nodes.Get(node)
-	if !ok {
-		return errcode.Missing("node", node)
-	}
-
-	r.Node = n.ID // shares the memory
-	return nil
-}
-
 // AssignBackup assigns a queued or interrupted backup to a node. It fails when the backup
 // has changed since the plan saw it.
 type AssignBackup struct {
@@ -354,5 +339,24 @@ func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
 			return err
 		}
 		return b.CancelAt(tx.At)
+	})
+}
+
+// InterruptBackup gives up an attempt because its node is gone or no longer runs it.
+type InterruptBackup struct {
+	ID      string `cbor:"id"`
+	Attempt int32  `cbor:"attempt"`
+	Reason  string `cbor:"reason"`
+}
+
+func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
+	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
+		tx.Detail = c.Reason
+		most := int32(fsm.MaxAttempts)
+		if t, ok := tx.Tasks.Get(b.Task); ok {
+			most = max(most, t.Retry.Attempts)
+		}
+
+		return InterruptRun(tx, &b.Run, c.Attempt, most, c.Reason)
 	})
 }

@@ -1,56 +1,14 @@
 package clustercmd
 
 import (
-	"strings"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/errcode"
-	"bcm/fsm/grid"
 	"bcm/fsm/setting"
 	"bcm/fsm/table"
 )
-
-// predefined returns the groups of a new cluster. Their ids follow from their names, and
-// are the same in every cluster.
-func predefined() []access.Group {
-	look := []access.Right{access.NodesRead, access.DataRead, access.BackupsRead, access.ClusterRead}
-	group := func(name, what string, rank int, rights ...access.Right) access.Group {
-		return access.Group{
-			Meta:        fsm.Meta{ID: strings.ReplaceAll(strings.ToLower(name), " ", "-")},
-			Name:        name,
-			Description: what,
-			Rank:        rank,
-			Rights:      rights,
-			Predefined:  true,
-			Origin:      access.OriginCluster,
-		}
-	}
-
-	var administer []access.Right
-	for _, r := range access.Rights() {
-		if r != access.ClusterWrite {
-			administer = append(administer, r)
-		}
-	}
-
-	return []access.Group{
-		group(access.Superusers, "May do everything, the cluster itself included", 100, access.All),
-		group(access.Administrators, "Manage nodes, people, data and backups", 80, administer...),
-		group(access.Operators, "Keep backups going: data, runs, restores and the mode of nodes", 60,
-			append(look, access.NodesWrite, access.DataWrite, access.BackupsRun,
-				access.BackupsRestore, access.EventsRead, access.CertificatesRead, access.UsersRead,
-				access.GroupsRead)...),
-		group(access.BackupUsers, "Start and watch backups", 40, append(look, access.BackupsRun)...),
-		group(access.RestoreUsers, "Browse backups and restore from them", 30, append(look, access.BackupsRestore)...),
-		group(access.Auditors, "See everything, change nothing", 20,
-			append(look, access.UsersRead, access.GroupsRead, access.TokensRead,
-				access.CertificatesRead, access.EventsRead)...),
-	}
-}
 
 var settingCommands = []fsm.CommandKind{
 	fsm.DefineCommand[InitCluster]("cluster.init", 1, "", "system"),
@@ -64,40 +22,6 @@ var settingCommands = []fsm.CommandKind{
 	fsm.DefineCommand[RotateGossip]("gossip.rotate", 1, access.ClusterWrite, "node"),
 	fsm.DefineCommand[TurnGossip]("gossip.turn", 1, "", "plan"),
 	fsm.DefineCommand[HoldGossip]("gossip.hold", 1, "", "node"),
-}
-
-// InitCluster is the first entry of a log. It creates the identity of the cluster, the
-// predefined groups, the first user and the first manager.
-type InitCluster struct {
-	Cluster       string               `cbor:"cluster"`
-	CACertificate []byte               `cbor:"ca_certificate"`
-	CAKey         []byte               `cbor:"ca_key"` // sealed
-	Admin         accesscmd.CreateUser `cbor:"admin"`
-	Manager       grid.NewNode         `cbor:"manager"`
-	Certificate   grid.Certificate     `cbor:"certificate"`
-}
-
-func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
-	if tx.Settings.Len() > 0 {
-		return "", fsm.Errorf(fsm.Conflict, "this cluster is initialized already")
-	}
-
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.ClusterID}, Value: []byte(c.Cluster)})
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CACertificate}, Value: c.CACertificate})
-	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CAKey}, Value: c.CAKey})
-
-	for _, g := range predefined() {
-		fsm.Put(tx, tx.Groups, &g)
-	}
-
-	if _, err := c.Admin.Apply(tx); err != nil {
-		return "", err
-	}
-	if err := gridcmd.AdmitNode(&c.Manager, tx, c.Certificate); err != nil {
-		return "", err
-	}
-
-	return c.Cluster, nil
 }
 
 // PutSetting sets the value of a setting.

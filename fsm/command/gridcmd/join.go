@@ -3,14 +3,13 @@ package gridcmd
 import (
 	"bytes"
 	"crypto/subtle"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/check"
 	"bcm/fsm/grid"
+	"bcm/fsm/table"
 )
 
 // joinToken finds a join token and checks its secret. The error does not reveal whether the
@@ -149,25 +148,46 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 	return nil
 }
 
-// ReadClaim parses the claim of a node's request. The instance is empty for older programs,
-// which send no claim.
-func ReadClaim(node, header string) *fsm.ClaimNode {
-	var text grid.InstanceText
-	if header == "" || json.Unmarshal([]byte(header), &text) != nil {
-		return &fsm.ClaimNode{ID: node}
+// AdmitNode creates the rows of a node and of its certificate.
+func AdmitNode(n *grid.NewNode, tx *fsm.Tx, c grid.Certificate) error {
+	if err := n.Check(); err != nil {
+		return err
+	}
+	if err := fsm.CheckNewID(tx.Nodes, "node", n.ID); err != nil {
+		return err
+	}
+	if err := fsm.CheckNameFree(tx.Nodes, "node", n.ID, n.Name); err != nil {
+		return err
 	}
 
-	return &fsm.ClaimNode{
-		ID:       node,
-		Instance: text.ID,
-		Before:   text.Before,
-		Ended:    text.Ended,
-		Place:    check.Truncate(text.Place, grid.MaxPlace),
+	roles := table.SortedSet(n.Roles)
+	slots := n.Slots
+	if slots == 0 {
+		slots = grid.DefaultSlots
 	}
-}
 
-// Claim reports whether the state has to record a process's claim.
-func Claim(n *grid.Node, c *fsm.ClaimNode, now fsm.Time) bool {
-	_, changed := fsm.Claimed(n, c, now)
-	return changed
+	fsm.Put(tx, tx.Nodes, &grid.Node{
+		Meta:        fsm.Meta{ID: n.ID},
+		Name:        n.Name,
+		Roles:       roles,
+		Allowed:     roles,
+		Status:      grid.Joining,
+		Mode:        grid.Active,
+		Site:        n.Site,
+		Labels:      n.Labels,
+		Addresses:   n.Addresses,
+		Version:     n.Version,
+		Understands: n.Understands,
+		Slots:       slots,
+		Certificate: c.ID,
+		NotAfter:    c.NotAfter,
+	})
+
+	c.Node = n.ID
+	if err := fsm.CheckNewID(tx.Certificates, "certificate", c.ID); err != nil {
+		return err
+	}
+
+	fsm.Put(tx, tx.Certificates, &c)
+	return nil
 }

@@ -9,55 +9,6 @@ import (
 	"bcm/fsm/grid"
 )
 
-// recordRollback records that a storage only has the data that was stored there until a
-// time; 0 means that it has none. Its copies are made again. For repositories whose
-// primary storage it is, it gets the missing data back from the best copy.
-func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
-	tx.Detail = "its data was put back as of " + until.String()
-	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
-		if !r.Filled {
-			continue
-		}
-
-		best := bestCopy(tx.Tables, r, n.ID)
-		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
-			h.AsOf = 0
-			h.TrimmedAt = 0
-			h.Failures = 0
-
-			if r.Storages[0] != n.ID {
-				return
-			}
-
-			has := until
-			if best != nil {
-				h.Heal, has = best.Storage, max(until, best.AsOf)
-			}
-
-			if has < h.ChangedAt {
-				if h.LostTo == 0 || has < h.LostFrom {
-					h.LostFrom = has
-				}
-				h.LostTo = h.ChangedAt
-				catalogcmd.RecordLoss(tx, r)
-			}
-		})
-	}
-}
-
-// bestCopy returns the most recent copy of a repository on a storage other than but, nil
-// when there is none.
-func bestCopy(t *fsm.Tables, r *catalog.Repository, but string) (best *catalog.RepositoryCopy) {
-	for _, id := range r.Storages {
-		h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if ok && id != but && h.AsOf != 0 && (best == nil || h.AsOf > best.AsOf) {
-			best = h
-		}
-	}
-
-	return best
-}
-
 // ReportNode reports the state of a node. The node sends it when something has changed.
 type ReportNode struct {
 	ID          string         `cbor:"id"`
@@ -107,4 +58,53 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Nodes, &n)
 
 	return n.ID, nil
+}
+
+// recordRollback records that a storage only has the data that was stored there until a
+// time; 0 means that it has none. Its copies are made again. For repositories whose
+// primary storage it is, it gets the missing data back from the best copy.
+func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
+	tx.Detail = "its data was put back as of " + until.String()
+	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
+		if !r.Filled {
+			continue
+		}
+
+		best := bestCopy(tx.Tables, r, n.ID)
+		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
+			h.AsOf = 0
+			h.TrimmedAt = 0
+			h.Failures = 0
+
+			if r.Storages[0] != n.ID {
+				return
+			}
+
+			has := until
+			if best != nil {
+				h.Heal, has = best.Storage, max(until, best.AsOf)
+			}
+
+			if has < h.ChangedAt {
+				if h.LostTo == 0 || has < h.LostFrom {
+					h.LostFrom = has
+				}
+				h.LostTo = h.ChangedAt
+				catalogcmd.RecordLoss(tx, r)
+			}
+		})
+	}
+}
+
+// bestCopy returns the most recent copy of a repository on a storage other than but, nil
+// when there is none.
+func bestCopy(t *fsm.Tables, r *catalog.Repository, but string) (best *catalog.RepositoryCopy) {
+	for _, id := range r.Storages {
+		h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if ok && id != but && h.AsOf != 0 && (best == nil || h.AsOf > best.AsOf) {
+			best = h
+		}
+	}
+
+	return best
 }

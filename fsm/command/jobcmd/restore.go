@@ -9,14 +9,6 @@ import (
 	"bcm/fsm/result"
 )
 
-// confinesRestores reports whether the agent must keep the author's restores out of system folders.
-// Only the agent sees where links lead.
-func confinesRestores(tx *fsm.Tx) bool {
-	by := tx.AuthorUser()
-
-	return by != nil && tx.Version() >= access.EffectsSince && !tx.Access(by).May(access.DataWrite)
-}
-
 // restoreHandler creates and ends jobs of the kind [catalog.RestoreJob].
 type restoreHandler struct{ baseHandler }
 
@@ -59,4 +51,12 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 // record stores what the restore did, with as many paths as there is room for.
 func (restoreHandler) record(_ *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	j.Changes = result.LimitChanges(o.Changes, j.Restore.Exact)
+}
+
+// confinesRestores reports whether the agent must keep the author's restores out of system folders.
+// Only the agent sees where links lead.
+func confinesRestores(tx *fsm.Tx) bool {
+	by := tx.AuthorUser()
+
+	return by != nil && tx.Version() >= access.EffectsSince && !tx.Access(by).May(access.DataWrite)
 }

@@ -3,45 +3,17 @@ package sesamcmd
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/check"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
 	"bcm/fsm/remote"
-	"bcm/fsm/run"
 	"bcm/fsm/sesamstate"
 )
-
-// trustCertificate records that a server shows another certificate. It may come from elsewhere, or
-// it may be one that the cluster installed without getting the report, because the order was
-// cancelled after its node was lost. In the latter case, it is renewed as usual.
-func trustCertificate(tx *fsm.Tx, n *grid.Node, s *sesamstate.SesamServer) error {
-	for j := range tx.Jobs.By("certify", s.ID) {
-		return fsm.Errorf(fsm.Conflict,
-			"server %s is getting another certificate; wait until that has ended, or cancel job %s if it cannot start",
-			n.Name, j.ID)
-	}
-
-	s.Pair, n.NotAfter = grid.PairState{}, 0
-	for _, is := range slices.Collect(tx.Certificates.By("node", s.ID)) {
-		if is.Kind == grid.HTTPSCertificate && is.Fingerprint == s.Fingerprint {
-			cert := *is
-			cert.InstalledAt, cert.Error = tx.At, ""
-			fsm.Put(tx, tx.Certificates, &cert)
-			s.Pair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
-		}
-	}
-
-	certcmd.DropPairs(tx, s.ID, s.Pair.Certificate)
-	return nil
-}
 
 // UpdateServer changes how a server is reached, and who controls it.
 type UpdateServer struct {
@@ -268,128 +240,26 @@ func whyUnreachable(s *sesamstate.SesamServer) string {
 	return "nobody has looked at it yet"
 }
 
-const MaxEntrances = 16 // of one server
-
-// checkEntrances returns an error for ports that cannot be opened or are in use.
-func checkEntrances(tx *fsm.Tx, s *sesamstate.SesamServer) error {
-	if len(s.Entrances) > MaxEntrances {
-		return errcode.InvalidField("entrances", "at most %d", MaxEntrances)
+// trustCertificate records that a server shows another certificate. It may come from elsewhere, or
+// it may be one that the cluster installed without getting the report, because the order was
+// cancelled after its node was lost. In the latter case, it is renewed as usual.
+func trustCertificate(tx *fsm.Tx, n *grid.Node, s *sesamstate.SesamServer) error {
+	for j := range tx.Jobs.By("certify", s.ID) {
+		return fsm.Errorf(fsm.Conflict,
+			"server %s is getting another certificate; wait until that has ended, or cancel job %s if it cannot start",
+			n.Name, j.ID)
 	}
 
-	for i, e := range s.Entrances {
-		if e.Listen < 1 || e.Listen > 65535 {
-			return errcode.InvalidField("entrances", "%d is not a port: it must lie between 1 and 65535", e.Listen)
-		}
-
-		if e.To != 0 && !slices.Contains(remote.DataPorts(), e.To) {
-			return errcode.InvalidField("entrances",
-				"port %d leads to port %d of the server's host, which is not one of %v; "+
-					"leave it out to use the port that the server is registered with",
-				e.Listen, e.To, remote.DataPorts())
-		}
-
-		if slices.ContainsFunc(s.Entrances[:i], func(o fsm.Entrance) bool { return o.Listen == e.Listen }) {
-			return errcode.InvalidField("entrances", "port %d is named twice", e.Listen)
-		}
-		if err := checkPort(tx, s, e.Listen); err != nil {
-			return err
-		}
-
-		if m := loopsTo(tx, s, e); m != "" {
-			return errcode.InvalidField("entrances",
-				"port %d would lead back to itself, because the server and manager %s are on the "+
-					"same host; choose another port",
-				e.Listen, m)
+	s.Pair, n.NotAfter = grid.PairState{}, 0
+	for _, is := range slices.Collect(tx.Certificates.By("node", s.ID)) {
+		if is.Kind == grid.HTTPSCertificate && is.Fingerprint == s.Fingerprint {
+			cert := *is
+			cert.InstalledAt, cert.Error = tx.At, ""
+			fsm.Put(tx, tx.Certificates, &cert)
+			s.Pair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
 		}
 	}
 
+	certcmd.DropPairs(tx, s.ID, s.Pair.Certificate)
 	return nil
-}
-
-// loopsTo returns the manager on the server's host at which an entrance would lead back to
-// itself, "" when there is none.
-func loopsTo(tx *fsm.Tx, s *sesamstate.SesamServer, e fsm.Entrance) string {
-	host, port := remote.SplitPort(remote.HostOf(s.Address))
-	if e.To != 0 {
-		port = strconv.Itoa(e.To)
-	}
-	// the node that connects to it may know the host name as another host
-	if port != strconv.Itoa(e.Listen) || s.Via != "" {
-		return ""
-	}
-
-	for m := range tx.Nodes.By("role", grid.RoleManager) {
-		if its, _ := remote.SplitPort(m.Addresses.API); its == host {
-			return m.Name
-		}
-	}
-
-	return ""
-}
-
-// checkPort returns an error when another server or a manager itself uses the port.
-func checkPort(tx *fsm.Tx, s *sesamstate.SesamServer, port int) error {
-	taken := func(by string) error {
-		return errcode.TakenField("entrances", "port %d is %s; choose another one", port, by)
-	}
-	for other := range tx.Servers.All() {
-		if other.ID != s.ID &&
-			slices.ContainsFunc(other.Entrances, func(e fsm.Entrance) bool { return e.Listen == port }) {
-			return taken("an entrance of server " + tx.NodeName(other.ID))
-		}
-	}
-
-	for m := range tx.Nodes.By("role", grid.RoleManager) {
-		a := m.Addresses
-		for _, own := range []string{a.API, a.Member, a.Gossip, a.Sesam} {
-			if strings.HasSuffix(own, ":"+strconv.Itoa(port)) {
-				return taken("one of manager " + m.Name + " itself")
-			}
-		}
-	}
-
-	return nil
-}
-
-// checkSNI returns an error for a name that no client can send, or that belongs to another
-// server.
-func checkSNI(tx *fsm.Tx, s *sesamstate.SesamServer) error {
-	if s.SNI == "" {
-		return nil
-	}
-	if !remote.IsHostName(s.SNI) {
-		return errcode.InvalidField("sni", "%q is not a host name in lower case, such as sesam-1.example.org", s.SNI)
-	}
-
-	for other := range tx.Servers.All() {
-		if other.ID != s.ID && other.SNI == s.SNI {
-			return errcode.TakenField("sni", "the name %s belongs to server %s; choose another one",
-				s.SNI, tx.NodeName(other.ID))
-		}
-	}
-
-	return nil
-}
-
-// ReportEntrances reports which ports a manager could not open. The manager sends it when
-// that has changed.
-type ReportEntrances struct {
-	ID     string         `cbor:"id"`
-	Closed map[int]string `cbor:"closed,omitempty"` // reasons by port
-}
-
-func (c *ReportEntrances) Apply(tx *fsm.Tx) (string, error) {
-	old, err := tx.ReportingNode(c.ID)
-	if err != nil {
-		return "", err
-	}
-
-	n := *old
-	n.Closed = maps.Clone(c.Closed)
-	for port, why := range n.Closed {
-		n.Closed[port] = check.Truncate(why, run.MaxMessage)
-	}
-
-	fsm.Put(tx, tx.Nodes, &n)
-	return n.ID, nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/audit"
 	"bcm/fsm/catalog"
 	"bcm/fsm/check"
 	"bcm/fsm/command/accesscmd"
@@ -14,14 +13,6 @@ import (
 	"bcm/fsm/grid"
 	"bcm/fsm/table"
 )
-
-var tokenCommands = []fsm.CommandKind{
-	fsm.DefineCommand[CreateToken]("token.create", 1, access.TokensWrite, "system"),
-	fsm.DefineCommand[RevokeToken]("token.revoke", 1, access.TokensWrite, "system"),
-	fsm.DefineCommand[CreateSession]("session.create", 1, "", "system"),
-	fsm.DefineCommand[SeeSession]("session.see", 1, "", "system").Routine(),
-	fsm.DefineCommand[EndSession]("session.end", 1, access.Self, "system"),
-}
 
 // Bearer finds the token with that hash and the user for whom it acts. It returns an error
 // when the token has expired or was revoked, or the user is disabled.
@@ -200,90 +191,6 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Tokens, &n)
 
 	return n.ID, nil
-}
-
-// CreateSession records that a user has logged in.
-type CreateSession struct {
-	ID   string        `cbor:"id"`
-	User string        `cbor:"user"` // id
-	Hash []byte        `cbor:"hash"`
-	From string        `cbor:"from"` // network address, for the audit trail
-	TTL  time.Duration `cbor:"ttl"`
-}
-
-func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
-	u, ok := tx.Users.Get(c.User)
-	if !ok || !u.Enabled {
-		return "", fsm.Errorf(fsm.Unauthorized, "user does not exist or is disabled")
-	}
-	if err := fsm.CheckNewID(tx.Tokens, "session", c.ID); err != nil {
-		return "", err
-	}
-	if err := checkHash(tx, c.Hash); err != nil {
-		return "", err
-	}
-	if c.TTL <= 0 || c.TTL > 24*time.Hour {
-		return "", errcode.InvalidField("ttl", "must lie between 0 and 24h")
-	}
-
-	fsm.Put(tx, tx.Tokens, &access.Token{
-		Meta:      fsm.Meta{ID: c.ID},
-		Kind:      access.Session,
-		Hash:      c.Hash,
-		User:      u.ID,
-		ExpiresAt: tx.At.Add(c.TTL),
-	})
-
-	tx.Object = audit.Object{
-		Noun: "users",
-		ID:   u.ID,
-		Name: u.Name,
-	}
-
-	tx.Detail = "from " + c.From
-	dropExpiredTokens(tx)
-	return c.ID, nil
-}
-
-// SeeSession records that a session is in use, at most once in [access.SeeEvery].
-type SeeSession struct {
-	ID string `cbor:"id"`
-}
-
-func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
-	t, ok := tx.Tokens.Get(c.ID)
-	if !ok || t.Kind != access.Session {
-		return "", errcode.Missing("session", c.ID)
-	}
-	if tx.At.Sub(t.LastUse()) < access.SeeEvery {
-		return t.ID, nil
-	}
-
-	n := *t
-	n.SeenAt = tx.At
-	fsm.Put(tx, tx.Tokens, &n)
-
-	return n.ID, nil
-}
-
-// EndSession logs a user out. Users may only end their own sessions.
-type EndSession struct {
-	ID string `cbor:"id"`
-}
-
-func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
-	t, ok := tx.Tokens.Get(c.ID)
-	if !ok || t.Kind != access.Session {
-		return "", errcode.Missing("session", c.ID)
-	}
-
-	by := tx.AuthorUser()
-	if by != nil && by.ID != t.User {
-		return "", fsm.Errorf(fsm.Denied, "the session belongs to another user")
-	}
-
-	fsm.Drop(tx, tx.Tokens, t.ID)
-	return c.ID, nil
 }
 
 // keepExpired is how long an expired token is kept.

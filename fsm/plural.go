@@ -2,22 +2,6 @@ package fsm
 
 import "strconv"
 
-// ValueOf returns the value of an optional field, the zero value when it has none.
-func ValueOf[T any](o Opt[T]) (value T) {
-	SetIfGiven(&value, o)
-	return value
-}
-
-// Opt is an optional field of a change; nil keeps the current value.
-type Opt[T any] = *T
-
-// SetIfGiven assigns the new value to *to, if there is one.
-func SetIfGiven[T any](to *T, from Opt[T]) {
-	if from != nil {
-		*to = *from
-	}
-}
-
 // Count formats a number for people, with its digits in groups of three.
 func Count(n int64) string {
 	s := strconv.FormatInt(n, 10)

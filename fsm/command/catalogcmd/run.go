@@ -1,0 +1,49 @@
+package catalogcmd
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/run"
+)
+
+// AssignRun assigns a run to a node. from and attempt are what the plan saw.
+func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node string) error {
+	if err := r.Assign(from, attempt, node, fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}); err != nil {
+		return err
+	}
+
+	n, ok := tx.Nodes.Get(node)
+	if !ok {
+		return errcode.Missing("node", node)
+	}
+
+	r.Node = n.ID // shares the memory
+	return nil
+}
+
+// InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched
+// off.
+func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, most int32, reason string) error {
+	n, ok := clientMachine(tx, r)
+	if ok && (!n.Up() || reason == run.AgentStopped) {
+		r.Absences++
+	}
+	return r.Interrupt(tx.AuthorNode(), attempt, most, reason, tx.At)
+}
+
+// FinishRun records the end of an attempt. A machine that wakes up has lost its access to the
+// storage; the resulting failure doesn't end the run.
+func FinishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again bool, err error) {
+	_, ok := clientMachine(tx, r)
+	if ok && r.GivenUp() && o.Status == fsm.Failed {
+		return false, fsm.Errorf(fsm.Conflict, "attempt %d was interrupted, and another one follows", attempt)
+	}
+	return r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)
+}
+
+// clientMachine returns the node of a run if it may come and go: the own agent of a client.
+func clientMachine(tx *fsm.Tx, r *fsm.Run) (*grid.Node, bool) {
+	n, ok := tx.Nodes.Get(r.Node)
+	return n, ok && n.Has(grid.RoleClient) && tx.Version() >= 6
+}

@@ -1,0 +1,206 @@
+package jobcmd
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+)
+
+// CreateJob queues a job about a backup, or about a whole repository.
+type CreateJob struct {
+	ID         string          `cbor:"id"`
+	Kind       catalog.JobKind `cbor:"kind"`
+	Backup     string          `cbor:"backup,omitempty"`
+	Repository string          `cbor:"repository,omitempty"` // id or name, instead of a backup
+	Storage    string          `cbor:"storage,omitempty"`    // id or name of the storage whose copy to read
+	Node       string          `cbor:"node,omitempty"`       // id or name of the node to run on
+	Restore    fsm.Restore     `cbor:"restore"`
+	Percent    int             `cbor:"percent,omitempty"`
+	Trim       catalog.Trim    `cbor:"trim,omitempty"`
+	Repair     bool            `cbor:"repair,omitempty"`
+	GiveUp     bool            `cbor:"give_up,omitempty"`
+	Files      int             `cbor:"files,omitempty"`    // of a drill; 0 means as in the settings
+	Snapshot   string          `cbor:"snapshot,omitempty"` // of a restore from a repository instead of a backup
+	AsOf       fsm.Time        `cbor:"as_of,omitempty"`
+}
+
+func (c *CreateJob) AuditObject() (noun, ref string) {
+	if c.Backup == "" {
+		return catalog.RepositorySchema.Name, c.Repository
+	}
+	return catalog.BackupSchema.Name, c.Backup
+}
+
+func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
+	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
+		return "", err
+	}
+	if err := c.checkKind(); err != nil {
+		return "", err
+	}
+	if err := c.checkRight(tx); err != nil {
+		return "", err
+	}
+
+	j := &catalog.Job{
+		Meta:     fsm.Meta{ID: c.ID},
+		Run:      fsm.Run{Status: fsm.Queued},
+		Kind:     c.Kind,
+		By:       tx.By,
+		Snapshot: c.Snapshot,
+	}
+	if err := c.setSubject(tx, j); err != nil {
+		return "", err
+	}
+	if err := tx.CheckAccess(tx.GuardsOf(j)...); err != nil {
+		return "", err
+	}
+	if err := c.setPlacement(tx, j); err != nil {
+		return "", err
+	}
+	if err := jobHandlers[j.Kind].prepare(tx, c, j); err != nil {
+		return "", err
+	}
+
+	fsm.Put(tx, tx.Jobs, j)
+	return j.ID, nil
+}
+
+// checkKind returns an error for unknown kinds, and for those that only the cluster itself
+// creates, such as when a backup is deleted or a server needs a change.
+func (c *CreateJob) checkKind() error {
+	var asked []string
+	for _, r := range catalog.JobKinds {
+		if jobRights[r.Kind] != "" && (r.ForBackup || r.ForRepository) {
+			asked = append(asked, string(r.Kind))
+		}
+	}
+
+	switch _, known := catalog.JobRules[c.Kind]; {
+	case !known:
+		return errcode.NotOneOf("kind", string(c.Kind), asked)
+	case !slices.Contains(asked, string(c.Kind)):
+		return errcode.InvalidField("kind", "only the cluster itself creates a %s; you can ask for %s",
+			c.Kind, strings.Join(asked, ", "))
+	}
+
+	return nil
+}
+
+// checkRight returns an error when the author lacks the right for the kind of job.
+func (c *CreateJob) checkRight(tx *fsm.Tx) error {
+	if by := tx.AuthorUser(); by != nil {
+		object := "" // it is about a server
+		switch {
+		case c.Backup != "":
+			object = "backup " + c.Backup
+		case c.Repository != "":
+			object = "repository " + c.Repository
+		}
+
+		if c.Snapshot != "" { // it may be of any client
+			if err := tx.Access(by).Need(access.DataWrite, object); err != nil {
+				return err
+			}
+		}
+
+		return tx.Access(by).Need(jobRights[c.Kind], object)
+	}
+
+	return nil
+}
+
+// setSubject finds the backup or repository that the job is about, and hands the other fields
+// of the command to the handlers.
+func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
+	rule := catalog.JobRules[c.Kind]
+	switch {
+	case (c.Backup == "") == (c.Repository == ""):
+		return errcode.InvalidField("backup", "a job is about a backup or a repository")
+	case c.Backup != "" && !rule.ForBackup:
+		return errcode.InvalidField("backup", "a %s is about a whole repository", c.Kind)
+	case c.Repository != "" && !rule.ForRepository:
+		return errcode.InvalidField("repository", "a %s is about one backup", c.Kind)
+	}
+
+	for _, r := range catalog.JobKinds {
+		if err := jobHandlers[r.Kind].request(tx, c, j); err != nil {
+			return err
+		}
+	}
+
+	if c.Backup != "" {
+		b, ok := tx.Backups.Get(c.Backup)
+		if !ok {
+			return errcode.Missing("backup", c.Backup)
+		}
+		if b.Snapshot == "" || b.Status == fsm.Deleted {
+			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to %s", b.ID, b.Status, c.Kind)
+		}
+
+		j.Backup, j.Repository = b.ID, b.Repository
+		return nil
+	}
+
+	r, ok := tx.Repositories.Find(c.Repository)
+	if !ok {
+		return errcode.Missing("repository", c.Repository)
+	}
+	if !r.Filled {
+		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Name, c.Kind)
+	}
+
+	j.Repository = r.ID
+	return nil
+}
+
+// setPlacement finds the node that the job should run on, and the storage that it should
+// read.
+func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
+	rule := catalog.JobRules[c.Kind]
+	if c.Node != "" {
+		n, ok := tx.Nodes.Find(c.Node)
+		if !ok || !n.Has(n.As(rule.Role)) {
+			return errcode.InvalidField("node", "no %s %q", rule.Role, c.Node)
+		}
+		if err := checkJobNode(tx.Tables, c.Kind, j.Repository, n); err != nil {
+			return err
+		}
+
+		j.Wish = n.ID
+	} else if rule.NeedsNode {
+		return errcode.InvalidField("node", "name the %s that should run the %s", rule.Role, c.Kind)
+	}
+
+	if c.Storage != "" {
+		n, ok := tx.Nodes.Find(c.Storage)
+		if !ok || !n.Has(grid.RoleStorage) {
+			return errcode.InvalidField("storage", "no storage %q", c.Storage)
+		}
+		j.Storage = n.ID
+	}
+
+	return nil
+}
+
+// checkJobNode returns an error when the node is the agent of a client and the job is not for
+// it. It must not maintain its own repository either, because it could shorten what is kept.
+func checkJobNode(t *fsm.Tables, kind catalog.JobKind, repository string, n *grid.Node) error {
+	if !n.Has(grid.RoleClient) {
+		return nil
+	}
+
+	own := t.EnrolledClient(repository)
+	if !catalog.JobRules[kind].AgentMayRun || own == nil || own.Node != n.ID {
+		return errcode.InvalidField("node",
+			"node %s is the own agent of a client, and can only restore backups of that client; choose a %s",
+			n.Name, grid.RoleBackupManager)
+	}
+
+	return nil
+}

@@ -1,0 +1,100 @@
+package jobcmd
+
+import (
+	"maps"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/remote"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// syncHandler creates and ends jobs of the kind [catalog.SyncJob].
+type syncHandler struct{ baseHandler }
+
+func (syncHandler) uncancellable(*catalog.Job) string {
+	return "an order to a server cannot be cancelled; make the server standalone"
+}
+
+// record records in a server how an order to it has ended. Steps that were carried out
+// are not repeated, even if others failed.
+func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
+	old, ok := tx.Servers.Get(j.Server)
+	if !ok {
+		return
+	}
+
+	s, carried := *old, carriedOut(o, j.Steps)
+	for i := range carried {
+		step := &carried[i]
+		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
+		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
+			markDone(tx, m, step.Do)
+		}
+
+		switch {
+		case len(step.Sealed) == 0:
+		case step.Kind == fsm.ServerCredential:
+			s.Secrets = maps.Clone(s.Secrets)
+			if s.Secrets == nil {
+				s.Secrets = make(map[string]uint64)
+			}
+			s.Secrets[step.User] = step.Version
+		default:
+			delivered(tx, step.User, s.ID, step.Sealed)
+		}
+	}
+
+	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
+		steps := sesamsync.Compare(tx.Tables, &s)
+		if len(s.Sync.Owed) > 0 {
+			still := remote.Wishes(steps)
+			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
+				return !remote.HasWish(still, wish)
+			})
+		}
+
+		s.Sync.End(j.Steps, remote.Rejected(steps, j.Steps), j.Status != fsm.Succeeded,
+			o.AllTried || j.Status == fsm.Succeeded, j.Error, tx.At)
+	}
+
+	fsm.Put(tx, tx.Servers, &s)
+	j.DropSecrets()
+}
+
+// carriedOut returns the steps of an order that were carried out, as far as that is known.
+func carriedOut(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
+	if o.Status != fsm.Succeeded && len(o.Undone) == 0 {
+		return nil
+	}
+
+	for i := range steps {
+		if !slices.Contains(o.Undone, int32(i)) {
+			done = append(done, steps[i])
+		}
+	}
+
+	return done
+}
+
+// markDone records in an object of a server what the cluster has done with it, and that the
+// last change there was the cluster's.
+func markDone(tx *fsm.Tx, m *sesamstate.RemoteObject, do fsm.StepKind) {
+	done := *m
+	done.ChangedBy = access.OriginCluster
+	done.Ours = m.Ours || do == fsm.CreateStep || do == fsm.ChangeStep
+	done.Held = m.Held || do == fsm.DisableStep
+	fsm.Put(tx, tx.RemoteObjects, &done)
+}
+
+// delivered records that a server has got the password with that ciphertext.
+func delivered(tx *fsm.Tx, user, server string, sealed []byte) {
+	p, ok := tx.Passwords.Get(user)
+	if ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
+		sesamcmd.StopWaiting(tx, p, server)
+	}
+}

@@ -1,0 +1,72 @@
+package dispatch
+
+import (
+	"cmp"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+)
+
+// AccessOf returns what is needed to read the data of a backup.
+func AccessOf(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
+	return access(v, b.Repository, readable(v, b.Repository, ""))
+}
+
+// AccessTo returns what is needed to open a repository on one of its storages, or on any
+// when storage is "".
+func AccessTo(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
+	return access(v, repository, readable(v, repository, storage))
+}
+
+// access returns what a node needs to open a repository on the given storages.
+func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAccess {
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return nil
+	}
+
+	a := &fsm.RepositoryAccess{Namespace: r.ID, Sealed: r.Password}
+	for _, id := range storages {
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Addresses.Storage != "" {
+			a.Storages = append(a.Storages, fsm.Peer{ID: n.ID, Address: n.Addresses.Storage})
+		}
+	}
+
+	return a
+}
+
+// readable returns the storages to read a repository from: the wanted one, or all that have
+// it, those that are online first.
+func readable(v *fsm.View, repository, wanted string) []string {
+	if wanted != "" {
+		return []string{wanted}
+	}
+
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return nil
+	}
+
+	ids := StoragesWithData(v, r)
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(down(v, a), down(v, b)) })
+	return ids
+}
+
+// StoragesWithData returns the storages from which a repository can be read, the primary one first.
+// It leaves out those that still wait for their first copy.
+func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
+	return slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
+		return id != r.Storages[0] && !v.Complete(r, id) && !v.HasCopy(r, id)
+	})
+}
+
+// down returns 0 for an online node and 1 for any other, to sort by.
+func down(v *fsm.View, node string) int {
+	n, ok := v.Nodes.Get(node)
+	if ok && n.Up() {
+		return 0
+	}
+	return 1
+}

@@ -1,0 +1,104 @@
+package machine
+
+import (
+	"errors"
+
+	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/table"
+)
+
+// applyEntry applies one entry. It returns the stored answer when the request is a repetition.
+// Otherwise, it checks the author's rights, applies the command completely or not at all,
+// and writes the audit row.
+func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Error) {
+	key := e.By + "/" + e.ID
+	if e.ID != "" {
+		if a, ok := tx.Requests.Get(key); ok {
+			return a.Replay(e)
+		}
+	}
+
+	k := kindNamed[e.Kind]
+	id, refused := tryCommand(tx, k, cmd)
+	if refused != nil {
+		tx.Rollback()
+		tx.Object = refusedObject(tx, k, cmd)
+	}
+
+	result := fsm.Result{Index: tx.Index, ID: id}
+	class, _ := fsm.SplitAuthor(e.By)
+	if refused == nil && !k.Unaudited || refused != nil && class == "user" {
+		tx.RecordEntry(e, refused)
+		if refused == nil && tx.Granted != nil {
+			recordGranted(tx)
+		}
+	}
+
+	if e.ID != "" && (refused == nil || refused.Code != fsm.Denied) {
+		storeAnswer(tx, key, e.Sum, result, refused)
+	}
+
+	return result, refused
+}
+
+// tryCommand checks the author's rights and applies the command. A panic in a command counts as a
+// refusal: all members have the same bug, and stopping them all would help nobody.
+func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refused *fsm.Error) {
+	defer func() {
+		if fault := recover(); fault != nil {
+			id = ""
+			refused = fsm.Errorf(fsm.Internal, "bug in %s: %v", k.Name, fault)
+		}
+	}()
+
+	err := authorize(tx, k)
+	before := syncedSums(tx)
+	if err == nil {
+		id, err = perform(tx, cmd)
+	}
+
+	if err == nil {
+		updateRevision(tx, before)
+		return id, nil
+	}
+
+	if e, ok := errors.AsType[*fsm.Error](err); ok {
+		return "", e
+	}
+
+	return "", fsm.Errorf(fsm.Internal, "%v", err)
+}
+
+// perform checks the effects of a command and applies it. While approvals are required, it refuses
+// a user's destructive command after checking that the command would succeed.
+func perform(tx *fsm.Tx, cmd fsm.Command) (string, error) {
+	if err := checkEffects(tx, cmd); err != nil {
+		return "", err
+	}
+
+	why := ""
+	d, ok := cmd.(fsm.Destructive)
+	if ok && tx.Granted == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
+		why = d.DestructiveReason(tx)
+	}
+
+	id, err := cmd.Apply(tx)
+	if err == nil && why != "" {
+		return "", fsm.Errorf(fsm.ApprovalRequired, "%s; another user must grant that", why)
+	}
+
+	return id, err
+}
+
+// syncedSums returns the checksums of everything that servers get.
+func syncedSums(tx *fsm.Tx) [4]table.Sum {
+	return [4]table.Sum{tx.Users.Sum(), tx.Groups.Sum(), tx.ACLs.Sum(), tx.Credentials.Sum()}
+}
+
+// updateRevision begins a new revision when something that servers get has changed.
+func updateRevision(tx *fsm.Tx, before [4]table.Sum) {
+	if tx.Servers.Len() > 0 && syncedSums(tx) != before {
+		sesamcmd.NewRevision(tx)
+	}
+}

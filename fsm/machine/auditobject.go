@@ -1,0 +1,80 @@
+package machine
+
+import (
+	"reflect"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
+	"bcm/fsm/check"
+	"bcm/fsm/grid"
+)
+
+// auditNamer is a command whose audit row names another object than the one with the
+// command's id.
+type auditNamer interface {
+	AuditObject() (noun, ref string)
+}
+
+// refusedObject returns what a refused command was about, as far as the command itself says
+// so. It may have been refused before anything was looked up.
+func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object {
+	if c, ok := cmd.(*CreateApproval); ok {
+		if held, err := DecodeCommand((fsm.Entry{Kind: c.Kind, Body: c.Body})); err == nil {
+			return refusedObject(tx, kindNamed[c.Kind], held)
+		}
+	}
+
+	if c, ok := cmd.(auditNamer); ok {
+		noun, ref := c.AuditObject()
+		return lookUp(tx, noun, ref, ref)
+	}
+
+	fields := reflect.Indirect(reflect.ValueOf(cmd))
+	text := func(name string) string {
+		if f := fields.FieldByName(name); f.Kind() == reflect.String {
+			return f.String()
+		}
+		return ""
+	}
+
+	return lookUp(tx, nounOfKind(k.Name), text("ID"), text("Name"))
+}
+
+// nounOfKind returns the table whose rows a kind of command changes: users for
+// "user.create".
+func nounOfKind(name string) string {
+	switch noun, _, _ := strings.Cut(name, "."); noun {
+	case "server":
+		return grid.NodeSchema.Name
+	case "session":
+		return access.TokenSchema.Name
+	case "repository":
+		return catalog.RepositorySchema.Name
+	default:
+		return noun + "s"
+	}
+}
+
+// lookUp finds an object by its id or its name. An object that does not exist only gets the
+// name, because its id would lead nowhere.
+func lookUp(tx *fsm.Tx, noun, id, name string) audit.Object {
+	if t := tx.TableNamed(noun); t != nil {
+		for _, ref := range []string{id, name} {
+			if o, ok := audit.ObjectIn(t, ref); ok {
+				return o
+			}
+		}
+
+		if name != "" {
+			return audit.Object{Noun: noun, Name: check.Truncate(name, check.MaxName)}
+		}
+		if id != "" {
+			return audit.Object{Noun: noun, ID: check.Truncate(id, check.MaxName)}
+		}
+	}
+
+	return audit.Object{}
+}

@@ -1,0 +1,52 @@
+package machine
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
+
+// authorize returns an error when the author may not use a command now. The API has checked
+// the same before, but only this answer counts, because rights may have changed since.
+func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
+	class, name := fsm.SplitAuthor(tx.By)
+	if class != "user" {
+		if slices.Contains(strings.Fields(k.Authors), class) {
+			return knownNode(tx, class, name, k)
+		}
+		return fsm.Errorf(fsm.Denied, "%s may not use %s", tx.By, k.Name)
+	}
+
+	u := tx.AuthorUser()
+	if u == nil || !u.Enabled {
+		return fsm.Errorf(fsm.Denied, "user %q does not exist or is disabled", name)
+	}
+	if k.Right == "" {
+		return fsm.Errorf(fsm.Denied, "%s is not for users", k.Name)
+	}
+
+	return tx.Access(u).Need(k.Right, "")
+}
+
+func knownNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
+	if class != "node" {
+		return nil
+	}
+
+	n, ok := tx.Nodes.Get(id)
+	if !ok {
+		return fsm.Errorf(fsm.Denied, "node %s does not belong to the grid", id)
+	}
+	if n.Has(grid.RoleClient) && !slices.Contains(agentReports, k.Name) {
+		return fsm.Errorf(fsm.Denied, "node %s is the own agent of a client and may not use %s", n.Name, k.Name)
+	}
+
+	return nil
+}
+
+// agentReports are the commands that the own agent of a client may use. They are about the node
+// itself and the runs that it has.
+var agentReports = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
+	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt"}

@@ -1,0 +1,346 @@
+package machine
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
+)
+
+func TestClientCommands(t *testing.T) {
+	repo := catalog.NewRepository{ID: "r9", Password: []byte("sealed")}
+	runCases(t, []commandCase{
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: repo},
+			code: "",
+			want: []string{"+ clients/c9 name=new, repository=r9", "+ repositories/r9 name=new"},
+		},
+		{
+			name: "sharing",
+			by:   "user:op",
+			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Share: "web"},
+			code: "",
+			want: []string{"+ clients/c9 name=new, repository=r1"},
+		},
+		{"sharing nothing", "user:op", &catalogcmd.CreateClient{ID: "c9", Name: "new", Share: "x"}, fsm.Invalid, nil},
+		{"name taken", "user:op", &catalogcmd.CreateClient{ID: "c9", Name: "web", Repository: repo}, fsm.Conflict, nil},
+		{
+			name: "no password",
+			by:   "user:op",
+			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: catalog.NewRepository{ID: "r9"}},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "negative quota",
+			by:   "user:op",
+			cmd: &catalogcmd.CreateClient{
+				ID:         "c9",
+				Name:       "new",
+				Repository: catalog.NewRepository{ID: "r9", Password: []byte("x"), Quota: -1},
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "repository taken",
+			by:   "user:op",
+			cmd: &catalogcmd.CreateClient{
+				ID:         "c9",
+				Name:       "new",
+				Repository: catalog.NewRepository{ID: "r1", Password: []byte("x")},
+			},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "without the right",
+			by:   "user:bu",
+			cmd:  &catalogcmd.CreateClient{ID: "c9", Name: "new", Repository: repo},
+			code: fsm.Denied,
+			want: nil,
+		},
+
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateClient{ID: "c1", Name: ptr("www"), Address: ptr("")},
+			code: "",
+			want: []string{"~ clients/c1 name: web → www, address: 10.1.1.1 → <nil>"},
+		},
+		{
+			name: "placed",
+			by:   "user:op",
+			cmd: &catalogcmd.CreateClient{
+				ID:        "c9",
+				Name:      "new",
+				Share:     "web",
+				Copies:    2,
+				Placement: fsm.Placement{Spread: "label:rack"},
+			},
+			code: "",
+			want: []string{"+ clients/c9 copies=2, name=new, placement=map[spread:label:rack], repository=r1"},
+		},
+		{
+			name: "too many copies",
+			by:   "user:op",
+			cmd: &catalogcmd.CreateClient{
+				ID:     "c9",
+				Name:   "new",
+				Share:  "web",
+				Copies: 9,
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "copies",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateClient{ID: "c1", Copies: ptr(3)},
+			code: "",
+			want: []string{"~ clients/c1 copies: <nil> → 3"},
+		},
+		{"fewer than none", "user:op", &catalogcmd.UpdateClient{ID: "c1", Copies: ptr(-1)}, fsm.Invalid, nil},
+		{
+			name: "spread",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("site")}},
+			code: "",
+			want: []string{"~ clients/c1 placement: <nil> → map[spread:site]"},
+		},
+		{
+			name: "sites",
+			by:   "user:op",
+			cmd: &catalogcmd.UpdateClient{
+				ID:        "c1",
+				Placement: fsm.PlacementChange{Managers: fsm.ConstraintChange{Sites: ptr([]string{"fra"})}},
+			},
+			code: "",
+			want: []string{"~ clients/c1 placement: <nil> → map[managers:map[sites:[fra]]]"},
+		},
+		{
+			name: "spread over what",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("rack")}},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "spread over a label without a key",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Spread: ptr("label:")}},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "no site",
+			by:   "user:op",
+			cmd: &catalogcmd.UpdateClient{
+				ID:        "c1",
+				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Sites: ptr([]string{""})}},
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "no label",
+			by:   "user:op",
+			cmd: &catalogcmd.UpdateClient{
+				ID:        "c1",
+				Placement: fsm.PlacementChange{Storages: fsm.ConstraintChange{Labels: ptr(map[string]string{"": "x"})}},
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{"name taken", "user:op", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("db")}, fsm.Conflict, nil},
+		{"stale", "user:op", &catalogcmd.UpdateClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.UpdateClient{ID: "x"}, fsm.NotFound, nil},
+
+		{"with tasks", "user:op", &catalogcmd.RemoveClient{ID: "c1"}, fsm.Conflict, nil},
+		{"stale", "user:op", &catalogcmd.RemoveClient{ID: "c1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.RemoveClient{ID: "x"}, fsm.NotFound, nil},
+
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(7)), Name: ptr("pool")},
+			code: "",
+			want: []string{"~ repositories/r1 name: web → pool, quota: <nil> → 7"},
+		},
+		{"name taken", "user:op", &catalogcmd.UpdateRepository{ID: "r1", Name: ptr("db")}, fsm.Conflict, nil},
+		{"negative", "user:op", &catalogcmd.UpdateRepository{ID: "r1", Quota: ptr(int64(-1))}, fsm.Invalid, nil},
+		{"stale", "user:op", &catalogcmd.UpdateRepository{ID: "r1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.UpdateRepository{ID: "x"}, fsm.NotFound, nil},
+
+		{
+			name: "first",
+			by:   "plan:assign",
+			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2"}},
+			code: "",
+			want: []string{"+ assignments/c2 managers=[b2], storages=[s2]", "~ repositories/r2 storages: <nil> → [s2]"},
+		},
+		{
+			name: "seen otherwise",
+			by:   "plan:assign",
+			cmd:  &catalogcmd.PutAssignment{Client: "c1", Managers: []string{"b2"}, Storages: []string{"s1"}},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "a storage twice",
+			by:   "plan:assign",
+			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b2"}, Storages: []string{"s2", "s2"}},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "nodes that are not there",
+			by:   "plan:assign",
+			cmd:  &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"x"}},
+			code: fsm.NotFound,
+			want: nil,
+		},
+		{"no such client", "plan:assign", &catalogcmd.PutAssignment{Client: "x"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &catalogcmd.PutAssignment{Client: "c2"}, fsm.Denied, nil},
+
+		{
+			name: "epoch",
+			by:   "system:recover",
+			cmd:  &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("2")},
+			code: "",
+			want: []string{"+ settings/recovery.epoch value=2"},
+		},
+		{
+			name: "any",
+			by:   "user:root",
+			cmd:  &clustercmd.PutSetting{Name: "x", Value: []byte("2")},
+			code: "",
+			want: []string{"+ settings/x value=2"},
+		},
+		{
+			name: "epoch that is no number",
+			by:   "user:root",
+			cmd:  &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("two")},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{"what is fixed", "user:root", &clustercmd.PutSetting{Name: fsm.CAKey}, fsm.Denied, nil},
+		{"no name", "user:root", &clustercmd.PutSetting{}, fsm.Invalid, nil},
+		{"without the right", "user:adm", &clustercmd.PutSetting{Name: "x"}, fsm.Denied, nil},
+
+		{"twice", "system:init", &clustercmd.InitCluster{Cluster: "other"}, fsm.Conflict, nil},
+		{"by a user", "user:root", &clustercmd.InitCluster{Cluster: "other"}, fsm.Denied, nil},
+	})
+}
+
+// A repository with data moves only when all of its storages are gone for good.
+func TestDataDoesNotMove(t *testing.T) {
+	l := furnished(t)
+	a, _ := l.view().Assignments.Get("c1")
+	move := &catalogcmd.PutAssignment{
+		Client:   "c1",
+		From:     a.Index,
+		Managers: []string{"b1"},
+		Storages: []string{"s2"},
+	}
+	if _, err := l.try("plan:assign", move); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("data was moved: %v", err)
+	}
+
+	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.do("plan:assign", move)
+}
+
+// Copies can be added and removed. When the primary storage is lost, a remaining one
+// replaces it.
+func TestChangingCopies(t *testing.T) {
+	l := furnished(t)
+	l.join("s3", grid.RoleStorage)
+	put := func(storages ...string) error {
+		a, _ := l.view().Assignments.Get("c1")
+		_, err := l.try("plan:assign", &catalogcmd.PutAssignment{
+			Client:   "c1",
+			From:     a.Index,
+			Managers: []string{"b1"},
+			Storages: storages,
+		})
+
+		return err
+	}
+
+	for _, storages := range [][]string{{"s1", "s2"}, {"s1", "s3"}, {"s1"}, {"s1", "s3", "s2"}} {
+		if err := put(storages...); err != nil {
+			t.Fatalf("to %v: %v", storages, err)
+		}
+		if r, _ := l.view().Repositories.Get("r1"); !slices.Equal(r.Storages, storages) {
+			t.Errorf("the repository is on %v", r.Storages)
+		}
+	}
+
+	for _, storages := range [][]string{{"s3", "s1"}, {"s2"}, nil} {
+		if err := put(storages...); fsm.CodeOf(err) != fsm.Conflict {
+			t.Errorf("to %v: %v", storages, err)
+		}
+	}
+
+	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	if err := put("s3"); err != nil {
+		t.Error(err)
+	}
+
+	sound(l)
+}
+
+// A client can be removed once its backups are deleted. It can be created again under the
+// same name, although its old repository still exists.
+func TestClientCreatedAgain(t *testing.T) {
+	l := furnished(t)
+	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"}, &catalogcmd.CancelBackup{ID: "wait"})
+	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.do(
+		"user:op",
+		&catalogcmd.RemoveTask{ID: "t1"},
+		&catalogcmd.RemoveTask{ID: "t2"},
+		&catalogcmd.RemoveTask{ID: "t3"},
+	)
+
+	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+
+	if _, err := l.try("user:op", &catalogcmd.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a client with backups was removed: %v", err)
+	}
+
+	l.do(
+		"user:adm",
+		&catalogcmd.DeleteBackup{ID: "done", Job: "f1"},
+		&catalogcmd.DeleteBackup{ID: "live", Job: "f2"},
+		&catalogcmd.DeleteBackup{ID: "wait", Job: "f3"},
+	)
+
+	l.do("user:op", &catalogcmd.RemoveClient{ID: "c1"}, &catalogcmd.RemoveClient{ID: "c2"},
+		&catalogcmd.CreateClient{
+			ID:         "c1again",
+			Name:       "web",
+			Repository: catalog.NewRepository{ID: "r1again", Password: []byte("x")},
+		})
+
+	if _, ok := l.view().Repositories.Get("r2"); ok {
+		t.Error("an empty repository was not removed")
+	}
+	r, ok := l.view().Repositories.Get("r1again")
+	if !ok || r.Name != "web-r1again" {
+		t.Errorf("repository %+v", r)
+	}
+
+	sound(l)
+}

@@ -1,0 +1,191 @@
+package machine
+
+import (
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+)
+
+func TestTaskCommands(t *testing.T) {
+	task := func(change func(*catalogcmd.CreateTask)) *catalogcmd.CreateTask {
+		c := &catalogcmd.CreateTask{
+			ID:     "t9",
+			Name:   "new",
+			Client: "web",
+			Source: fsm.Source{Paths: []string{"/data"}},
+		}
+		if change != nil {
+			change(c)
+		}
+
+		return c
+	}
+
+	source := func(s fsm.Source) *catalogcmd.CreateTask {
+		return task(func(c *catalogcmd.CreateTask) { c.Source = s })
+	}
+	runCases(t, []commandCase{
+		{"", "user:op", task(nil), "", []string{"+ tasks/t9 client=c1, enabled=true, last_slot="}},
+		{"with all", "user:op", task(func(c *catalogcmd.CreateTask) {
+			c.Client = "c2"
+			c.Schedule = "nightly"
+			c.Nodes = []string{"name-b1"}
+			c.Level = fsm.Full
+			c.Disabled = true
+		}), "", []string{"+ tasks/t9 client=c2, enabled=false"}},
+		{
+			name: "paths are cleaned",
+			by:   "user:op",
+			cmd:  source(fsm.Source{Paths: []string{"/a//b/../c/"}}),
+			code: "",
+			want: []string{"+ tasks/t9"},
+		},
+		{"no client", "user:op", task(func(c *catalogcmd.CreateTask) { c.Client = "x" }), fsm.Invalid, nil},
+		{"no schedule", "user:op", task(func(c *catalogcmd.CreateTask) { c.Schedule = "x" }), fsm.Invalid, nil},
+		{
+			name: "not a backup manager",
+			by:   "user:op",
+			cmd:  task(func(c *catalogcmd.CreateTask) { c.Nodes = []string{"s1"} }),
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{"level", "user:op", task(func(c *catalogcmd.CreateTask) { c.Level = "some" }), fsm.Invalid, nil},
+		{"retention", "user:op", task(func(c *catalogcmd.CreateTask) { c.Retention.Daily = -1 }), fsm.Invalid, nil},
+		{"name taken", "user:op", task(func(c *catalogcmd.CreateTask) { c.Name = "db dump" }), fsm.Conflict, nil},
+		{"no source", "user:op", source(fsm.Source{}), fsm.Invalid, nil},
+		{
+			name: "two sources",
+			by:   "user:op",
+			cmd:  source(fsm.Source{Paths: []string{"/a"}, Command: []string{"b"}, Name: "c"}),
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{"a relative path", "user:op", source(fsm.Source{Paths: []string{"a"}}), fsm.Invalid, nil},
+		{"paths that overlap", "user:op", source(fsm.Source{Paths: []string{"/a/b", "/a"}}), fsm.Invalid, nil},
+		{"a command without a name", "user:op", source(fsm.Source{Command: []string{"b"}}), fsm.Invalid, nil},
+		{"an empty command", "user:op", source(fsm.Source{Command: []string{""}, Name: "c"}), fsm.Invalid, nil},
+		{
+			name: "a script",
+			by:   "user:op",
+			cmd:  source(fsm.Source{Command: []string{"a | b"}, Shell: true, Name: "c"}),
+			code: "",
+			want: []string{"+ tasks/t9"},
+		},
+		{
+			name: "a script with arguments",
+			by:   "user:op",
+			cmd:  source(fsm.Source{Command: []string{"a", "b"}, Shell: true, Name: "c"}),
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{"a name with a path", "user:op", source(fsm.Source{Command: []string{"b"}, Name: "../c"}), fsm.Invalid, nil},
+		{"without the right", "user:ru", task(nil), fsm.Denied, nil},
+
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}},
+			code: "",
+			want: []string{"~ tasks/t1 retention"},
+		},
+		{
+			name: "another schedule begins with its next slot",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateTask{ID: "t2", Schedule: ptr("nightly")},
+			code: "",
+			want: []string{"~ tasks/t2 last_slot: 12:00:"},
+		},
+		{
+			name: "no schedule",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")},
+			code: "",
+			want: []string{"~ tasks/t1 last_slot: 12:00:"},
+		},
+		{
+			name: "nodes",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"b2", "b1"}},
+			code: "",
+			want: []string{"~ tasks/t1 nodes: <nil> → [b1 b2]"},
+		},
+		{"not a backup manager", "user:op", &catalogcmd.UpdateTask{ID: "t1", Nodes: &[]string{"s1"}}, fsm.Invalid, nil},
+		{"stale", "user:op", &catalogcmd.UpdateTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.UpdateTask{ID: "x"}, fsm.NotFound, nil},
+
+		{"", "user:op", &catalogcmd.RemoveTask{ID: "t1"}, "", []string{"- tasks/t1"}},
+		{"at work", "user:op", &catalogcmd.RemoveTask{ID: "t3"}, fsm.Conflict, nil},
+		{"stale", "user:op", &catalogcmd.RemoveTask{ID: "t1", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.RemoveTask{ID: "x"}, fsm.NotFound, nil},
+	})
+
+	l := furnished(t)
+	l.do("user:root", &gridcmd.RemoveNode{ID: "b2", Force: true})
+	l.do("user:op", &catalogcmd.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
+}
+
+func TestScheduleCommands(t *testing.T) {
+	runCases(t, []commandCase{
+		{
+			name: "",
+			by:   "user:op",
+			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			code: "",
+			want: []string{"+ schedules/s9 cron=@daily, enabled=true, missed=run_once, name=new, zone=UTC"},
+		},
+		{"no expression", "user:op", &catalogcmd.CreateSchedule{ID: "s9", Name: "new"}, fsm.Invalid, nil},
+		{
+			name: "rule",
+			by:   "user:op",
+			cmd: &catalogcmd.CreateSchedule{
+				ID:     "s9",
+				Name:   "new",
+				Cron:   "@daily",
+				Missed: "twice",
+			},
+			code: fsm.Invalid,
+			want: nil,
+		},
+		{
+			name: "name taken",
+			by:   "user:op",
+			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "nightly", Cron: "@daily"},
+			code: fsm.Conflict,
+			want: nil,
+		},
+		{
+			name: "without the right",
+			by:   "user:aud",
+			cmd:  &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"},
+			code: fsm.Denied,
+			want: nil,
+		},
+
+		{
+			name: "its tasks begin with the next slot",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@hourly")},
+			code: "",
+			want: []string{"~ schedules/nightly cron", "~ tasks/t1 last_slot"},
+		},
+		{
+			name: "name",
+			by:   "user:op",
+			cmd:  &catalogcmd.UpdateSchedule{ID: "nightly", Name: ptr("late")},
+			code: "",
+			want: []string{"~ schedules/nightly name"},
+		},
+		{"stale", "user:op", &catalogcmd.UpdateSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.UpdateSchedule{ID: "x"}, fsm.NotFound, nil},
+
+		{"in use", "user:op", &catalogcmd.RemoveSchedule{ID: "nightly"}, fsm.Conflict, nil},
+		{"stale", "user:op", &catalogcmd.RemoveSchedule{ID: "nightly", IfIndex: 1}, fsm.Precondition, nil},
+		{"unknown", "user:op", &catalogcmd.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
+	})
+
+	l := furnished(t)
+	l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")}, &catalogcmd.RemoveSchedule{ID: "nightly"})
+	sound(l)
+}

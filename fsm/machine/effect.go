@@ -1,0 +1,189 @@
+package machine
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/options"
+)
+
+// requirement is a right that a command needs in addition to the right of its kind.
+type requirement struct {
+	right access.Right
+	to    string // completes "needs the right … to"
+}
+
+// checkEffects returns an error when the author is a user who may not cause what a command does in
+// the current state, or when the command would leave the cluster unable to undo it.
+func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
+	by := tx.AuthorUser()
+	if by == nil || tx.Version() < access.EffectsSince {
+		return nil
+	}
+
+	rights := tx.Access(by)
+	for _, r := range requirements(tx.Tables, cmd) {
+		if !rights.May(r.right) {
+			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
+				by.Name, r.right, r.to, access.OrNone(rights.Groups))
+		}
+	}
+
+	switch c := cmd.(type) {
+	case *accesscmd.RemoveGroup:
+		g, ok := tx.Groups.Get(c.ID)
+		if ok && !g.Predefined {
+			return accesscmd.CheckGroupRank(tx, g)
+		}
+	case *jobcmd.CreateJob:
+		return checkTrimSource(tx.Tables, c)
+	}
+
+	return clustercmd.CheckMajority(tx.Tables, cmd, voters(tx.Tables))
+}
+
+// requirements returns the further rights that a command needs. Objects that don't exist need
+// none, because the command itself refuses them.
+func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
+	switch c := cmd.(type) {
+	case *catalogcmd.CreateBackup:
+		if c.Task == "" && c.Source != nil {
+			return []requirement{{access.DataWrite, "back up paths or a command without a task"}}
+		}
+	case *jobcmd.CreateJob:
+		return restoreRequirements(t, c)
+	case *jobcmd.CancelJob:
+		j, ok := t.Jobs.Get(c.ID)
+		if ok && j.Kind == catalog.CertifyJob {
+			return managerRequirements(t, j.Server, "change the certificate of")
+		}
+	case *gridcmd.UpdateNode:
+		return managerRequirements(t, c.ID, "change")
+	case *gridcmd.RemoveNode:
+		return append(managerRequirements(t, c.ID, "remove"), lossRequirements(t, c)...)
+	case *certcmd.InstallKeyPair:
+		return managerRequirements(t, c.Certificate.Node, "change the certificate of")
+	case *certcmd.RevokeCertificate:
+		if cert, ok := t.Certificates.Get(c.ID); ok {
+			return managerRequirements(t, cert.Node, "revoke a certificate of")
+		}
+	case *tokencmd.RevokeToken:
+		token, ok := t.Tokens.Get(c.ID)
+		if ok && slices.Contains(token.Roles, grid.RoleManager) {
+			return []requirement{{access.ClusterWrite, "revoke a token that admits managers"}}
+		}
+	}
+
+	return nil
+}
+
+// managerRequirements returns what a change of a node needs if the node is a manager.
+func managerRequirements(t *fsm.Tables, node, verb string) []requirement {
+	n, ok := t.Nodes.Get(node)
+	if !ok || !n.Has(grid.RoleManager) {
+		return nil
+	}
+
+	return []requirement{{access.ClusterWrite, verb + " manager " + n.Name}}
+}
+
+// lossRequirements returns what the removal of a node needs if backups are lost with it.
+func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
+	n, ok := t.Nodes.Get(c.ID)
+	if !ok || !c.Force || len(t.OnlyCopies(n)) == 0 {
+		return nil
+	}
+
+	return []requirement{
+		{right: access.BackupsDelete, to: "remove storage " + n.Name + ", which has the only complete copy of backups"},
+	}
+}
+
+// restoreRequirements returns what a restore needs if it could take over or damage its node. Agents
+// write as root, and the user may have chosen the content of the files.
+func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
+	r := &c.Restore
+
+	switch {
+	case c.Kind != catalog.RestoreJob:
+		return nil
+	case r.Origin && restoresElsewhere(t, c):
+		return []requirement{
+			{right: access.DataWrite, to: "restore to the original paths on a node that does not read the client"},
+		}
+	case r.Origin:
+		return nil
+	case r.Exact:
+		return []requirement{
+			{right: access.DataWrite, to: "make an exact restore into a target, which deletes the other files there"},
+		}
+	}
+
+	if folder := options.SystemFolder(r.Target); folder != "" {
+		return []requirement{{access.DataWrite, "restore into a target that overlaps the system folder " + folder}}
+	}
+
+	return nil
+}
+
+// restoresElsewhere reports whether a restore names a node that does not read the backup's client.
+func restoresElsewhere(t *fsm.Tables, c *jobcmd.CreateJob) bool {
+	b, isBackup := t.Backups.Get(c.Backup)
+	n, isNode := t.Nodes.Find(c.Node)
+	if !isBackup || !isNode || n.ID == b.Node {
+		return false
+	}
+
+	client, ok := t.Clients.Get(b.Client)
+	if ok && client.Node != "" {
+		return n.ID != client.Node
+	}
+
+	task, ok := t.Tasks.Get(b.Task)
+	if ok && len(task.Nodes) > 0 {
+		return !slices.Contains(task.Nodes, n.ID)
+	}
+
+	a, ok := t.Assignments.Get(b.Client)
+
+	return !ok || !slices.Contains(a.Managers, n.ID)
+}
+
+// checkTrimSource returns an error when a job would trim a copy to match an incomplete one. That
+// would delete stored backups without the right and the approval to do so.
+func checkTrimSource(t *fsm.Tables, c *jobcmd.CreateJob) error {
+	if c.Kind != catalog.CopyJob || c.Trim == catalog.TrimNone || c.Repair {
+		return nil
+	}
+
+	r, isRepository := t.Repositories.Find(c.Repository)
+	from, isNode := t.Nodes.Find(c.Storage)
+	if !isRepository || !isNode || !slices.Contains(r.Storages, from.ID) || t.Complete(r, from.ID) {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Conflict, "the copy on %s is incomplete, so a trim would delete data that backups need; "+
+		"copy from the first storage instead", from.Name)
+}
+
+// voters returns the voters as far as the state knows them.
+func voters(t *fsm.Tables) fsm.Voters {
+	all := make(fsm.Voters)
+	for n := range t.Nodes.By("role", grid.RoleManager) {
+		if n.Status != grid.Joining {
+			all[n.ID] = n.Up()
+		}
+	}
+
+	return all
+}

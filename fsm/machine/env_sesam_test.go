@@ -1,0 +1,276 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamstate"
+	"bcm/fsm/sesamsync"
+)
+
+// serverLab returns a furnished lab with a SEP sesam server that m1 monitors.
+func serverLab(t testing.TB) *lab {
+	l := furnished(t)
+	l.do("user:adm", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+	})
+
+	l.do("plan:members", &gridcmd.MarkNode{
+		ID:       "m1",
+		From:     grid.Joining,
+		To:       grid.Online,
+		LastSeen: l.now,
+	})
+
+	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.do("node:m1", &sesamcmd.ObserveServer{
+		ID:      "v1",
+		Release: "5.2.0.3",
+		Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
+	})
+
+	l.do(
+		"node:m1",
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerGroup,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{Name: "ADMIN", Remote: "1", Facts: fsm.Facts{Enabled: true}},
+				{Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}},
+			},
+		},
+		&sesamcmd.ObserveObjects{
+			Server: "v1",
+			Kind:   fsm.ServerUser,
+			Whole:  true,
+			Objects: []fsm.Observed{
+				{Name: "Administrator", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
+				{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
+				{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}},
+		},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerClient,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "web", Remote: "3"}},
+		},
+	)
+
+	return l
+}
+
+// useServer uses every command about servers.
+func (l *lab) useServer() {
+	l.t.Helper()
+	l.do("user:root", &sesamcmd.AddServer{
+		ID:          "v1",
+		Name:        "sesam-1",
+		Address:     "https://sesam-1:11401",
+		Account:     "bcm",
+		Password:    []byte("sealed"),
+		Fingerprint: finger,
+	})
+
+	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.do(
+		"node:m1",
+		&sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
+		&sesamcmd.ObserveObjects{
+			Server:  "v1",
+			Kind:    fsm.ServerUser,
+			Whole:   true,
+			Objects: []fsm.Observed{{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}}},
+		},
+	)
+
+	l.do(
+		"user:root",
+		&sesamcmd.UpdateServer{
+			ID:       "v1",
+			Mode:     ptr(sesamstate.Managed),
+			Policy:   ptr(sesamstate.Adopt),
+			TakeOver: true,
+		},
+		&accesscmd.CreateUser{
+			ID:       "u-three",
+			Name:     "three",
+			Groups:   []string{access.Operators},
+			Password: "hash",
+			Secret:   []byte("sealed"),
+		},
+	)
+
+	l.sync("sync")
+	l.do(
+		"plan:sync",
+		&sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&sesamcmd.NoteDrift{
+			ID:       "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
+		},
+		&sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+	)
+
+	l.do(
+		"user:root",
+		&sesamcmd.RetrySync{IDs: []string{"v1"}},
+		&clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
+		&accesscmd.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
+	)
+
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerTask,
+		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
+	})
+
+	l.do("user:root", &sesamcmd.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
+	l.now = l.now.Add(sesamstate.KeepPasswords)
+	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-three"})
+	l.useDirectories()
+	l.addAgent()
+	l.do("user:root", l.pairFor("p1"))
+	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
+	l.do("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", Renews: "p1", Error: "odd name"})
+}
+
+// useDirectories uses every command about directories.
+func (l *lab) useDirectories() {
+	l.t.Helper()
+	l.do(
+		"user:root",
+		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
+		&accesscmd.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
+		&sesamcmd.CreateCredential{
+			ID:      "cr1",
+			Name:    "ldap",
+			Servers: []string{"sesam-1"},
+			Sealed:  []byte("sealed"),
+			Directory: fsm.Directory{
+				Type:     fsm.LDAP,
+				URL:      "ldaps://ldap:636",
+				UserBase: "ou=people,dc=x",
+				Base:     "ou=groups,dc=x",
+				Manager:  "cn=bcm,dc=x",
+				Rank:     1,
+			},
+		},
+		&sesamcmd.UpdateCredential{
+			ID:      "cr1",
+			Type:    ptr(fsm.ActiveDirectory),
+			Domain:  ptr("x.org"),
+			Sealed:  []byte("anew"),
+			Servers: &[]string{"*"},
+		},
+		&sesamcmd.CreateCredential{ID: "cr2", Name: "old", Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldap://old"}},
+		&sesamcmd.RemoveCredential{ID: "cr2"},
+		&accesscmd.PutACL{Noun: "schedules", Object: "nightly", Groups: []string{access.Operators}},
+	)
+
+	l.sync("sync-directory")
+	l.do("node:m1", &sesamcmd.ObserveObjects{
+		Server: "v1",
+		Kind:   fsm.ServerUser,
+		Objects: []fsm.Observed{{
+			Name:      "three",
+			Facts:     fsm.Facts{Enabled: false},
+			Changed:   startTime,
+			ChangedBy: "somebody",
+		}},
+	})
+
+	l.do("plan:sync", &sesamcmd.NoteDrift{
+		ID:       "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Drift: []fsm.Step{{
+			Do:     fsm.ChangeStep,
+			Kind:   fsm.ServerUser,
+			Name:   "three",
+			Fields: []string{"enabled"},
+		}},
+	})
+
+	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Take: "sesam-1"})
+}
+
+func (l *lab) server() *sesamstate.SesamServer {
+	l.t.Helper()
+	s, ok := l.view().Servers.Get("v1")
+	if !ok {
+		l.t.Fatal("the server is gone")
+	}
+
+	return s
+}
+
+// steps describes the steps for the server, one in each text.
+func (l *lab) steps() []string {
+	var said []string
+	for _, s := range sesamsync.Differences(l.view(), l.server()) {
+		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
+			s.Do, s.Kind, s.Name, strings.Join(s.Fields, "+"))))
+	}
+
+	return said
+}
+
+// carryOut changes the server's objects as the steps say.
+func (l *lab) carryOut(steps []fsm.Step) {
+	l.t.Helper()
+	for _, s := range steps {
+		o := sesamcmd.ObserveObjects{Server: "v1", Kind: s.Kind}
+		if s.Do == fsm.RemoveStep {
+			o.Gone = []string{s.Name}
+		} else {
+			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
+		}
+
+		l.do("node:m1", &o)
+	}
+}
+
+// order returns one of the orders of m1.
+func (l *lab) order(id string) fsm.Order {
+	l.t.Helper()
+	all := dispatch.Orders(l.view(), "m1").Items
+	i := slices.IndexFunc(all, func(o fsm.Order) bool { return o.ID == id })
+	if i < 0 {
+		l.t.Fatalf("m1 has no order %s", id)
+	}
+
+	return all[i]
+}
+
+// sync carries out one order for all differences.
+func (l *lab) sync(id string) {
+	l.t.Helper()
+	l.do("plan:sync", &sesamcmd.CreateSync{
+		ID:       id,
+		Server:   "v1",
+		Revision: sesamsync.Revision(l.view().Tables),
+		Steps:    sesamsync.Differences(l.view(), l.server()),
+	})
+
+	l.do("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+	l.carryOut(l.order(id).Steps)
+	l.do("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+}
