@@ -48,7 +48,7 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 	last := newest
 	if tx.Version() >= trailsSince {
 		row.Trail = trailOf(row.By)
-		last = tx.lastEvent(row.Trail)
+		last = tx.newestEvent(row.Trail)
 	}
 
 	var before []byte
@@ -63,7 +63,7 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 		return
 	}
 
-	for tx.Events.Len() > audit.KeepEvents {
+	for tx.Events.Len() > audit.MaxGridEvents {
 		tx.Events.Delete(tx.Events.First().ID)
 	}
 }
@@ -105,8 +105,8 @@ func (t *Tables) AuditRule() setting.AuditRule {
 	return r
 }
 
-// lastEvent returns the newest row of a part of the audit trail, nil when there is none.
-func (t *Tables) lastEvent(trail audit.Trail) (last *audit.Event) {
+// newestEvent returns the newest row of a part of the audit trail, nil when there is none.
+func (t *Tables) newestEvent(trail audit.Trail) (last *audit.Event) {
 	for _, e := range t.Events.Walk("trail", true, &table.Position{Key: string(trail), ID: table.LastID}) {
 		if e.Trail == trail {
 			last = e
@@ -117,7 +117,7 @@ func (t *Tables) lastEvent(trail audit.Trail) (last *audit.Event) {
 	return last
 }
 
-func (t *Tables) firstEvent(trail audit.Trail) *audit.Event {
+func (t *Tables) oldestEvent(trail audit.Trail) *audit.Event {
 	for e := range t.Events.By("trail", string(trail)) {
 		return e
 	}
@@ -140,9 +140,9 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 
 	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
 	// row of a node may have to wait for an older one of a person.
-	for e := tx.firstEvent(audit.MixedTrail); e != nil; e = tx.firstEvent(audit.MixedTrail) {
-		if trailOf(e.By) == audit.GridTrail && mixed+grid <= audit.KeepEvents ||
-			trailOf(e.By) == audit.PeopleTrail && e.CreatedAt > expired && mixed+people <= audit.KeepActions {
+	for e := tx.oldestEvent(audit.MixedTrail); e != nil; e = tx.oldestEvent(audit.MixedTrail) {
+		if trailOf(e.By) == audit.GridTrail && mixed+grid <= audit.MaxGridEvents ||
+			trailOf(e.By) == audit.PeopleTrail && e.CreatedAt > expired && mixed+people <= audit.MaxUserEvents {
 			break
 		}
 
@@ -150,12 +150,12 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 		mixed--
 	}
 
-	for ; grid > audit.KeepEvents; grid-- {
-		tx.Events.Delete(tx.firstEvent(audit.GridTrail).ID)
+	for ; grid > audit.MaxGridEvents; grid-- {
+		tx.Events.Delete(tx.oldestEvent(audit.GridTrail).ID)
 	}
 
-	for e := tx.firstEvent(audit.PeopleTrail); e != nil &&
-		(people > audit.KeepActions || e.CreatedAt <= expired); e = tx.firstEvent(audit.PeopleTrail) {
+	for e := tx.oldestEvent(audit.PeopleTrail); e != nil &&
+		(people > audit.MaxUserEvents || e.CreatedAt <= expired); e = tx.oldestEvent(audit.PeopleTrail) {
 		tx.Events.Delete(e.ID)
 		people--
 	}
@@ -165,20 +165,20 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 // of nodes and plans.
 func (v *View) Reach() (people, grid audit.Reach) {
 	if v.Version() < trailsSince {
-		all := v.reachOf(v.firstEvent(audit.MixedTrail), v.Events.Len() >= audit.KeepEvents)
+		all := v.reachOf(v.oldestEvent(audit.MixedTrail), v.Events.Len() >= audit.MaxGridEvents)
 		return all, all
 	}
 
 	mixed := v.CountEvents(audit.MixedTrail)
-	first := v.firstEvent(audit.MixedTrail)
+	first := v.oldestEvent(audit.MixedTrail)
 	for _, part := range []struct {
 		trail audit.Trail
 		most  int
 		reach *audit.Reach
-	}{{audit.PeopleTrail, audit.KeepActions, &people}, {audit.GridTrail, audit.KeepEvents, &grid}} {
+	}{{audit.PeopleTrail, audit.MaxUserEvents, &people}, {audit.GridTrail, audit.MaxGridEvents, &grid}} {
 		n, oldest := v.CountEvents(part.trail), first
 		if oldest == nil || n >= part.most { // rows between the mixed part and this one have been dropped
-			oldest = v.firstEvent(part.trail)
+			oldest = v.oldestEvent(part.trail)
 		}
 
 		*part.reach = v.reachOf(oldest, n+mixed >= part.most)
@@ -209,8 +209,8 @@ func (tx *Tx) SetClusterObject() {
 	}
 }
 
-// KeepName writes a tombstone for a removed node, and for a removed client or task with backups.
-func (tx *Tx) KeepName(o audit.Object) {
+// WriteTombstone writes a tombstone for a removed node, and for a removed client or task with backups.
+func (tx *Tx) WriteTombstone(o audit.Object) {
 	needed := false
 	switch o.Noun {
 	case grid.NodeSchema.Name:
@@ -230,7 +230,7 @@ func (tx *Tx) KeepName(o audit.Object) {
 func (tx *Tx) recoverNames() {
 	for e := range tx.Events.All() {
 		if e.Result == "" && e.Object.Name != "" {
-			tx.KeepName(e.Object)
+			tx.WriteTombstone(e.Object)
 		}
 	}
 }

@@ -24,12 +24,12 @@ func (v *View) AllDeleted(client string) (at Time) {
 	return at
 }
 
-// Successor returns a storage that can replace the lost primary of a repository because it
+// SuccessorStorage returns a storage that can replace the lost primary of a repository because it
 // has a copy, "" when there is none and all data is lost.
-func (t *Tables) Successor(r *catalog.Repository) string {
+func (t *Tables) SuccessorStorage(r *catalog.Repository) string {
 	for _, id := range r.Storages {
-		_, there := t.Nodes.Get(id)
-		if there && t.HasCopy(r, id) {
+		_, exists := t.Nodes.Get(id)
+		if exists && t.HasCopy(r, id) {
 			return id
 		}
 	}
@@ -40,28 +40,28 @@ func (t *Tables) Successor(r *catalog.Repository) string {
 // Complete reports whether a storage has all data of a repository: the primary always does,
 // another one if its last copy began after the last change.
 func (t *Tables) Complete(r *catalog.Repository, storage string) bool {
-	_, there := t.Nodes.Get(storage)
-	if !there || len(r.Storages) == 0 || r.Storages[0] == storage {
-		return there && len(r.Storages) > 0
+	_, exists := t.Nodes.Get(storage)
+	if !exists || len(r.Storages) == 0 || r.Storages[0] == storage {
+		return exists && len(r.Storages) > 0
 	}
 
-	main, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if !ok || main.ChangedAt == 0 {
+	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	if !ok || primary.ChangedAt == 0 {
 		return slices.Contains(r.Storages, storage) // nothing is stored yet
 	}
 
-	h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	return ok && h.AsOf > main.ChangedAt && h.Lost == 0
+	replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	return ok && replica.AsOf > primary.ChangedAt && replica.Lost == 0
 }
 
 // WantedCopies returns on how many storages a repository should be. The greatest number
 // among its clients counts.
 func (t *Tables) WantedCopies(repository string) int {
-	most := 1
+	wanted := 1
 	for c := range t.Clients.By("repository", repository) {
-		most = max(most, c.WantedCopies())
+		wanted = max(wanted, c.WantedCopies())
 	}
-	return most
+	return wanted
 }
 
 // EnrolledClient returns the client of a repository that has an agent of its own, nil when there is
@@ -136,8 +136,8 @@ func (t *Tables) HasWriter(r *catalog.Repository) bool {
 // HasCopy reports whether a storage has a copy of a repository that was complete at some
 // time.
 func (t *Tables) HasCopy(r *catalog.Repository, storage string) bool {
-	h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	return ok && h.AsOf != 0
+	replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	return ok && replica.AsOf != 0
 }
 
 // Changing reports whether an active run changes the data of a repository, or may do so. No
@@ -153,8 +153,8 @@ func (v *View) Lost(b *catalog.Backup) bool {
 		return false
 	}
 
-	for h := range v.RepositoryCopies.By("repository", b.Repository) {
-		if b.FinishedAt > h.LostFrom && b.FinishedAt <= h.LostTo {
+	for replica := range v.RepositoryCopies.By("repository", b.Repository) {
+		if b.FinishedAt > replica.LostFrom && b.FinishedAt <= replica.LostTo {
 			return true
 		}
 	}

@@ -22,7 +22,7 @@ type ClaimNode struct {
 
 // Header returns the claim as the value of [grid.InstanceHeader].
 func (c *ClaimNode) Header() string {
-	text, err := json.Marshal(grid.InstanceText{
+	text, err := json.Marshal(grid.InstanceHeaderValue{
 		ID:     c.Instance,
 		Before: c.Before,
 		Ended:  c.Ended,
@@ -48,7 +48,7 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 		return "", invalidField("instance", "an id is needed, and no text may be too long")
 	}
 
-	next, changed := Claimed(old, c, tx.At)
+	next, changed := InstancesAfterClaim(old, c, tx.At)
 	if !changed {
 		return old.ID, nil
 	}
@@ -64,7 +64,7 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 	return n.ID, nil
 }
 
-func Claimed(n *grid.Node, c *ClaimNode, now Time) (next instance.Instances, changed bool) {
+func InstancesAfterClaim(n *grid.Node, c *ClaimNode, now Time) (next instance.Instances, changed bool) {
 	return n.Instances.Claim(instance.Claim{
 		Instance: c.Instance,
 		Before:   c.Before,

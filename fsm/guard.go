@@ -72,7 +72,7 @@ func (tx *Tx) DropACL(o audit.Object) { Drop(tx, tx.ACLs, o.Noun+"/"+o.ID) }
 // everything that reveals something about its object: its jobs, its approvals, its audit
 // rows, and what SEP sesam servers have under its name.
 func (t *Tables) GuardsOf(row any) []audit.Object {
-	if m, ok := t.remoteOf(row); ok {
+	if m, ok := t.remoteObjectOf(row); ok {
 		return t.guardsOfRemote(m)
 	}
 
@@ -106,21 +106,21 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 	case *access.ACL:
 		return t.Guards(audit.Object{Noun: r.Noun, ID: r.Object})
 	case *access.Approval:
-		return t.guardsOfNamed(r.Object)
+		return t.guardsOfMentioned(r.Object)
 	case *audit.Event:
 		noun, _, _ := strings.Cut(r.Action, ".")
 		if r.Action == "server.launch" || r.Result != "" && slices.Contains(guardedNouns(), noun) {
 			return t.allGuards() // its text may mention other objects
 		}
-		return t.guardsOfNamed(r.Object)
+		return t.guardsOfMentioned(r.Object)
 	}
 
 	return nil
 }
 
-// remoteOf returns the server's object that a row was made from. Lists show such rows among
+// remoteObjectOf returns the server's object that a row was made from. Lists show such rows among
 // the cluster's own.
-func (t *Tables) remoteOf(row any) (*sesamstate.RemoteObject, bool) {
+func (t *Tables) remoteObjectOf(row any) (*sesamstate.RemoteObject, bool) {
 	switch r := row.(type) {
 	case *sesamstate.RemoteObject:
 		return r, true
@@ -243,9 +243,9 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 	return t.guardsOfRepository(j.Repository)
 }
 
-// guardsOfNamed returns the guards of an object that a row mentions. When the object is
+// guardsOfMentioned returns the guards of an object that a row mentions. When the object is
 // gone, nobody knows whether a list would hide it, and all lists apply.
-func (t *Tables) guardsOfNamed(o audit.Object) []audit.Object {
+func (t *Tables) guardsOfMentioned(o audit.Object) []audit.Object {
 	switch o.Noun {
 	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
 		found, err := t.NamedObject(o.Noun, o.ID)
@@ -268,7 +268,7 @@ func (t *Tables) guardsOfNamed(o audit.Object) []audit.Object {
 		return t.guardsOfClient(o.ID)
 	case access.ACLSchema.Name:
 		noun, id, _ := strings.Cut(o.ID, "/")
-		return t.guardsOfNamed(audit.Object{Noun: noun, ID: id})
+		return t.guardsOfMentioned(audit.Object{Noun: noun, ID: id})
 	default:
 		return nil
 	}

@@ -74,13 +74,13 @@ func startPrefetch(upload string, all [][]byte) *prefetch {
 
 	go func() {
 		defer close(r.done)
-		plain, err := gzip.NewReader(io.MultiReader(parts...))
+		unzipped, err := gzip.NewReader(io.MultiReader(parts...))
 		if err != nil {
 			r.err = fmt.Errorf("the snapshot is damaged: %w", err)
 			return
 		}
 
-		r.view, r.err = ReadSnapshot(plain)
+		r.view, r.err = ReadSnapshot(unzipped)
 	}()
 
 	return r
@@ -112,16 +112,16 @@ func (s *State) Staged(ctx context.Context, upload string) error {
 
 // ReplaceTables replaces all tables by those of a snapshot, and returns the former ones.
 func (tx *Tx) ReplaceTables(v *View) *Tables {
-	was := *tx.Tables
+	previous := *tx.Tables
 	*tx.Tables = *v.Tables
-	tx.undo = append(tx.undo, func() { *tx.Tables = was })
+	tx.undo = append(tx.undo, func() { *tx.Tables = previous })
 	tx.Pieces = table.New(PieceSchema)
 	for _, t := range tx.List() {
 		t.Touch()
 	}
 
 	tx.At = max(tx.At, v.At)
-	return &was
+	return &previous
 }
 
 // Prefetch begins to decode an uploaded snapshot in the background.

@@ -20,13 +20,13 @@ const (
 	CAKey         = "ca.key"         // sealed
 	RecoveryEpoch = "recovery.epoch" // a number in decimal; see [Fence]
 
-	UpkeepSetting   = "maintenance"    // a [MaintenanceSettings]
-	ApprovalSetting = "approval"       // an [ApprovalRule]
-	RenewalSetting  = "renewal"        // a [RenewalRule]
-	ACMESetting     = "acme"           // an [grid.ACME]
-	GossipSetting   = "gossip"         // a [GossipRing]
-	AuditSetting    = "audit"          // a [setting.AuditRule]
-	VersionSetting  = "format.version" // a number in decimal; see [View.Version]
+	MaintenanceSetting = "maintenance"    // a [MaintenanceSettings]
+	ApprovalSetting    = "approval"       // an [ApprovalRule]
+	RenewalSetting     = "renewal"        // a [RenewalRule]
+	ACMESetting        = "acme"           // an [grid.ACME]
+	GossipSetting      = "gossip"         // a [GossipRing]
+	AuditSetting       = "audit"          // a [setting.AuditRule]
+	VersionSetting     = "format.version" // a number in decimal; see [View.Version]
 )
 
 // SettingSchema describes the table and its indexes.
@@ -49,7 +49,7 @@ func (*Setting) NewTable() table.Any { return table.New(SettingSchema) }
 // Maintenance returns how often stored data is maintained and checked.
 func (t *Tables) Maintenance() MaintenanceSettings {
 	m := setting.DefaultMaintenance()
-	t.readSetting(UpkeepSetting, &m)
+	t.readSetting(MaintenanceSetting, &m)
 	return m
 }
 
@@ -134,7 +134,7 @@ func (t *Tables) GossipRing() GossipRing {
 	return r
 }
 
-func (tx *Tx) PutRing(r GossipRing) {
+func (tx *Tx) PutGossipRing(r GossipRing) {
 	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
 }
 

@@ -31,7 +31,7 @@ func NewState() *State {
 func (v *View) Fork() *State {
 	work := *v.Tables
 	for i, t := range work.List() {
-		work.set(i, t.Fork())
+		work.setTable(i, t.Fork())
 	}
 
 	first := *v

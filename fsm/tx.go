@@ -20,21 +20,21 @@ type Tx struct {
 	prefetch *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
 	Seq      int                       // entries already applied at this index
 	undo     []func()
-	Object   audit.Object // object of the audit row
-	Detail   string       // detail of the audit row
-	Granted  *audit.Event // audit row of an approved change, in the name of its author
-	Notes    []note       // further audit rows, for other objects
+	Object   audit.Object    // object of the audit row
+	Detail   string          // detail of the audit row
+	Granted  *audit.Event    // audit row of an approved change, in the name of its author
+	Notes    []extraAuditRow // further audit rows, for other objects
 }
 
-// note is a further audit row of an entry, for one of several objects.
-type note struct {
+// extraAuditRow is a further audit row of an entry, for one of several objects.
+type extraAuditRow struct {
 	object audit.Object
 	detail string
 }
 
 // AddAuditRow adds an audit row for another object that the entry has changed.
 func (tx *Tx) AddAuditRow(o audit.Object, detail string) {
-	tx.Notes = append(tx.Notes, note{o, detail})
+	tx.Notes = append(tx.Notes, extraAuditRow{o, detail})
 }
 
 // Put stores a row, in place of the one with its id if there is one, and sets its Meta.
@@ -153,8 +153,8 @@ func CheckNameFree[T any](t Table[T], noun, id, name string) error {
 
 // CheckNewID returns an error when an id is missing, in use, or cannot be part of a path.
 func CheckNewID[T any](t Table[T], noun, id string) error {
-	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/\?#%`, r) }
-	if id == "" || len(id) > 128 || strings.ContainsFunc(id, odd) {
+	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/\?#%`, r) }
+	if id == "" || len(id) > 128 || strings.ContainsFunc(id, isForbidden) {
 		return invalidField("id", `must have 1 to 128 printable ASCII characters other than / \ ? # %%`)
 	}
 	if _, ok := t.Get(id); ok {

@@ -95,15 +95,15 @@ func Nouns() (all []noun) {
 	return all
 }
 
-// set replaces the table at a position of [Tables.List].
-func (t *Tables) set(position int, to table.Any) {
+// setTable replaces the table at a position of [Tables.List].
+func (t *Tables) setTable(position int, to table.Any) {
 	to.AssignTo(reflect.ValueOf(t).Elem().Field(position).Addr().Interface())
 }
 
 func NewTables() *Tables {
 	t := new(Tables)
 	for i, each := range Nouns() {
-		t.set(i, each.NewTable())
+		t.setTable(i, each.NewTable())
 	}
 
 	return t
@@ -115,7 +115,7 @@ func (t *Tables) snapshot(last *Tables) *Tables {
 	now, before := *last, last.List()
 	for i, each := range t.List() {
 		if snapshot := each.SnapshotAfter(before[i]); snapshot != before[i] {
-			now.set(i, snapshot)
+			now.setTable(i, snapshot)
 		}
 	}
 

@@ -32,8 +32,8 @@ const (
 	Expired Decision = "expired"
 )
 
-// ApprovalLife is how long an approval can be granted.
-const ApprovalLife = 24 * time.Hour
+// ApprovalTTL is how long an approval can be granted.
+const ApprovalTTL = 24 * time.Hour
 
 // ApprovalSchema describes the table and its indexes.
 var ApprovalSchema = table.Define(table.Schema[Approval]{

@@ -88,9 +88,9 @@ func (g *Group) CheckExternal() error {
 }
 
 func IsExternalName(name string) bool {
-	odd := func(r rune) bool { return !unicode.IsPrint(r) }
+	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	return name != "" && len(name) <= maxExternalName && utf8.ValidString(name) &&
-		strings.TrimSpace(name) == name && !strings.ContainsFunc(name, odd)
+		strings.TrimSpace(name) == name && !strings.ContainsFunc(name, unprintable)
 }
 
 // ServerName returns the name of the group on servers. It is "" when the group has no
@@ -108,8 +108,8 @@ func (g *Group) ServerName() string {
 
 // IsServerGroup reports whether every server has a group of that name.
 func IsServerGroup(group string) bool {
-	for _, there := range ServerGroups {
-		if strings.EqualFold(there, group) {
+	for _, serverName := range ServerGroups {
+		if strings.EqualFold(serverName, group) {
 			return true
 		}
 	}

@@ -70,7 +70,7 @@ func (a Access) Need(r Right, object string) error {
 	}
 
 	return errcode.Errorf(errcode.Denied, "user %s needs the right %s%s, which none of the groups %s gives",
-		a.User, r, object, OrNone(a.Groups))
+		a.User, r, object, JoinOrNone(a.Groups))
 }
 
 // NeedAccount returns an error when the user may not act on a server under the cluster's
@@ -82,7 +82,7 @@ func (a Access) NeedAccount(server string) error {
 	return a.Need(UsersWrite, "node "+server+" (the account of the cluster there may change users too)")
 }
 
-func OrNone(names []string) string {
+func JoinOrNone(names []string) string {
 	if len(names) == 0 {
 		return "(none)"
 	}

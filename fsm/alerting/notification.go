@@ -61,8 +61,8 @@ const (
 	GiveUpAfter = 3 * 24 * time.Hour
 	// MaxNotifications is how many ended notifications are kept.
 	MaxNotifications = 1000
-	FirstRetry       = 30 * time.Second
-	LastRetry        = time.Hour
+	MinRetryDelay    = 30 * time.Second
+	MaxRetryDelay    = time.Hour
 )
 
 // NotificationSchema describes the table and its indexes.

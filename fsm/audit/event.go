@@ -80,12 +80,12 @@ const (
 
 // Bounds on the audit trail.
 const (
-	// KeepEvents is how many rows of nodes and plans are kept; the oldest are dropped
+	// MaxGridEvents is how many rows of nodes and plans are kept; the oldest are dropped
 	// first.
-	KeepEvents = 100_000
-	// KeepActions is how many rows of people are kept at most, even if the settings would
+	MaxGridEvents = 100_000
+	// MaxUserEvents is how many rows of people are kept at most, even if the settings would
 	// keep them longer.
-	KeepActions = 250_000
+	MaxUserEvents = 250_000
 
 	TrimEvery = 16 // entries of the log
 )

@@ -64,8 +64,8 @@ func TimeOfDay(text string) (time.Duration, error) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, err
 }
 
-// holdsOn reports whether the rule holds on a day.
-func (r *Rule) holdsOn(day time.Time) bool {
+// matchesDay reports whether the rule holds on a day.
+func (r *Rule) matchesDay(day time.Time) bool {
 	ends := day.AddDate(0, 0, 1).Month() != day.Month()
 	switch {
 	case r.Day == -1:
@@ -93,7 +93,7 @@ func (rs rules) Next(t time.Time) time.Time {
 	for range 9 * 366 {
 		var first time.Time
 		for i := range rs {
-			if !rs[i].holdsOn(day) {
+			if !rs[i].matchesDay(day) {
 				continue
 			}
 

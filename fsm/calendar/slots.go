@@ -31,8 +31,8 @@ const allHours = 1<<24 - 1
 // day of the month and the weekday both have to match.
 const anyDay = 1 << 63
 
-// StepsDays reports whether a cron expression restricts days by steps over all, such as */2.
-func StepsDays(expression string) bool {
+// HasDaySteps reports whether a cron expression restricts days by steps over all, such as */2.
+func HasDaySteps(expression string) bool {
 	fields := strings.Fields(expression)
 	return len(fields) == 5 && (strings.HasPrefix(fields[2], "*/") || strings.HasPrefix(fields[4], "*/"))
 }

@@ -63,7 +63,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 		table.ByPriority(
 			"waiting",
 			func(j *Job) uint8 { return j.Kind.rank() },
-			func(j *Job, rank uint8) { j.Kind = kindRanked(rank) },
+			func(j *Job, rank uint8) { j.Kind = kindWithRank(rank) },
 			func(j *Job) *table.Time { return &j.CreatedAt },
 			func(j *Job) bool { return j.Status.Waits() && j.Server == "" },
 		),
@@ -74,7 +74,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 		table.ByNumber("reported", func(j *Job) *table.Time { return &j.FinishedAt }, func(j *Job) bool {
 			return j.Status.Ended() && j.Report != nil
 		}),
-	}, unfinishedJobs()...),
+	}, unfinishedJobIndexes()...),
 	Texts: func(j *Job, emit func(string)) {
 		emit(j.Backup)
 		emit(j.Restore.Target)
@@ -86,11 +86,11 @@ var JobSchema = table.Define(table.Schema[Job]{
 	},
 })
 
-// unfinishedJobs returns the indexes of the unfinished jobs of single kinds.
-func unfinishedJobs() (all []table.Index[Job]) {
+// unfinishedJobIndexes returns the indexes of the unfinished jobs of single kinds.
+func unfinishedJobIndexes() (all []table.Index[Job]) {
 	for _, r := range JobKinds {
-		if r.unfinished != "" {
-			all = append(all, table.ByText(r.unfinished, r.key, func(j *Job) bool {
+		if r.unfinishedIndex != "" {
+			all = append(all, table.ByText(r.unfinishedIndex, r.indexKey, func(j *Job) bool {
 				return j.Kind == r.Kind && !j.Status.Ended()
 			}))
 		}

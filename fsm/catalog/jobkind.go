@@ -46,13 +46,13 @@ type jobRule struct {
 	urgent        bool   // people wait for it, so it starts before others
 	SingleAttempt bool   // it is not tried again when its node is lost
 	AgentMayRun   bool   // the own agent of a client may run it for that client, when the author names it
-	maintain      bool   // holds the repository's lease, which one job has at a time
+	needsLease    bool   // holds the repository's lease, which one job has at a time
 	// for the repository, on the storages that it reads from; nil when it reads from none
 	Permissions []grant.Permission
 
-	// unfinished is an index of the unfinished jobs of the kind, by the field that key returns.
-	unfinished string
-	key        func(*Job) *string
+	// unfinishedIndex is an index of the unfinished jobs of the kind, by the field that key returns.
+	unfinishedIndex string
+	indexKey        func(*Job) *string
 }
 
 // JobKinds has the rules of all kinds of jobs.
@@ -72,7 +72,7 @@ var JobKinds = []jobRule{
 		Role:          grid.RoleBackupManager,
 		ForBackup:     true,
 		ForRepository: true,
-		maintain:      true,
+		needsLease:    true,
 		Permissions:   []grant.Permission{grant.MayRead},
 	},
 	{
@@ -86,7 +86,7 @@ var JobKinds = []jobRule{
 		Kind:          PruneJob,
 		Role:          grid.RoleBackupManager,
 		ForRepository: true,
-		maintain:      true,
+		needsLease:    true,
 		Permissions:   []grant.Permission{grant.MayRead, grant.MayWrite, grant.MayDelete},
 	},
 	{
@@ -97,12 +97,12 @@ var JobKinds = []jobRule{
 		Permissions:   []grant.Permission{grant.MayRead},
 	},
 	{
-		Kind:          ScrubJob,
-		Role:          grid.RoleStorage,
-		ForRepository: true,
-		NeedsNode:     true,
-		unfinished:    "scrub",
-		key:           func(j *Job) *string { return &j.Wish },
+		Kind:            ScrubJob,
+		Role:            grid.RoleStorage,
+		ForRepository:   true,
+		NeedsNode:       true,
+		unfinishedIndex: "scrub",
+		indexKey:        func(j *Job) *string { return &j.Wish },
 	},
 	{
 		Kind:        ForgetJob,
@@ -113,23 +113,23 @@ var JobKinds = []jobRule{
 	// It has a single attempt, because the server may already run the task and cannot detect
 	// that it gets the same request again.
 	{
-		Kind:          LaunchJob,
-		Role:          grid.RoleSesam,
-		SingleAttempt: true,
-		unfinished:    "launched",
-		key:           func(j *Job) *string { return &j.Server },
+		Kind:            LaunchJob,
+		Role:            grid.RoleSesam,
+		SingleAttempt:   true,
+		unfinishedIndex: "launched",
+		indexKey:        func(j *Job) *string { return &j.Server },
 	},
 	{
-		Kind:       SyncJob,
-		Role:       grid.RoleSesam,
-		unfinished: "sync",
-		key:        func(j *Job) *string { return &j.Server },
+		Kind:            SyncJob,
+		Role:            grid.RoleSesam,
+		unfinishedIndex: "sync",
+		indexKey:        func(j *Job) *string { return &j.Server },
 	},
 	{
-		Kind:       CertifyJob,
-		Role:       grid.RoleSesam,
-		unfinished: "certify",
-		key:        func(j *Job) *string { return &j.Server },
+		Kind:            CertifyJob,
+		Role:            grid.RoleSesam,
+		unfinishedIndex: "certify",
+		indexKey:        func(j *Job) *string { return &j.Server },
 	},
 }
 
@@ -151,7 +151,7 @@ func (k JobKind) Role() string { return JobRules[k].Role }
 // Maintains reports whether jobs of the kind need the lease of their repository, which is
 // the exclusive right to maintain it. The fence of the job is the fence of the lease, and
 // the lease ends with the attempt of the job.
-func (k JobKind) Maintains() bool { return JobRules[k].maintain }
+func (k JobKind) Maintains() bool { return JobRules[k].needsLease }
 
 // Writes reports whether jobs of the kind change a repository.
 func (k JobKind) Writes() bool { return slices.Contains(JobRules[k].Permissions, grant.MayWrite) }
@@ -164,8 +164,8 @@ func (k JobKind) rank() uint8 {
 	return 1
 }
 
-// kindRanked returns a kind of job with that rank.
-func kindRanked(rank uint8) JobKind {
+// kindWithRank returns a kind of job with that rank.
+func kindWithRank(rank uint8) JobKind {
 	i := slices.IndexFunc(JobKinds, func(r jobRule) bool { return r.Kind.rank() == rank })
 	return JobKinds[max(i, 0)].Kind
 }

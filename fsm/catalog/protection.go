@@ -19,8 +19,8 @@ type Hold struct {
 	By     string     `cbor:"by"` // who set it
 }
 
-// IsProtected returns what protects the backup at a moment, "" when nothing does.
-func (p *Protection) IsProtected(at table.Time) string {
+// ProtectionReason returns what protects the backup at a moment, "" when nothing does.
+func (p *Protection) ProtectionReason(at table.Time) string {
 	switch {
 	case p.Pinned:
 		return "pinned"

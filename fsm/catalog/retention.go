@@ -24,7 +24,7 @@ func Keep(r options.Retention, newestFirst []*Backup, zone *time.Location, at ta
 			StartedAt: b.StartedAt.Time(),
 			Complete:  b.Status == run.Succeeded,
 			Anomaly:   b.Anomaly != "",
-			Protected: b.IsProtected(at),
+			Protected: b.ProtectionReason(at),
 		}
 	}
 

@@ -68,16 +68,16 @@ func Truncate(s string, n int) string {
 }
 
 // Text checks the length and the encoding of a text.
-func Text(field, text string, most int) error {
-	if len(text) > most || !utf8.ValidString(text) {
-		return errcode.InvalidField(field, "must be text of at most %d bytes", most)
+func Text(field, text string, limit int) error {
+	if len(text) > limit || !utf8.ValidString(text) {
+		return errcode.InvalidField(field, "must be text of at most %d bytes", limit)
 	}
 	return nil
 }
 
-// Mistakable returns an error for a name that the command line would take for
+// Unambiguous returns an error for a name that the command line would take for
 // something else.
-func Mistakable(name string) error {
+func Unambiguous(name string) error {
 	switch {
 	case strings.HasPrefix(name, "-"):
 		return errcode.InvalidField("name", "must not begin with -, like the flags of commands")

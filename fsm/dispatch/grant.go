@@ -19,9 +19,9 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	// A storage may have a hundred thousand repositories. They get grants of their own only
 	// when the program of the storage is too old for a grant for all, or when it has to
 	// know their quota.
-	named := "storage"
+	index := "storage"
 	if storage.Understands >= fsm.AnyNamespaceSince {
-		named = "limited"
+		index = "limited"
 	}
 
 	for m := range v.Nodes.By("role", grid.RoleManager) {
@@ -29,7 +29,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 			given.Add(m.ID, fsm.AnyNamespace, fsm.Fence{}, fsm.MayRead)
 		}
 
-		for r := range v.Repositories.By(named, storage.ID) {
+		for r := range v.Repositories.By(index, storage.ID) {
 			given.Add(m.ID, r.ID, fsm.Fence{}, fsm.MayRead)
 		}
 	}

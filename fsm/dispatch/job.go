@@ -16,7 +16,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		Attempt:    j.Attempt,
 		Fence:      j.Fence,
 		Cancel:     j.Cancel,
-		Repository: access(v, j.Repository, readable(v, j.Repository, j.Storage)),
+		Repository: repositoryAccess(v, j.Repository, readableStorages(v, j.Repository, j.Storage)),
 	}
 
 	if b, ok := v.Backups.Get(j.Backup); ok {
@@ -26,7 +26,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		}
 	}
 
-	if fill, ok := jobOrders[j.Kind]; ok {
+	if fill, ok := jobOrderFillers[j.Kind]; ok {
 		fill(v, j, &o)
 	}
 	if o.Role == grid.RoleStorage && o.Repository != nil {
@@ -36,8 +36,8 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 	return o
 }
 
-// jobOrders has the functions that add to an order what a node needs for a kind of job.
-var jobOrders = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *fsm.Order){
+// jobOrderFillers has the functions that add to an order what a node needs for a kind of job.
+var jobOrderFillers = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *fsm.Order){
 	catalog.RestoreJob: fillRestoreOrder,
 	catalog.VerifyJob:  fillVerifyOrder,
 	catalog.DrillJob:   fillDrillOrder,

@@ -54,7 +54,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		o.Items = append(o.Items, store)
 	}
 
-	if all := watched(v, node); len(all) > 0 {
+	if all := monitoredServers(v, node); len(all) > 0 {
 		o.Items = append(o.Items, fsm.Order{
 			ID:      "watch",
 			Kind:    fsm.WatchOrder,
@@ -76,8 +76,8 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	return o
 }
 
-// watched returns the servers that a node monitors.
-func watched(v *fsm.View, node string) (all []fsm.ServerAccess) {
+// monitoredServers returns the servers that a node monitors.
+func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 	for s := range v.Servers.By("carrier", node) {
 		all = append(all, ServerAccess(v, s))
 	}
@@ -112,18 +112,18 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		Cancel:     b.Cancel,
 		Source:     b.Source,
 		Commands:   b.Commands.Access(),
-		Repository: access(v, b.Repository, b.Storages),
+		Repository: repositoryAccess(v, b.Repository, b.Storages),
 	}
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {
-		conduct := t.TaskOptions
-		conduct.Commands = fsm.CommandOptions{} // they are in the order itself
+		taskOptions := t.TaskOptions
+		taskOptions.Commands = fsm.CommandOptions{} // they are in the order itself
 		o.Task = t.Name
 		o.Source = &t.Source
-		o.Conduct = &conduct
+		o.Conduct = &taskOptions
 		o.Commands = t.Commands.Access()
 	}
 

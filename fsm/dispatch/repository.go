@@ -10,17 +10,17 @@ import (
 
 // AccessOf returns what is needed to read the data of a backup.
 func AccessOf(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
-	return access(v, b.Repository, readable(v, b.Repository, ""))
+	return repositoryAccess(v, b.Repository, readableStorages(v, b.Repository, ""))
 }
 
 // AccessTo returns what is needed to open a repository on one of its storages, or on any
 // when storage is "".
 func AccessTo(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
-	return access(v, repository, readable(v, repository, storage))
+	return repositoryAccess(v, repository, readableStorages(v, repository, storage))
 }
 
-// access returns what a node needs to open a repository on the given storages.
-func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAccess {
+// repositoryAccess returns what a node needs to open a repository on the given storages.
+func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.RepositoryAccess {
 	r, ok := v.Repositories.Get(repository)
 	if !ok {
 		return nil
@@ -37,9 +37,9 @@ func access(v *fsm.View, repository string, storages []string) *fsm.RepositoryAc
 	return a
 }
 
-// readable returns the storages to read a repository from: the wanted one, or all that have
+// readableStorages returns the storages to read a repository from: the wanted one, or all that have
 // it, those that are online first.
-func readable(v *fsm.View, repository, wanted string) []string {
+func readableStorages(v *fsm.View, repository, wanted string) []string {
 	if wanted != "" {
 		return []string{wanted}
 	}
@@ -50,7 +50,7 @@ func readable(v *fsm.View, repository, wanted string) []string {
 	}
 
 	ids := StoragesWithData(v, r)
-	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(down(v, a), down(v, b)) })
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(offlineRank(v, a), offlineRank(v, b)) })
 	return ids
 }
 
@@ -62,8 +62,8 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 	})
 }
 
-// down returns 0 for an online node and 1 for any other, to sort by.
-func down(v *fsm.View, node string) int {
+// offlineRank returns 0 for an online node and 1 for any other, to sort by.
+func offlineRank(v *fsm.View, node string) int {
 	n, ok := v.Nodes.Get(node)
 	if ok && n.Up() {
 		return 0

@@ -30,11 +30,11 @@ func (c *Certificate) RenewAt() table.Time {
 // again automatically.
 func (p *PairState) Fail(at table.Time, why string) {
 	p.Failures++
-	p.RetryAt = at.Add(PairRetryDelay(p.Failures))
+	p.RetryAt = at.Add(InstallRetryDelay(p.Failures))
 	p.Error = why
 }
 
-// PairRetryDelay returns how long a server is left alone after so many failures in a row.
-func PairRetryDelay(failures int) time.Duration {
+// InstallRetryDelay returns how long a server is left alone after so many failures in a row.
+func InstallRetryDelay(failures int) time.Duration {
 	return calendar.PauseAfter(failures, time.Hour, setting.Day)
 }

@@ -8,7 +8,7 @@ const MaxPlace = 300
 // InstanceHeader is the header of a node's requests that identifies the process.
 const InstanceHeader = "Bcm-Instance"
 
-type InstanceText struct {
+type InstanceHeaderValue struct {
 	ID     string `json:"id"`
 	Before string `json:"before,omitempty"`
 	Ended  bool   `json:"ended,omitempty"`

@@ -47,9 +47,9 @@ const (
 	// proves that it is alive. An earlier request may have been sent before its process
 	// ended.
 	aliveAfter = time.Second
-	// backWithin is how long after the last contact with a process the mark of its node as
+	// offlineMarkGrace is how long after the last contact with a process the mark of its node as
 	// offline may still be outdated.
-	backWithin = 30 * time.Second
+	offlineMarkGrace = 30 * time.Second
 	// recordCopiesEvery is how often it is recorded that a copy still asks.
 	recordCopiesEvery = 2 * time.Minute
 	// keepCopies is how long a copy is kept that no longer asks.
@@ -70,20 +70,20 @@ type Claim struct {
 func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, changed bool) {
 	next = Instances{n.Instance, slices.Clone(n.Copies)}
 	if n.Instance != nil && n.Instance.ID == c.Instance {
-		changed = next.alive(now)
+		changed = next.recordAlive(now)
 		return next, changed
 	}
 
-	at := slices.IndexFunc(next.Copies, func(o Copy) bool { return o.ID == c.Instance || o.ID == c.Before })
-	var is Copy
-	if at >= 0 {
-		is = next.Copies[at]
+	position := slices.IndexFunc(next.Copies, func(o Copy) bool { return o.ID == c.Instance || o.ID == c.Before })
+	var entry Copy
+	if position >= 0 {
+		entry = next.Copies[position]
 	}
 
-	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.Heard)) > backWithin
-	if n.Instance == nil || c.Ended && c.Before == n.Instance.ID || is.mayTakeOver(gone, now) {
-		if at >= 0 {
-			next.Copies = slices.Delete(next.Copies, at, at+1)
+	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.Heard)) > offlineMarkGrace
+	if n.Instance == nil || c.Ended && c.Before == n.Instance.ID || entry.mayTakeOver(gone, now) {
+		if position >= 0 {
+			next.Copies = slices.Delete(next.Copies, position, position+1)
 		}
 
 		next.Instance = &Instance{
@@ -95,29 +95,29 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 		return next, true
 	}
 
-	was := is
-	if is.ID != c.Instance {
-		is.Instance = Instance{
+	before := entry
+	if entry.ID != c.Instance {
+		entry.Instance = Instance{
 			ID:    c.Instance,
 			Place: c.Place,
 			Since: now,
 		}
 	}
 
-	if is.Alone == 0 && (!is.Refused || gone) {
-		is.Alone = now
+	if entry.Alone == 0 && (!entry.Refused || gone) {
+		entry.Alone = now
 	}
-	if is.Refused && now.Sub(is.Heard) > recordCopiesEvery {
-		is.Heard = now
+	if entry.Refused && now.Sub(entry.Heard) > recordCopiesEvery {
+		entry.Heard = now
 	}
-	if is == was {
+	if entry == before {
 		return next, false
 	}
 
-	if at >= 0 {
-		next.Copies[at] = is
+	if position >= 0 {
+		next.Copies[position] = entry
 	} else {
-		next.Copies = append(next.Copies, is)
+		next.Copies = append(next.Copies, entry)
 	}
 
 	next.dropCopies(now)
@@ -137,9 +137,9 @@ func (c Copy) mayTakeOver(gone bool, now Time) bool {
 	return c.Alone != 0 && now.Sub(c.Alone) >= takeoverDelay
 }
 
-// alive records a sign of life of the process that acts for the node. All others that have
+// recordAlive records a sign of life of the process that acts for the node. All others that have
 // asked until then run at the same time.
-func (n *Instances) alive(now Time) (changed bool) {
+func (n *Instances) recordAlive(now Time) (changed bool) {
 	for i := range n.Copies {
 		c := &n.Copies[i]
 		if c.Alone != 0 && now.Sub(c.Alone) >= aliveAfter {
@@ -151,9 +151,9 @@ func (n *Instances) alive(now Time) (changed bool) {
 	}
 
 	if changed {
-		is := *n.Instance
-		is.Heard = now
-		n.Instance = &is
+		entry := *n.Instance
+		entry.Heard = now
+		n.Instance = &entry
 	}
 
 	return changed

@@ -34,8 +34,8 @@ func TestAccessListsAreEnforced(t *testing.T) {
 		"repository": {Noun: "repositories", Object: "r1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := furnished(t)
-			l.do("user:adm", &list)
+			l := populatedEnv(t)
+			l.mustApply("user:adm", &list)
 
 			for by, cmd := range map[string]fsm.Command{
 				"user:ru": restore(),
@@ -51,31 +51,31 @@ func TestAccessListsAreEnforced(t *testing.T) {
 				t.Errorf("cancelled: %v", err)
 			}
 
-			l.do("user:bu", &catalogcmd.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
+			l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "b8", Task: "t2", Slot: l.now}) // another client
 			with := list
 			with.Users = []string{"ru"}
 			with.Groups = []string{access.Operators}
-			l.do("user:adm", &with)
-			l.do("user:ru", restore())
-			l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
-			l.do("user:root", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
-			l.do("plan:place", &jobcmd.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
+			l.mustApply("user:adm", &with)
+			l.mustApply("user:ru", restore())
+			l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Full)})
+			l.mustApply("user:root", &catalogcmd.UpdateTask{ID: "t1", Level: ptr(fsm.Incremental)})
+			l.mustApply("plan:place", &jobcmd.AssignJob{ID: "j9", From: fsm.Queued, Node: "b1"})
 
 			_, err := l.try("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
 			if fsm.CodeOf(err) != fsm.Denied {
 				t.Errorf("a user who is not on the list: %v", err)
 			}
 
-			l.do("user:adm", &accesscmd.RemoveACL{Noun: list.Noun, Object: list.Object})
-			l.do("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
-			sound(l)
+			l.mustApply("user:adm", &accesscmd.RemoveACL{Noun: list.Noun, Object: list.Object})
+			l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "b9", Task: "t1"})
+			checkInvariants(l)
 		})
 	}
 }
 
 func TestBadAccessLists(t *testing.T) {
-	l := furnished(t)
-	l.do(
+	l := populatedEnv(t)
+	l.mustApply(
 		"user:root",
 		&accesscmd.CreateGroup{
 			ID:     "g-lists",
@@ -91,7 +91,7 @@ func TestBadAccessLists(t *testing.T) {
 		},
 	)
 
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
+	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"ru"}})
 	for name, c := range map[string]struct {
 		by   string
 		cmd  fsm.Command
@@ -142,8 +142,8 @@ func TestBadAccessLists(t *testing.T) {
 
 // An access list is removed with its object.
 func TestAccessListsAreRemovedWithObjects(t *testing.T) {
-	l := furnished(t)
-	l.do(
+	l := populatedEnv(t)
+	l.mustApply(
 		"user:adm",
 		&catalogcmd.CreateClient{
 			ID:         "c3",
@@ -172,7 +172,7 @@ func TestAccessListsAreRemovedWithObjects(t *testing.T) {
 // them.
 func TestAccessListsGuardSharedRepositories(t *testing.T) {
 	for _, list := range []accesscmd.PutACL{{Noun: "clients", Object: "web"}, {Noun: "repositories", Object: "r1"}} {
-		l := furnished(t)
+		l := populatedEnv(t)
 		share := func(id string) *catalogcmd.CreateClient {
 			return &catalogcmd.CreateClient{
 				ID:        id,
@@ -183,15 +183,15 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			}
 		}
 
-		l.do("user:adm", &list)
+		l.mustApply("user:adm", &list)
 		if _, err := l.try("user:op", share("c7")); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", list.Noun, err)
 		}
 
 		list.Users = []string{"op"}
-		l.do("user:adm", &list)
-		l.do("user:op", share("c8"))
-		l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c8"})
+		l.mustApply("user:adm", &list)
+		l.mustApply("user:op", share("c8"))
+		l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "c8"})
 
 		whole := &jobcmd.CreateJob{
 			ID:         "j8",
@@ -205,15 +205,15 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 			t.Errorf("restoring a snapshot that may belong to another client: %v", err)
 		}
 
-		sound(l)
+		checkInvariants(l)
 	}
 }
 
 // Rows about a hidden object are hidden as well, even when the object is gone.
 func TestGuardsOfRowsAboutObjects(t *testing.T) {
-	l := furnished(t)
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
-	l.do("user:root", &catalogcmd.CreateTask{
+	l := populatedEnv(t)
+	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web", Users: []string{"ru"}})
+	l.mustApply("user:root", &catalogcmd.CreateTask{
 		ID:     "t7",
 		Name:   "brief",
 		Client: "web",
@@ -278,15 +278,15 @@ func TestGuardsOfRowsAboutObjects(t *testing.T) {
 // A server's object is hidden with the cluster's object of the same name. Runs of a task
 // that is gone are hidden by every list.
 func TestGuardsOfServerObjects(t *testing.T) {
-	l := serverLab(t)
-	l.do(
+	l := serverEnv(t)
+	l.mustApply(
 		"user:adm",
 		&accesscmd.PutACL{Noun: "clients", Object: "web"},
 		&accesscmd.PutACL{Noun: "schedules", Object: "nightly"},
 		&accesscmd.PutACL{Noun: "tasks", Object: "web files"},
 	)
 
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "of web", Parent: "web"}, {Name: "of db", Parent: "db"}},

@@ -15,12 +15,12 @@ import (
 	"bcm/fsm/command/tokencmd"
 )
 
-// approvalLab returns a furnished lab that requires approvals and has a second
+// approvalEnv returns a furnished test environment that requires approvals and has a second
 // administrator.
-func approvalLab(t testing.TB) *lab {
-	l := furnished(t)
-	l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
-	l.do("user:root", &accesscmd.CreateUser{
+func approvalEnv(t testing.TB) *testEnv {
+	l := populatedEnv(t)
+	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Daily: 7}})
+	l.mustApply("user:root", &accesscmd.CreateUser{
 		ID:       "u-adm2",
 		Name:     "adm2",
 		Groups:   []string{access.Administrators},
@@ -28,15 +28,15 @@ func approvalLab(t testing.TB) *lab {
 	},
 		&clustercmd.ChangeSettings{Approval: ptr(true)})
 
-	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
 
 	return l
 }
 
 // requestApproval puts a change on hold.
-func (l *lab) requestApproval(id, by string, cmd fsm.Command) error {
+func (l *testEnv) requestApproval(id, by string, cmd fsm.Command) error {
 	l.t.Helper()
 	ask, err := NewApproval(id, cmd)
 	if err != nil {
@@ -52,7 +52,7 @@ func TestDestructive(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		by    string
-		given func(l *lab)
+		given func(l *testEnv)
 		cmd   fsm.Command
 		says  string // "" for what one person may do alone
 	}{
@@ -68,32 +68,32 @@ func TestDestructive(t *testing.T) {
 		{"another name", "user:op", nil, &catalogcmd.UpdateTask{ID: "t1", Name: ptr("www")}, ""},
 		{"the last good backup", "user:adm", nil, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "last good backup"},
 		{"one of two", "user:adm", secondBackup, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
-		{"the second within minutes", "user:adm", func(l *lab) {
+		{"the second within minutes", "user:adm", func(l *testEnv) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.do("node:b1", &catalogcmd.FinishBackup{
+			l.mustApply("node:b1", &catalogcmd.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
+			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, "within 10m0s of another"},
-		{"the second by another person", "user:adm2", func(l *lab) {
+		{"the second by another person", "user:adm2", func(l *testEnv) {
 			secondBackup(l)
 			l.run("third", "t1")
-			l.do("node:b1", &catalogcmd.FinishBackup{
+			l.mustApply("node:b1", &catalogcmd.FinishBackup{
 				ID:      "third",
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s3"},
 			})
 
-			l.do("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
+			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{
 			name:  "giving up a pin",
 			by:    "user:adm",
-			given: func(l *lab) { l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
+			given: func(l *testEnv) { l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
 			cmd:   &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)},
 			says:  "gives up the protection",
 		},
@@ -115,7 +115,7 @@ func TestDestructive(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := approvalLab(t)
+			l := approvalEnv(t)
 			if c.given != nil {
 				c.given(l)
 			}
@@ -143,15 +143,15 @@ func TestDestructive(t *testing.T) {
 			}
 
 			checkDifference(t, difference(rows(before), rows(l.view())), []string{"+ approvals/a"})
-			sound(l)
+			checkInvariants(l)
 		})
 	}
 }
 
 // secondBackup makes a second good backup of t1.
-func secondBackup(l *lab) {
+func secondBackup(l *testEnv) {
 	l.run("more", "t1")
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "more",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s2"},
@@ -159,7 +159,7 @@ func secondBackup(l *lab) {
 }
 
 func TestApprovalNeedsAnotherUser(t *testing.T) {
-	l := approvalLab(t)
+	l := approvalEnv(t)
 	change := &catalogcmd.DeleteBackup{ID: "done", Job: "f"}
 	refused := func(code fsm.Code, by string, cmd fsm.Command) {
 		t.Helper()
@@ -186,7 +186,7 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 		t.Errorf("requested for an impossible change: %v", err)
 	}
 
-	l.do("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:root", &accesscmd.CreateUser{
 		ID:       "u-new",
 		Name:     "new",
 		Groups:   []string{access.Administrators},
@@ -203,7 +203,7 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 		t.Fatalf("the backup is %s", b.Status)
 	}
 
-	l.do("user:adm2", &GrantApproval{ID: "a"})
+	l.mustApply("user:adm2", &GrantApproval{ID: "a"})
 	if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Deleted {
 		t.Errorf("granted, and the backup is %s", b.Status)
 	}
@@ -221,7 +221,7 @@ func TestApprovalNeedsAnotherUser(t *testing.T) {
 
 	refused(fsm.Conflict, "user:adm2", &GrantApproval{ID: "a"})
 	refused(fsm.Conflict, "user:adm2", &DenyApproval{ID: "a"})
-	sound(l)
+	checkInvariants(l)
 }
 
 // Users cannot grant a change when somebody else may have got access to their account or
@@ -323,32 +323,32 @@ func TestHandledUsersCannotGrant(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := approvalLab(t)
-			l.do("user:adm", own, c.before)
+			l := approvalEnv(t)
+			l.mustApply("user:adm", own, c.before)
 			if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 				t.Fatal(err)
 			}
 
-			l.do(c.by, c.after)
+			l.mustApply(c.by, c.after)
 			if _, err := l.try("user:peer", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != c.code {
 				t.Errorf("granted: %v", err)
 			}
 
-			sound(l)
+			checkInvariants(l)
 		})
 	}
 }
 
 func TestApprovalsEnd(t *testing.T) {
-	ask := func(t *testing.T) *lab {
-		l := approvalLab(t)
+	ask := func(t *testing.T) *testEnv {
+		l := approvalEnv(t)
 		if err := l.requestApproval("a", "user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 			t.Fatal(err)
 		}
 		return l
 	}
 
-	left := func(l *lab, want access.Decision) {
+	left := func(l *testEnv, want access.Decision) {
 		l.t.Helper()
 		if a, _ := l.view().Approvals.Get("a"); a.At(l.now) != want {
 			l.t.Errorf("the approval is %s, not %s", a.At(l.now), want)
@@ -357,7 +357,7 @@ func TestApprovalsEnd(t *testing.T) {
 			l.t.Errorf("the backup is %s", b.Status)
 		}
 
-		sound(l)
+		checkInvariants(l)
 	}
 
 	for name, by := range map[string]string{"denied": "user:adm2", "taken back": "user:adm"} {
@@ -367,7 +367,7 @@ func TestApprovalsEnd(t *testing.T) {
 				t.Errorf("denied by one without the right: %v", err)
 			}
 
-			l.do(by, &DenyApproval{ID: "a"})
+			l.mustApply(by, &DenyApproval{ID: "a"})
 			left(l, access.Refused)
 		})
 	}
@@ -384,7 +384,7 @@ func TestApprovalsEnd(t *testing.T) {
 
 	t.Run("the right is gone", func(t *testing.T) {
 		l := ask(t)
-		l.do("user:root", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Auditors}})
+		l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-adm", Groups: &[]string{access.Auditors}})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("granted to one who lost the right: %v", err)
 		}
@@ -394,7 +394,7 @@ func TestApprovalsEnd(t *testing.T) {
 
 	t.Run("it cannot be done any more", func(t *testing.T) {
 		l := ask(t)
-		l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+		l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
 		if _, err := l.try("user:adm2", &GrantApproval{ID: "a"}); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("a pinned backup was deleted: %v", err)
 		}
@@ -403,7 +403,7 @@ func TestApprovalsEnd(t *testing.T) {
 	})
 
 	t.Run("nothing needs them", func(t *testing.T) {
-		l := furnished(t)
+		l := populatedEnv(t)
 		err := l.requestApproval("a", "user:adm", &gridcmd.RemoveNode{ID: "s1", Force: true})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("requested although no approval is needed: %v", err)

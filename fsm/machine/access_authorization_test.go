@@ -15,7 +15,7 @@ import (
 // Each command refuses the authors that the list of commands does not allow. The commands
 // in this test have no content.
 func TestAuthorization(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	refused := func(by string, k fsm.CommandKind) bool {
 		_, err := l.try(by, k.New())
 		return fsm.CodeOf(err) == fsm.Denied
@@ -49,13 +49,13 @@ func TestAuthorization(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Each name and each type is in the list once and has an existing version. Every field has
 // a name in the log.
 func TestKinds(t *testing.T) {
-	if len(kindNamed) != len(kinds) || len(kindOf) != len(kinds) {
+	if len(kindsByName) != len(kinds) || len(kindsByType) != len(kinds) {
 		t.Error("the list of commands has a name or a type twice")
 	}
 
@@ -83,15 +83,15 @@ func TestKinds(t *testing.T) {
 // A right that was taken away is missing from the next entry on, even if the API has
 // checked it before.
 func TestRevokedRightsCountAtOnce(t *testing.T) {
-	l := furnished(t)
-	l.do("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "a"})
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Auditors}})
+	l := populatedEnv(t)
+	l.mustApply("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "a"})
+	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-op", Groups: &[]string{access.Auditors}})
 	_, err := l.try("user:op", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a right that was taken away: %v", err)
 	}
 
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)})
+	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)})
 	_, err = l.try("user:night", &accesscmd.ChangePassword{ID: "u-night", Password: "b"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a user who was disabled: %v", err)
@@ -99,7 +99,7 @@ func TestRevokedRightsCountAtOnce(t *testing.T) {
 }
 
 func TestAccess(t *testing.T) {
-	v := furnished(t).view()
+	v := populatedEnv(t).view()
 	for _, c := range []struct {
 		user string
 		may  []access.Right

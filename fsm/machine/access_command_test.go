@@ -158,8 +158,8 @@ func TestLastSuperuserStays(t *testing.T) {
 			&accesscmd.RemoveUser{ID: "u-root2"},
 			&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
 		} {
-			l := furnished(t)
-			l.do("user:root", other)
+			l := populatedEnv(t)
+			l.mustApply("user:root", other)
 			if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
 				t.Errorf("%s after %s: %v", KindOf(cmd), KindOf(other), err)
 			}
@@ -236,8 +236,8 @@ func TestGroupCommands(t *testing.T) {
 		{"unknown", "user:root", &accesscmd.RemoveGroup{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := furnished(t)
-	l.do("user:root", &accesscmd.RemoveUser{ID: "u-night"}, &accesscmd.RemoveGroup{ID: "g-night"})
+	l := populatedEnv(t)
+	l.mustApply("user:root", &accesscmd.RemoveUser{ID: "u-night"}, &accesscmd.RemoveGroup{ID: "g-night"})
 	if _, ok := l.view().Groups.Get("g-night"); ok {
 		t.Error("a group without members stays")
 	}
@@ -419,15 +419,15 @@ func TestTokenCommands(t *testing.T) {
 		{"not a session", "user:op", &tokencmd.EndSession{ID: "at"}, fsm.NotFound, nil},
 	})
 
-	l := furnished(t)
-	l.do("user:root", &tokencmd.CreateToken{ID: "root-token", Kind: access.APIToken, Hash: []byte("rt")})
+	l := populatedEnv(t)
+	l.mustApply("user:root", &tokencmd.CreateToken{ID: "root-token", Kind: access.APIToken, Hash: []byte("rt")})
 	if _, err := l.try("user:adm", &tokencmd.RevokeToken{ID: "root-token"}); fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("an administrator revoked a superuser's token: %v", err)
 	}
 }
 
 func TestBearer(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for _, c := range []struct {
 		hash string
 		now  fsm.Time
@@ -443,7 +443,7 @@ func TestBearer(t *testing.T) {
 		}
 	}
 
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
 	if _, _, err := tokencmd.Bearer(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
 	}
@@ -451,10 +451,10 @@ func TestBearer(t *testing.T) {
 
 // Tokens that expired long ago are dropped; those that never expire are kept.
 func TestExpiredTokensAreDropped(t *testing.T) {
-	l := furnished(t)
-	l.do("user:adm", &tokencmd.CreateToken{ID: "for-ever", Kind: access.APIToken, Hash: []byte("e")})
+	l := populatedEnv(t)
+	l.mustApply("user:adm", &tokencmd.CreateToken{ID: "for-ever", Kind: access.APIToken, Hash: []byte("e")})
 	l.now = l.now.Add(26 * time.Hour)
-	l.do("user:adm", &tokencmd.CreateToken{
+	l.mustApply("user:adm", &tokencmd.CreateToken{
 		ID:   "new",
 		Kind: access.APIToken,
 		Hash: []byte("n"),
@@ -467,5 +467,5 @@ func TestExpiredTokensAreDropped(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -13,12 +13,12 @@ import (
 	"bcm/fsm/command/tokencmd"
 )
 
-// controlLab returns a lab of the newest version that requires approvals. The accounts root, root2,
+// controlEnv returns a test environment of the newest version that requires approvals. The accounts root, root2,
 // adm and adm2 are older than that setting.
-func controlLab(t *testing.T) *lab {
+func controlEnv(t *testing.T) *testEnv {
 	t.Helper()
 
-	l := approvalLab(t)
+	l := approvalEnv(t)
 	l.upgrade()
 
 	return l
@@ -112,14 +112,14 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 		}, "adm adm2", "adm may have API token k"},
 	} {
 		one, other, _ := strings.Cut(c.pair, " ")
-		for author, granter := range orderly(map[string]string{one: other, other: one}) {
+		for author, granter := range sortedByKey(map[string]string{one: other, other: one}) {
 			t.Run(c.name+"/requested by "+author, func(t *testing.T) {
-				l := controlLab(t)
+				l := controlEnv(t)
 				for _, step := range c.before {
 					if step.cmd == nil {
-						l.now = l.now.Add(accesscmd.ControlLife)
+						l.now = l.now.Add(accesscmd.ControlTTL)
 					} else {
-						l.do("user:"+step.by, step.cmd)
+						l.mustApply("user:"+step.by, step.cmd)
 					}
 				}
 
@@ -131,14 +131,14 @@ func TestApprovalNeedsIndependentAccounts(t *testing.T) {
 
 // checkGrant requests a deletion and grants it just before the request expires. It expects a
 // refusal with a text, or a success for "".
-func checkGrant(l *lab, author, granter, says string) {
+func checkGrant(l *testEnv, author, granter, says string) {
 	l.t.Helper()
 
 	if err := l.requestApproval("a", "user:"+author, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		l.t.Fatal(err)
 	}
 
-	l.now = l.now.Add(access.ApprovalLife - time.Minute)
+	l.now = l.now.Add(access.ApprovalTTL - time.Minute)
 
 	want := fsm.Denied
 	if says == "" {
@@ -149,7 +149,7 @@ func checkGrant(l *lab, author, granter, says string) {
 }
 
 // expect checks the result of a command: the code of its error, and a part of the message.
-func (l *lab) expect(by string, cmd fsm.Command, code fsm.Code, says string) {
+func (l *testEnv) expect(by string, cmd fsm.Command, code fsm.Code, says string) {
 	l.t.Helper()
 
 	_, err := l.try(by, cmd)
@@ -160,23 +160,23 @@ func (l *lab) expect(by string, cmd fsm.Command, code fsm.Code, says string) {
 
 // Revoking a token doesn't hide that it may have made a request.
 func TestRequestWithRevokedToken(t *testing.T) {
-	l := controlLab(t)
-	l.do("user:adm", newAPIToken("k", "adm2"))
+	l := controlEnv(t)
+	l.mustApply("user:adm", newAPIToken("k", "adm2"))
 	if err := l.requestApproval("a", "user:adm2", &catalogcmd.DeleteBackup{ID: "done", Job: "f"}); err != nil {
 		t.Fatal(err)
 	}
 
-	l.do("user:adm", &tokencmd.RevokeToken{ID: "k"})
+	l.mustApply("user:adm", &tokencmd.RevokeToken{ID: "k"})
 	l.expect("user:adm", &GrantApproval{ID: "a"}, fsm.Denied, "API token k")
 	l.expect("user:root", &GrantApproval{ID: "a"}, "", "")
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestDeletionsOfAllUsersCount(t *testing.T) {
-	l := controlLab(t)
+	l := controlEnv(t)
 	l.runBackups("t1", fsm.Stats{Files: 3}, fsm.Stats{Files: 3}, fsm.Stats{Files: 3})
 
-	l.do("plan:retention", &catalogcmd.DeleteBackup{ID: "t1a", Job: "f1"})
+	l.mustApply("plan:retention", &catalogcmd.DeleteBackup{ID: "t1a", Job: "f1"})
 	l.expect("user:adm", &catalogcmd.DeleteBackup{ID: "t1b", Job: "f2"}, "", "")
 	l.expect("user:adm2", &catalogcmd.DeleteBackup{ID: "t1c", Job: "f3"}, fsm.ApprovalRequired,
 		"within 10m0s of another")
@@ -187,7 +187,7 @@ func TestDeletionsOfAllUsersCount(t *testing.T) {
 
 // A retention without a number of newest backups keeps three.
 func TestFewerThanDefaultNeedsApproval(t *testing.T) {
-	l := controlLab(t)
+	l := controlEnv(t)
 
 	l.expect("user:op",
 		&catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 1, Daily: 7}},
@@ -196,8 +196,8 @@ func TestFewerThanDefaultNeedsApproval(t *testing.T) {
 }
 
 func init() {
-	addGoldenStep("controls", func(l *lab) {
-		l.do(
+	addGoldenStep("controls", func(l *testEnv) {
+		l.mustApply(
 			"user:root",
 			&clustercmd.ChangeSettings{Approval: ptr(true)},
 			newAdministrator("second"),
@@ -211,6 +211,6 @@ func init() {
 			l.t.Fatal(err)
 		}
 
-		l.do("user:root2", &GrantApproval{ID: "alone"})
+		l.mustApply("user:root2", &GrantApproval{ID: "alone"})
 	})
 }

@@ -25,7 +25,7 @@ func TestMajorityIsKept(t *testing.T) {
 		Certificate: grid.Certificate{
 			Meta:     fsm.Meta{ID: "next"},
 			Node:     "m1",
-			NotAfter: startTime.Add(access.ApprovalLife),
+			NotAfter: startTime.Add(access.ApprovalTTL),
 		},
 	}
 
@@ -53,15 +53,15 @@ func TestMajorityIsKept(t *testing.T) {
 		{"remove the only one", 1, nil, remove("m1"), "the only manager"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l := managersLab(t, c.managers)
+			l := managersEnv(t, c.managers)
 			for _, cmd := range c.before {
 				switch cmd.(type) {
 				case *gridcmd.MarkNode:
-					l.do("plan:members", cmd)
+					l.mustApply("plan:members", cmd)
 				case *certcmd.IssueCertificate:
-					l.do("node:m1", cmd)
+					l.mustApply("node:m1", cmd)
 				default:
-					l.do("user:root", cmd)
+					l.mustApply("user:root", cmd)
 				}
 			}
 
@@ -75,15 +75,15 @@ func TestMajorityIsKept(t *testing.T) {
 	}
 }
 
-// managersLab returns a lab of the newest version with managers that are online.
-func managersLab(t *testing.T, managers int) *lab {
+// managersEnv returns a test environment of the newest version with managers that are online.
+func managersEnv(t *testing.T, managers int) *testEnv {
 	t.Helper()
 
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 
 	m, _ := l.view().Nodes.Get("m1")
-	l.do("plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: m.ID, From: m.Status, To: grid.Online})
 
 	for i := 2; i <= managers; i++ {
 		l.join(fmt.Sprint("m", i), grid.RoleManager)
@@ -93,7 +93,7 @@ func managersLab(t *testing.T, managers int) *lab {
 }
 
 func TestCancelCertificateOfManager(t *testing.T) {
-	l := managersLab(t, 1)
+	l := managersEnv(t, 1)
 	tx := &fsm.Tx{Tables: l.state.Work}
 	fsm.Put(tx, tx.Jobs, &catalog.Job{
 		Meta:   fsm.Meta{ID: "j"},
@@ -107,16 +107,16 @@ func TestCancelCertificateOfManager(t *testing.T) {
 }
 
 func TestTrimsThatLoseData(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	l.join("s3", grid.RoleStorage)
-	l.do("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &catalogcmd.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: catalog.NewRepository{ID: "r4", Password: []byte("x")},
 	})
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2", "s3"},
@@ -138,15 +138,15 @@ func TestTrimsThatLoseData(t *testing.T) {
 }
 
 func TestRestoresAreConfined(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 
-	for user, want := range orderly(map[string]bool{"ru": true, "op": false}) {
+	for user, want := range sortedByKey(map[string]bool{"ru": true, "op": false}) {
 		job := &jobcmd.CreateJob{ID: user, Kind: catalog.RestoreJob, Backup: "done"}
 		job.Node = "b1"
 		job.Restore = fsm.Restore{Target: "/srv/r", Confined: !want}
-		l.do("user:"+user, job)
-		l.do("plan:place", &jobcmd.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
+		l.mustApply("user:"+user, job)
+		l.mustApply("plan:place", &jobcmd.AssignJob{ID: user, From: fsm.Queued, Node: "b1"})
 
 		j, _ := l.view().Jobs.Get(user)
 		if got := dispatch.JobOrder(l.view(), j).Restore.Confined; got != want {
@@ -157,7 +157,7 @@ func TestRestoresAreConfined(t *testing.T) {
 
 // The files of a machine with its own agent must not replace those of a backup manager.
 func TestOriginOfEnrolledClient(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	l.enrol("web-1", "c1")
 

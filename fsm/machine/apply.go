@@ -19,7 +19,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 		}
 	}
 
-	k := kindNamed[e.Kind]
+	k := kindsByName[e.Kind]
 	id, refused := tryCommand(tx, k, cmd)
 	if refused != nil {
 		tx.Rollback()
@@ -55,7 +55,7 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	err := authorize(tx, k)
 	before := syncedSums(tx)
 	if err == nil {
-		id, err = perform(tx, cmd)
+		id, err = applyCommand(tx, cmd)
 	}
 
 	if err == nil {
@@ -70,9 +70,9 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	return "", fsm.Errorf(fsm.Internal, "%v", err)
 }
 
-// perform checks the effects of a command and applies it. While approvals are required, it refuses
+// applyCommand checks the effects of a command and applies it. While approvals are required, it refuses
 // a user's destructive command after checking that the command would succeed.
-func perform(tx *fsm.Tx, cmd fsm.Command) (string, error) {
+func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 	if err := checkEffects(tx, cmd); err != nil {
 		return "", err
 	}

@@ -58,7 +58,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", errcode.InvalidField("kind", "%v", err)
 	}
-	if err := authorize(tx, kindNamed[c.Kind]); err != nil {
+	if err := authorize(tx, kindsByName[c.Kind]); err != nil {
 		return "", err
 	}
 	if err := checkEffects(tx, cmd); err != nil {
@@ -87,7 +87,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 		Object:    object,
 		Reason:    why,
 		Status:    access.Pending,
-		ExpiresAt: tx.At.Add(access.ApprovalLife),
+		ExpiresAt: tx.At.Add(access.ApprovalTTL),
 	})
 
 	tx.Detail = why
@@ -130,7 +130,7 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 		return nil, err
 	}
 
-	return &a, authorize(tx, kindNamed[a.Kind])
+	return &a, authorize(tx, kindsByName[a.Kind])
 }
 
 // handledSince reports whether somebody else has changed a user like that since a moment,
@@ -190,10 +190,10 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	granter := tx.By
 	tx.By = a.By
 	tx.Granted = &audit.Event{By: a.By, Action: a.Kind}
-	if err := authorize(tx, kindNamed[a.Kind]); err != nil {
+	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
 		return "", err
 	}
-	if _, err := perform(tx, cmd); err != nil {
+	if _, err := applyCommand(tx, cmd); err != nil {
 		return "", err
 	}
 
@@ -236,15 +236,15 @@ func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) erro
 		return nil // the change is refused, because its author is gone
 	}
 
-	ofAuthor := accesscmd.Controllers(tx.Tables, author, a.CreatedAt, a.CreatedAt)
-	ofGranter := accesscmd.Controllers(tx.Tables, granter, a.CreatedAt, tx.At)
+	authorControllers := accesscmd.Controllers(tx.Tables, author, a.CreatedAt, a.CreatedAt)
+	granterControllers := accesscmd.Controllers(tx.Tables, granter, a.CreatedAt, tx.At)
 
-	for _, both := range slices.Sorted(maps.Keys(ofAuthor)) {
-		if _, ok := ofGranter[both]; !ok {
+	for _, user := range slices.Sorted(maps.Keys(authorControllers)) {
+		if _, ok := granterControllers[user]; !ok {
 			continue
 		}
 
-		reasons := slices.DeleteFunc([]string{ofAuthor[both], ofGranter[both]}, func(s string) bool { return s == "" })
+		reasons := slices.DeleteFunc([]string{authorControllers[user], granterControllers[user]}, func(s string) bool { return s == "" })
 
 		return fsm.Errorf(fsm.Denied, "one person could use the accounts of both %s and %s: %s; "+
 			"another user has to grant approval %s", author.Name, granter.Name, strings.Join(reasons, ", and "), a.ID)

@@ -16,7 +16,7 @@ import (
 
 // The audit trail names the object of a refused command.
 func TestRefusalsNameTheirObject(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	held, err := NewApproval("a", &catalogcmd.RemoveClient{ID: "c1"})
 	if err != nil {
 		t.Fatal(err)
@@ -73,5 +73,5 @@ func TestRefusalsNameTheirObject(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -15,12 +15,12 @@ import (
 	"bcm/fsm/command/tokencmd"
 )
 
-// lastEvent returns the newest audit row.
-func (l *lab) lastEvent() *audit.Event { return l.view().Events.Last() }
+// newestEvent returns the newest audit row.
+func (l *testEnv) lastEvent() *audit.Event { return l.view().Events.Last() }
 
 // Actions on the raft group change no row, but are recorded in the audit trail.
 func TestActionsWithoutRows(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for _, c := range []struct {
 		by, object, detail string
 		cmd                fsm.Command
@@ -31,7 +31,7 @@ func TestActionsWithoutRows(t *testing.T) {
 		{"system:restore", "cluster/cl/", "asked for by user root", &clustercmd.RestoreSnapshot{User: "root"}},
 	} {
 		before := rows(l.view())
-		l.do(c.by, c.cmd)
+		l.mustApply(c.by, c.cmd)
 		e := l.lastEvent()
 		object := e.Object.Noun + "/" + e.Object.ID + "/" + e.Object.Name
 		if object != c.object || e.Detail != c.detail ||
@@ -51,12 +51,12 @@ func TestActionsWithoutRows(t *testing.T) {
 		t.Errorf("removed a manager without an id: %v", err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestRefusedLogins(t *testing.T) {
-	l := furnished(t)
-	l.do("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{
+	l := populatedEnv(t)
+	l.mustApply("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{
 		User:    "u-op",
 		From:    "10.0.0.9",
 		Wrong:   5,
@@ -68,7 +68,7 @@ func TestRefusedLogins(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	l.do("system:login", &clustercmd.RefuseLogins{
+	l.mustApply("system:login", &clustercmd.RefuseLogins{
 		Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}},
 		More:  7,
 	})
@@ -88,23 +88,23 @@ func TestRefusedLogins(t *testing.T) {
 
 // The use of a session is recorded every few minutes, but not in the audit trail.
 func TestSessionUseIsRecorded(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	session := func() *access.Token {
 		s, _ := l.view().Tokens.Get("ses")
 		return s
 	}
 
 	events := l.view().Events.Len()
-	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
 	s := session()
 	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
 
 	l.now = l.now.Add(access.SeeEvery)
-	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
 	seen := l.now
-	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
 
 	s = session()
 	if s.SeenAt != seen || s.LastUse() != seen {
@@ -114,18 +114,18 @@ func TestSessionUseIsRecorded(t *testing.T) {
 		t.Errorf("%d new rows in the audit trail", n-events)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // The first warnings of a run are kept, within limits, and are dropped with its row.
 func TestWarningsAreKept(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	long := make([]string, 80)
 	for i := range long {
 		long[i] = fmt.Sprintf("/f%d: %s", i, strings.Repeat("x", 90))
 	}
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Warning, Snapshot: "s", Warnings: long},
@@ -136,7 +136,7 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Fatalf("kept: %+v", w)
 	}
 
-	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
+	l.mustApply("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1},
 		&jobcmd.FinishJob{
 			ID:      "restore",
 			Attempt: 1,
@@ -154,25 +154,25 @@ func TestWarningsAreKept(t *testing.T) {
 		t.Error("a run without warnings has some")
 	}
 
-	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "forget"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
-	l.do(
+	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "live", Job: "forget"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "forget", From: fsm.Queued, Node: "b1"})
+	l.mustApply(
 		"node:b1",
 		&jobcmd.StartJob{ID: "forget", Attempt: 1},
 		&jobcmd.FinishJob{ID: "forget", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}},
 	)
 
 	l.now = l.now.Add(catalog.KeepDeleted)
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
 	if n := l.view().Warnings.Len(); n != 0 {
 		t.Errorf("%d rows of warnings are left of deleted runs", n)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestOldWarningsAreDropped(t *testing.T) {
-	l := newLab(t)
+	l := newTestEnv(t)
 	for i := range catalog.KeepWarnings + 2 {
 		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
 		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
@@ -188,9 +188,9 @@ func TestOldWarningsAreDropped(t *testing.T) {
 // Requests to a server under the cluster's account are recorded in the audit trail, and
 // need the right to change users.
 func TestServerCallsAreRecorded(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	before := rows(l.view())
-	l.do("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
+	l.mustApply("user:adm", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/users/create"})
 	e := l.lastEvent()
 	if e.By != "user:adm" ||
 		e.Object.Name != "sesam-1" ||
@@ -214,5 +214,5 @@ func TestServerCallsAreRecorded(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // writeGridEvents makes a plan write n rows to the audit trail.
-func (l *lab) writeGridEvents(n int) {
+func (l *testEnv) writeGridEvents(n int) {
 	l.t.Helper()
 	for i := 0; i < n; {
 		var batch []fsm.Entry
@@ -45,16 +45,16 @@ func (l *lab) writeGridEvents(n int) {
 // Actions of nodes and plans don't push those of people out of the audit trail, and each of its
 // two parts can be verified.
 func TestTrailKeepsActionsOfPeople(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
-	l.do("user:adm", &catalogcmd.CreateClient{
+	l.mustApply("user:adm", &catalogcmd.CreateClient{
 		ID:         "mine",
 		Name:       "mine",
 		Repository: catalog.NewRepository{ID: "r-mine", Password: []byte("x")},
 	})
 
-	l.writeGridEvents(audit.KeepEvents + 5000)
-	l.do("user:adm", &catalogcmd.RemoveClient{ID: "mine"})
+	l.writeGridEvents(audit.MaxGridEvents + 5000)
+	l.mustApply("user:adm", &catalogcmd.RemoveClient{ID: "mine"})
 	v := l.view()
 	var found []string
 	for e := range v.Events.By("object", "mine") {
@@ -65,7 +65,7 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 		t.Errorf("the trail has %v of the client", found)
 	}
 	n := v.CountEvents(audit.GridTrail)
-	if n < audit.KeepEvents || n > audit.KeepEvents+audit.TrimEvery*1000 {
+	if n < audit.MaxGridEvents || n > audit.MaxGridEvents+audit.TrimEvery*1000 {
 		t.Errorf("%d rows of nodes and plans", n)
 	}
 	if _, broken := v.VerifyChain(); broken != "" {
@@ -80,11 +80,11 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 
 // A missing or changed row in the middle of a part is found.
 func TestTrailFindsMissingRows(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 
 	for i := range 3 {
-		l.do("user:adm", &catalogcmd.CreateClient{
+		l.mustApply("user:adm", &catalogcmd.CreateClient{
 			ID:         fmt.Sprint("n", i),
 			Name:       fmt.Sprint("n", i),
 			Repository: catalog.NewRepository{ID: fmt.Sprint("r-n", i), Password: []byte("x")},
@@ -108,7 +108,7 @@ func TestTrailFindsMissingRows(t *testing.T) {
 
 // Actions of people are deleted when they are older than the settings say.
 func TestTrailDropsOldRows(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	keep := 30 * setting.Day
 
@@ -116,8 +116,8 @@ func TestTrailDropsOldRows(t *testing.T) {
 		t.Errorf("accepted a limit of one hour: %v", err)
 	}
 
-	l.do("user:root", &clustercmd.ChangeSettings{Audit: &keep})
-	l.do("user:adm", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &clustercmd.ChangeSettings{Audit: &keep})
+	l.mustApply("user:adm", &catalogcmd.CreateClient{
 		ID:         "old",
 		Name:       "old",
 		Repository: catalog.NewRepository{ID: "r-old", Password: []byte("x")},
@@ -125,7 +125,7 @@ func TestTrailDropsOldRows(t *testing.T) {
 
 	l.now = l.now.Add(31 * setting.Day)
 	for i := range 2 * audit.TrimEvery {
-		l.do("user:adm", &catalogcmd.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
+		l.mustApply("user:adm", &catalogcmd.UpdateClient{ID: "old", Address: ptr(fmt.Sprint("a", i))})
 	}
 
 	for e := range l.view().Events.By("object", "old") {

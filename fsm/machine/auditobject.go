@@ -23,24 +23,24 @@ type auditNamer interface {
 func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object {
 	if c, ok := cmd.(*CreateApproval); ok {
 		if held, err := DecodeCommand((fsm.Entry{Kind: c.Kind, Body: c.Body})); err == nil {
-			return refusedObject(tx, kindNamed[c.Kind], held)
+			return refusedObject(tx, kindsByName[c.Kind], held)
 		}
 	}
 
 	if c, ok := cmd.(auditNamer); ok {
 		noun, ref := c.AuditObject()
-		return lookUp(tx, noun, ref, ref)
+		return lookUpObject(tx, noun, ref, ref)
 	}
 
 	fields := reflect.Indirect(reflect.ValueOf(cmd))
-	text := func(name string) string {
+	stringField := func(name string) string {
 		if f := fields.FieldByName(name); f.Kind() == reflect.String {
 			return f.String()
 		}
 		return ""
 	}
 
-	return lookUp(tx, nounOfKind(k.Name), text("ID"), text("Name"))
+	return lookUpObject(tx, nounOfKind(k.Name), stringField("ID"), stringField("Name"))
 }
 
 // nounOfKind returns the table whose rows a kind of command changes: users for
@@ -58,9 +58,9 @@ func nounOfKind(name string) string {
 	}
 }
 
-// lookUp finds an object by its id or its name. An object that does not exist only gets the
+// lookUpObject finds an object by its id or its name. An object that does not exist only gets the
 // name, because its id would lead nowhere.
-func lookUp(tx *fsm.Tx, noun, id, name string) audit.Object {
+func lookUpObject(tx *fsm.Tx, noun, id, name string) audit.Object {
 	if t := tx.TableNamed(noun); t != nil {
 		for _, ref := range []string{id, name} {
 			if o, ok := audit.ObjectIn(t, ref); ok {

@@ -14,7 +14,7 @@ func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
 	class, name := fsm.SplitAuthor(tx.By)
 	if class != "user" {
 		if slices.Contains(strings.Fields(k.Authors), class) {
-			return knownNode(tx, class, name, k)
+			return authorizeNode(tx, class, name, k)
 		}
 		return fsm.Errorf(fsm.Denied, "%s may not use %s", tx.By, k.Name)
 	}
@@ -30,7 +30,7 @@ func authorize(tx *fsm.Tx, k fsm.CommandKind) error {
 	return tx.Access(u).Need(k.Right, "")
 }
 
-func knownNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
+func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	if class != "node" {
 		return nil
 	}

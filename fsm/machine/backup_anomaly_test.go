@@ -9,12 +9,12 @@ import (
 )
 
 // runBackups runs backups of a task with those results, one after the other.
-func (l *lab) runBackups(name string, all ...fsm.Stats) {
+func (l *testEnv) runBackups(name string, all ...fsm.Stats) {
 	l.t.Helper()
 	for i, stats := range all {
 		id := name + string(rune('a'+i))
 		l.run(id, name)
-		l.do("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &catalogcmd.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Stats: stats},
@@ -24,9 +24,9 @@ func (l *lab) runBackups(name string, all ...fsm.Stats) {
 
 // acceptAnomaly makes a backup with a suspicious result, accepts it, and deletes the one
 // before.
-func (l *lab) acceptAnomaly() {
+func (l *testEnv) acceptAnomaly() {
 	l.t.Helper()
-	l.do("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &catalogcmd.CreateTask{
 		ID:     "odd",
 		Name:   "odd",
 		Client: "c1",
@@ -35,8 +35,8 @@ func (l *lab) acceptAnomaly() {
 	})
 
 	l.runBackups("odd", fsm.Stats{Files: 500, Bytes: 5e6}, fsm.Stats{Files: 1, Bytes: 10})
-	l.do("user:op", &catalogcmd.AcceptBackup{ID: "oddb"})
-	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "odda", Job: "forget-odda"})
+	l.mustApply("user:op", &catalogcmd.AcceptBackup{ID: "oddb"})
+	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "odda", Job: "forget-odda"})
 }
 
 func TestAnomalies(t *testing.T) {
@@ -93,9 +93,9 @@ func TestAnomalies(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := furnished(t)
+			l := populatedEnv(t)
 			l.upgrade()
-			l.do("user:op", &catalogcmd.CreateTask{
+			l.mustApply("user:op", &catalogcmd.CreateTask{
 				ID:     "x",
 				Name:   "x",
 				Client: "c1",
@@ -117,7 +117,7 @@ func TestAnomalies(t *testing.T) {
 
 // Later results are compared with the one that was accepted.
 func TestAcceptBackup(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	l.acceptAnomaly()
 	b := l.backup("oddb")
@@ -140,7 +140,7 @@ func TestAcceptBackup(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1, Bytes: 10}},
 	}
 
-	l.do("node:b1", finish)
+	l.mustApply("node:b1", finish)
 	if b := l.backup("again"); b.Anomaly != "" {
 		t.Errorf("compared with what was before: %+v", b)
 	}
@@ -148,9 +148,9 @@ func TestAcceptBackup(t *testing.T) {
 
 // A repeated report of a suspicious result changes nothing.
 func TestRepeatedAnomalyReport(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
-	l.do("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &catalogcmd.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
@@ -159,10 +159,10 @@ func TestRepeatedAnomalyReport(t *testing.T) {
 
 	l.run("b", "x")
 	finish := &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}}
-	l.do("node:b1", finish)
+	l.mustApply("node:b1", finish)
 	before := *l.backup("b")
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "b",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},

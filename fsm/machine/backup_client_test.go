@@ -243,7 +243,7 @@ func TestClientCommands(t *testing.T) {
 
 // A repository with data moves only when all of its storages are gone for good.
 func TestDataDoesNotMove(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	a, _ := l.view().Assignments.Get("c1")
 	move := &catalogcmd.PutAssignment{
 		Client:   "c1",
@@ -255,14 +255,14 @@ func TestDataDoesNotMove(t *testing.T) {
 		t.Errorf("data was moved: %v", err)
 	}
 
-	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
-	l.do("plan:assign", move)
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("plan:assign", move)
 }
 
 // Copies can be added and removed. When the primary storage is lost, a remaining one
 // replaces it.
 func TestChangingCopies(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.join("s3", grid.RoleStorage)
 	put := func(storages ...string) error {
 		a, _ := l.view().Assignments.Get("c1")
@@ -291,43 +291,43 @@ func TestChangingCopies(t *testing.T) {
 		}
 	}
 
-	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	if err := put("s3"); err != nil {
 		t.Error(err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A client can be removed once its backups are deleted. It can be created again under the
 // same name, although its old repository still exists.
 func TestClientCreatedAgain(t *testing.T) {
-	l := furnished(t)
-	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"}, &catalogcmd.CancelBackup{ID: "wait"})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.do(
+	l := populatedEnv(t)
+	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"}, &catalogcmd.CancelBackup{ID: "wait"})
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply(
 		"user:op",
 		&catalogcmd.RemoveTask{ID: "t1"},
 		&catalogcmd.RemoveTask{ID: "t2"},
 		&catalogcmd.RemoveTask{ID: "t3"},
 	)
 
-	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
-	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
 
 	if _, err := l.try("user:op", &catalogcmd.RemoveClient{ID: "c1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a client with backups was removed: %v", err)
 	}
 
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&catalogcmd.DeleteBackup{ID: "done", Job: "f1"},
 		&catalogcmd.DeleteBackup{ID: "live", Job: "f2"},
 		&catalogcmd.DeleteBackup{ID: "wait", Job: "f3"},
 	)
 
-	l.do("user:op", &catalogcmd.RemoveClient{ID: "c1"}, &catalogcmd.RemoveClient{ID: "c2"},
+	l.mustApply("user:op", &catalogcmd.RemoveClient{ID: "c1"}, &catalogcmd.RemoveClient{ID: "c2"},
 		&catalogcmd.CreateClient{
 			ID:         "c1again",
 			Name:       "web",
@@ -342,5 +342,5 @@ func TestClientCreatedAgain(t *testing.T) {
 		t.Errorf("repository %+v", r)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -11,16 +11,16 @@ import (
 	"bcm/fsm/grid"
 )
 
-// copyLab returns a lab with a repository on s1 and s2 that has one backup.
-func copyLab(t *testing.T) *lab {
-	l := furnished(t)
-	l.do("user:root", &catalogcmd.CreateClient{
+// copyEnv returns a test environment with a repository on s1 and s2 that has one backup.
+func copyEnv(t *testing.T) *testEnv {
+	l := populatedEnv(t)
+	l.mustApply("user:root", &catalogcmd.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s1", "s2"},
@@ -31,18 +31,18 @@ func copyLab(t *testing.T) *lab {
 }
 
 // backupOf makes a backup into r4.
-func (l *lab) backupOf(id string) {
+func (l *testEnv) backupOf(id string) {
 	l.t.Helper()
 	r, _ := l.view().Repositories.Get("r4")
-	l.do("user:op", &catalogcmd.CreateBackup{ID: id, Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:op", &catalogcmd.CreateBackup{ID: id, Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: r.Storages[:1],
 	})
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
@@ -50,15 +50,15 @@ func (l *lab) backupOf(id string) {
 }
 
 // runJob runs a job on a storage to its end.
-func (l *lab) runJob(j jobcmd.CreateJob, out fsm.Outcome) {
+func (l *testEnv) runJob(j jobcmd.CreateJob, out fsm.Outcome) {
 	l.t.Helper()
 	j.Repository = "r4"
-	l.do("plan:copy", &j)
-	l.do("plan:place", &jobcmd.AssignJob{ID: j.ID, From: fsm.Queued, Node: j.Node})
-	l.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
+	l.mustApply("plan:copy", &j)
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: j.ID, From: fsm.Queued, Node: j.Node})
+	l.mustApply("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: 1, Outcome: out})
 }
 
-func (l *lab) holding(storage string) catalog.RepositoryCopy {
+func (l *testEnv) holding(storage string) catalog.RepositoryCopy {
 	h, ok := l.view().RepositoryCopies.Get(catalog.RepositoryCopyID("r4", storage))
 	if !ok {
 		return catalog.RepositoryCopy{}
@@ -67,7 +67,7 @@ func (l *lab) holding(storage string) catalog.RepositoryCopy {
 }
 
 func TestHoldingsFollowJobs(t *testing.T) {
-	l := copyLab(t)
+	l := copyEnv(t)
 	h := l.holding("s1")
 	if h.ChangedAt == 0 || h.AsOf != 0 {
 		t.Fatalf("after a backup: %+v", h)
@@ -134,7 +134,7 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Errorf("after a repair: %+v", h)
 	}
 
-	l.do("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &jobcmd.CreateJob{
 		ID:         "none",
 		Kind:       catalog.CopyJob,
 		Repository: "r4",
@@ -147,28 +147,28 @@ func TestHoldingsFollowJobs(t *testing.T) {
 		t.Errorf("after a copy that was cancelled while it waited: %+v", h)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestPromoteCopy(t *testing.T) {
-	promote := func(l *lab) error {
+	promote := func(l *testEnv) error {
 		r, _ := l.view().Repositories.Get("r4")
 		_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: r.Index, Storage: "s2"})
 		return err
 	}
 
-	refused := func(l *lab, why string) {
+	refused := func(l *testEnv, why string) {
 		t.Helper()
 		if err := promote(l); fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("%s: %v", why, err)
 		}
 	}
 
-	l := copyLab(t)
+	l := copyEnv(t)
 	refused(l, "while the first storage is up")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	refused(l, "without a copy")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
 
 	l.runJob(jobcmd.CreateJob{
 		ID:      "copy",
@@ -178,9 +178,9 @@ func TestPromoteCopy(t *testing.T) {
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}})
 
 	l.backupOf("later")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	refused(l, "with a copy that lacks the last backup, of a storage that may come back")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Offline, To: grid.Online})
 
 	l.runJob(jobcmd.CreateJob{
 		ID:      "again",
@@ -189,7 +189,7 @@ func TestPromoteCopy(t *testing.T) {
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 4}})
 
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 	_, err := l.try("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: 1, Storage: "s2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a repository that has changed since: %v", err)
@@ -209,5 +209,5 @@ func TestPromoteCopy(t *testing.T) {
 		t.Error("the old primary counts as a complete copy before it was compared")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -50,11 +50,11 @@ func enrolling(id, client string) *tokencmd.CreateToken {
 }
 
 // enrol lets a machine join as the own agent of a client, and marks it online.
-func (l *lab) enrol(id, client string) {
+func (l *testEnv) enrol(id, client string) {
 	l.t.Helper()
-	l.do("user:adm", enrolling(id, client))
-	l.do("system:join", l.joining(id, "jt-"+id, id, grid.RoleClient))
-	l.do("plan:members", &gridcmd.MarkNode{
+	l.mustApply("user:adm", enrolling(id, client))
+	l.mustApply("system:join", l.joining(id, "jt-"+id, id, grid.RoleClient))
+	l.mustApply("plan:members", &gridcmd.MarkNode{
 		ID:       id,
 		From:     grid.Joining,
 		To:       grid.Online,
@@ -63,15 +63,15 @@ func (l *lab) enrol(id, client string) {
 }
 
 func TestEnrol(t *testing.T) {
-	l := furnished(t)
-	l.do("user:adm", enrolling("mail", ""))
+	l := populatedEnv(t)
+	l.mustApply("user:adm", enrolling("mail", ""))
 	if _, ok := l.view().Clients.Get("c-mail"); ok {
 		t.Fatal("the client exists before its machine has joined")
 	}
 
 	before := rows(l.view())
 	join := l.joining("mail", "jt-mail", "mail", grid.RoleClient)
-	l.do("system:join", join)
+	l.mustApply("system:join", join)
 	changes := difference(before, rows(l.view()))
 	for _, want := range []string{
 		"+ clients/c-mail", "+ nodes/mail", "+ repositories/r-mail", "+ tasks/t-mail", "~ tokens/jt-mail",
@@ -90,7 +90,7 @@ func TestEnrol(t *testing.T) {
 	}
 
 	after := rows(l.view())
-	l.do("system:join", join) // because the answer was lost
+	l.mustApply("system:join", join) // because the answer was lost
 	if changes := difference(after, rows(l.view())); len(changes) > 0 {
 		t.Errorf("a repeated join changed %q", changes)
 	}
@@ -100,7 +100,7 @@ func TestEnrol(t *testing.T) {
 		t.Errorf("a second machine: %v", err)
 	}
 
-	l.do("user:adm", enrolling("files", ""))
+	l.mustApply("user:adm", enrolling("files", ""))
 	again := l.joining("mail", "jt-files", "files", grid.RoleClient)
 	again.Certificate.ID = "cert-again"
 	_, err = l.try("system:join", again)
@@ -108,12 +108,12 @@ func TestEnrol(t *testing.T) {
 		t.Errorf("a machine with two clients: %v", err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // An existing client keeps its data and its tasks. Backup managers no longer read it.
 func TestEnrolExistingClient(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
 	if task, _ := l.view().Tasks.Get("t2"); len(task.Nodes) > 0 {
 		t.Errorf("the task may still only run on %v", task.Nodes)
@@ -124,7 +124,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
 	assign := func(id, node string) error {
 		_, err := l.try("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
@@ -136,7 +136,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		return err
 	}
 
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "web", Task: "t1"})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "web", Task: "t1"})
 	if err := assign("wait", "b2"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
@@ -160,7 +160,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		}
 	}
 
-	l.do("node:db-1", &catalogcmd.FinishBackup{
+	l.mustApply("node:db-1", &catalogcmd.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-db"},
@@ -177,7 +177,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		}
 	}
 
-	l.do(
+	l.mustApply(
 		"user:ru",
 		&jobcmd.CreateJob{
 			ID:      "back",
@@ -198,7 +198,7 @@ func TestEnrolExistingClient(t *testing.T) {
 		t.Errorf("it is restored to %s", j.Wish)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestRefusedEnrolments(t *testing.T) {
@@ -257,8 +257,8 @@ func TestRefusedEnrolments(t *testing.T) {
 		"has an agent":      {change("x", "c2", nothing), "user:adm", "bcm node remove name-db-1"},
 		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
-		l := furnished(t)
-		l.do("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
+		l := populatedEnv(t)
+		l.mustApply("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
 		l.enrol("db-1", "c2")
 		before := rows(l.view())
 
@@ -275,7 +275,7 @@ func TestRefusedEnrolments(t *testing.T) {
 // While a client has an agent, nobody shares its repository, and the client can't be removed. When
 // the agent was removed, backup managers read the client only if somebody says so.
 func TestClientWithAgent(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
 
 	for name, cmd := range map[string]fsm.Command{
@@ -289,37 +289,37 @@ func TestClientWithAgent(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
+	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "db-1", Force: true})
 	_, err := l.try("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a backup manager reads the paths of another machine: %v", err)
 	}
 
-	l.do("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
-	l.do("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:op", &catalogcmd.UpdateClient{ID: "c2", Detach: true})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{ID: "wait", From: fsm.Queued, Node: "b2"})
 }
 
 // A machine that was installed anew takes the place of its former agent once that is offline.
 func TestEnrolAgain(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "db-1", From: grid.Online, To: grid.Offline})
-	l.do("user:adm", enrolling("db-2", "c2"))
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "db-1", From: grid.Online, To: grid.Offline})
+	l.mustApply("user:adm", enrolling("db-2", "c2"))
 	join := l.joining("db-2", "jt-db-2", "db-2", grid.RoleClient)
 	join.Node.Name = "name-db-1"
-	l.do("system:join", join)
+	l.mustApply("system:join", join)
 
 	c, _ := l.view().Clients.Get("c2")
 	if c.Node != "db-2" || l.node("db-1") != nil {
 		t.Errorf("the agent is %s", c.Node)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Managers that don't know a value refuse a command with it, so others must not write it.
 func TestValuesHaveVersions(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	rule := catalog.JobRules[catalog.DrillJob]
 	defer func() { catalog.JobRules[catalog.DrillJob] = rule }()
 
@@ -360,7 +360,7 @@ func TestValuesHaveVersions(t *testing.T) {
 // moment when it was possible for its author. It changes nothing but what the log has about itself.
 func TestAgentOfClientChangesNothingElse(t *testing.T) {
 	whole := raised(t)
-	state := fork(newLab(t).view())
+	state := fork(newTestEnv(t).view())
 	tried := make(map[string]bool)
 	for i, e := range whole.log {
 		cmd, err := DecodeCommand(e)
@@ -369,31 +369,31 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 		}
 
 		if i > 0 {
-			l := &lab{
+			l := &testEnv{
 				t:     t,
 				state: fork(state.Now()),
 				log:   slices.Clip(whole.log[:i]),
 				now:   e.At,
 			}
 
-			l.do("system:test", enrolling("spy", ""))
-			l.do("system:join", l.joining("spy", "jt-spy", "spy", grid.RoleClient))
-			l.do("plan:members", &gridcmd.MarkNode{
+			l.mustApply("system:test", enrolling("spy", ""))
+			l.mustApply("system:join", l.joining("spy", "jt-spy", "spy", grid.RoleClient))
+			l.mustApply("plan:members", &gridcmd.MarkNode{
 				ID:       "spy",
 				From:     grid.Joining,
 				To:       grid.Online,
 				LastSeen: l.now,
 			})
 
-			l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
-			l.do("plan:schedule", &catalogcmd.CreateBackup{
+			l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c-spy", Managers: []string{"spy"}})
+			l.mustApply("plan:schedule", &catalogcmd.CreateBackup{
 				ID:     "spying",
 				Client: "spy",
 				Source: &fsm.Source{Paths: []string{"/"}},
 			})
 
-			l.do("plan:place", &catalogcmd.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
-			l.do("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
+			l.mustApply("plan:place", &catalogcmd.AssignBackup{ID: "spying", From: fsm.Queued, Node: "spy"})
+			l.mustApply("node:spy", &catalogcmd.StartBackup{ID: "spying", Attempt: 1})
 			before := rows(l.view())
 			_, err := l.try("node:spy", cmd)
 
@@ -419,14 +419,14 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 
 // An agent can't let the retention delete an older backup by reporting its snapshot as a new one.
 func TestAgentReportsItsOwnSnapshot(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
 
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
-		l.do("user:op", &catalogcmd.CreateBackup{ID: id, Client: "db", Source: &fsm.Source{Paths: []string{"/srv"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("user:op", &catalogcmd.CreateBackup{ID: id, Client: "db", Source: &fsm.Source{Paths: []string{"/srv"}}})
+		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "db-1",

@@ -15,7 +15,7 @@ import (
 )
 
 func TestGiveUpLostData(t *testing.T) {
-	l := copyLab(t)
+	l := copyEnv(t)
 	giveUp := jobcmd.CreateJob{
 		ID:         "gone",
 		Kind:       catalog.ScrubJob,
@@ -59,9 +59,9 @@ func TestGiveUpLostData(t *testing.T) {
 		c.Kind, c.Storage = catalog.CopyJob, "s2"
 	})
 	refused("a copy may have it", fsm.Conflict, "asked for it automatically")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s2", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s2", From: grid.Online, To: grid.Offline})
 	refused("a copy that is away may have it", fsm.Conflict, "is offline")
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s2", From: grid.Offline, To: grid.Online})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s2", From: grid.Offline, To: grid.Online})
 
 	l.runJob(jobcmd.CreateJob{
 		ID:      "mend",
@@ -72,9 +72,9 @@ func TestGiveUpLostData(t *testing.T) {
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2, Lost: 1}})
 
 	refused("without a verification", fsm.Conflict, "verify repository")
-	l.do("plan:verify", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b1"})
-	l.do("node:b1", &jobcmd.FinishJob{
+	l.mustApply("plan:verify", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b1"})
+	l.mustApply("node:b1", &jobcmd.FinishJob{
 		ID:      "look",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-far"}},
@@ -85,16 +85,16 @@ func TestGiveUpLostData(t *testing.T) {
 	}
 
 	l.upgrade()
-	l.do("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r4", Blobs: 3, Bytes: 30}}})
-	l.do("user:op", &giveUp)
-	l.do("plan:place", &jobcmd.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
+	l.mustApply("node:s2", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r4", Blobs: 3, Bytes: 30}}})
+	l.mustApply("user:op", &giveUp)
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "gone", From: fsm.Queued, Node: "s1"})
 
 	orders := dispatch.Orders(l.view(), "s1").Items
 	if len(orders) != 2 || orders[0].ID != "gone" || !orders[0].GiveUp {
 		t.Errorf("orders: %+v", orders)
 	}
 
-	l.do("node:s1", &jobcmd.FinishJob{
+	l.mustApply("node:s1", &jobcmd.FinishJob{
 		ID:      "gone",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 2}, Stats: fsm.Stats{Deleted: 1}},
@@ -108,5 +108,5 @@ func TestGiveUpLostData(t *testing.T) {
 		t.Errorf("the other copy is kept for the reason %q, want %q", got, usage.AfterLoss)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -9,18 +9,18 @@ import (
 )
 
 func init() {
-	addGoldenStep("interruption", func(l *lab) {
+	addGoldenStep("interruption", func(l *testEnv) {
 		l.enrol("laptop", "")
-		l.do("user:bu", &catalogcmd.CreateBackup{ID: "asleep", Task: "t-laptop"})
-		l.do("plan:place", &catalogcmd.AssignBackup{ID: "asleep", From: fsm.Queued, Node: "laptop"})
-		l.do("node:laptop",
+		l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "asleep", Task: "t-laptop"})
+		l.mustApply("plan:place", &catalogcmd.AssignBackup{ID: "asleep", From: fsm.Queued, Node: "laptop"})
+		l.mustApply("node:laptop",
 			&catalogcmd.ReportCleanup{ID: "asleep", Attempt: 1, Error: "exit status 1"},
 			&catalogcmd.InterruptBackup{ID: "asleep", Attempt: 1, Reason: run.AgentStopped})
 	})
 }
 
 func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	check := func(when string, want bool) {
 		t.Helper()
@@ -29,15 +29,15 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 		}
 	}
 
-	for node, attempt := range orderly(map[string]int32{"b1": 2, "b2": 1}) {
+	for node, attempt := range sortedByKey(map[string]int32{"b1": 2, "b2": 1}) {
 		_, err := l.try("node:"+node, &catalogcmd.ReportCleanup{ID: "live", Attempt: attempt, Error: "x"})
 		if fsm.CodeOf(err) != fsm.Conflict {
 			t.Errorf("attempt %d by %s: got %v, want a conflict", attempt, node, err)
 		}
 	}
 
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -45,11 +45,11 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b2", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.do("node:b1", &catalogcmd.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
+	l.mustApply("node:b2", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("node:b1", &catalogcmd.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
 	check("after the end of the backup", true)
 
-	l.do("node:b2", &catalogcmd.ReportCleanup{ID: "live", Attempt: 2})
+	l.mustApply("node:b2", &catalogcmd.ReportCleanup{ID: "live", Attempt: 2})
 	check("after a success on another node", true)
 
 	l.run("next", "t3")
@@ -58,7 +58,7 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 		t.Error("the first success after a failure would not get into the log")
 	}
 
-	l.do("node:b1", success)
+	l.mustApply("node:b1", success)
 	check("after the next backup", false)
-	sound(l)
+	checkInvariants(l)
 }

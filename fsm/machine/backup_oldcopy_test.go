@@ -18,10 +18,10 @@ import (
 )
 
 func init() {
-	addGoldenStep("old copies", func(l *lab) {
+	addGoldenStep("old copies", func(l *testEnv) {
 		l.storeMover()
 		l.move("from", "to")
-		l.do("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
+		l.mustApply("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 
 		if !l.deletes("from") {
 			l.t.Fatal("the old copy stays, want it deleted")
@@ -32,7 +32,7 @@ func init() {
 }
 
 // storeMover adds the storages "from", "to" and "spare", and a client with a backup on the first.
-func (l *lab) storeMover() {
+func (l *testEnv) storeMover() {
 	for _, id := range []string{"from", "to", "spare"} {
 		l.join(id, grid.RoleStorage)
 	}
@@ -40,22 +40,22 @@ func (l *lab) storeMover() {
 	l.join("reader", grid.RoleBackupManager)
 
 	repository := catalog.NewRepository{ID: "r-mover", Password: []byte("sealed")}
-	l.do("user:root", &catalogcmd.CreateClient{ID: "mover", Name: "mover", Repository: repository})
+	l.mustApply("user:root", &catalogcmd.CreateClient{ID: "mover", Name: "mover", Repository: repository})
 	l.assignMover("from")
 	l.backUpMover("from")
 }
 
-func (l *lab) backUpMover(storage string) {
+func (l *testEnv) backUpMover(storage string) {
 	id := fmt.Sprint("moved-", l.view().Index)
-	l.do("user:root", &catalogcmd.CreateBackup{ID: id, Client: "mover", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "mover", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "reader",
 		Storages: []string{storage},
 	})
 
-	l.do("node:reader", &catalogcmd.FinishBackup{
+	l.mustApply("node:reader", &catalogcmd.FinishBackup{
 		ID:      id,
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: id},
@@ -64,24 +64,24 @@ func (l *lab) backUpMover(storage string) {
 	l.reportUsage(storage, usage.Report{Blobs: 3, Bytes: 30})
 }
 
-func (l *lab) assignMover(storages ...string) {
+func (l *testEnv) assignMover(storages ...string) {
 	cmd := &catalogcmd.PutAssignment{Client: "mover", Storages: storages}
 	if a, ok := l.view().Assignments.Get("mover"); ok {
 		cmd.From = a.Index
 	}
-	l.do("plan:assign", cmd)
+	l.mustApply("plan:assign", cmd)
 }
 
-func (l *lab) reportUsage(storage string, r usage.Report) {
+func (l *testEnv) reportUsage(storage string, r usage.Report) {
 	r.Repository = "r-mover"
-	l.do("node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
+	l.mustApply("node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{r}})
 }
 
-func (l *lab) addCopy(from, to string, report fsm.CopyReport) {
+func (l *testEnv) addCopy(from, to string, report fsm.CopyReport) {
 	l.assignMover(from, to)
 
 	id := fmt.Sprint("move-", l.view().Index)
-	l.do("plan:copy", &jobcmd.CreateJob{
+	l.mustApply("plan:copy", &jobcmd.CreateJob{
 		ID:         id,
 		Kind:       catalog.CopyJob,
 		Repository: "r-mover",
@@ -89,21 +89,21 @@ func (l *lab) addCopy(from, to string, report fsm.CopyReport) {
 		Storage:    from,
 	})
 
-	l.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
-	l.do("node:"+to, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report}})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
+	l.mustApply("node:"+to, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report}})
 	l.reportUsage(to, usage.Report{Blobs: 3, Bytes: 30})
 }
 
-func (l *lab) move(from, to string) {
+func (l *testEnv) move(from, to string) {
 	l.addCopy(from, to, fsm.CopyReport{})
 
 	r, _ := l.view().Repositories.Get("r-mover")
-	l.do("plan:assign", &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: to})
+	l.mustApply("plan:assign", &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: to})
 	l.assignMover(to)
 }
 
 // deletes ends the countdown on a storage, and reports whether the cluster lets it delete its copy.
-func (l *lab) deletes(storage string) bool {
+func (l *testEnv) deletes(storage string) bool {
 	l.t.Helper()
 
 	release := l.view().UsageOf("r-mover", storage).Release
@@ -118,8 +118,8 @@ func (l *lab) deletes(storage string) bool {
 	return ordered
 }
 
-func moverLab(t *testing.T) *lab {
-	l := furnished(t)
+func moverEnv(t *testing.T) *testEnv {
+	l := populatedEnv(t)
 	l.upgrade()
 	l.storeMover()
 
@@ -132,60 +132,60 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 	intact := usage.Report{Blobs: 3}
 
 	for name, c := range map[string]struct {
-		after   func(l *lab) // the move from "from" to "to"
+		after   func(l *testEnv) // the move from "from" to "to"
 		storage string
 		want    outcome
 	}{
-		"moved":            {func(*lab) {}, "from", deleted},
-		"the current copy": {func(*lab) {}, "to", stays},
-		"moving back":      {func(l *lab) { l.assignMover("to", "from") }, "from", stays},
-		"moved back":       {func(l *lab) { l.move("to", "from") }, "to", deleted},
-		"moved on":         {func(l *lab) { l.move("to", "spare") }, "from", deleted},
-		"no recorded move": {func(*lab) {}, "spare", onRequest},
-		"new copy offline": {func(l *lab) { l.do("node:to", &gridcmd.LeaveNode{ID: "to"}) }, "from", stays},
-		"new copy empty":   {func(l *lab) { l.reportUsage("to", usage.Report{}) }, "from", stays},
-		"new copy damaged": {func(l *lab) { l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1}) }, "from", stays},
-		"a copy is missing": {func(l *lab) {
-			l.do("user:root", &catalogcmd.UpdateClient{ID: "mover", Copies: ptr(2)})
+		"moved":            {func(*testEnv) {}, "from", deleted},
+		"the current copy": {func(*testEnv) {}, "to", stays},
+		"moving back":      {func(l *testEnv) { l.assignMover("to", "from") }, "from", stays},
+		"moved back":       {func(l *testEnv) { l.move("to", "from") }, "to", deleted},
+		"moved on":         {func(l *testEnv) { l.move("to", "spare") }, "from", deleted},
+		"no recorded move": {func(*testEnv) {}, "spare", onRequest},
+		"new copy offline": {func(l *testEnv) { l.mustApply("node:to", &gridcmd.LeaveNode{ID: "to"}) }, "from", stays},
+		"new copy empty":   {func(l *testEnv) { l.reportUsage("to", usage.Report{}) }, "from", stays},
+		"new copy damaged": {func(l *testEnv) { l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1}) }, "from", stays},
+		"a copy is missing": {func(l *testEnv) {
+			l.mustApply("user:root", &catalogcmd.UpdateClient{ID: "mover", Copies: ptr(2)})
 		}, "from", stays},
-		"a copy is behind": {func(l *lab) {
+		"a copy is behind": {func(l *testEnv) {
 			l.addCopy("to", "spare", fsm.CopyReport{})
 			l.backUpMover("to")
 		}, "from", stays},
-		"fewer copies": {func(l *lab) {
+		"fewer copies": {func(l *testEnv) {
 			l.addCopy("to", "spare", fsm.CopyReport{})
 			l.assignMover("to")
 		}, "spare", deleted},
-		"it has more than the primary": {func(l *lab) {
+		"it has more than the primary": {func(l *testEnv) {
 			l.addCopy("to", "spare", fsm.CopyReport{Extra: 2})
 			l.assignMover("to")
 		}, "spare", onRequest},
-		"unrecorded, and assigned for a moment": {func(l *lab) {
+		"unrecorded, and assigned for a moment": {func(l *testEnv) {
 			l.reportUsage("spare", intact)
 			l.assignMover("to", "spare")
 			l.assignMover("to")
 		}, "spare", onRequest},
-		"a damaged copy moves on": {func(l *lab) {
+		"a damaged copy moves on": {func(l *testEnv) {
 			l.reportUsage("to", usage.Report{Blobs: 2, Lost: 1})
 			l.move("to", "spare")
 		}, "from", onRequest},
-		"new storage lost": {func(l *lab) {
-			l.do("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
+		"new storage lost": {func(l *testEnv) {
+			l.mustApply("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
 			l.assignMover("spare")
 			l.backUpMover("spare")
 		}, "from", onRequest},
-		"new disk emptied": {func(l *lab) {
+		"new disk emptied": {func(l *testEnv) {
 			later := l.now.Add(time.Hour)
-			l.do("node:to", storageReport("to", 0, l.now, l.now), storageReport("to", 0, later, later))
+			l.mustApply("node:to", storageReport("to", 0, l.now, l.now), storageReport("to", 0, later, later))
 		}, "from", onRequest},
-		"state restored": {func(l *lab) { l.restoreSnapshot() }, "from", stays},
-		"state restored, and the new copy is still there": {func(l *lab) {
+		"state restored": {func(l *testEnv) { l.restoreSnapshot() }, "from", stays},
+		"state restored, and the new copy is still there": {func(l *testEnv) {
 			l.restoreSnapshot()
 			l.reportUsage("to", intact)
 		}, "from", onRequest},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := moverLab(t)
+			l := moverEnv(t)
 			l.move("from", "to")
 			c.after(l)
 
@@ -206,14 +206,14 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 				t.Errorf("the copy on %q %s, want: %s", c.storage, got, c.want)
 			}
 
-			sound(l)
+			checkInvariants(l)
 		})
 	}
 }
 
 func TestMovesDoNotBypassApprovals(t *testing.T) {
-	l := moverLab(t)
-	l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+	l := moverEnv(t)
+	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
 	l.move("from", "to")
 
 	release := &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}}
@@ -227,16 +227,16 @@ func TestMovesDoNotBypassApprovals(t *testing.T) {
 		t.Error("the old copy is deleted before the approval")
 	}
 
-	l.do("user:adm", &GrantApproval{ID: "reclaim"})
+	l.mustApply("user:adm", &GrantApproval{ID: "reclaim"})
 	if !l.deletes("from") {
 		t.Error("the old copy stays after the approval")
 	}
 }
 
 func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
-	l := moverLab(t)
+	l := moverEnv(t)
 
-	l.do("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "unknown", Blobs: 1}}})
+	l.mustApply("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "unknown", Blobs: 1}}})
 	_, err := l.try("node:reader", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-mover", Blobs: 1}}})
 
 	rows := l.view().Usages.Len()
@@ -246,7 +246,7 @@ func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
 }
 
 func TestPurgedCopyIsNotCompleteAfterARestore(t *testing.T) {
-	l := moverLab(t)
+	l := moverEnv(t)
 	l.addCopy("from", "to", fsm.CopyReport{})
 	later := fsm.Fence{Index: l.view().Index + 1}
 	l.restoreSnapshot()

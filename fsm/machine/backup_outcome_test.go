@@ -14,9 +14,9 @@ import (
 )
 
 // listWarnings ends a backup with a list of all its warnings.
-func (l *lab) listWarnings() {
+func (l *testEnv) listWarnings() {
 	l.t.Helper()
-	l.do("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &catalogcmd.CreateTask{
 		ID:     "listed",
 		Name:   "listed",
 		Client: "c1",
@@ -24,7 +24,7 @@ func (l *lab) listWarnings() {
 	})
 
 	l.run("listed", "listed")
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "listed",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -42,7 +42,7 @@ func (l *lab) listWarnings() {
 		},
 	})
 
-	l.do("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &jobcmd.CreateJob{
 		ID:      "by-name",
 		Kind:    catalog.RestoreJob,
 		Backup:  "listed",
@@ -52,10 +52,10 @@ func (l *lab) listWarnings() {
 }
 
 func TestWarningLists(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	end := func(id string, attempt int32, all *warninglist.List) {
-		l.do("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &catalogcmd.FinishBackup{
 			ID:      id,
 			Attempt: attempt,
 			Outcome: fsm.Outcome{
@@ -67,7 +67,7 @@ func TestWarningLists(t *testing.T) {
 		})
 	}
 
-	l.do("user:op", &catalogcmd.CreateTask{
+	l.mustApply("user:op", &catalogcmd.CreateTask{
 		ID:     "x",
 		Name:   "x",
 		Client: "c1",
@@ -118,15 +118,15 @@ func TestWarningLists(t *testing.T) {
 		t.Error("a run without warnings has a list")
 	}
 
-	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "large", Job: "forget-large"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
-	l.do("node:b1", &jobcmd.FinishJob{ID: "forget-large", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "large", Job: "forget-large"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
+	l.mustApply("node:b1", &jobcmd.FinishJob{ID: "forget-large", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	l.now = l.now.Add(catalog.KeepDeleted)
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
 
 	if _, ok := l.view().WarningLists.Get("large"); ok {
 		t.Error("the list of a deleted backup is kept")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

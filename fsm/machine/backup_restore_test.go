@@ -12,13 +12,13 @@ import (
 
 // The changes of a restore are stored, with as many paths as there is room for.
 func TestChangesAreKeptWithinBounds(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	long := fsm.Change{Kind: fsm.ReplacedFile, Count: 5000}
 	for range 100 {
 		long.Paths = append(long.Paths, strings.Repeat("x", 1000))
 	}
 
-	l.do("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{
+	l.mustApply("node:b2", &jobcmd.StartJob{ID: "restore", Attempt: 1}, &jobcmd.FinishJob{
 		ID:      "restore",
 		Attempt: 1,
 		Outcome: fsm.Outcome{

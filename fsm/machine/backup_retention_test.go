@@ -189,10 +189,10 @@ func TestProtection(t *testing.T) {
 
 // A protected backup can't be deleted, and operators can't remove the protection.
 func TestProtectedBackupStays(t *testing.T) {
-	l := furnished(t)
-	l.do("user:ru", &jobcmd.CancelJob{ID: "restore"})
-	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
-	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l := populatedEnv(t)
+	l.mustApply("user:ru", &jobcmd.CancelJob{ID: "restore"})
+	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
 
 	refused := func(by, says string, code fsm.Code, cmd fsm.Command) {
 		t.Helper()
@@ -202,17 +202,17 @@ func TestProtectedBackupStays(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+	l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
 	refused("user:adm", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("plan:retain", "pinned", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
 
-	l.do("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("user:op", &catalogcmd.ProtectBackup{
 		ID:   "done",
 		Hold: &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.do("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
+	l.mustApply("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)})
 	refused("user:adm", "audit", fsm.Conflict, &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
 	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{ID: "done", Hold: &catalog.Hold{}})
 	refused("user:op", "backups:delete", fsm.Denied, &catalogcmd.ProtectBackup{
@@ -220,14 +220,14 @@ func TestProtectedBackupStays(t *testing.T) {
 		Hold: &catalog.Hold{Until: l.now.Add(time.Minute), Reason: "shorter"},
 	})
 
-	l.do("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("user:op", &catalogcmd.ProtectBackup{
 		ID:   "done",
 		Hold: &catalog.Hold{Until: l.now.Add(2 * time.Hour), Reason: "longer"},
 	})
 
 	l.now = l.now.Add(2 * time.Hour)
-	l.do("plan:retain", &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
-	sound(l)
+	l.mustApply("plan:retain", &catalogcmd.DeleteBackup{ID: "done", Job: "f"})
+	checkInvariants(l)
 }
 
 func TestSettings(t *testing.T) {
@@ -255,8 +255,8 @@ func TestSettings(t *testing.T) {
 		},
 	})
 
-	l := furnished(t)
-	l.do(
+	l := populatedEnv(t)
+	l.mustApply(
 		"user:root",
 		change(fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}),
 		change(fsm.MaintenanceChange{DrillEvery: ptr(time.Duration(0))}),
@@ -268,7 +268,7 @@ func TestSettings(t *testing.T) {
 		t.Errorf("%+v, not %+v", got, want)
 	}
 
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
+	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)})
 	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("approvals were required with only one user who could grant them: %v", err)
 	}

@@ -46,10 +46,10 @@ func TestRollbackIsDetected(t *testing.T) {
 		"started again, whole": {copied: true, whole: true, sameImage: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := copyLab(t)
+			l := copyEnv(t)
 			l.upgrade()
 			began, image := l.now, l.now.Add(time.Second)
-			l.do("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
+			l.mustApply("node:s1", storageReport("s1", 0, began, image)) // the first timestamp is not a rollback
 
 			sync := func(id string) {
 				l.runJob(jobcmd.CreateJob{
@@ -65,7 +65,7 @@ func TestRollbackIsDetected(t *testing.T) {
 
 			l.now = l.now.Add(time.Minute)
 			l.backupOf("second")
-			l.do("node:s1", storageReport("s1", 0, began, l.now))
+			l.mustApply("node:s1", storageReport("s1", 0, began, l.now))
 			newest := l.now
 
 			if c.whole {
@@ -78,7 +78,7 @@ func TestRollbackIsDetected(t *testing.T) {
 
 			next := l.now.Add(time.Minute)
 			for range 2 { // the storage repeats its report
-				l.do("node:s1", storageReport("s1", found, next, next))
+				l.mustApply("node:s1", storageReport("s1", found, next, next))
 			}
 
 			h := l.holding("s1")
@@ -110,10 +110,10 @@ func TestRollbackIsDetected(t *testing.T) {
 // A storage whose copies were rolled back gets them again, and must not become the primary
 // before.
 func TestRolledBackCopyIsRepeated(t *testing.T) {
-	l := copyLab(t)
+	l := copyEnv(t)
 	l.upgrade()
 	began := l.now
-	l.do("node:s2", storageReport("s2", 0, began, began))
+	l.mustApply("node:s2", storageReport("s2", 0, began, began))
 
 	l.runJob(jobcmd.CreateJob{
 		ID:      "copy1",
@@ -122,13 +122,13 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 		Storage: "s1",
 	}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}})
 
-	l.do("node:s2", storageReport("s2", 0, began, l.now))
+	l.mustApply("node:s2", storageReport("s2", 0, began, l.now))
 	r, _ := l.view().Repositories.Get("r4")
 	if !l.view().Complete(r, "s2") {
 		t.Fatal("the storage should have a complete copy")
 	}
 
-	l.do("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
+	l.mustApply("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
 	h := l.holding("s2")
 	if h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
@@ -139,11 +139,11 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 }
 
 func TestVerificationListsExpectedSnapshots(t *testing.T) {
-	l := copyLab(t)
+	l := copyEnv(t)
 	l.upgrade()
 	l.backupOf("second")
-	l.do("user:bu", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "look", Kind: catalog.VerifyJob, Repository: "r4"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "look", From: fsm.Queued, Node: "b2"})
 
 	expected := func() []string {
 		for _, o := range dispatch.Orders(l.view(), "b2").Items {
@@ -157,21 +157,21 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 	}
 
 	report := &gridcmd.ReportNode{ID: "b2", Version: "test", Understands: 2}
-	l.do("node:b2", report)
+	l.mustApply("node:b2", report)
 	got := expected()
 	if len(got) != 2 || got[0] != "snap-far" || got[1] != "snap-second" {
 		t.Errorf("the expected snapshots are %q", got)
 	}
 
 	report.Understands = 1 // an older program refuses what it does not know
-	l.do("node:b2", report)
+	l.mustApply("node:b2", report)
 	if got := expected(); got != nil {
 		t.Errorf("an older program gets the list %q", got)
 	}
 }
 
 // lostBackups returns the ids of the lost backups, the oldest first.
-func (l *lab) lostBackups() (ids []string) {
+func (l *testEnv) lostBackups() (ids []string) {
 	for _, b := range l.view().Backups.Walk(table.CreatedIndex, false, nil) {
 		if l.view().Lost(b) {
 			ids = append(ids, b.ID)

@@ -20,10 +20,10 @@ import (
 // When an attempt was given up, the next one has a greater fence, and reports about the
 // first one are refused.
 func TestAttemptsAreFenced(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	before, _ := l.view().Backups.Get("live")
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -45,9 +45,9 @@ func TestAttemptsAreFenced(t *testing.T) {
 		}
 	}
 
-	l.do("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("system:recover", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 2, Reason: "lost"})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  2,
@@ -60,15 +60,15 @@ func TestAttemptsAreFenced(t *testing.T) {
 		t.Errorf("after a recovery: %+v", again.Fence)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A result that arrives after the node was given up counts while no other node has the run.
 // A run that a user cancelled ends as cancelled.
 func TestLateResults(t *testing.T) {
-	l := furnished(t)
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l := populatedEnv(t)
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "late"},
@@ -79,9 +79,9 @@ func TestLateResults(t *testing.T) {
 		t.Errorf("%+v", b)
 	}
 
-	l = furnished(t)
-	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l = populatedEnv(t)
+	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	b, _ = l.view().Backups.Get("live")
 	if b.Status != fsm.Cancelled || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
@@ -90,8 +90,8 @@ func TestLateResults(t *testing.T) {
 
 // A long message is cut between characters.
 func TestMessagesAreBounded(t *testing.T) {
-	l := furnished(t)
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l := populatedEnv(t)
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: strings.Repeat("ä\xff", 5000)},
@@ -102,15 +102,15 @@ func TestMessagesAreBounded(t *testing.T) {
 		t.Errorf("a message of %d bytes", len(b.Error))
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Deleting a backup creates a job that removes its snapshot. When the job has failed, the
 // deletion can be repeated. After a success, there is nothing left to delete.
 func TestDeleteAndForget(t *testing.T) {
-	l := furnished(t)
-	l.do("user:bu", &jobcmd.CancelJob{ID: "verify"})
-	l.do("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l := populatedEnv(t)
+	l.mustApply("user:bu", &jobcmd.CancelJob{ID: "verify"})
+	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "restore", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	remove := func(job string) error {
 		_, err := l.try("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: job})
 		return err
@@ -118,8 +118,8 @@ func TestDeleteAndForget(t *testing.T) {
 
 	forget := func(job string, status fsm.Status) {
 		t.Helper()
-		l.do("plan:place", &jobcmd.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
-		l.do(
+		l.mustApply("plan:place", &jobcmd.AssignJob{ID: job, From: fsm.Queued, Node: "b1"})
+		l.mustApply(
 			"node:b1",
 			&jobcmd.StartJob{ID: job, Attempt: 1},
 			&jobcmd.FinishJob{ID: job, Attempt: 1, Outcome: fsm.Outcome{Status: status}},
@@ -151,7 +151,7 @@ func TestDeleteAndForget(t *testing.T) {
 	}
 
 	l.now = l.now.Add(91 * 24 * time.Hour)
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "new", Task: "t1"})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "new", Task: "t1"})
 
 	for _, id := range []string{"f1", "f2", "restore"} {
 		if _, ok := l.view().Jobs.Get(id); ok {
@@ -163,11 +163,11 @@ func TestDeleteAndForget(t *testing.T) {
 		t.Error("the row of a deleted backup is still there after three months")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestOrders(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	o := dispatch.Orders(l.view(), "b1")
 	if len(o.Items) != 1 || o.Items[0].ID != "live" || o.Items[0].Task != "web logs" || o.Items[0].Client != "web" ||
 		!slices.Equal(o.Items[0].Source.Paths, []string{"/var/log"}) || o.Items[0].Repository.Namespace != "r1" ||
@@ -180,13 +180,13 @@ func TestOrders(t *testing.T) {
 		t.Errorf("managers %v, version %d", o.Managers, o.Version)
 	}
 
-	l.do("user:op", &catalogcmd.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
+	l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: "x", Name: "x", Cron: "@daily"})
 	same := dispatch.Orders(l.view(), "b1")
 	if same.Version != o.Version || same.Index == o.Index {
 		t.Error("an unrelated change changed the version of a node's orders")
 	}
 
-	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	c := dispatch.Orders(l.view(), "b1")
 	if c.Version == o.Version || !c.Items[0].Cancel {
 		t.Error("the order is not marked as cancelled")
@@ -203,9 +203,9 @@ func TestOrders(t *testing.T) {
 }
 
 func TestGrants(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for _, storage := range []string{"s1", "s2"} { // their programs do not understand grants for all namespaces
-		l.do("node:"+storage, &gridcmd.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
+		l.mustApply("node:"+storage, &gridcmd.ReportNode{ID: storage, Understands: fsm.AnyNamespaceSince - 1})
 	}
 
 	of := func(storage string) (lines []string) {
@@ -228,7 +228,7 @@ func TestGrants(t *testing.T) {
 		t.Errorf("grants on a storage without data: %v", got)
 	}
 
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "lost"})
 	if got := of("s1"); !slices.Equal(got, want[1:]) {
 		t.Errorf("after the attempt was given up: %v", got)
 	}
@@ -237,8 +237,8 @@ func TestGrants(t *testing.T) {
 // A storage that understands grants for all namespaces gets one for a single repository
 // only while a node works on it, or when the repository has a quota.
 func TestGrantsForAllNamespaces(t *testing.T) {
-	l := furnished(t)
-	l.do("node:s1", &gridcmd.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
+	l := populatedEnv(t)
+	l.mustApply("node:s1", &gridcmd.ReportNode{ID: "s1", Understands: fsm.AnyNamespaceSince})
 	grants := func() []fsm.Grant { return dispatch.Orders(l.view(), "s1").Items[0].Grants }
 	named := func(g fsm.Grant) string { return g.Peer + " " + g.Namespace }
 
@@ -248,38 +248,38 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	}
 
 	quota := int64(1 << 30)
-	l.do("user:adm", &catalogcmd.UpdateRepository{ID: "r1", Quota: &quota})
+	l.mustApply("user:adm", &catalogcmd.UpdateRepository{ID: "r1", Quota: &quota})
 	got = grants()
 	if len(got) != 4 || got[3].Quota != quota || named(got[3]) != "m1 r1" {
 		t.Errorf("grants with a quota %v", got)
 	}
 }
 
-// maintenanceLab returns a furnished lab in which repository r2 is on two storages and has
+// maintenanceEnv returns a furnished test environment in which repository r2 is on two storages and has
 // one backup.
-func maintenanceLab(t *testing.T) *lab {
-	l := furnished(t)
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+func maintenanceEnv(t *testing.T) *testEnv {
+	l := populatedEnv(t)
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c2",
 		Managers: []string{"b2"},
 		Storages: []string{"s1", "s2"},
 	})
 
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "wait",
 		From:     fsm.Queued,
 		Node:     "b2",
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b2", &catalogcmd.FinishBackup{
+	l.mustApply("node:b2", &catalogcmd.FinishBackup{
 		ID:      "wait",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "dump"},
 	})
 
-	l.do("user:bu", &jobcmd.CreateJob{ID: "v0", Kind: catalog.VerifyJob, Backup: "wait"})
-	l.do("user:ru", &jobcmd.CreateJob{
+	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "v0", Kind: catalog.VerifyJob, Backup: "wait"})
+	l.mustApply("user:ru", &jobcmd.CreateJob{
 		ID:      "r0",
 		Kind:    catalog.RestoreJob,
 		Backup:  "wait",
@@ -287,21 +287,21 @@ func maintenanceLab(t *testing.T) *lab {
 		Restore: fsm.Restore{Target: "/r"},
 	})
 
-	l.do("plan:place", &jobcmd.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "r0", From: fsm.Queued, Node: "b2"})
 	return l
 }
 
 // One job at a time maintains a repository, and only the grant of that job allows deleting.
 func TestLease(t *testing.T) {
-	l := maintenanceLab(t)
-	l.do("user:op", &jobcmd.CreateJob{ID: "p1", Kind: catalog.PruneJob, Repository: "db"})
-	l.do(
+	l := maintenanceEnv(t)
+	l.mustApply("user:op", &jobcmd.CreateJob{ID: "p1", Kind: catalog.PruneJob, Repository: "db"})
+	l.mustApply(
 		"plan:maintain",
 		&jobcmd.CreateJob{ID: "p2", Kind: catalog.PruneJob, Repository: "r2"},
 		&jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r2"},
 	)
 
-	l.do("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "p1", From: fsm.Queued, Node: "b1"})
 	for _, id := range []string{"p2", "v1", "v0"} {
 		_, err := l.try("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b2"})
 		if fsm.CodeOf(err) != fsm.Conflict {
@@ -320,8 +320,8 @@ func TestLease(t *testing.T) {
 		t.Errorf("%v may delete", may)
 	}
 
-	l.do("plan:fail", &jobcmd.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
+	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "p1", Attempt: 1, Reason: "lost"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "b2"})
 	_, err := l.try("plan:place", &jobcmd.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
@@ -332,8 +332,8 @@ func TestLease(t *testing.T) {
 		t.Errorf("p1 beside v1: %v", err)
 	}
 
-	l.do("node:b2", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
-	l.do("plan:place", &jobcmd.AssignJob{
+	l.mustApply("node:b2", &jobcmd.FinishJob{ID: "v1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("plan:place", &jobcmd.AssignJob{
 		ID:      "p1",
 		From:    fsm.Interrupted,
 		Attempt: 1,
@@ -344,7 +344,7 @@ func TestLease(t *testing.T) {
 // Jobs read from the storage that they name, otherwise from any storage with the data, those that
 // are online first.
 func TestOrdersOfJobs(t *testing.T) {
-	l := maintenanceLab(t)
+	l := maintenanceEnv(t)
 	storages := func(node, id string) (names []string) {
 		for _, o := range dispatch.Orders(l.view(), node).Items {
 			if o.ID == id {
@@ -357,7 +357,7 @@ func TestOrdersOfJobs(t *testing.T) {
 		return names
 	}
 
-	l.do(
+	l.mustApply(
 		"plan:maintain",
 		&jobcmd.CreateJob{
 			ID:         "c1",
@@ -380,7 +380,7 @@ func TestOrdersOfJobs(t *testing.T) {
 		},
 	)
 
-	l.do(
+	l.mustApply(
 		"plan:place",
 		&jobcmd.AssignJob{ID: "c1", From: fsm.Queued, Node: "s2"},
 		&jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "s1"},
@@ -416,8 +416,8 @@ func TestOrdersOfJobs(t *testing.T) {
 	}
 
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}}
-	l.do("node:s2", &jobcmd.StartJob{ID: "c1", Attempt: 1}, &jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied})
-	l.do("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
+	l.mustApply("node:s2", &jobcmd.StartJob{ID: "c1", Attempt: 1}, &jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {
 		t.Errorf("with s1 offline it reads %v", got)

@@ -69,7 +69,7 @@ func TestDelay(t *testing.T) {
 }
 
 func TestScheduleChecks(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	at := []string{"02:30"}
 	for _, c := range []struct {
 		field string
@@ -102,19 +102,19 @@ func TestScheduleChecks(t *testing.T) {
 // A calendar replaces a cron expression, and the other way round. Slots during a pause are
 // not caught up.
 func TestUpdateSchedule(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	row := func() *catalog.Schedule {
 		s, _ := l.view().Schedules.Get("nightly")
 		return s
 	}
 
-	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
+	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Calendar: &[]fsm.Rule{{At: []string{"02:30"}}}})
 	s := row()
 	if s.Cron != "" || len(s.Calendar) != 1 {
 		t.Errorf("%+v", s)
 	}
 
-	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
+	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Cron: ptr("@daily"), Window: ptr(time.Hour)})
 	s = row()
 	if s.Cron != "@daily" || len(s.Calendar) != 0 || s.Window != time.Hour {
 		t.Errorf("%+v", s)
@@ -129,18 +129,18 @@ func TestUpdateSchedule(t *testing.T) {
 		t.Errorf("a pause until an hour ago: %v", err)
 	}
 
-	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
+	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(true)})
 	l.now = l.now.Add(100 * time.Hour)
 	if s := row(); !s.PausedAt(l.now) {
 		t.Errorf("%+v", s)
 	}
 
-	l.do("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
+	l.mustApply("user:adm", &catalogcmd.UpdateSchedule{ID: "nightly", Paused: ptr(false)})
 	for task := range l.view().Tasks.By("schedule", "nightly") {
 		if task.LastSlot < l.now {
 			t.Errorf("task %s would catch up slots since %s", task.Name, task.LastSlot)
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -10,9 +10,9 @@ import (
 )
 
 func init() {
-	addGoldenStep("source", func(l *lab) {
+	addGoldenStep("source", func(l *testEnv) {
 		machine := fsm.Source{Paths: []string{"/", "/home"}, OneFileSystem: true, ExcludeSnapshots: true}
-		l.do("user:op",
+		l.mustApply("user:op",
 			&catalogcmd.CreateTask{
 				ID:     "snap",
 				Name:   "snap",
@@ -56,9 +56,9 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		"an exclude":  {fsm.Source{Paths: []string{"/a", "/b"}, Exclude: []string{"*.jpg"}}, true},
 		"more paths":  {fsm.Source{Paths: []string{"/c", "/b", "/a"}}, false},
 	} {
-		l := furnished(t)
+		l := populatedEnv(t)
 		l.upgrade()
-		l.do("user:op", &catalogcmd.CreateTask{
+		l.mustApply("user:op", &catalogcmd.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
@@ -66,11 +66,11 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 		})
 
 		l.runBackups("x", fsm.Stats{Files: 90})
-		l.do("user:op", &catalogcmd.UpdateTask{ID: "x", Source: &c.source})
+		l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "x", Source: &c.source})
 
 		l.run("next", "x")
 		outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 30}}
-		l.do("node:b1", &catalogcmd.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
+		l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "next", Attempt: 1, Outcome: outcome})
 
 		got := l.backup("next").Anomaly
 		if got == "" || strings.Contains(got, "were changed") != c.want {
@@ -81,12 +81,12 @@ func TestAnomalyNamesChangedSource(t *testing.T) {
 
 func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 	for understands, want := range map[int]fsm.Status{5: fsm.Warning, 6: fsm.Succeeded} {
-		l := furnished(t)
+		l := populatedEnv(t)
 		l.upgrade()
-		l.do("node:b1", &gridcmd.ReportNode{ID: "b1", Version: "v", Understands: understands})
+		l.mustApply("node:b1", &gridcmd.ReportNode{ID: "b1", Version: "v", Understands: understands})
 		source := fsm.Source{Paths: []string{"/snap"}, As: []string{"/srv"}}
 
-		l.do("user:op", &catalogcmd.CreateTask{
+		l.mustApply("user:op", &catalogcmd.CreateTask{
 			ID:     "x",
 			Name:   "x",
 			Client: "c1",
@@ -96,7 +96,7 @@ func TestOldAgentIgnoresOriginalPath(t *testing.T) {
 		l.run("b", "x")
 		for range 2 { // nodes repeat reports
 			outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s", Stats: fsm.Stats{Files: 1}}
-			l.do("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
+			l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "b", Attempt: 1, Outcome: outcome})
 		}
 
 		if b := l.backup("b"); b.Status != want {

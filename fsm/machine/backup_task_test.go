@@ -121,9 +121,9 @@ func TestTaskCommands(t *testing.T) {
 		{"unknown", "user:op", &catalogcmd.RemoveTask{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := furnished(t)
-	l.do("user:root", &gridcmd.RemoveNode{ID: "b2", Force: true})
-	l.do("user:op", &catalogcmd.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
+	l := populatedEnv(t)
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b2", Force: true})
+	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t2", Enabled: ptr(false)}) // though its node is gone
 }
 
 func TestScheduleCommands(t *testing.T) {
@@ -185,7 +185,7 @@ func TestScheduleCommands(t *testing.T) {
 		{"unknown", "user:op", &catalogcmd.RemoveSchedule{ID: "x"}, fsm.NotFound, nil},
 	})
 
-	l := furnished(t)
-	l.do("user:op", &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")}, &catalogcmd.RemoveSchedule{ID: "nightly"})
-	sound(l)
+	l := populatedEnv(t)
+	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")}, &catalogcmd.RemoveSchedule{ID: "nightly"})
+	checkInvariants(l)
 }

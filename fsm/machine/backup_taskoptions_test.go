@@ -13,7 +13,7 @@ import (
 )
 
 func TestConductChecks(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for field, c := range map[string]fsm.TaskOptionsChange{
 		"priority":        {Priority: ptr(int8(101))},
 		"max_runtime":     {MaxRuntime: ptr(time.Second)},
@@ -47,12 +47,12 @@ func TestConductChecks(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Secrets are changed one by one, and only orders for backups contain them.
 func TestCommandOptions(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	secrets := func(names ...string) (all []fsm.Secret) {
 		for _, name := range names {
 			name, value, _ := strings.Cut(name, "=")
@@ -70,7 +70,7 @@ func TestCommandOptions(t *testing.T) {
 		{fsm.TaskOptionsChange{Priority: ptr(int8(5))}, "postgres A=3 B=1 C=4"},
 		{fsm.TaskOptionsChange{User: ptr(""), Secrets: secrets("B=", "D=")}, " A=3 C=4"},
 	} {
-		l.do("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
+		l.mustApply("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: c.change})
 		task, _ := l.view().Tasks.Get("t1")
 		o := dispatch.BackupOrder(l.view(), &catalog.Backup{Task: "t1"})
 		got := o.Commands.User
@@ -85,14 +85,14 @@ func TestCommandOptions(t *testing.T) {
 		}
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
-// retryLab returns a furnished lab in which backup "live" belongs to a task with three
+// retryEnv returns a furnished test environment in which backup "live" belongs to a task with three
 // attempts.
-func retryLab(t *testing.T) *lab {
-	l := furnished(t)
-	l.do("user:adm", &catalogcmd.UpdateTask{
+func retryEnv(t *testing.T) *testEnv {
+	l := populatedEnv(t)
+	l.mustApply("user:adm", &catalogcmd.UpdateTask{
 		ID:                "t3",
 		TaskOptionsChange: fsm.TaskOptionsChange{Retry: &fsm.Retry{Attempts: 3, Pause: time.Minute}},
 	})
@@ -100,7 +100,7 @@ func retryLab(t *testing.T) *lab {
 	return l
 }
 
-func (l *lab) backup(id string) *catalog.Backup {
+func (l *testEnv) backup(id string) *catalog.Backup {
 	b, _ := l.view().Backups.Get(id)
 	return b
 }
@@ -108,7 +108,7 @@ func (l *lab) backup(id string) *catalog.Backup {
 // After a failed attempt there is another one, as often as the task allows. The pause
 // doubles each time. A repeated report of the failure changes nothing.
 func TestRetry(t *testing.T) {
-	l := retryLab(t)
+	l := retryEnv(t)
 	for attempt, pause := range map[int32]time.Duration{1: time.Minute, 2: 2 * time.Minute} {
 		if r := (fsm.Retry{Attempts: 3, Pause: time.Minute}); r.Delay(attempt) != pause {
 			t.Errorf("after attempt %d: %v", attempt, r.Delay(attempt))
@@ -121,7 +121,7 @@ func TestRetry(t *testing.T) {
 		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no such host"},
 	}
 
-	l.do("node:b1", fail)
+	l.mustApply("node:b1", fail)
 	b := l.backup("live")
 	if b.Status != fsm.Interrupted ||
 		b.RetryAt != l.now.Add(time.Minute) ||
@@ -132,7 +132,7 @@ func TestRetry(t *testing.T) {
 
 	at := b.RetryAt
 	l.now = l.now.Add(10 * time.Second)
-	l.do("node:b1", fail)
+	l.mustApply("node:b1", fail)
 
 	if b := l.backup("live"); b.RetryAt != at {
 		t.Errorf("a repeated report moved the next attempt from %s to %s", at, b.RetryAt)
@@ -148,7 +148,7 @@ func TestRetry(t *testing.T) {
 	}
 
 	for attempt := int32(1); attempt < 3; attempt++ {
-		l.do("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  attempt,
@@ -156,7 +156,7 @@ func TestRetry(t *testing.T) {
 			Storages: []string{"s1"},
 		})
 
-		l.do("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &catalogcmd.FinishBackup{
 			ID:      "live",
 			Attempt: attempt + 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed},
@@ -168,23 +168,23 @@ func TestRetry(t *testing.T) {
 		t.Errorf("after three attempts: %+v", b.Run)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A backup that waits for its next attempt can be cancelled. There is no further attempt
 // after the end of the time window.
 func TestRetryEnds(t *testing.T) {
-	l := retryLab(t)
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l := retryEnv(t)
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
 	b := l.backup("live")
 	if b.Status != fsm.Cancelled || b.RetryAt != 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = retryLab(t)
-	l.do("user:bu", &catalogcmd.CancelBackup{ID: "live"})
-	l.do("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l = retryEnv(t)
+	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"})
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	if b := l.backup("live"); b.Status != fsm.Failed {
 		t.Errorf("one that was to be cancelled is tried again: %+v", b.Run)
@@ -200,9 +200,9 @@ func TestRetryEnds(t *testing.T) {
 // A running backup that takes too long is asked to stop, and then fails with the reason. A
 // waiting one fails at once.
 func TestStopBackup(t *testing.T) {
-	l := retryLab(t)
+	l := retryEnv(t)
 	stop := &catalogcmd.StopBackup{ID: "live", Attempt: 1, Reason: "too long"}
-	l.do("plan:fail", stop)
+	l.mustApply("plan:fail", stop)
 	b := l.backup("live")
 	if !b.Cancel || !b.Status.Live() {
 		t.Fatalf("%+v", b.Run)
@@ -212,15 +212,15 @@ func TestStopBackup(t *testing.T) {
 	}
 
 	end := &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}}
-	l.do("node:b1", end, end)
+	l.mustApply("node:b1", end, end)
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = furnished(t)
-	l.do("plan:fail", stop)
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l = populatedEnv(t)
+	l.mustApply("plan:fail", stop)
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "just in time"},
@@ -231,26 +231,26 @@ func TestStopBackup(t *testing.T) {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l = furnished(t)
-	l.do("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
+	l = populatedEnv(t)
+	l.mustApply("plan:fail", stop, &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "the node is gone"})
 	b = l.backup("live")
 	if b.Status != fsm.Failed || b.Error != "too long" {
 		t.Errorf("%+v", b.Run)
 	}
 
-	l.do("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
+	l.mustApply("plan:fail", &catalogcmd.StopBackup{ID: "wait", Attempt: 0, Reason: "the window has passed"})
 	b = l.backup("wait")
 	if b.Status != fsm.Failed || b.Error != "the window has passed" || b.FinishedAt == 0 {
 		t.Errorf("%+v", b.Run)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // The output of a run is stored beside its warnings. A new attempt replaces both.
 func TestOutputOfRuns(t *testing.T) {
-	l := retryLab(t)
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l := retryEnv(t)
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Failed, Warnings: []string{"w"}, Log: []string{"before: hello"}},
@@ -261,7 +261,7 @@ func TestOutputOfRuns(t *testing.T) {
 		t.Fatalf("%+v", w)
 	}
 
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "live",
 		From:     fsm.Interrupted,
 		Attempt:  1,
@@ -269,7 +269,7 @@ func TestOutputOfRuns(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "live",
 		Attempt: 2,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
@@ -280,5 +280,5 @@ func TestOutputOfRuns(t *testing.T) {
 		t.Errorf("%+v", w)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

@@ -18,7 +18,7 @@ func keyIDs(r fsm.GossipRing) (ids []string) {
 }
 
 func TestGossipKeyIsChangedStepByStep(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	key := func(id string) fsm.GossipKey { return fsm.GossipKey{ID: id, Sealed: []byte("sealed " + id)} }
 	steps := []struct {
 		by   string
@@ -62,21 +62,21 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 
 // A removed manager still knows the key, so the key has to be changed.
 func TestGossipKeyIsDueWhenAManagerIsRemoved(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.join("b9", grid.RoleBackupManager)
-	l.do("user:root", &gridcmd.RemoveNode{ID: "b9", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b9", Force: true})
 
 	if r := l.view().GossipRing(); r.Due() {
 		t.Error("the key is due although only managers have it")
 	}
 
 	l.join("m9", grid.RoleManager)
-	l.do("user:root", &gridcmd.RemoveNode{ID: "m9", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "m9", Force: true})
 	if r := l.view().GossipRing(); !r.Due() {
 		t.Error("the key is not due although a removed manager has it")
 	}
 
-	l.do("node:m1", &clustercmd.RotateGossip{
+	l.mustApply("node:m1", &clustercmd.RotateGossip{
 		Key: fsm.GossipKey{ID: "b", Sealed: []byte("x")},
 		Old: fsm.GossipKey{ID: "a", Sealed: []byte("x")},
 	})

@@ -11,7 +11,7 @@ import (
 )
 
 func TestRecover(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.join("m2", grid.RoleManager)
 	cert := &grid.Certificate{Meta: fsm.Meta{ID: "fresh"}, Key: []byte("another key"), NotAfter: l.now.Add(1 << 50)}
 	old, _ := l.view().Nodes.Get("m1")
@@ -53,7 +53,7 @@ func TestRecover(t *testing.T) {
 // A snapshot may be recovered more than once. Nodes that followed the first cluster must
 // see the orders of the second one as newer.
 func TestRecoverTwiceFromOneSnapshot(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	var saved bytes.Buffer
 	if err := l.view().WriteSnapshot(&saved); err != nil {
 		t.Fatal(err)

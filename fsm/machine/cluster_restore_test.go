@@ -40,10 +40,10 @@ func snapshotPieces(t testing.TB, v *fsm.View, size int) (pieces [][]byte, sum [
 }
 
 // stage writes the pieces of an upload to the log.
-func (l *lab) stage(upload string, pieces [][]byte) {
+func (l *testEnv) stage(upload string, pieces [][]byte) {
 	l.t.Helper()
 	for i, p := range pieces {
-		l.do("system:restore", &clustercmd.StagePiece{
+		l.mustApply("system:restore", &clustercmd.StagePiece{
 			Upload: upload,
 			Number: i,
 			Last:   i == len(pieces)-1,
@@ -53,36 +53,36 @@ func (l *lab) stage(upload string, pieces [][]byte) {
 }
 
 // restoreSnapshot aborts the restore of one snapshot, and restores another one.
-func (l *lab) restoreSnapshot() {
+func (l *testEnv) restoreSnapshot() {
 	l.t.Helper()
 	pieces, sum := snapshotPieces(l.t, l.view(), 16<<10)
 	l.stage("first", pieces[:1])
-	l.do("plan:members", &clustercmd.DropPieces{Upload: "first"})
+	l.mustApply("plan:members", &clustercmd.DropPieces{Upload: "first"})
 	l.stage("second", pieces)
-	l.do("system:restore", &clustercmd.ReplaceState{Upload: "second", Sum: sum})
+	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "second", Sum: sum})
 }
 
 func TestReplaceState(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	saved := l.view()
 	pieces, sum := snapshotPieces(t, saved, 1<<10)
 
-	l.do("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &catalogcmd.CreateClient{
 		ID:         "later",
 		Name:       "later",
 		Repository: catalog.NewRepository{ID: "r-later", Password: []byte("sealed")},
 	})
 
 	l.join("m2", grid.RoleManager)
-	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	l.stage("up", pieces)
 	before := l.view()
 	if before.Pieces.Len() != len(pieces) || len(pieces) < 3 {
 		t.Fatalf("%d pieces of %d are staged", before.Pieces.Len(), len(pieces))
 	}
 
-	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
 	v := l.view()
 	if _, ok := v.Clients.Get("later"); ok {
 		t.Error("a client that was made later is still there")
@@ -106,7 +106,7 @@ func TestReplaceState(t *testing.T) {
 		t.Error("the state of another replica differs")
 	}
 
-	l.do("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &catalogcmd.CreateClient{
 		ID:         "next",
 		Name:       "next",
 		Repository: catalog.NewRepository{ID: "r-next", Password: []byte("sealed")},
@@ -115,7 +115,7 @@ func TestReplaceState(t *testing.T) {
 
 // A replica that restarts from a snapshot between two pieces continues like the others.
 func TestReplaceStateAfterRestart(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	pieces, sum := snapshotPieces(t, l.view(), 1<<10)
 	l.stage("up", pieces[:2])
@@ -128,10 +128,10 @@ func TestReplaceStateAfterRestart(t *testing.T) {
 	from := len(l.log)
 	for i, p := range pieces[2:] {
 		// no piece is marked as the last one
-		l.do("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p})
+		l.mustApply("system:restore", &clustercmd.StagePiece{Upload: "up", Number: i + 2, Data: p})
 	}
 
-	l.do("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
+	l.mustApply("system:restore", &clustercmd.ReplaceState{Upload: "up", Sum: sum})
 	for i, e := range l.log[from:] {
 		if _, err := late.Replay(uint64(from+i+1), e); err != nil {
 			t.Fatal(err)
@@ -144,7 +144,7 @@ func TestReplaceStateAfterRestart(t *testing.T) {
 }
 
 func TestReplaceStateRefuses(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	pieces, sum := snapshotPieces(t, l.view(), 1<<10)
 	refuse := func(what string, code fsm.Code, cmd fsm.Command) {
@@ -177,9 +177,9 @@ func TestReplaceStateRefuses(t *testing.T) {
 	noise := sha256.Sum256([]byte("noise"))
 	l.stage("noise", [][]byte{[]byte("noise")})
 	refuse("no snapshot", fsm.Invalid, &clustercmd.ReplaceState{Upload: "noise", Sum: noise[:]})
-	foreign := newLab(t)
+	foreign := newTestEnv(t)
 
-	foreign.do("system:bootstrap", &clustercmd.InitCluster{
+	foreign.mustApply("system:bootstrap", &clustercmd.InitCluster{
 		Cluster: "foreign",
 		Admin: accesscmd.CreateUser{
 			ID:       "u",

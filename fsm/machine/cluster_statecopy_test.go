@@ -17,7 +17,7 @@ func stateKey(recipient string) *fsm.StateKey {
 }
 
 func TestStateCopies(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	s := l.view().StateCopies()
 	_, due := s.CopyDueAt()
@@ -34,7 +34,7 @@ func TestStateCopies(t *testing.T) {
 		t.Error("managers may write to storages before there are copies")
 	}
 
-	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
+	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1")})
 	g := grantsIn(l.view(), fsm.StateNamespace)
 	if len(g) != 1 || g[0].Peer != "m1" || len(g[0].May) != 3 {
 		t.Errorf("grants: %+v", g)
@@ -52,7 +52,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy is late at %v", at)
 	}
 
-	l.do("system:state", &clustercmd.RecordStateCopy{
+	l.mustApply("system:state", &clustercmd.RecordStateCopy{
 		Recipient: "k1",
 		Copy:      &fsm.StateCopy{Name: "c1", Index: 7, Storages: []string{"s1"}},
 	})
@@ -68,7 +68,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first rehearsal is due at %v", at)
 	}
 
-	l.do("system:state", &clustercmd.RecordRehearsal{
+	l.mustApply("system:state", &clustercmd.RecordRehearsal{
 		Recipient: "k1",
 		Rehearsal: fsm.StateRehearsal{Copy: "c1", Error: strings.Repeat("x", 2*run.MaxMessage)},
 	})
@@ -79,14 +79,14 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("after a failure the next rehearsal is due at %v", at)
 	}
 
-	l.do("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
+	l.mustApply("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
 	if at != l.now.Add(7*setting.Day) || s.Trying != (setting.Attempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 
-	l.do("user:root", &clustercmd.ChangeStateCopies{Copy: true, Rehearse: true})
+	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Copy: true, Rehearse: true})
 	s = l.view().StateCopies()
 	copyAt, _ := s.CopyDueAt()
 	rehearsalAt, _ := s.RehearsalDueAt()
@@ -94,7 +94,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the requested copy and rehearsal are due at %v and %v", copyAt, rehearsalAt)
 	}
 
-	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k2")})
+	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k2")})
 	_, err := l.try("system:state", &clustercmd.RecordStateCopy{Recipient: "k1", Copy: &fsm.StateCopy{Name: "c2"}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a copy with a key that was replaced: %v", err)
@@ -105,7 +105,7 @@ func TestStateCopies(t *testing.T) {
 		t.Errorf("the first copy with a new passphrase is due at %v", at)
 	}
 
-	l.do("user:root", &clustercmd.ChangeStateCopies{Off: true})
+	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Off: true})
 	s = l.view().StateCopies()
 	_, due = s.CopyDueAt()
 	if due || s.Copy.Name != "c1" {
@@ -114,7 +114,7 @@ func TestStateCopies(t *testing.T) {
 }
 
 func TestBadStateCopySettings(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	second := time.Second
 	none := 0
@@ -156,10 +156,10 @@ func grantsIn(v *fsm.View, ns string) (found []fsm.Grant) {
 }
 
 // copyState records a copy of the state, a rehearsal and a recovery kit.
-func (l *lab) copyState() {
+func (l *testEnv) copyState() {
 	l.t.Helper()
-	l.do("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
-	l.do(
+	l.mustApply("user:root", &clustercmd.ChangeStateCopies{Key: stateKey("k1"), KeepLast: ptr(12)})
+	l.mustApply(
 		"system:state",
 		&clustercmd.RecordStateCopy{
 			Recipient: "k1",
@@ -178,5 +178,5 @@ func (l *lab) copyState() {
 		},
 	)
 
-	l.do("user:root", &clustercmd.SaveRecoveryKit{Index: 8})
+	l.mustApply("user:root", &clustercmd.SaveRecoveryKit{Index: 8})
 }

@@ -11,15 +11,15 @@ import (
 )
 
 // KindOf returns the kind of a command, as in the log and in metrics.
-func KindOf(cmd fsm.Command) string { return kindOf[reflect.TypeOf(cmd)].Name }
+func KindOf(cmd fsm.Command) string { return kindsByType[reflect.TypeOf(cmd)].Name }
 
 // Known reports whether this program knows a kind of command.
-func Known(kindName string) bool { return kindNamed[kindName].Name != "" }
+func Known(kindName string) bool { return kindsByName[kindName].Name != "" }
 
 // NewEntry returns the entry of a command, with the request that ctx carries. The leader
 // sets its time.
 func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error) {
-	k, ok := kindOf[reflect.TypeOf(cmd)]
+	k, ok := kindsByType[reflect.TypeOf(cmd)]
 	if !ok {
 		return fsm.Entry{}, fsm.Errorf(fsm.Internal, "%T is not a command of this version", cmd)
 	}
@@ -51,7 +51,7 @@ func NewEntry(ctx context.Context, by string, cmd fsm.Command) (fsm.Entry, error
 
 // DecodeCommand decodes the command of an entry.
 func DecodeCommand(e fsm.Entry) (fsm.Command, error) {
-	k, ok := kindNamed[e.Kind]
+	k, ok := kindsByName[e.Kind]
 	if !ok {
 		return nil, fmt.Errorf("entry of unknown kind %q: this member is older than the one that wrote it", e.Kind)
 	}

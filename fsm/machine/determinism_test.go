@@ -14,7 +14,7 @@ import (
 // These commands have several errors at once. Replicas store why they refused a command, so
 // all of them must report the same error.
 func TestRefusalsAreEqualOnAllReplicas(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	long := strings.Repeat("x", 64)
 	labels := map[string]string{"a" + long: "", "b" + long: "", "c" + long: "", "d": strings.Repeat("v", 256), "": ""}
 	for name, cmd := range map[string]fsm.Command{

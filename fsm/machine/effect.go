@@ -19,8 +19,8 @@ import (
 
 // requirement is a right that a command needs in addition to the right of its kind.
 type requirement struct {
-	right access.Right
-	to    string // completes "needs the right … to"
+	right   access.Right
+	purpose string // completes "needs the right … to"
 }
 
 // checkEffects returns an error when the author is a user who may not cause what a command does in
@@ -35,7 +35,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	for _, r := range requirements(tx.Tables, cmd) {
 		if !rights.May(r.right) {
 			return fsm.Errorf(fsm.Denied, "user %s needs the right %s to %s; none of the groups %s gives it",
-				by.Name, r.right, r.to, access.OrNone(rights.Groups))
+				by.Name, r.right, r.purpose, access.JoinOrNone(rights.Groups))
 		}
 	}
 
@@ -49,7 +49,7 @@ func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 		return checkTrimSource(tx.Tables, c)
 	}
 
-	return clustercmd.CheckMajority(tx.Tables, cmd, voters(tx.Tables))
+	return clustercmd.CheckMajority(tx.Tables, cmd, knownVoters(tx.Tables))
 }
 
 // requirements returns the further rights that a command needs. Objects that don't exist need
@@ -105,7 +105,7 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 	}
 
 	return []requirement{
-		{right: access.BackupsDelete, to: "remove storage " + n.Name + ", which has the only complete copy of backups"},
+		{right: access.BackupsDelete, purpose: "remove storage " + n.Name + ", which has the only complete copy of backups"},
 	}
 }
 
@@ -119,13 +119,13 @@ func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
 		return nil
 	case r.Origin && restoresElsewhere(t, c):
 		return []requirement{
-			{right: access.DataWrite, to: "restore to the original paths on a node that does not read the client"},
+			{right: access.DataWrite, purpose: "restore to the original paths on a node that does not read the client"},
 		}
 	case r.Origin:
 		return nil
 	case r.Exact:
 		return []requirement{
-			{right: access.DataWrite, to: "make an exact restore into a target, which deletes the other files there"},
+			{right: access.DataWrite, purpose: "make an exact restore into a target, which deletes the other files there"},
 		}
 	}
 
@@ -176,8 +176,8 @@ func checkTrimSource(t *fsm.Tables, c *jobcmd.CreateJob) error {
 		"copy from the first storage instead", from.Name)
 }
 
-// voters returns the voters as far as the state knows them.
-func voters(t *fsm.Tables) fsm.Voters {
+// knownVoters returns the voters as far as the state knows them.
+func knownVoters(t *fsm.Tables) fsm.Voters {
 	all := make(fsm.Voters)
 	for n := range t.Nodes.By("role", grid.RoleManager) {
 		if n.Status != grid.Joining {

@@ -13,7 +13,7 @@ import (
 // checkCoherent checks what must hold for every state: its indexes, sums and search texts
 // match its rows, its audit chain is intact, and another replica with the same log is
 // equal.
-func checkCoherent(l *lab) {
+func checkCoherent(l *testEnv) {
 	l.t.Helper()
 	v, was := l.view(), l.begun.List()
 	for i, t := range v.List() {
@@ -34,8 +34,8 @@ func checkCoherent(l *lab) {
 	}
 }
 
-// sound checks that a state is coherent, and that a snapshot contains all of it.
-func sound(l *lab) {
+// checkInvariants checks that a state is coherent, and that a snapshot contains all of it.
+func checkInvariants(l *testEnv) {
 	l.t.Helper()
 	checkCoherent(l)
 	v := l.view()
@@ -70,10 +70,10 @@ type commandCase struct {
 
 func runCases(t *testing.T, cases []commandCase) {
 	t.Helper()
-	before := rows(furnished(t).view())
+	before := rows(populatedEnv(t).view())
 	for _, c := range cases {
 		t.Run(KindOf(c.cmd)+"/"+c.name, func(t *testing.T) {
-			l := furnished(t)
+			l := populatedEnv(t)
 			result, err := l.try(c.by, c.cmd)
 			if fsm.CodeOf(err) != c.code {
 				t.Fatalf("refused with %q (%v), not %q", fsm.CodeOf(err), err, c.code)
@@ -90,7 +90,7 @@ func runCases(t *testing.T, cases []commandCase) {
 				return
 			}
 
-			sound(l)
+			checkInvariants(l)
 		})
 	}
 }
@@ -113,11 +113,11 @@ var nameless = map[string]bool{"setting.change": true, "gossip.rotate": true}
 
 // checkEvent checks the audit row. There is one for each command that succeeded, and for
 // each that was refused to a user.
-func checkEvent(t *testing.T, l *lab, c commandCase) {
+func checkEvent(t *testing.T, l *testEnv, c commandCase) {
 	t.Helper()
 	row := l.view().Events.Last()
 	about := row != nil && row.Index == uint64(len(l.log))
-	quiet := c.code == "" && kindNamed[KindOf(c.cmd)].Unaudited || c.code != "" && !strings.HasPrefix(c.by, "user:")
+	quiet := c.code == "" && kindsByName[KindOf(c.cmd)].Unaudited || c.code != "" && !strings.HasPrefix(c.by, "user:")
 	switch {
 	case about == quiet:
 		t.Errorf("an audit row was written: %v", about)
@@ -127,7 +127,7 @@ func checkEvent(t *testing.T, l *lab, c commandCase) {
 		about &&
 			c.code == fsm.Denied &&
 			row.Object == audit.Object{} &&
-			kindNamed[row.Action].Right != "" &&
+			kindsByName[row.Action].Right != "" &&
 			!nameless[row.Action]:
 		t.Error("the audit row names no object")
 	}

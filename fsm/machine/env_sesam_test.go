@@ -20,10 +20,10 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// serverLab returns a furnished lab with a SEP sesam server that m1 monitors.
-func serverLab(t testing.TB) *lab {
-	l := furnished(t)
-	l.do("user:adm", &sesamcmd.AddServer{
+// serverEnv returns a furnished test environment with a SEP sesam server that m1 monitors.
+func serverEnv(t testing.TB) *testEnv {
+	l := populatedEnv(t)
+	l.mustApply("user:adm", &sesamcmd.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -32,21 +32,21 @@ func serverLab(t testing.TB) *lab {
 		Fingerprint: finger,
 	})
 
-	l.do("plan:members", &gridcmd.MarkNode{
+	l.mustApply("plan:members", &gridcmd.MarkNode{
 		ID:       "m1",
 		From:     grid.Joining,
 		To:       grid.Online,
 		LastSeen: l.now,
 	})
 
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
-	l.do("node:m1", &sesamcmd.ObserveServer{
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{
 		ID:      "v1",
 		Release: "5.2.0.3",
 		Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
 	})
 
-	l.do(
+	l.mustApply(
 		"node:m1",
 		&sesamcmd.ObserveObjects{
 			Server: "v1",
@@ -78,9 +78,9 @@ func serverLab(t testing.TB) *lab {
 }
 
 // useServer uses every command about servers.
-func (l *lab) useServer() {
+func (l *testEnv) useServer() {
 	l.t.Helper()
-	l.do("user:root", &sesamcmd.AddServer{
+	l.mustApply("user:root", &sesamcmd.AddServer{
 		ID:          "v1",
 		Name:        "sesam-1",
 		Address:     "https://sesam-1:11401",
@@ -89,8 +89,8 @@ func (l *lab) useServer() {
 		Fingerprint: finger,
 	})
 
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
-	l.do(
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.mustApply(
 		"node:m1",
 		&sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
 		&sesamcmd.ObserveObjects{
@@ -101,7 +101,7 @@ func (l *lab) useServer() {
 		},
 	)
 
-	l.do(
+	l.mustApply(
 		"user:root",
 		&sesamcmd.UpdateServer{
 			ID:       "v1",
@@ -119,7 +119,7 @@ func (l *lab) useServer() {
 	)
 
 	l.sync("sync")
-	l.do(
+	l.mustApply(
 		"plan:sync",
 		&sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 		&sesamcmd.NoteDrift{
@@ -130,33 +130,33 @@ func (l *lab) useServer() {
 		&sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	)
 
-	l.do(
+	l.mustApply(
 		"user:root",
 		&sesamcmd.RetrySync{IDs: []string{"v1"}},
 		&clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/sep/api/v2/clients/create"},
 		&accesscmd.UpdateUser{ID: "u-three", Password: ptr("hash"), Secret: []byte("sealed")},
 	)
 
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}},
 	})
 
-	l.do("user:root", &sesamcmd.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
+	l.mustApply("user:root", &sesamcmd.CreateLaunch{ID: "launch", Server: "sesam-1", Task: "nightly"})
 	l.now = l.now.Add(sesamstate.KeepPasswords)
-	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-three"})
+	l.mustApply("plan:sync", &sesamcmd.ExpirePassword{ID: "u-three"})
 	l.useDirectories()
 	l.addAgent()
-	l.do("user:root", l.pairFor("p1"))
+	l.mustApply("user:root", l.pairFor("p1"))
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
-	l.do("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", Renews: "p1", Error: "odd name"})
+	l.mustApply("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", Renews: "p1", Error: "odd name"})
 }
 
 // useDirectories uses every command about directories.
-func (l *lab) useDirectories() {
+func (l *testEnv) useDirectories() {
 	l.t.Helper()
-	l.do(
+	l.mustApply(
 		"user:root",
 		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"CN=Ops,DC=x", "ops"}},
 		&accesscmd.CreateGroup{ID: "g-ext", Name: "From outside", External: []string{"guests"}},
@@ -187,7 +187,7 @@ func (l *lab) useDirectories() {
 	)
 
 	l.sync("sync-directory")
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{{
@@ -198,7 +198,7 @@ func (l *lab) useDirectories() {
 		}},
 	})
 
-	l.do("plan:sync", &sesamcmd.NoteDrift{
+	l.mustApply("plan:sync", &sesamcmd.NoteDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Drift: []fsm.Step{{
@@ -209,10 +209,10 @@ func (l *lab) useDirectories() {
 		}},
 	})
 
-	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Take: "sesam-1"})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Take: "sesam-1"})
 }
 
-func (l *lab) server() *sesamstate.SesamServer {
+func (l *testEnv) server() *sesamstate.SesamServer {
 	l.t.Helper()
 	s, ok := l.view().Servers.Get("v1")
 	if !ok {
@@ -223,7 +223,7 @@ func (l *lab) server() *sesamstate.SesamServer {
 }
 
 // steps describes the steps for the server, one in each text.
-func (l *lab) steps() []string {
+func (l *testEnv) steps() []string {
 	var said []string
 	for _, s := range sesamsync.Differences(l.view(), l.server()) {
 		said = append(said, strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
@@ -234,7 +234,7 @@ func (l *lab) steps() []string {
 }
 
 // carryOut changes the server's objects as the steps say.
-func (l *lab) carryOut(steps []fsm.Step) {
+func (l *testEnv) carryOut(steps []fsm.Step) {
 	l.t.Helper()
 	for _, s := range steps {
 		o := sesamcmd.ObserveObjects{Server: "v1", Kind: s.Kind}
@@ -244,12 +244,12 @@ func (l *lab) carryOut(steps []fsm.Step) {
 			o.Objects = []fsm.Observed{{Name: s.Name, Remote: "r-" + s.Name, Facts: s.Facts}}
 		}
 
-		l.do("node:m1", &o)
+		l.mustApply("node:m1", &o)
 	}
 }
 
 // order returns one of the orders of m1.
-func (l *lab) order(id string) fsm.Order {
+func (l *testEnv) order(id string) fsm.Order {
 	l.t.Helper()
 	all := dispatch.Orders(l.view(), "m1").Items
 	i := slices.IndexFunc(all, func(o fsm.Order) bool { return o.ID == id })
@@ -261,16 +261,16 @@ func (l *lab) order(id string) fsm.Order {
 }
 
 // sync carries out one order for all differences.
-func (l *lab) sync(id string) {
+func (l *testEnv) sync(id string) {
 	l.t.Helper()
-	l.do("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &sesamcmd.CreateSync{
 		ID:       id,
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order(id).Steps)
-	l.do("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 }

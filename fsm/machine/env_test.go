@@ -28,9 +28,9 @@ import (
 // startTime is the time at which the states of these tests begin.
 var startTime = fsm.At(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
 
-// lab is a state that tests change by commands, each in a record of its own, with the
+// testEnv is a state that tests change by commands, each in a record of its own, with the
 // resulting log.
-type lab struct {
+type testEnv struct {
 	t     testing.TB
 	state *FSM
 	log   []fsm.Entry
@@ -39,10 +39,10 @@ type lab struct {
 	twin  *fsm.View // the initial state of another replica
 }
 
-func newLab(t testing.TB) *lab {
+func newTestEnv(t testing.TB) *testEnv {
 	state := New(hclog.NewNullLogger())
 	twin := New(hclog.NewNullLogger())
-	return &lab{
+	return &testEnv{
 		t:     t,
 		state: state,
 		now:   startTime,
@@ -59,7 +59,7 @@ func fork(v *fsm.View) *FSM {
 }
 
 // replay returns the state of another replica with the same log.
-func (l *lab) replay() *FSM {
+func (l *testEnv) replay() *FSM {
 	l.t.Helper()
 	twin := fork(l.twin)
 	for i, e := range l.log[l.twin.Index:] {
@@ -71,10 +71,10 @@ func (l *lab) replay() *FSM {
 	return twin
 }
 
-func (l *lab) view() *fsm.View { return l.state.Now() }
+func (l *testEnv) view() *fsm.View { return l.state.Now() }
 
 // try applies a command in an entry of its own, a second after the last.
-func (l *lab) try(by string, cmd fsm.Command) (fsm.Result, error) {
+func (l *testEnv) try(by string, cmd fsm.Command) (fsm.Result, error) {
 	l.t.Helper()
 	e, err := NewEntry(context.Background(), by, cmd)
 	if err != nil {
@@ -84,7 +84,7 @@ func (l *lab) try(by string, cmd fsm.Command) (fsm.Result, error) {
 	return l.apply(e)
 }
 
-func (l *lab) apply(e fsm.Entry) (fsm.Result, error) {
+func (l *testEnv) apply(e fsm.Entry) (fsm.Result, error) {
 	l.t.Helper()
 	l.now = l.now.Add(time.Second)
 	e.At = l.now
@@ -98,7 +98,7 @@ func (l *lab) apply(e fsm.Entry) (fsm.Result, error) {
 	return answers.At(0)
 }
 
-func (l *lab) do(by string, cmds ...fsm.Command) {
+func (l *testEnv) mustApply(by string, cmds ...fsm.Command) {
 	l.t.Helper()
 	for _, cmd := range cmds {
 		if _, err := l.try(by, cmd); err != nil {
@@ -107,15 +107,15 @@ func (l *lab) do(by string, cmds ...fsm.Command) {
 	}
 }
 
-// furnishedOnce is the lab that all furnished ones are copied from.
-var furnishedOnce *lab
+// furnishedOnce is the test environment that all furnished ones are copied from.
+var furnishedOnce *testEnv
 
-// furnished returns a lab with some rows of every kind. Its users are named after their
+// populatedEnv returns a test environment with some rows of every kind. Its users are named after their
 // groups; root and root2 are superusers, and night is in a group that is not predefined.
-func furnished(t testing.TB) *lab {
+func populatedEnv(t testing.TB) *testEnv {
 	if furnishedOnce == nil {
-		furnishedOnce = furnish(t)
-		sound(furnishedOnce)
+		furnishedOnce = buildPopulatedEnv(t)
+		checkInvariants(furnishedOnce)
 		furnishedOnce.begun, furnishedOnce.twin = furnishedOnce.view(), furnishedOnce.replay().Now()
 	}
 
@@ -127,9 +127,9 @@ func furnished(t testing.TB) *lab {
 	return &l
 }
 
-func furnish(t testing.TB) *lab {
-	l := newLab(t)
-	l.do("system:init", &clustercmd.InitCluster{
+func buildPopulatedEnv(t testing.TB) *testEnv {
+	l := newTestEnv(t)
+	l.mustApply("system:init", &clustercmd.InitCluster{
 		Cluster:       "cl",
 		CACertificate: []byte("ca"),
 		CAKey:         []byte("sealed"),
@@ -148,7 +148,7 @@ func furnish(t testing.TB) *lab {
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}, NotAfter: startTime.Add(72 * time.Hour)},
 	})
 
-	for name, group := range orderly(
+	for name, group := range sortedByKey(
 		map[string]string{
 			"root2": access.Superusers,
 			"adm":   access.Administrators,
@@ -158,7 +158,7 @@ func furnish(t testing.TB) *lab {
 			"aud":   access.Auditors,
 		},
 	) {
-		l.do("user:root", &accesscmd.CreateUser{
+		l.mustApply("user:root", &accesscmd.CreateUser{
 			ID:       "u-" + name,
 			Name:     name,
 			Groups:   []string{group},
@@ -166,7 +166,7 @@ func furnish(t testing.TB) *lab {
 		})
 	}
 
-	l.do(
+	l.mustApply(
 		"user:root",
 		&accesscmd.CreateUser{
 			ID:       "u-off",
@@ -189,14 +189,14 @@ func furnish(t testing.TB) *lab {
 		},
 	)
 
-	for id, roles := range orderly(
+	for id, roles := range sortedByKey(
 		map[string][]string{"b1": {grid.RoleBackupManager}, "b2": {grid.RoleBackupManager}, "s1": {grid.RoleStorage},
 			"s2": {grid.RoleStorage, grid.RoleBackupManager}},
 	) {
 		l.join(id, roles...)
 	}
 
-	l.do(
+	l.mustApply(
 		"user:root",
 		&tokencmd.CreateToken{
 			ID:    "jt",
@@ -216,7 +216,7 @@ func furnish(t testing.TB) *lab {
 		},
 	)
 
-	l.do("system:login", &tokencmd.CreateSession{
+	l.mustApply("system:login", &tokencmd.CreateSession{
 		ID:   "ses",
 		User: "u-op",
 		Hash: []byte("ses-hash"),
@@ -224,7 +224,7 @@ func furnish(t testing.TB) *lab {
 		TTL:  time.Hour,
 	})
 
-	l.do(
+	l.mustApply(
 		"user:op",
 		&catalogcmd.CreateClient{
 			ID:         "c1",
@@ -266,22 +266,22 @@ func furnish(t testing.TB) *lab {
 		},
 	)
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c1",
 		Managers: []string{"b1", "b2"},
 		Storages: []string{"s1"},
 	})
 
 	l.run("done", "t1")
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "done",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap", Stats: fsm.Stats{Files: 3}},
 	})
 
 	l.run("live", "t3")
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "wait", Task: "t2"})
-	l.do("user:ru", &jobcmd.CreateJob{
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "wait", Task: "t2"})
+	l.mustApply("user:ru", &jobcmd.CreateJob{
 		ID:      "restore",
 		Kind:    catalog.RestoreJob,
 		Backup:  "done",
@@ -289,15 +289,15 @@ func furnish(t testing.TB) *lab {
 		Restore: fsm.Restore{Target: "/tmp/r"},
 	})
 
-	l.do("user:bu", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Backup: "done"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
+	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "verify", Kind: catalog.VerifyJob, Backup: "done"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "restore", From: fsm.Queued, Node: "b2"})
 	return l
 }
 
 // join admits a node by a token and marks it online.
-func (l *lab) join(id string, roles ...string) {
+func (l *testEnv) join(id string, roles ...string) {
 	l.t.Helper()
-	l.do("system:test", &tokencmd.CreateToken{
+	l.mustApply("system:test", &tokencmd.CreateToken{
 		ID:    "jt-" + id,
 		Kind:  access.JoinToken,
 		Hash:  []byte(id),
@@ -306,8 +306,8 @@ func (l *lab) join(id string, roles ...string) {
 		TTL:   time.Hour,
 	})
 
-	l.do("system:join", l.joining(id, "jt-"+id, id, roles...))
-	l.do("plan:members", &gridcmd.MarkNode{
+	l.mustApply("system:join", l.joining(id, "jt-"+id, id, roles...))
+	l.mustApply("plan:members", &gridcmd.MarkNode{
 		ID:       id,
 		From:     grid.Joining,
 		To:       grid.Online,
@@ -315,7 +315,7 @@ func (l *lab) join(id string, roles ...string) {
 	})
 }
 
-func (l *lab) joining(id, token, secret string, roles ...string) *gridcmd.JoinNode {
+func (l *testEnv) joining(id, token, secret string, roles ...string) *gridcmd.JoinNode {
 	return &gridcmd.JoinNode{
 		Token:  token,
 		Secret: []byte(secret),
@@ -332,21 +332,21 @@ func (l *lab) joining(id, token, secret string, roles ...string) *gridcmd.JoinNo
 }
 
 // run starts a new backup of a task on b1.
-func (l *lab) run(id, task string) {
+func (l *testEnv) run(id, task string) {
 	l.t.Helper()
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Task: task})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: id, Task: task})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s1"},
 	})
 
-	l.do("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
+	l.mustApply("node:b1", &catalogcmd.StartBackup{ID: id, Attempt: 1})
 }
 
-// orderly ranges over a map in the order of its keys.
-func orderly[V any](m map[string]V) func(yield func(string, V) bool) {
+// sortedByKey ranges over a map in the order of its keys.
+func sortedByKey[V any](m map[string]V) func(yield func(string, V) bool) {
 	return func(yield func(string, V) bool) {
 		for _, k := range slices.Sorted(maps.Keys(m)) {
 			if !yield(k, m[k]) {
@@ -388,15 +388,15 @@ func rows(v *fsm.View) map[string]map[string]any {
 // users/u1", "~ users/u1 enabled: true → false".
 func difference(was, is map[string]map[string]any) []string {
 	var lines []string
-	for id := range orderly(was) {
+	for id := range sortedByKey(was) {
 		if is[id] == nil {
 			lines = append(lines, "- "+id)
 		}
 	}
 
-	for id, fields := range orderly(is) {
+	for id, fields := range sortedByKey(is) {
 		var said []string
-		for name, value := range orderly(fields) {
+		for name, value := range sortedByKey(fields) {
 			switch old, ok := was[id][name]; {
 			case was[id] == nil:
 				said = append(said, name+"="+plain(value))
@@ -405,7 +405,7 @@ func difference(was, is map[string]map[string]any) []string {
 			}
 		}
 
-		for name, value := range orderly(was[id]) {
+		for name, value := range sortedByKey(was[id]) {
 			if _, ok := fields[name]; !ok {
 				said = append(said, name+": "+plain(value)+" → <nil>")
 			}

@@ -5,21 +5,21 @@ import (
 	"bcm/fsm/grid"
 )
 
-// The labs, for tests of the packages that read a view and therefore import this one.
+// The test environments, for tests of the packages that read a view and therefore import this one.
 var (
-	FurnishedLab = furnished
-	ServerLab    = serverLab
-	TwoServerLab = twoServerLab
+	PopulatedEnv = populatedEnv
+	ServerEnv    = serverEnv
+	TwoServerEnv = twoServerEnv
 )
 
-func (l *lab) View() *fsm.View           { return l.view() }
-func (l *lab) Node(id string) *grid.Node { return l.node(id) }
-func (l *lab) Do(by string, cmds ...fsm.Command) {
+func (l *testEnv) View() *fsm.View           { return l.view() }
+func (l *testEnv) Node(id string) *grid.Node { return l.node(id) }
+func (l *testEnv) MustApply(by string, cmds ...fsm.Command) {
 	l.t.Helper()
-	l.do(by, cmds...)
+	l.mustApply(by, cmds...)
 }
-func (l *lab) Try(by string, cmd fsm.Command) (fsm.Result, error) { return l.try(by, cmd) }
-func (l *lab) Sound()                                             { sound(l) }
-func (l *lab) Upgrade()                                           { l.upgrade() }
-func (l *lab) AddAgent()                                          { l.addAgent() }
-func (l *lab) Enrol(name, client string)                          { l.enrol(name, client) }
+func (l *testEnv) Try(by string, cmd fsm.Command) (fsm.Result, error) { return l.try(by, cmd) }
+func (l *testEnv) CheckInvariants()                                   { checkInvariants(l) }
+func (l *testEnv) Upgrade()                                           { l.upgrade() }
+func (l *testEnv) AddAgent()                                          { l.addAgent() }
+func (l *testEnv) Enrol(name, client string)                          { l.enrol(name, client) }

@@ -42,7 +42,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 		"a batch of something else":  []int{1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := furnished(t)
+			l := populatedEnv(t)
 			before := l.view()
 			data, err := fsm.Encode(bad)
 			if err != nil {
@@ -84,7 +84,7 @@ func TestUnreadableRecordStopsTheMember(t *testing.T) {
 // A batch publishes one view for all of its records. Records without commands only change
 // the index.
 func TestBatches(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	before := l.view()
 	batch := func(names ...string) []byte {
 		var entries []fsm.Entry
@@ -140,7 +140,7 @@ func TestBatches(t *testing.T) {
 
 func TestViewWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := furnished(t)
+		l := populatedEnv(t)
 		want := l.view().Index + 2
 		got := make(chan *fsm.View)
 		go func() {
@@ -159,7 +159,7 @@ func TestViewWaits(t *testing.T) {
 			default:
 			}
 
-			l.do("user:op", &catalogcmd.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
+			l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: name, Name: name, Cron: "@daily"})
 		}
 
 		if v := <-got; v.Index != want {
@@ -177,10 +177,10 @@ func TestViewWaits(t *testing.T) {
 
 // Time never runs backwards, even if the clock of a leader does.
 func TestTimeIsMonotonic(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	at := l.view().At
 	l.now = startTime.Add(-time.Hour)
-	l.do("user:op", &catalogcmd.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
+	l.mustApply("user:op", &catalogcmd.CreateSchedule{ID: "a", Name: "a", Cron: "@daily"})
 
 	s, _ := l.view().Schedules.Get("a")
 	if l.view().At != at || s.CreatedAt != at {
@@ -197,7 +197,7 @@ func (faulty) Apply(tx *fsm.Tx) (string, error) {
 }
 
 func TestPanicIsARefusal(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	before := l.view()
 	tx := l.state.Begin(before.Index+1, 0, before.At, "system:x")
 	_, err := applyEntry(tx, fsm.Entry{Kind: "schedule.create", By: "system:x"}, faulty{})
@@ -212,7 +212,7 @@ func TestPanicIsARefusal(t *testing.T) {
 
 // A view never changes, and can be read in every way while entries are applied.
 func TestViewsWhileApplying(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 3 {
@@ -237,28 +237,28 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		l.do("user:bu", &catalogcmd.CreateBackup{ID: id, Client: "web", Source: &fsm.Source{Paths: []string{"/x"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: id, Client: "web", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     "b1",
 			Storages: []string{"s1"},
 		})
 
-		l.do("node:b1", &catalogcmd.FinishBackup{
+		l.mustApply("node:b1", &catalogcmd.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id},
 		})
 
 		if i%10 == 0 {
-			l.do("user:adm", &catalogcmd.DeleteBackup{ID: id, Job: "job-" + id})
+			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: id, Job: "job-" + id})
 		}
 	}
 
 	close(stop)
 	readers.Wait()
-	sound(l)
+	checkInvariants(l)
 }
 
 // readAll reads a view in every way.

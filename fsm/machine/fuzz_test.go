@@ -16,7 +16,7 @@ import (
 // Every record of the log is either applied or stops the member. It never causes a panic,
 // and two members always do the same.
 func FuzzDecodeBatch(f *testing.F) {
-	l := eventfulLab(f)
+	l := eventfulEnv(f)
 	for i := range l.log {
 		data, err := fsm.EncodeBatch(l.log[i:min(i+2, len(l.log))])
 		if err != nil {
@@ -59,9 +59,9 @@ func FuzzDecodeBatch(f *testing.F) {
 // part between the magic text and the checksum, because it could not guess these.
 func FuzzReadSnapshot(f *testing.F) {
 	body := func(snapshot []byte) []byte { return snapshot[len(snapshotMagic) : len(snapshot)-sha256.Size] }
-	l := newLab(f)
+	l := newTestEnv(f)
 	f.Add(body(snapshotOf(f, l.view())))
-	l.do("system:x", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
+	l.mustApply("system:x", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	f.Add(body(snapshotOf(f, l.view())))
 
 	f.Add(body(snapshotWith(f, table.Header{Version: fsm.Version, Tables: []table.Extent{{Name: "backups", Rows: 1}}},

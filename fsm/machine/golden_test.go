@@ -52,12 +52,12 @@ type goldenRecord struct {
 	Data  []byte `cbor:"data"`
 }
 
-// eventfulLab returns a furnished lab in which all other kinds of commands were used, too.
-func eventfulLab(t testing.TB) *lab {
-	l := furnished(t)
+// eventfulEnv returns a furnished test environment in which all other kinds of commands were used, too.
+func eventfulEnv(t testing.TB) *testEnv {
+	l := populatedEnv(t)
 	l.now = l.now.Add(access.SeeEvery)
-	l.do("system:session", &tokencmd.SeeSession{ID: "ses"})
-	l.do("system:login", &clustercmd.RefuseLogins{
+	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:login", &clustercmd.RefuseLogins{
 		Tries: []audit.RefusedTries{
 			{
 				User:    "u-op",
@@ -70,9 +70,9 @@ func eventfulLab(t testing.TB) *lab {
 		More: 3,
 	})
 
-	l.do("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Draining)})
-	l.do("plan:drain", &gridcmd.DrainNode{ID: "m1"})
-	l.do(
+	l.mustApply("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Draining)})
+	l.mustApply("plan:drain", &gridcmd.DrainNode{ID: "m1"})
+	l.mustApply(
 		"user:op",
 		&gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Active)},
 		&gridcmd.UpdateNode{ID: "b1", Mode: ptr(grid.Draining), Site: ptr("fra")},
@@ -109,7 +109,7 @@ func eventfulLab(t testing.TB) *lab {
 		&tokencmd.EndSession{ID: "ses"},
 	)
 
-	l.do("user:adm", &accesscmd.PutACL{
+	l.mustApply("user:adm", &accesscmd.PutACL{
 		Noun:   "clients",
 		Object: "db",
 		Users:  []string{"op", "u-ru"},
@@ -117,22 +117,22 @@ func eventfulLab(t testing.TB) *lab {
 	},
 		&accesscmd.PutACL{Noun: "repositories", Object: "r2"}, &accesscmd.RemoveACL{Noun: "repositories", Object: "db"})
 
-	l.do("user:root",
+	l.mustApply("user:root",
 		&clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")},
 		&clustercmd.TransferLeadership{To: "m1"}, &clustercmd.TransferLeadership{}, &clustercmd.RemoveMember{ID: "m9"},
 		&accesscmd.UpdateUser{ID: "u-night", Enabled: ptr(false)}, &accesscmd.RemoveUser{ID: "u-night"},
 		&accesscmd.UpdateGroup{ID: "g-night", Rank: ptr(11)}, &accesscmd.RemoveGroup{ID: "g-night"},
 		&tokencmd.RevokeToken{ID: "jt"}, &certcmd.RevokeCertificate{ID: "cert-s2"})
 
-	l.do("system:restore", &clustercmd.RestoreSnapshot{User: "root"})
-	l.do("node:s1", &gridcmd.ReportNode{
+	l.mustApply("system:restore", &clustercmd.RestoreSnapshot{User: "root"})
+	l.mustApply("node:s1", &gridcmd.ReportNode{
 		ID:          "s1",
 		Version:     "1.1",
 		Understands: 1,
 		Capacity:    fsm.Capacity{Total: 100, Used: 30, Free: 70},
 	})
 
-	l.do("node:b2", &certcmd.IssueCertificate{
+	l.mustApply("node:b2", &certcmd.IssueCertificate{
 		Certificate: grid.Certificate{
 			Meta:     fsm.Meta{ID: "c0ffee"},
 			Node:     "b2",
@@ -140,7 +140,7 @@ func eventfulLab(t testing.TB) *lab {
 		},
 	})
 
-	l.do(
+	l.mustApply(
 		"node:b2",
 		&jobcmd.StartJob{ID: "restore", Attempt: 1},
 		&jobcmd.FinishJob{
@@ -150,33 +150,33 @@ func eventfulLab(t testing.TB) *lab {
 		},
 	)
 
-	l.do("user:root", &catalogcmd.CreateClient{
+	l.mustApply("user:root", &catalogcmd.CreateClient{
 		ID:         "c4",
 		Name:       "far",
 		Repository: catalog.NewRepository{ID: "r4", Password: []byte("sealed")},
 	})
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c4",
 		Managers: []string{"b1"},
 		Storages: []string{"s2", "s1"},
 	})
 
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "far", Client: "far", Source: &fsm.Source{Paths: []string{"/x"}}})
-	l.do("plan:place", &catalogcmd.AssignBackup{
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "far", Client: "far", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "far",
 		From:     fsm.Queued,
 		Node:     "b1",
 		Storages: []string{"s2"},
 	})
 
-	l.do("node:b1", &catalogcmd.FinishBackup{
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
 		ID:      "far",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-far"},
 	})
 
-	l.do("plan:copy", &jobcmd.CreateJob{
+	l.mustApply("plan:copy", &jobcmd.CreateJob{
 		ID:         "copy",
 		Kind:       catalog.CopyJob,
 		Repository: "r4",
@@ -185,43 +185,43 @@ func eventfulLab(t testing.TB) *lab {
 		Trim:       catalog.TrimBounded,
 	})
 
-	l.do("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
-	l.do("node:s1", &jobcmd.FinishJob{
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s1"})
+	l.mustApply("node:s1", &jobcmd.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Bytes: 30, Extra: 1}},
 	})
 
-	l.do("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
-	l.do("plan:fail", &jobcmd.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
-	l.do(
+	l.mustApply("plan:fail", &catalogcmd.InterruptBackup{ID: "live", Attempt: 1, Reason: "node b1 is offline"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "verify", From: fsm.Queued, Node: "s2"})
+	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "verify", Attempt: 1, Reason: "node s2 is offline"})
+	l.mustApply(
 		"user:bu",
 		&jobcmd.CancelJob{ID: "verify"},
 		&catalogcmd.CancelBackup{ID: "wait"},
 		&catalogcmd.CreateBackup{ID: "late", Task: "t1"},
 	)
 
-	l.do("plan:fail", &catalogcmd.StopBackup{ID: "late", Reason: "its window has passed"})
-	l.do("user:op", &catalogcmd.ProtectBackup{
+	l.mustApply("plan:fail", &catalogcmd.StopBackup{ID: "late", Reason: "its window has passed"})
+	l.mustApply("user:op", &catalogcmd.ProtectBackup{
 		ID:     "done",
 		Pinned: ptr(true),
 		Hold:   &catalog.Hold{Until: l.now.Add(time.Hour), Reason: "audit"},
 	})
 
-	l.do("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &catalog.Hold{}})
-	l.do("user:root", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
-	l.do("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
+	l.mustApply("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &catalog.Hold{}})
+	l.mustApply("user:root", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
+	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
 
-	for id, keep := range orderly(map[string]int{"deny": 1, "grant": 2}) {
+	for id, keep := range sortedByKey(map[string]int{"deny": 1, "grant": 2}) {
 		err := l.requestApproval(id, "user:op", &catalogcmd.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: keep}})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	l.do("user:adm", &DenyApproval{ID: "deny"}, &GrantApproval{ID: "grant"})
-	l.do("user:root", &accesscmd.CreateUser{
+	l.mustApply("user:adm", &DenyApproval{ID: "deny"}, &GrantApproval{ID: "grant"})
+	l.mustApply("user:root", &accesscmd.CreateUser{
 		ID:       "u-two",
 		Name:     "two",
 		Groups:   []string{access.Superusers},
@@ -232,10 +232,10 @@ func eventfulLab(t testing.TB) *lab {
 		t.Fatal(err)
 	}
 
-	l.do("user:root2", &GrantApproval{ID: "free"})
-	l.do("user:bu", &jobcmd.CreateJob{ID: "drill", Kind: catalog.DrillJob, Backup: "done"})
-	l.do("plan:place", &jobcmd.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
-	l.do("node:b1", &jobcmd.FinishJob{
+	l.mustApply("user:root2", &GrantApproval{ID: "free"})
+	l.mustApply("user:bu", &jobcmd.CreateJob{ID: "drill", Kind: catalog.DrillJob, Backup: "done"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "drill", From: fsm.Queued, Node: "b1"})
+	l.mustApply("node:b1", &jobcmd.FinishJob{
 		ID:      "drill",
 		Attempt: 1,
 		Outcome: fsm.Outcome{
@@ -255,11 +255,11 @@ func eventfulLab(t testing.TB) *lab {
 		},
 	})
 
-	l.do("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
-	l.do("node:s2", &gridcmd.LeaveNode{ID: "s2"})
-	l.do("user:op", &gridcmd.RemoveNode{ID: "s2", Force: true})
+	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "done", Job: "forget"})
+	l.mustApply("node:s2", &gridcmd.LeaveNode{ID: "s2"})
+	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "s2", Force: true})
 	far, _ := l.view().Repositories.Get("r4")
-	l.do("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
+	l.mustApply("plan:copy", &catalogcmd.PromoteCopy{Repository: "r4", From: far.Index, Storage: "s1"})
 
 	for range 2 {
 		_, err := l.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
@@ -278,7 +278,7 @@ func eventfulLab(t testing.TB) *lab {
 	}
 
 	l.useServer()
-	l.do(
+	l.mustApply(
 		"system:acme",
 		&certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Begun: true},
 		&certcmd.RecordACME{
@@ -295,13 +295,13 @@ func eventfulLab(t testing.TB) *lab {
 	)
 
 	l.useEntrances()
-	l.do("user:root", &clustercmd.RotateGossip{
+	l.mustApply("user:root", &clustercmd.RotateGossip{
 		Key: fsm.GossipKey{ID: "new", Sealed: []byte("sealed")},
 		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
 	})
 
-	l.do("node:m1", &clustercmd.HoldGossip{Version: 1})
-	l.do("plan:gossip", &clustercmd.TurnGossip{From: 1}, &clustercmd.TurnGossip{From: 2})
+	l.mustApply("node:m1", &clustercmd.HoldGossip{Version: 1})
+	l.mustApply("plan:gossip", &clustercmd.TurnGossip{From: 1}, &clustercmd.TurnGossip{From: 2})
 	return l
 }
 
@@ -414,7 +414,7 @@ func writeGolden(t *testing.T) {
 	}
 
 	l := raised(t)
-	sound(l)
+	checkInvariants(l)
 	state := New(hclog.NewNullLogger())
 	var records []goldenRecord
 

@@ -29,16 +29,16 @@ func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused 
 
 // dropOldAnswers drops the answers that are too old and, beyond the number most, the oldest
 // ones.
-func dropOldAnswers(tx *fsm.Tx, most int) {
-	var forget []string
+func dropOldAnswers(tx *fsm.Tx, limit int) {
+	var expired []string
 	for oldest := range tx.Requests.Since(0) {
-		if tx.At.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(forget) <= most || len(forget) == 16 {
+		if tx.At.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(expired) <= limit || len(expired) == 16 {
 			break
 		}
-		forget = append(forget, oldest.ID)
+		expired = append(expired, oldest.ID)
 	}
 
-	for _, id := range forget {
+	for _, id := range expired {
 		tx.Requests.Delete(id)
 	}
 }

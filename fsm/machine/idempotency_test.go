@@ -15,7 +15,7 @@ import (
 )
 
 // request applies a command that belongs to a request.
-func (l *lab) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
+func (l *testEnv) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
 	l.t.Helper()
 	e, err := NewEntry(fsm.WithRequest(context.Background(), id, []byte(sum)), by, cmd)
 	if err != nil {
@@ -28,7 +28,7 @@ func (l *lab) request(by, id, sum string, cmd fsm.Command) (fsm.Result, error) {
 // A repeated request has no further effect and gets the same answer, even if it was
 // refused.
 func TestRequestsHaveOneEffect(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	make9 := func(id string) fsm.Command { return &accesscmd.CreateUser{ID: id, Name: "ada"} }
 	first, err := l.request("user:root", "q1", "s", make9("u9"))
 	if err != nil {
@@ -50,24 +50,24 @@ func TestRequestsHaveOneEffect(t *testing.T) {
 		t.Errorf("a name that is taken: %v", err)
 	}
 
-	l.do("user:root", &accesscmd.RemoveUser{ID: "u9"})
+	l.mustApply("user:root", &accesscmd.RemoveUser{ID: "u9"})
 	if _, err := l.request("user:root", "q2", "s", make9("u7")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the repetition of a refused request: %v", err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A request that was refused because of a missing right can be repeated, because the user
 // may have got the right since.
 func TestDeniedRequestsCanBeRepeated(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	cmd := &catalogcmd.CreateSchedule{ID: "s9", Name: "new", Cron: "@daily"}
 	if _, err := l.request("user:bu", "q", "s", cmd); fsm.CodeOf(err) != fsm.Denied {
 		t.Fatal(err)
 	}
 
-	l.do("user:root", &accesscmd.UpdateUser{ID: "u-bu", Groups: &[]string{access.Operators}})
+	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-bu", Groups: &[]string{access.Operators}})
 	if _, err := l.request("user:bu", "q", "s", cmd); err != nil {
 		t.Error(err)
 	}
@@ -75,7 +75,7 @@ func TestDeniedRequestsCanBeRepeated(t *testing.T) {
 
 // Answers are dropped after a day, the oldest first, and not earlier.
 func TestOldAnswersAreDropped(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	ask := func(i int) error {
 		_, err := l.request("user:op", fmt.Sprint("q", i), "s", &catalogcmd.CreateSchedule{
 			ID:   fmt.Sprint("s", i),
@@ -108,12 +108,12 @@ func TestOldAnswersAreDropped(t *testing.T) {
 		t.Errorf("%d answers are stored after a day", n)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // The number of stored answers is limited. The oldest ones are dropped first.
 func TestAnswersAreBounded(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	tx := l.state.Begin(0, 0, l.now, "")
 	for i := range 50 {
 		tx.Requests.Set(&fsm.StoredAnswer{
@@ -135,7 +135,7 @@ func TestAnswersAreBounded(t *testing.T) {
 
 // The audit trail has all rows in order, and reveals when one was changed or removed.
 func TestAuditTrail(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for _, cmd := range []fsm.Command{
 		&accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)},
 		&accesscmd.RemoveUser{ID: "nobody"},

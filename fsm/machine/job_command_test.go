@@ -392,7 +392,7 @@ func TestJobCommands(t *testing.T) {
 
 // When somebody asks for a job that only the cluster creates, the error says so.
 func TestInternalJobKinds(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for kind, want := range map[catalog.JobKind]string{
 		catalog.SyncJob:    "only the cluster itself creates",
 		catalog.ForgetJob:  "only the cluster itself creates",

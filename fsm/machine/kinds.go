@@ -33,8 +33,8 @@ var kinds = slices.Concat(
 
 // The kinds by name and by the type of their command.
 var (
-	kindNamed = indexKinds(func(k fsm.CommandKind) string { return k.Name })
-	kindOf    = indexKinds(func(k fsm.CommandKind) reflect.Type { return reflect.TypeOf(k.New()) })
+	kindsByName = indexKinds(func(k fsm.CommandKind) string { return k.Name })
+	kindsByType = indexKinds(func(k fsm.CommandKind) reflect.Type { return reflect.TypeOf(k.New()) })
 )
 
 func indexKinds[K comparable](key func(fsm.CommandKind) K) map[K]fsm.CommandKind {

@@ -24,16 +24,16 @@ func checkNewName(cmd fsm.Command) error {
 		return nil
 	}
 
-	_, made := cmd.(*accesscmd.CreateGroup)
-	_, changed := cmd.(*accesscmd.UpdateGroup)
+	_, createsGroup := cmd.(*accesscmd.CreateGroup)
+	_, updatesGroup := cmd.(*accesscmd.UpdateGroup)
 	name := c.NewName()
-	if (made || changed) && access.IsServerGroup(name) {
+	if (createsGroup || updatesGroup) && access.IsServerGroup(name) {
 		return errcode.InvalidField("name",
 			"must not be %s: every SEP sesam server has a group of that name, with its own rights",
 			name)
 	}
 
-	return check.Mistakable(c.NewName())
+	return check.Unambiguous(c.NewName())
 }
 
 // CheckName returns an error if a command gives an object a name that looks like that of another
@@ -75,11 +75,11 @@ func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
 	}
 
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
-		like := form.String(name)
+		normalized := form.String(name)
 		for _, down := range []bool{false, true} { // names that differ only in case are neighbours in this index
-			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.Folded(like)}) {
+			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.Folded(normalized)}) {
 				other := t.Label(row)
-				if !strings.EqualFold(other, like) {
+				if !strings.EqualFold(other, normalized) {
 					break
 				}
 

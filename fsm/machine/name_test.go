@@ -19,7 +19,7 @@ import (
 // No new object gets a name that the command line would take for something else. Existing
 // states and logs with such names stay valid.
 func TestMistakableNamesAreRefused(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for name, cmd := range map[string]fsm.Command{
 		"a client":  &catalogcmd.CreateClient{ID: "c9", Name: "-1"},
 		"a group":   &accesscmd.CreateGroup{ID: "g9", Name: "*"},
@@ -41,19 +41,19 @@ func TestMistakableNamesAreRefused(t *testing.T) {
 		t.Errorf("an entry of an older log: %v", err)
 	}
 
-	l.do(
+	l.mustApply(
 		"user:op",
 		&catalogcmd.UpdateClient{ID: "c9", Address: ptr("10.1.1.9")},
 		&catalogcmd.UpdateClient{ID: "c9", Name: ptr("one")},
 	)
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // No new object gets a name that looks like that of another one. A change may keep such a name.
 func TestLookalikesAreRefused(t *testing.T) {
-	l := furnished(t)
-	l.do(
+	l := populatedEnv(t)
+	l.mustApply(
 		"user:op",
 		&catalogcmd.CreateClient{
 			ID:         "c8",

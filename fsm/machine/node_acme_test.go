@@ -15,23 +15,23 @@ import (
 const acmeDirectory = "https://ca.example/dir"
 
 // recordACME records a result of requesting a certificate for two domains.
-func (l *lab) recordACME(cmd certcmd.RecordACME) grid.ACME {
+func (l *testEnv) recordACME(cmd certcmd.RecordACME) grid.ACME {
 	l.t.Helper()
 	cmd.Directory = acmeDirectory
 	cmd.Domains = []string{"a.example.org", "b.example.org"}
-	l.do("system:acme", &cmd)
+	l.mustApply("system:acme", &cmd)
 	return l.view().ACME()
 }
 
 func TestExternalAuthority(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	is := l.view().ACME()
 	if is.Directory != "" || is.DueAt() != 0 {
 		t.Fatalf("before all: %+v", is)
 	}
 
 	is = l.recordACME(certcmd.RecordACME{Begun: true})
-	if is.DueAt() != l.now.Add(certcmd.AcmeMinPause) || is.Failures != 0 {
+	if is.DueAt() != l.now.Add(certcmd.ACMEMinDelay) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}
 	is = l.recordACME(certcmd.RecordACME{Account: []byte("sealed"), Tokens: map[string]string{"a.example.org": "t"}})
@@ -43,7 +43,7 @@ func TestExternalAuthority(t *testing.T) {
 	if is.Failures != 1 ||
 		len(is.Error) > run.MaxMessage ||
 		len(is.Tokens) > 0 ||
-		is.DueAt() != l.now.Add(certcmd.AcmeMinPause) {
+		is.DueAt() != l.now.Add(certcmd.ACMEMinDelay) {
 		t.Errorf("after a failure: %+v", is)
 	}
 
@@ -67,13 +67,13 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("a failure takes the certificate: %+v", is)
 	}
 
-	l.do("system:acme", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
+	l.mustApply("system:acme", &certcmd.RecordACME{Directory: acmeDirectory, Domains: []string{"c.example.org"}})
 	is = l.view().ACME()
 	if is.Certificate != nil || is.Failures != 0 || string(is.Account) != "sealed" {
 		t.Errorf("other domains: %+v", is)
 	}
 
-	l.do("system:acme", &certcmd.RecordACME{Directory: "https://other.example/dir", Domains: []string{"c.example.org"}})
+	l.mustApply("system:acme", &certcmd.RecordACME{Directory: "https://other.example/dir", Domains: []string{"c.example.org"}})
 	if is = l.view().ACME(); is.Account != nil {
 		t.Errorf("another authority: %+v", is)
 	}
@@ -102,8 +102,8 @@ func TestExternalAuthority(t *testing.T) {
 
 	var last time.Duration
 	for failures := range 40 {
-		pause := certcmd.AcmePause(failures + 1)
-		if pause < last || pause < certcmd.AcmeMinPause || pause > certcmd.AcmeMaxPause {
+		pause := certcmd.ACMERetryDelay(failures + 1)
+		if pause < last || pause < certcmd.ACMEMinDelay || pause > certcmd.ACMEMaxDelay {
 			t.Errorf("after %d failures: %s", failures+1, pause)
 		}
 		last = pause

@@ -16,23 +16,23 @@ import (
 )
 
 // managerPair returns the command that gives manager m1 a certificate for thirty days.
-func (l *lab) managerPair(id string) *certcmd.InstallKeyPair {
+func (l *testEnv) managerPair(id string) *certcmd.InstallKeyPair {
 	cmd := l.pairFor(id)
 	cmd.Certificate.Node = "m1"
 	return cmd
 }
 
 // installOnManager makes m1 carry out the order.
-func (l *lab) installOnManager(id string, out fsm.Outcome) {
+func (l *testEnv) installOnManager(id string, out fsm.Outcome) {
 	l.t.Helper()
 	l.finishPair("m1", id, out)
 }
 
 func TestManagerGetsCertificate(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	before := l.node("m1")
-	l.do("user:adm", l.managerPair("p1"))
-	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", l.managerPair("p1"))
+	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "m1"})
 	orders := dispatch.Orders(l.view(), "m1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
@@ -44,7 +44,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Fatalf("orders: %+v", orders)
 	}
 
-	l.do("node:m1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	n, c := l.node("m1"), l.certificate("p1")
 	if n.Pair != (grid.PairState{Certificate: "p1"}) ||
 		n.Certificate != before.Certificate ||
@@ -56,7 +56,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Errorf("its certificates: %+v", c)
 	}
 
-	l.do("user:adm", l.managerPair("p2"))
+	l.mustApply("user:adm", l.managerPair("p2"))
 	if _, err := l.try("user:adm", l.managerPair("p3")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
@@ -70,7 +70,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Errorf("after a failure: %+v", n.Pair)
 	}
 
-	l.do("user:adm", l.managerPair("p3"))
+	l.mustApply("user:adm", l.managerPair("p3"))
 	l.installOnManager("p3", fsm.Outcome{Status: fsm.Succeeded})
 	if l.certificate("p1") != nil || l.certificate("p2") != nil || l.certificate("cert-m1") == nil {
 		t.Error("the next certificate must replace the others, but not the manager's member certificate")
@@ -79,7 +79,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 	// The manager renews its member certificate long after the HTTPS certificate has
 	// expired.
 	l.now = l.now.Add(40 * setting.Day)
-	l.do("node:m1", &certcmd.IssueCertificate{
+	l.mustApply("node:m1", &certcmd.IssueCertificate{
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "next-m1"}, Node: "m1", NotAfter: l.now.Add(setting.Day)},
 	})
 
@@ -87,11 +87,11 @@ func TestManagerGetsCertificate(t *testing.T) {
 		t.Error("the HTTPS certificate must be kept, and the old member certificate must not")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestCertificateTargets(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	l.addAgent()
 
 	for id, want := range map[string]string{
@@ -119,7 +119,7 @@ func TestCertificateTargets(t *testing.T) {
 		got := 0
 		for h := range l.view().CertificateTargets(wave) {
 			if got++; h.InstallerRole() != wave {
-				t.Errorf("%s in the wave of %s", h.Called(), wave)
+				t.Errorf("%s in the wave of %s", h.Description(), wave)
 			}
 		}
 
@@ -131,13 +131,13 @@ func TestCertificateTargets(t *testing.T) {
 	l.join("m2", grid.RoleManager)
 	cmd := l.managerPair("gone")
 	cmd.Certificate.Node = "m2"
-	l.do("user:adm", cmd)
-	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
-	l.do("user:adm", &gridcmd.RemoveNode{ID: "m2", Force: true})
+	l.mustApply("user:adm", cmd)
+	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-gone", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "m2", Force: true})
 
 	if l.certificate("gone") != nil {
 		t.Error("the key of a removed manager is still stored")
 	}
 
-	l.do("node:m1", &jobcmd.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "job-gone", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }

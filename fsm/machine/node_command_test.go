@@ -13,7 +13,7 @@ import (
 )
 
 func TestNodeCommands(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	joining := func(change func(*gridcmd.JoinNode)) *gridcmd.JoinNode {
 		c := l.joining("n9", "jt", "jt-hash", grid.RoleBackupManager)
 		if change != nil {
@@ -204,8 +204,8 @@ func TestNodeCommands(t *testing.T) {
 
 // A storage with data can only be removed by force, and keeps its role.
 func TestStorageWithData(t *testing.T) {
-	l := furnished(t)
-	l.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	l := populatedEnv(t)
+	l.mustApply("node:s1", &gridcmd.LeaveNode{ID: "s1"})
 
 	for _, cmd := range []fsm.Command{&gridcmd.RemoveNode{ID: "s1"}} {
 		if _, err := l.try("user:root", cmd); fsm.CodeOf(err) != fsm.Conflict {
@@ -213,22 +213,22 @@ func TestStorageWithData(t *testing.T) {
 		}
 	}
 
-	l.do("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b1"}, Storages: []string{"s2"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b1"}, Storages: []string{"s2"}})
 	_, err := l.try("user:root", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage with data lost its role: %v", err)
 	}
 
-	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
-	sound(l)
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	checkInvariants(l)
 }
 
 // All certificates of a removed node are revoked and no longer accepted.
 func TestRemovedNodeIsNotAdmitted(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	for i := range 40 { // enough to change the index while it is being walked
 		id := fmt.Sprint("c", i)
-		l.do("node:b1", &certcmd.IssueCertificate{
+		l.mustApply("node:b1", &certcmd.IssueCertificate{
 			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: startTime.Add(time.Hour)},
 		})
 	}
@@ -237,7 +237,7 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		t.Error(err)
 	}
 
-	l.do("user:root", &gridcmd.RemoveNode{ID: "b1", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "b1", Force: true})
 	n := 0
 	for c := range l.view().Certificates.By("node", "b1") {
 		n++
@@ -253,13 +253,13 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		t.Error(err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A token admits as many keys as it allows. A repeated request with the same key does not
 // count.
 func TestJoinTwice(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	first, err := l.try("system:join", l.joining("n8", "jt", "jt-hash", grid.RoleBackupManager))
 	if err != nil {
 		t.Fatal(err)
@@ -277,16 +277,16 @@ func TestJoinTwice(t *testing.T) {
 		t.Errorf("a token used up: %v", err)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Expired certificates are dropped. Revoked ones are kept until they can no longer be used
 // for a renewal, and the current certificate of a node is always kept.
 func TestOldCertificatesAreDropped(t *testing.T) {
-	l := furnished(t)
-	l.do("user:adm", &certcmd.RevokeCertificate{ID: "cert-b2"})
+	l := populatedEnv(t)
+	l.mustApply("user:adm", &certcmd.RevokeCertificate{ID: "cert-b2"})
 	issue := func(id string) {
-		l.do("node:b1", &certcmd.IssueCertificate{
+		l.mustApply("node:b1", &certcmd.IssueCertificate{
 			Certificate: grid.Certificate{Meta: fsm.Meta{ID: id}, Node: "b1", NotAfter: l.now.Add(time.Hour)},
 		})
 	}
@@ -304,7 +304,7 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 		t.Error("wrong certificates are stored after a day")
 	}
 
-	l.do("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
+	l.mustApply("user:root", &gridcmd.RemoveNode{ID: "s1", Force: true})
 	l.now = l.now.Add(15 * 24 * time.Hour)
 	issue("c3")
 
@@ -312,5 +312,5 @@ func TestOldCertificatesAreDropped(t *testing.T) {
 		t.Error("wrong certificates are stored after two weeks")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

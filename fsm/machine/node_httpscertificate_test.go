@@ -20,16 +20,16 @@ import (
 )
 
 // addAgent adds an agent on the server's host, h1.
-func (l *lab) addAgent() {
+func (l *testEnv) addAgent() {
 	l.t.Helper()
 	l.join("h1", grid.RoleSesam)
-	l.do("user:root", &sesamcmd.UpdateServer{ID: "v1", Via: ptr("name-h1")})
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: l.server().Carrier, To: "h1"})
-	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2"})
+	l.mustApply("user:root", &sesamcmd.UpdateServer{ID: "v1", Via: ptr("name-h1")})
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: l.server().Carrier, To: "h1"})
+	l.mustApply("node:h1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2"})
 }
 
 // pairFor returns the command that gives the server a certificate for thirty days.
-func (l *lab) pairFor(id string) *certcmd.InstallKeyPair {
+func (l *testEnv) pairFor(id string) *certcmd.InstallKeyPair {
 	return &certcmd.InstallKeyPair{
 		Job: "job-" + id,
 		Certificate: grid.Certificate{
@@ -45,23 +45,23 @@ func (l *lab) pairFor(id string) *certcmd.InstallKeyPair {
 }
 
 // install makes h1 carry out the order.
-func (l *lab) install(id string, out fsm.Outcome) {
+func (l *testEnv) install(id string, out fsm.Outcome) {
 	l.t.Helper()
 	l.finishPair("h1", id, out)
 }
 
-func (l *lab) finishPair(node, id string, out fsm.Outcome) {
+func (l *testEnv) finishPair(node, id string, out fsm.Outcome) {
 	l.t.Helper()
-	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
-	l.do("node:"+node, &jobcmd.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
+	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-" + id, From: fsm.Queued, Node: node})
+	l.mustApply("node:"+node, &jobcmd.FinishJob{ID: "job-" + id, Attempt: 1, Outcome: out})
 }
 
 func TestServerGetsCertificate(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	l.addAgent()
 	first := l.pairFor("p1")
-	l.do("user:adm", first)
-	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
+	l.mustApply("user:adm", first)
+	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p1", From: fsm.Queued, Node: "h1"})
 	orders := dispatch.Orders(l.view(), "h1").Items
 
 	at := slices.IndexFunc(orders, func(o fsm.Order) bool { return o.Kind == fsm.CertifyOrder })
@@ -81,7 +81,7 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("the installation was cancelled: %v", err)
 	}
 
-	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:h1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	s := l.server()
 	n := l.node("v1")
 	c := l.certificate("p1")
@@ -97,7 +97,7 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("the certificate: %+v", c)
 	}
 
-	l.do("user:adm", l.pairFor("p2"))
+	l.mustApply("user:adm", l.pairFor("p2"))
 	l.install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	s, c = l.server(), l.certificate("p2")
 	if s.Fingerprint != first.Certificate.Fingerprint ||
@@ -112,7 +112,7 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("one that was not installed: %+v", c)
 	}
 
-	l.do("user:adm", l.pairFor("p3"))
+	l.mustApply("user:adm", l.pairFor("p3"))
 	if l.certificate("p2") != nil || l.certificate("p1") == nil {
 		t.Error("the next certificate must replace the failed one, but not the one in use")
 	}
@@ -123,29 +123,29 @@ func TestServerGetsCertificate(t *testing.T) {
 		t.Errorf("after the next one: %+v", s)
 	}
 
-	sound(l)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
+	checkInvariants(l)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
 	if l.server().Pair != (grid.PairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
 		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
 	}
 
-	l.do("user:adm", l.pairFor("p4"))
-	l.do("plan:certify", &jobcmd.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
-	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+	l.mustApply("user:adm", l.pairFor("p4"))
+	l.mustApply("plan:certify", &jobcmd.AssignJob{ID: "job-p4", From: fsm.Queued, Node: "h1"})
+	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
 
 	if l.certificate("p4") != nil {
 		t.Error("the certificate of a removed server is still stored")
 	}
 
-	l.do("node:h1", &jobcmd.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+	l.mustApply("node:h1", &jobcmd.FinishJob{ID: "job-p4", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 }
 
-func (l *lab) node(id string) *grid.Node {
+func (l *testEnv) node(id string) *grid.Node {
 	n, _ := l.view().Nodes.Get(id)
 	return n
 }
 
-func (l *lab) certificate(id string) *grid.Certificate {
+func (l *testEnv) certificate(id string) *grid.Certificate {
 	c, ok := l.view().Certificates.Get(id)
 	if !ok {
 		return nil
@@ -154,14 +154,14 @@ func (l *lab) certificate(id string) *grid.Certificate {
 }
 
 func TestBadPairs(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	_, err := l.try("user:adm", l.pairFor("p1"))
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "via") {
 		t.Errorf("no agent on the host: %v", err)
 	}
 
 	l.addAgent()
-	l.do("node:h1", &sesamcmd.ObserveServer{
+	l.mustApply("node:h1", &sesamcmd.ObserveServer{
 		ID:    "v1",
 		Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"},
 	})
@@ -171,7 +171,7 @@ func TestBadPairs(t *testing.T) {
 		t.Errorf("an agent that does not know the server's directory: %v", err)
 	}
 
-	l.do("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:h1", &sesamcmd.ObserveServer{ID: "v1"})
 	for name, bad := range map[string]func(c *certcmd.InstallKeyPair){
 		"no server":       func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "b1" },
 		"nobody":          func(c *certcmd.InstallKeyPair) { c.Certificate.Node = "nobody" },
@@ -194,7 +194,7 @@ func TestBadPairs(t *testing.T) {
 		t.Errorf("by an operator: %v", err)
 	}
 
-	l.do("user:adm", l.pairFor("p1"))
+	l.mustApply("user:adm", l.pairFor("p1"))
 	if _, err := l.try("user:adm", l.pairFor("p2")); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("two at once: %v", err)
 	}
@@ -230,7 +230,7 @@ func TestRenewalTimes(t *testing.T) {
 
 	var last time.Duration
 	for failures := range 40 {
-		pause := grid.PairRetryDelay(failures + 1)
+		pause := grid.InstallRetryDelay(failures + 1)
 		if pause < last || pause < time.Hour || pause > setting.Day {
 			t.Errorf("after %d failures: %s", failures+1, pause)
 		}

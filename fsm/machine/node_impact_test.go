@@ -15,28 +15,28 @@ import (
 // A server must not refer to a removed node as its only connection, because it would stay
 // offline for good.
 func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	l.addAgent()
-	l.do("node:h1", &gridcmd.LeaveNode{ID: "h1"})
+	l.mustApply("node:h1", &gridcmd.LeaveNode{ID: "h1"})
 	_, err := l.try("user:adm", &gridcmd.RemoveNode{ID: "h1"})
 	if fsm.CodeOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "sesam-1") || l.server().Via != "h1" {
 		t.Errorf("%v; the server is reached through %q", err, l.server().Via)
 	}
 
-	l.do("user:adm", &gridcmd.RemoveNode{ID: "h1", Force: true})
+	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "h1", Force: true})
 	if via := l.server().Via; via != "" {
 		t.Errorf("the server is still reached through the removed node %s", via)
 	}
 
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: "h1", To: "m1"})
-	sound(l)
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: "h1", To: "m1"})
+	checkInvariants(l)
 }
 
 // When a node cannot be removed, the error names the data that would be lost, and the
 // client that it belongs to.
 func TestOnlyCopiesAreNamed(t *testing.T) {
-	l := furnished(t)
-	l.do("node:s1", &gridcmd.LeaveNode{ID: "s1"})
+	l := populatedEnv(t)
+	l.mustApply("node:s1", &gridcmd.LeaveNode{ID: "s1"})
 	_, err := l.try("user:op", &gridcmd.RemoveNode{ID: "s1"})
 	if fsm.CodeOf(err) != fsm.Conflict ||
 		!strings.Contains(err.Error(), "the only complete copy of repository web (of client web)") {
@@ -44,7 +44,7 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 	}
 
 	a, _ := l.view().Assignments.Get("c1")
-	l.do("plan:assign", &catalogcmd.PutAssignment{
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: a.Managers,
@@ -55,7 +55,7 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 		t.Errorf("before the copy is complete: %v", err)
 	}
 
-	l.do("user:op", &jobcmd.CreateJob{
+	l.mustApply("user:op", &jobcmd.CreateJob{
 		ID:         "copy",
 		Kind:       catalog.CopyJob,
 		Repository: "web",
@@ -63,20 +63,20 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 		Storage:    "s1",
 	})
 
-	l.do("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s2"})
-	l.do("node:s2", &jobcmd.FinishJob{
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "copy", From: fsm.Queued, Node: "s2"})
+	l.mustApply("node:s2", &jobcmd.FinishJob{
 		ID:      "copy",
 		Attempt: 1,
 		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}},
 	})
 
-	l.do("user:op", &gridcmd.RemoveNode{ID: "s1"})
+	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "s1"})
 }
 
 // Backups can only be written to the primary storage of their repository.
 func TestBackupsNeedThePrimaryStorage(t *testing.T) {
-	l := furnished(t)
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
+	l := populatedEnv(t)
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "next", Task: "t1"})
 	_, err := l.try("plan:place", &catalogcmd.AssignBackup{
 		ID:       "next",
 		From:     fsm.Queued,

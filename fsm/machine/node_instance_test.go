@@ -12,7 +12,7 @@ import (
 
 // claims simulates the processes of one node.
 type claims struct {
-	*lab
+	*testEnv
 	t *testing.T
 }
 
@@ -24,7 +24,7 @@ func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 	l.now = l.now.Add(time.Second)
 	n, _ := l.view().Nodes.Get("b1")
 	if gridcmd.Claim(n, &c, l.now) {
-		l.do("node:b1", &c)
+		l.mustApply("node:b1", &c)
 		n, _ = l.view().Nodes.Get("b1")
 	}
 
@@ -50,7 +50,7 @@ func (l claims) alone(c fsm.ClaimNode, d time.Duration) (code fsm.Code) {
 }
 
 func (l claims) mark(from, to grid.NodeStatus) {
-	l.do("plan:members", &gridcmd.MarkNode{
+	l.mustApply("plan:members", &gridcmd.MarkNode{
 		ID:       "b1",
 		From:     from,
 		To:       to,
@@ -64,7 +64,7 @@ func (l claims) beside() []instance.Copy {
 }
 
 func newClaims(t *testing.T) claims {
-	l := furnished(t)
+	l := populatedEnv(t)
 	l.upgrade()
 	return claims{l, t}
 }
@@ -214,9 +214,9 @@ func TestClaimHeader(t *testing.T) {
 }
 
 // claimTwice lets two processes claim the node b1, the second one with a copied directory.
-func (l *lab) claimTwice() {
+func (l *testEnv) claimTwice() {
 	l.t.Helper()
-	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
+	l.mustApply("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
 		&fsm.ClaimNode{
 			ID:       "b1",
 			Instance: "i2",
@@ -225,5 +225,5 @@ func (l *lab) claimTwice() {
 		})
 
 	l.now = l.now.Add(time.Second)
-	l.do("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1"})
+	l.mustApply("node:b1", &fsm.ClaimNode{ID: "b1", Instance: "i1"})
 }

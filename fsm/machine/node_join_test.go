@@ -14,7 +14,7 @@ import (
 // A node whose certificate has expired can join again with a new token. It shows its old
 // key and keeps its settings. With another key, it would be another node.
 func TestNodeJoinsAgain(t *testing.T) {
-	l := newLab(t)
+	l := newTestEnv(t)
 	join := func(token, key, certificate string, roles ...string) error {
 		_, err := l.try("system:join", &gridcmd.JoinNode{
 			Token:  token,
@@ -34,7 +34,7 @@ func TestNodeJoinsAgain(t *testing.T) {
 	}
 
 	for _, id := range []string{"t1", "t2"} {
-		l.do("system:test", &tokencmd.CreateToken{
+		l.mustApply("system:test", &tokencmd.CreateToken{
 			ID:    id,
 			Kind:  access.JoinToken,
 			Hash:  []byte(id),

@@ -13,7 +13,7 @@ import (
 
 // A new manager can take over the name of one that is offline, but not of any other node.
 func TestManagerNameIsTakenOver(t *testing.T) {
-	l := newLab(t)
+	l := newTestEnv(t)
 	join := func(id, name, role, replaces string) error {
 		_, err := l.try("system:join", &gridcmd.JoinNode{
 			Token:    "t",
@@ -36,7 +36,7 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		return err
 	}
 
-	l.do("system:test", &tokencmd.CreateToken{
+	l.mustApply("system:test", &tokencmd.CreateToken{
 		ID:    "t",
 		Kind:  access.JoinToken,
 		Hash:  []byte("t"),
@@ -49,14 +49,14 @@ func TestManagerNameIsTakenOver(t *testing.T) {
 		if err := join(id, "manager-"+id, grid.RoleManager, ""); err != nil {
 			t.Fatal(err)
 		}
-		l.do("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online})
+		l.mustApply("plan:members", &gridcmd.MarkNode{ID: id, From: grid.Joining, To: grid.Online})
 	}
 
 	if err := join("m4", "manager-m3", grid.RoleManager, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("one that is online was replaced: %v", err)
 	}
 
-	l.do("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
+	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "m3", From: grid.Online, To: grid.Offline})
 	if err := join("s1", "manager-m3", grid.RoleStorage, "m3"); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage took the name of a manager: %v", err)
 	}

@@ -45,7 +45,7 @@ func TestReportsToOlderManagers(t *testing.T) {
 // Reported recognises repeated reports of a node, and no others.
 func TestReportedOnce(t *testing.T) {
 	for _, end := range []fsm.Status{fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled} {
-		l := copyLab(t)
+		l := copyEnv(t)
 		start := &catalogcmd.StartBackup{ID: "run", Attempt: 1}
 		finish := &catalogcmd.FinishBackup{ID: "run", Attempt: 1, Outcome: fsm.Outcome{Status: end}}
 		tell := func(by string, cmd fsm.Command, before, after bool) {
@@ -54,15 +54,15 @@ func TestReportedOnce(t *testing.T) {
 				t.Errorf("%s: %T by %s is known: %v", end, cmd, by, got)
 			}
 			if by == "b1" {
-				l.do("node:b1", cmd)
+				l.mustApply("node:b1", cmd)
 			}
 			if got := IsReported(l.view(), by, cmd); got != after {
 				t.Errorf("%s: then %T by %s is known: %v", end, cmd, by, got)
 			}
 		}
 
-		l.do("user:bu", &catalogcmd.CreateBackup{ID: "run", Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
-		l.do("plan:place", &catalogcmd.AssignBackup{
+		l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "run", Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       "run",
 			From:     fsm.Queued,
 			Node:     "b1",

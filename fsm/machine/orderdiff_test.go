@@ -16,11 +16,11 @@ import (
 
 // Changed names all nodes whose orders have changed. It leaves out most of the others.
 func TestOrdersChanged(t *testing.T) {
-	l := machine.FurnishedLab(t)
+	l := machine.PopulatedEnv(t)
 	old, same := l.View(), 0
 	step := func(by string, cmd fsm.Command) {
 		t.Helper()
-		l.Do(by, cmd)
+		l.MustApply(by, cmd)
 		now := l.View()
 		changed, all := orderdiff.Changed(old, now)
 		for n := range now.Nodes.All() {

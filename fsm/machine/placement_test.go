@@ -13,7 +13,7 @@ import (
 )
 
 func TestImpact(t *testing.T) {
-	l := machine.FurnishedLab(t)
+	l := machine.PopulatedEnv(t)
 	impact := func(id string) placement.Impact {
 		n, _ := l.View().Nodes.Get(id)
 		return placement.ImpactOf(l.View(), n)
@@ -36,7 +36,7 @@ func TestImpact(t *testing.T) {
 		t.Errorf("of the only one that may: %+v", i)
 	}
 
-	l.Do(
+	l.MustApply(
 		"user:op",
 		&catalogcmd.UpdateClient{
 			ID:        "c1",
@@ -51,7 +51,7 @@ func TestImpact(t *testing.T) {
 }
 
 func TestImpactOnServers(t *testing.T) {
-	l := machine.ServerLab(t)
+	l := machine.ServerEnv(t)
 	l.AddAgent()
 	if i := placement.ImpactOf(l.View(), l.Node("h1")); !slices.Equal(i.Servers, []string{"v1"}) {
 		t.Errorf("%+v", i)
@@ -62,7 +62,7 @@ func TestImpactOnServers(t *testing.T) {
 }
 
 func TestImpactOfOwnAgent(t *testing.T) {
-	l := machine.FurnishedLab(t)
+	l := machine.PopulatedEnv(t)
 	l.Upgrade()
 	l.Enrol("db-1", "c2")
 	node, _ := l.View().Nodes.Get("db-1")
@@ -72,7 +72,7 @@ func TestImpactOfOwnAgent(t *testing.T) {
 }
 
 func TestResponsibleServers(t *testing.T) {
-	l := machine.TwoServerLab(t)
+	l := machine.TwoServerEnv(t)
 	responsible := func(client string) (ids []string) {
 		for _, s := range placement.Responsible(l.View(), client) {
 			ids = append(ids, s.ID)
@@ -92,7 +92,7 @@ func TestResponsibleServers(t *testing.T) {
 	expect("nobody knows it", "nope")
 	expect("one knows it", "web", "v1")
 
-	l.Do(
+	l.MustApply(
 		"node:m1",
 		&sesamcmd.ObserveObjects{
 			Server:  "v2",
@@ -107,14 +107,14 @@ func TestResponsibleServers(t *testing.T) {
 	expect("by id", "c2", "v2")
 
 	before, _ := l.View().Assignments.Get("c1")
-	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
+	l.MustApply("user:adm", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
 	expect("assigned", client.Name, "v1")
 	a, _ := l.View().Assignments.Get("c1")
 	if !slices.Equal(a.Managers, before.Managers) || l.View().Assignments.Count("node", "v1") != 1 {
 		t.Errorf("%+v", a)
 	}
 
-	l.Do("plan:assign", &catalogcmd.PutAssignment{
+	l.MustApply("plan:assign", &catalogcmd.PutAssignment{
 		Client:   "c1",
 		From:     a.Index,
 		Managers: []string{"b2"},
@@ -122,12 +122,12 @@ func TestResponsibleServers(t *testing.T) {
 	})
 
 	expect("after the plan has chosen anew", client.Name, "v1")
-	l.Do("user:adm", &sesamcmd.UpdateServer{ID: "v1", PassThrough: new(false)})
+	l.MustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", PassThrough: new(false)})
 	expect("the one that it is assigned to lets nobody through", client.Name)
-	l.Do("user:adm", &catalogcmd.AssignServer{Client: "c1"})
+	l.MustApply("user:adm", &catalogcmd.AssignServer{Client: "c1"})
 	expect("no longer assigned", client.Name, "v2") // it knows that client, too
 
-	l.Do(
+	l.MustApply(
 		"user:adm",
 		&catalogcmd.AssignServer{Client: "c1", Server: "v1"},
 		&catalogcmd.AssignServer{Client: "c2", Server: "v1"},

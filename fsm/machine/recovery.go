@@ -39,7 +39,7 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	tx := f.Begin(0, 0, max(now.At, r.At), "system:recover")
 	epoch := max(tx.Epoch()+1, uint64(tx.At.Time().Unix()))
 	tx.Index = max(now.Index+indexesPerEpoch, epoch*indexesPerEpoch)
-	if err := recoverFrom(tx, r, epoch); err != nil {
+	if err := applyRecovery(tx, r, epoch); err != nil {
 		return nil, err
 	}
 
@@ -47,7 +47,7 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 	return f.Now(), nil
 }
 
-func recoverFrom(tx *fsm.Tx, r Recovery, epoch uint64) error {
+func applyRecovery(tx *fsm.Tx, r Recovery, epoch uint64) error {
 	self, ok := tx.Nodes.Get(r.Manager)
 	if !ok || !self.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.NotFound, "the state has no manager %s", r.Manager)

@@ -18,7 +18,7 @@ func NewReport(ctx context.Context, by string, cmd fsm.Command, active func() (i
 		return fsm.Entry{}, err
 	}
 
-	since := kindNamed[e.Kind].Since
+	since := kindsByName[e.Kind].Since
 	needed := max(since, versionedFields.Newest(cmd))
 	if needed <= fsm.FirstVersion {
 		return e, nil

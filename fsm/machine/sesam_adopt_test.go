@@ -13,9 +13,9 @@ import (
 )
 
 func TestTakeOverAndAdopt(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed, adopt := sesamstate.Managed, sesamstate.Adopt
-	l.do("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{
 		ID:       "v1",
 		Mode:     &managed,
 		Policy:   &adopt,
@@ -48,8 +48,8 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -59,7 +59,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 		Gone: []string{"night"},
 	})
 
-	l.do("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	local, _ := l.view().Users.Find("local")
 	fresh, ok := l.view().Users.Find("fresh")
 	night, _ := l.view().Users.Find("night")
@@ -69,16 +69,16 @@ func TestTakeOverAndAdopt(t *testing.T) {
 }
 
 // observe makes the server v1 show more objects of a kind.
-func (l *lab) observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
+func (l *testEnv) observe(kind fsm.RemoteKind, objects ...fsm.Observed) {
 	l.t.Helper()
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects})
 }
 
 // A user who was removed while a server was standalone is removed there, too, and does not
 // come back when its users are taken over.
 func TestRemovedUsersAreNotTakenOver(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
 		ID:       "u-gone",
 		Name:     "gone",
 		Groups:   []string{access.Operators},
@@ -86,13 +86,13 @@ func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 	})
 
 	l.sync("s1")
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)},
 		&accesscmd.RemoveUser{ID: "u-gone"},
 	)
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	_, back := l.view().Users.Named("gone")
 	if back || !slices.Contains(l.steps(), "remove user gone") {
 		t.Errorf("the removed user is back: %v; steps: %v", back, l.steps())
@@ -102,15 +102,15 @@ func TestRemovedUsersAreNotTakenOver(t *testing.T) {
 // Users can also be taken over later. Those that the cluster has disabled in the meantime
 // are enabled again.
 func TestLateTakeOver(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
 
 	if m, _ := l.view().RemoteObject("v1", fsm.ServerUser, "local"); m.Facts.Enabled {
 		t.Fatal("what only the server has was not disabled")
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", TakeOver: true})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", TakeOver: true})
 	u, ok := l.view().Users.Named("local")
 	if !ok || !u.Enabled || len(u.Groups) != 2 {
 		t.Errorf("taken over: %+v", u)
@@ -126,9 +126,9 @@ func TestLateTakeOver(t *testing.T) {
 // next one, which is requested at once. Users who would manage other users are left to a
 // person.
 func TestTakeOverOfNewObjects(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	said := l.server().Said
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	s := l.server()
 	if s.Said == said || !s.Sync.Taking {
 		t.Errorf("no new look at it is wanted: %+v", s)
@@ -137,7 +137,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "late", Facts: fsm.Facts{Enabled: true, Groups: []string{"Night"}}},
 		fsm.Observed{Name: "boss", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Night", Facts: fsm.Facts{Enabled: true}})
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
 	late, ok := l.view().Users.Named("late")
 
 	_, boss := l.view().Users.Named("boss")
@@ -146,7 +146,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	}
 
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "later", Facts: fsm.Facts{Enabled: true}})
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1"})
 	if _, ok := l.view().Users.Named("later"); ok {
 		t.Error("new objects are still taken over")
 	}
@@ -154,10 +154,10 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 
 // A server's group with the same name as one of the cluster's is a different group.
 func TestGroupNamesGiveNoRights(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	l.observe(fsm.ServerGroup, fsm.Observed{Name: "Operators", Facts: fsm.Facts{Enabled: true}})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "lee", Facts: fsm.Facts{Enabled: true, Groups: []string{"Operators"}}})
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 
 	lee, ok := l.view().Users.Named("lee")
 	if !ok || len(lee.Groups) > 0 {
@@ -178,8 +178,8 @@ func TestGroupNamesGiveNoRights(t *testing.T) {
 }
 
 func TestDriftNeedsTheRightToChangeUsers(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:root", &accesscmd.CreateUser{
+	l := serverEnv(t)
+	l.mustApply("user:root", &accesscmd.CreateUser{
 		ID:       "u-olga",
 		Name:     "olga",
 		Groups:   []string{access.Operators},

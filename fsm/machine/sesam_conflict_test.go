@@ -13,10 +13,10 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// conflictLab returns a lab with a second server, whose users op and local have other data.
-func conflictLab(t *testing.T) *lab {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.AddServer{
+// conflictEnv returns a test environment with a second server, whose users op and local have other data.
+func conflictEnv(t *testing.T) *testEnv {
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -25,8 +25,8 @@ func conflictLab(t *testing.T) *lab {
 		Fingerprint: finger,
 	})
 
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v2", Release: "5.1"},
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v2", Release: "5.1"},
 		&sesamcmd.ObserveObjects{
 			Server: "v2",
 			Kind:   fsm.ServerUser,
@@ -48,7 +48,7 @@ func conflictLab(t *testing.T) *lab {
 }
 
 // conflicts describes the conflicts, one in each text.
-func (l *lab) conflicts() []string {
+func (l *testEnv) conflicts() []string {
 	var all []string
 	for _, c := range sesamsync.SyncConflicts(l.view().Tables) {
 		var sides []string
@@ -62,7 +62,7 @@ func (l *lab) conflicts() []string {
 }
 
 func TestConflictsBetweenOrigins(t *testing.T) {
-	l := conflictLab(t)
+	l := conflictEnv(t)
 	want := []string{"user local comment+groups v1/v2", "user op enabled cluster/v1"}
 	if got := l.conflicts(); !slices.Equal(got, want) {
 		t.Fatalf("%q", got)
@@ -130,7 +130,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		}
 	}
 
-	l.do("user:adm", &sesamcmd.ResolveConflict{
+	l.mustApply("user:adm", &sesamcmd.ResolveConflict{
 		Kind:  fsm.ServerUser,
 		Name:  "local",
 		Take:  "sesam-2",
@@ -151,7 +151,7 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		t.Errorf("resolved conflicts are back: %q", got)
 	}
 
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "op", Facts: fsm.Facts{Enabled: true, Comment: "other"}}},
@@ -161,14 +161,14 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 		t.Errorf("after a change on the server: %q", got)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // Resolving a conflict gives nobody more rights than the author has, and the last superuser
 // stays one.
 func TestConflictsRespectRanks(t *testing.T) {
-	l := conflictLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l := conflictEnv(t)
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v2",
 		Kind:   fsm.ServerUser,
 		Objects: []fsm.Observed{
@@ -184,14 +184,14 @@ func TestConflictsRespectRanks(t *testing.T) {
 		}
 	}
 
-	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
-	l.do(
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
+	l.mustApply(
 		"user:root",
 		&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
 		&accesscmd.UpdateUser{ID: "u-root", Enabled: ptr(false)},
 	)
 
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v2",
 		Kind:    fsm.ServerUser,
 		Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}},
@@ -205,8 +205,8 @@ func TestConflictsRespectRanks(t *testing.T) {
 
 // The differences of a server with the policy report are resolved object by object.
 func TestDriftIsResolvedByObject(t *testing.T) {
-	l := serverLab(t)
-	l.do(
+	l := serverEnv(t)
+	l.mustApply(
 		"user:root",
 		&accesscmd.UpdateGroup{ID: "operators", External: &[]string{"ops"}},
 		&accesscmd.PutACL{Noun: "clients", Object: "web", Groups: []string{access.Operators}},
@@ -219,20 +219,20 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		},
 	)
 
-	l.do("user:root", &sesamcmd.UpdateServer{
+	l.mustApply("user:root", &sesamcmd.UpdateServer{
 		ID:     "v1",
 		Mode:   ptr(sesamstate.Managed),
 		Policy: ptr(sesamstate.ReportOnly),
 	})
 
 	l.sync("s1")
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
 		o := &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
 		if gone != "" {
 			o.Gone = []string{gone}
 		}
-		l.do("node:m1", o)
+		l.mustApply("node:m1", o)
 	}
 
 	there(
@@ -259,7 +259,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	})
 
 	note := func() {
-		l.do("plan:sync", &sesamcmd.NoteDrift{
+		l.mustApply("plan:sync", &sesamcmd.NoteDrift{
 			ID:       "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Drift:    sesamsync.Differences(l.view(), l.server()),
@@ -283,7 +283,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	// repair this one
-	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Take: access.OriginCluster})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Take: access.OriginCluster})
 	if _, err := l.try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
@@ -298,10 +298,10 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		fsm.ServerACL:        "clients/web",
 		fsm.ServerCredential: "ldap",
 	} {
-		l.do("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Take: "sesam-1"})
+		l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Take: "sesam-1"})
 	}
 
-	l.do("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Take: "sesam-1"})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Take: "sesam-1"})
 	op, _ := l.view().Users.Find("op")
 	fresh, known := l.view().Users.Find("fresh")
 	acl, _ := l.view().ACLs.Get("clients/c1")
@@ -330,5 +330,5 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		t.Errorf("in the audit trail: %+v", e)
 	}
 
-	sound(l)
+	checkInvariants(l)
 }

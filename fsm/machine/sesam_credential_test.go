@@ -15,7 +15,7 @@ import (
 )
 
 func TestBadCredentials(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	good := sesamcmd.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
@@ -49,7 +49,7 @@ func TestBadCredentials(t *testing.T) {
 		t.Errorf("by an operator: %v", err)
 	}
 
-	l.do("user:adm", &good)
+	l.mustApply("user:adm", &good)
 	_, err := l.try("user:adm", &sesamcmd.CreateCredential{ID: "cr2", Name: "ldap", Directory: good.Directory})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the name is taken: %v", err)
@@ -67,14 +67,14 @@ func TestBadCredentials(t *testing.T) {
 // A user who chooses a directory also chooses the members of its groups, and therefore needs
 // the rights of those groups.
 func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.CreateCredential{
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
 	})
 
-	l.do("user:root", &accesscmd.UpdateGroup{ID: access.SuperusersID, External: &[]string{"domain admins"}})
+	l.mustApply("user:root", &accesscmd.UpdateGroup{ID: access.SuperusersID, External: &[]string{"domain admins"}})
 	for name, cmd := range map[string]fsm.Command{
 		"give superusers to a group of one's own": &accesscmd.UpdateGroup{
 			ID:       access.SuperusersID,
@@ -95,7 +95,7 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 }
 
 func TestBadExternalGroups(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	many := make([]string, access.MaxExternal+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
@@ -130,10 +130,10 @@ func TestBadExternalGroups(t *testing.T) {
 // The secret of a credential cannot be read back from a server, so each server gets each
 // version of it once.
 func TestSecretsAreSentOnce(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
-	l.do("user:adm", &sesamcmd.CreateCredential{
+	l.mustApply("user:adm", &sesamcmd.CreateCredential{
 		ID:        "cr1",
 		Name:      "ldap",
 		Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap"},
@@ -144,7 +144,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Fatalf("steps for a credential without servers: %v", got)
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
+	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{"v1"}})
 	steps := sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 ||
 		steps[0].Place() != "credential/cr1" ||
@@ -163,36 +163,36 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		t.Error("the secret stays in the order that has ended")
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
+	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("two")})
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a new secret: %v", got)
 	}
 
-	l.do("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &sesamcmd.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
-	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
-	l.do("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Sealed: []byte("three")}) // while it is on its way
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := l.steps(); !slices.Equal(got, []string{"change credential ldap secret"}) {
 		t.Fatalf("steps for a newer secret: %v", got)
 	}
 
 	l.sync("s4")
-	l.do("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerCredential, Gone: []string{"ldap"}})
 	steps = sesamsync.Differences(l.view(), l.server())
 	if len(steps) != 1 || steps[0].Do != fsm.CreateStep || string(steps[0].Sealed) != "three" {
 		t.Fatalf("made anew there, it needs the secret again: %+v", steps)
 	}
 
 	l.sync("s5")
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerCredential,
 		Objects: []fsm.Observed{
@@ -200,22 +200,22 @@ func TestSecretsAreSentOnce(t *testing.T) {
 		},
 	})
 
-	l.do("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{}})
+	l.mustApply("user:adm", &sesamcmd.UpdateCredential{ID: "cr1", Servers: &[]string{}})
 	if got := l.steps(); !slices.Equal(got, []string{"remove credential ldap"}) {
 		t.Errorf("steps for an unwanted credential beside one of the server's own: %v", got)
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
 	if len(l.server().Secrets) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 func TestExternalGroupsAreTakenOver(t *testing.T) {
-	l := serverLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l := serverEnv(t)
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -223,7 +223,7 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "off", Remote: "2", Facts: fsm.Facts{Groups: []string{"OPERATOR"}}}},
 	})
 
-	l.do("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{
 		ID:       "v1",
 		Mode:     ptr(sesamstate.Managed),
 		Policy:   ptr(sesamstate.Adopt),
@@ -236,8 +236,8 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,
 		Objects: []fsm.Observed{
@@ -245,14 +245,14 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 			{Name: "new", Remote: "3", Facts: fsm.Facts{Enabled: true, Groups: []string{"RESTORE"}}}},
 	})
 
-	l.do("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.AdoptDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	external = sesamsync.ExternalGroups(l.view().Tables)
 	if !slices.Equal(external["ops"], []string{"BACKUP"}) || !slices.Equal(external["new"], []string{"RESTORE"}) {
 		t.Errorf("adopted: %v", external)
 	}
 
-	other := serverLab(t)
-	other.do("node:m1", &sesamcmd.ObserveObjects{
+	other := serverEnv(t)
+	other.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerExternal,
 		Objects: []fsm.Observed{{Name: "root", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}},

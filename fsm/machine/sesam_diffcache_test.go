@@ -16,9 +16,9 @@ import (
 // older ones, whatever changes: what is wanted, what the server has, the server itself, or
 // the whole state.
 func TestDifferencesAreCached(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed := sesamstate.Managed
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	changes := []struct {
 		by     string
 		cmd    fsm.Command
@@ -48,7 +48,7 @@ func TestDifferencesAreCached(t *testing.T) {
 	for _, c := range changes {
 		before := l.view()
 		was := sesamsync.Differences(before, l.server())
-		l.do(c.by, c.cmd)
+		l.mustApply(c.by, c.cmd)
 		is := sesamsync.Differences(l.view(), l.server())
 		if (first(was) == first(is)) == c.worked {
 			t.Errorf("after %s: computed again %t", KindOf(c.cmd), first(was) != first(is))
@@ -74,19 +74,19 @@ func TestDifferencesAreCached(t *testing.T) {
 
 // The users in which servers differ are cached for one state only.
 func TestDifferingUsersBelongToTheView(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	if sesamsync.UserDiffers(l.view(), "ru") {
 		t.Error("a server that is its own master differs")
 	}
 
 	managed := sesamstate.Managed
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	before := l.view()
 	if !sesamsync.UserDiffers(before, "ru") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks ru and does not differ in new")
 	}
 
-	l.do("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
+	l.mustApply("user:root", &accesscmd.CreateUser{ID: "u-new", Name: "new", Password: "hash"})
 	if !sesamsync.UserDiffers(l.view(), "new") || sesamsync.UserDiffers(before, "new") {
 		t.Error("the server lacks new, but only in the newer view")
 	}

@@ -16,24 +16,24 @@ import (
 )
 
 // useEntrances uses every command about entrances.
-func (l *lab) useEntrances() {
+func (l *testEnv) useEntrances() {
 	l.t.Helper()
-	l.do("user:root", &sesamcmd.UpdateServer{
+	l.mustApply("user:root", &sesamcmd.UpdateServer{
 		ID:          "v1",
 		PassThrough: ptr(true),
 		SNI:         ptr("sesam-1.example.org"),
 		Entrances:   &[]fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}},
 	})
 
-	l.do("node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
-	l.do("user:root", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
+	l.mustApply("node:m1", &sesamcmd.ReportEntrances{ID: "m1", Closed: map[int]string{11000: "address already in use"}})
+	l.mustApply("user:root", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
 }
 
-// twoServerLab returns a lab with a second server. Both servers accept connections of their
+// twoServerEnv returns a test environment with a second server. Both servers accept connections of their
 // own clients.
-func twoServerLab(t testing.TB) *lab {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.AddServer{
+func twoServerEnv(t testing.TB) *testEnv {
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
 		Address:     "https://sesam-2:11401",
@@ -44,15 +44,15 @@ func twoServerLab(t testing.TB) *lab {
 	},
 		&sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
 
-	l.do("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
-	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
+	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
+	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
 	return l
 }
 
 func TestEntrances(t *testing.T) {
-	l := twoServerLab(t)
+	l := twoServerEnv(t)
 	want := []fsm.Entrance{{Listen: 18401}, {Listen: 11000, To: 11000}, {Listen: 443, To: 11443}}
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr("sesam-2.example.org"), Entrances: &want})
 	s, _ := l.view().Servers.Get("v2")
 	if !slices.Equal(s.Entrances, want) || s.SNI != "sesam-2.example.org" {
 		t.Errorf("%+v", s)
@@ -139,15 +139,15 @@ func TestEntrances(t *testing.T) {
 	}
 
 	for _, to := range []fsm.Entrance{{Listen: 11000, To: 11000}, {Listen: 11401}} {
-		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "sesam-1:7443"}})
-		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
+		l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "sesam-1:7443"}})
+		l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", Entrances: &[]fsm.Entrance{}})
 		_, err := l.try("user:adm", &sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}})
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "back to itself") {
 			t.Errorf("a loop: %v", err)
 		}
 
-		l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443"}})
-		l.do(
+		l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443"}})
+		l.mustApply(
 			"user:adm",
 			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{to}},
 			&sesamcmd.UpdateServer{ID: "v1", Entrances: &[]fsm.Entrance{}},
@@ -155,12 +155,12 @@ func TestEntrances(t *testing.T) {
 		)
 	}
 
-	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:18401"}})
+	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:18401"}})
 
 	// other settings can be changed although a manager uses the port by now
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", Policy: ptr(sesamstate.Adopt)})
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
-	l.do("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", Policy: ptr(sesamstate.Adopt)})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v2", SNI: ptr(""), Entrances: &[]fsm.Entrance{}})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{
 		ID:        "v1",
 		SNI:       ptr("sesam-2.example.org"),
 		Entrances: &[]fsm.Entrance{{Listen: 443}},
@@ -168,13 +168,13 @@ func TestEntrances(t *testing.T) {
 }
 
 func TestClosedEntrances(t *testing.T) {
-	l := twoServerLab(t)
+	l := twoServerEnv(t)
 	closed := func() map[int]string {
 		n, _ := l.view().Nodes.Get("m1")
 		return n.Closed
 	}
 
-	l.do("node:m1", &sesamcmd.ReportEntrances{
+	l.mustApply("node:m1", &sesamcmd.ReportEntrances{
 		ID:     "m1",
 		Closed: map[int]string{443: strings.Repeat("x", run.MaxMessage+1)},
 	})
@@ -186,12 +186,12 @@ func TestClosedEntrances(t *testing.T) {
 		t.Errorf("another node: %v", err)
 	}
 
-	l.do("node:m1", &gridcmd.ReportNode{ID: "m1", Version: "2"})
+	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Version: "2"})
 	if len(closed()) != 1 {
 		t.Error("another report removed the closed entrance")
 	}
 
-	l.do("node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
+	l.mustApply("node:m1", &sesamcmd.ReportEntrances{ID: "m1"})
 	if len(closed()) != 0 {
 		t.Error("an entrance that was opened still counts as closed")
 	}

@@ -16,7 +16,7 @@ import (
 // Only users with the rights of the cluster's account may change where its password is
 // sent. Others could send it to an address of their own.
 func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	for what, cmd := range map[string]sesamcmd.UpdateServer{
 		"address":     {Address: ptr("https://mine:1")},
 		"account":     {Account: ptr("root")},
@@ -29,7 +29,7 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
+	l.mustApply("user:op", &sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
 	_, err := l.try("user:op", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	if fsm.CodeOf(err) != fsm.Denied || !strings.Contains(err.Error(), "on server sesam-1") {
 		t.Errorf("managed by an operator: %v", err)
@@ -37,7 +37,7 @@ func TestRedirectNeedsTheRightsOfTheAccount(t *testing.T) {
 }
 
 func TestGroupAccounts(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	account := func(user string) string {
 		u, _ := l.view().Users.Find(user)
 		a, err := sesamsync.AccountOf(l.view().Tables, l.server(), l.view().Access(u))
@@ -99,7 +99,7 @@ func TestGroupAccounts(t *testing.T) {
 		}
 	}
 
-	l.do("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
+	l.mustApply("user:op", &clustercmd.CallServer{ID: "v1", Method: "POST", Path: "/x"})
 	if e := l.lastEvent(); e.Detail != "POST /x as local" {
 		t.Errorf("the audit trail says %q", e.Detail)
 	}
@@ -108,7 +108,7 @@ func TestGroupAccounts(t *testing.T) {
 		t.Errorf("without an account: %v", err)
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	if slices.ContainsFunc(sesamsync.Differences(l.view(), l.server()), func(s fsm.Step) bool {
 		return s.Name == "local"
 	}) {

@@ -22,7 +22,7 @@ import (
 const finger = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
 func TestStandaloneServerIsMonitored(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	n, _ := l.view().Nodes.Get("v1")
 	if n.Status != grid.Online ||
 		n.Version != "5.2.0.3" ||
@@ -48,7 +48,7 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 	}
 
 	l.now = l.now.Add(time.Hour)
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
 	n, _ = l.view().Nodes.Get("v1")
 	if n.Status != grid.Offline ||
 		n.LastSeen < l.now ||
@@ -63,14 +63,14 @@ func TestStandaloneServerIsMonitored(t *testing.T) {
 		t.Errorf("managed while away: %v", err)
 	}
 
-	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1"})
+	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1"})
 	if l.view().Servers.Len()+l.view().RemoteObjects.Len() > 0 {
 		t.Error("some rows of the removed server are left")
 	}
 }
 
 func TestBadServers(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	good := sesamcmd.AddServer{
 		ID:          "v2",
 		Name:        "sesam-2",
@@ -109,13 +109,13 @@ func TestBadServers(t *testing.T) {
 		t.Errorf("an unknown mode: %v", err)
 	}
 
-	l.do("user:adm", &good)
+	l.mustApply("user:adm", &good)
 }
 
 func TestManagedServerIsSynced(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed, alone := sesamstate.Managed, sesamstate.Standalone
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	want := []string{
 		"create group Night shift",
 		"create user adm",
@@ -141,7 +141,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 		t.Fatalf("left: %v", left)
 	}
 
-	l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	for _, stale := range []fsm.Command{
 		&sesamcmd.CreateSync{
 			ID:       "s9",
@@ -157,7 +157,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 		}
 	}
 
-	l.do("user:adm", &accesscmd.RemoveUser{ID: "u-bu"})
+	l.mustApply("user:adm", &accesscmd.RemoveUser{ID: "u-bu"})
 	got = l.steps()
 	if !slices.Equal(got, []string{"remove user bu"}) || sesamsync.Revision(l.view().Tables) == 0 {
 		t.Errorf("steps for a user that the cluster created there: %v at revision %d",
@@ -167,7 +167,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 		t.Errorf("removed while managed: %v", err)
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
 	s := l.server()
 	if s.Sync.Reached != 0 || s.Mode != sesamstate.Standalone {
 		t.Errorf("handed back: %+v", s)
@@ -175,9 +175,9 @@ func TestManagedServerIsSynced(t *testing.T) {
 }
 
 func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed := sesamstate.Managed
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&accesscmd.CreateUser{
 			ID:       "u-x",
@@ -199,22 +199,22 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Error("a password waits for a server that never has the user")
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	hash := "hash2"
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
-	l.do("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed2")})
+	l.mustApply("plan:sync", &sesamcmd.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
 
 	// while it is on its way
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
+	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed3")})
 	l.carryOut(l.order("s1").Steps)
-	l.do("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	p, ok := l.view().Passwords.Get("u-x")
 	if !ok || string(p.Sealed) != "sealed3" || !slices.Equal(p.Waiting, []string{"v1"}) {
 		t.Fatalf("the newest password: %+v", p)
@@ -235,24 +235,24 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Errorf("still waiting: %v", l.steps())
 	}
 
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
+	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed4")})
 	if _, err := l.try("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("expired early: %v", err)
 	}
 
 	l.now = l.now.Add(sesamstate.KeepPasswords)
-	l.do("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
+	l.mustApply("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
 	late, until := sesamsync.Outdated(l.view().Tables, "u-x")
 	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
 		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.steps())
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
 	if late, _ := sesamsync.Outdated(l.view().Tables, "u-x"); len(late) > 0 {
 		t.Errorf("the standalone servers %v should get a password", late)
 	}
 
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&accesscmd.UpdateUser{ID: "u-x", Password: &hash, Secret: []byte("sealed5")},
 		&sesamcmd.UpdateServer{ID: "v1", Mode: &managed},
@@ -262,28 +262,28 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 		t.Errorf("a password that was set while the server was standalone is not sent: %v", got)
 	}
 
-	l.do("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
+	l.mustApply("user:adm", &gridcmd.RemoveNode{ID: "v1", Force: true})
 	if l.view().Passwords.Len() > 0 {
 		t.Error("a password waits for a server that was removed")
 	}
 }
 
 func TestServerFailuresBackOff(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed := sesamstate.Managed
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	var last fsm.Time
 	for i := range 3 {
 		id := fmt.Sprint("s", i)
-		l.do("plan:sync", &sesamcmd.CreateSync{
+		l.mustApply("plan:sync", &sesamcmd.CreateSync{
 			ID:       id,
 			Server:   "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Steps:    sesamsync.Differences(l.view(), l.server()),
 		})
 
-		l.do("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
-		l.do("node:m1", &jobcmd.FinishJob{
+		l.mustApply("plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "m1"})
+		l.mustApply("node:m1", &jobcmd.FinishJob{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
@@ -297,29 +297,29 @@ func TestServerFailuresBackOff(t *testing.T) {
 		last = s.RetryAt - l.now
 	}
 
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"}, &sesamcmd.ObserveServer{ID: "v1"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"}, &sesamcmd.ObserveServer{ID: "v1"})
 	s := l.server().Sync
 	if s.RetryAt != 0 || s.Failures != 3 {
 		t.Errorf("when it is back: %+v", s)
 	}
 
-	l.do("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &sesamcmd.CreateSync{
 		ID:       "s3",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order("s3").Steps[:1])
-	l.do("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"}})
 
 	if s := l.server().Sync; s.Failures != 1 {
 		t.Errorf("when some of it was done: %+v", s)
 	}
 
 	reached := l.server().Sync.Reached
-	l.do("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
+	l.mustApply("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
 	s = l.server().Sync
 	if s.RetryAt != 0 || !s.Anew || s.Reached != reached {
 		t.Errorf("%+v, and %d was reached", s, reached)
@@ -327,11 +327,11 @@ func TestServerFailuresBackOff(t *testing.T) {
 }
 
 func TestServerUpdatesAreAudited(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 
 	// changes users first
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
-	l.do("user:adm", &sesamcmd.UpdateServer{
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{
 		ID:        "v1",
 		Account:   ptr("other"),
 		Password:  ptr([]byte("anew")),
@@ -355,12 +355,12 @@ func TestServerUpdatesAreAudited(t *testing.T) {
 }
 
 func TestServerLastSeen(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	l.now = l.now.Add(time.Hour)
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route"})
 	went := l.now
 	l.now = l.now.Add(time.Hour)
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "refused"})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "refused"})
 
 	if n, _ := l.view().Nodes.Get("v1"); n.LastSeen != went {
 		t.Errorf("seen at %v, went away at %v", n.LastSeen, went)
@@ -368,8 +368,8 @@ func TestServerLastSeen(t *testing.T) {
 }
 
 func TestLaunches(t *testing.T) {
-	l := serverLab(t)
-	l.do("node:m1", &sesamcmd.ObserveObjects{
+	l := serverEnv(t)
+	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server:  "v1",
 		Kind:    fsm.ServerTask,
 		Objects: []fsm.Observed{{Name: "nightly", Parent: "web"}, {Name: "other"}},
@@ -400,29 +400,29 @@ func TestLaunches(t *testing.T) {
 		}
 	}
 
-	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
+	l.mustApply("user:bu", &sesamcmd.CreateLaunch{ID: "l1", Server: "sesam-1", Task: "nightly"})
 	_, err := l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l2", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("twice at once: %v", err)
 	}
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "l1", From: fsm.Queued, Node: "m1"})
 	o := l.order("l1")
 	if o.Kind != fsm.LaunchOrder || o.Launch.Task != "nightly" || o.Launch.Level != fsm.Full || len(o.Servers) != 1 {
 		t.Errorf("%+v", o)
 	}
 
-	l.do("plan:fail", &jobcmd.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
+	l.mustApply("plan:fail", &jobcmd.InterruptJob{ID: "l1", Attempt: 1, Reason: "node manager-1 is offline"})
 	j, _ := l.view().Jobs.Get("l1")
 	if j.Status != fsm.Failed || !strings.Contains(j.Error, "offline") {
 		t.Errorf("a launch that nobody follows: %+v", j.Run)
 	}
 
-	l.do("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"})
+	l.mustApply("user:adm", &accesscmd.PutACL{Noun: "clients", Object: "web"})
 	_, err = l.try("user:bu", &sesamcmd.CreateLaunch{ID: "l3", Server: "v1", Task: "nightly"})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("a launch for a client with an access list: %v", err)
 	}
 
-	l.do("user:bu", &sesamcmd.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &jobcmd.CancelJob{ID: "l4"})
+	l.mustApply("user:bu", &sesamcmd.CreateLaunch{ID: "l4", Server: "v1", Task: "other"}, &jobcmd.CancelJob{ID: "l4"})
 }

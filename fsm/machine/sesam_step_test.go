@@ -20,12 +20,12 @@ import (
 func TestStepsLeadToTheWantedState(t *testing.T) {
 	for seed := range uint64(16) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
-		l := serverLab(t)
+		l := serverEnv(t)
 		managed := sesamstate.Managed
-		l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
+		l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed, TakeOver: rnd.IntN(2) == 0})
 		groups := []string{access.Operators, access.BackupUsers, access.RestoreUsers, access.Auditors, "Night shift"}
 
-		l.do(
+		l.mustApply(
 			"node:m1",
 			&sesamcmd.ObserveObjects{
 				Server:  "v1",
@@ -63,7 +63,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 					Facts: fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR"}},
 				}
 
-				l.do("node:m1", &sesamcmd.ObserveObjects{
+				l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 					Server:  "v1",
 					Kind:    fsm.ServerUser,
 					Objects: []fsm.Observed{there},
@@ -98,15 +98,15 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 
-			l.do("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+			l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 		}
 
-		sound(l)
+		checkInvariants(l)
 	}
 }
 
 // changeWanted changes at random what the cluster wants, apart from users.
-func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
+func (l *testEnv) changeWanted(rnd *rand.Rand, groups []string) {
 	external := []string{"CN=Ops,DC=x", "ldap-backup", "ünï", "none"}
 	name := fmt.Sprint("dir", rnd.IntN(3))
 	group, _ := l.view().Groups.Find(groups[rnd.IntN(5)])
@@ -137,7 +137,7 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 		c, ok := l.view().Credentials.Find(name)
 		switch {
 		case !ok:
-			l.do("user:root", &sesamcmd.CreateCredential{
+			l.mustApply("user:root", &sesamcmd.CreateCredential{
 				ID:        fmt.Sprintf("cr%d", l.now),
 				Name:      name,
 				Servers:   servers,
@@ -145,9 +145,9 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 				Directory: fsm.Directory{Type: fsm.LDAP, URL: "ldaps://ldap:636", Rank: rnd.IntN(3)},
 			})
 		case rnd.IntN(3) == 0:
-			l.do("user:root", &sesamcmd.RemoveCredential{ID: c.ID})
+			l.mustApply("user:root", &sesamcmd.RemoveCredential{ID: c.ID})
 		default:
-			l.do("user:root", &sesamcmd.UpdateCredential{
+			l.mustApply("user:root", &sesamcmd.UpdateCredential{
 				ID:      c.ID,
 				Servers: &servers,
 				Enabled: ptr(rnd.IntN(2) == 0),
@@ -159,7 +159,7 @@ func (l *lab) changeWanted(rnd *rand.Rand, groups []string) {
 }
 
 // changeServer changes at random what the server has, apart from users.
-func (l *lab) changeServer(rnd *rand.Rand) {
+func (l *testEnv) changeServer(rnd *rand.Rand) {
 	kind := fsm.ServerExternal
 	name := []string{"CN=Ops,DC=x", "ldap-backup", "there"}[rnd.IntN(3)]
 	facts := fsm.Facts{Enabled: rnd.IntN(2) == 0, Groups: []string{"OPERATOR", "SUPERUSER"}[:rnd.IntN(3)]}
@@ -184,16 +184,16 @@ func (l *lab) changeServer(rnd *rand.Rand) {
 		o.Objects, o.Gone = nil, []string{name}
 	}
 
-	l.do("node:m1", o)
+	l.mustApply("node:m1", o)
 }
 
 func TestAccessListsOnServersGoByName(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	managed := sesamstate.Managed
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &managed})
 	l.sync("s1")
 
-	l.do("user:adm", &accesscmd.PutACL{
+	l.mustApply("user:adm", &accesscmd.PutACL{
 		Noun:   "clients",
 		Object: "web",
 		Users:  []string{"ru"},
@@ -209,13 +209,13 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Fatalf("%+v", steps)
 	}
 
-	l.do(
+	l.mustApply(
 		"node:m1",
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerTask, Objects: []fsm.Observed{{Name: "web files"}}},
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerSchedule, Objects: []fsm.Observed{{Name: "nightly"}}},
 	)
 
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&accesscmd.PutACL{Noun: "tasks", Object: "t1", Groups: []string{access.Operators}},
 		&accesscmd.PutACL{Noun: "tasks", Object: "t2"},
@@ -229,18 +229,18 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("of all kinds: %v", got)
 	}
 
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"}})
 	if got := l.steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanUsers: "not offered"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanUsers: "not offered"}})
 	steps = sesamsync.Differences(l.view(), l.server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 
-	l.do("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanACLs: "too old"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanACLs: "too old"}})
 	if steps := l.steps(); len(steps) > 0 {
 		t.Errorf("steps for what the server lacks: %v", steps)
 	}
@@ -249,8 +249,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 // The cluster does not disable its own account on a server that spells the name in other
 // letter case.
 func TestClusterAccountIsSparedInAnyCase(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.observe(fsm.ServerUser, fsm.Observed{Name: "BCM", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}})
 
 	if got := l.steps(); slices.Contains(got, "disable user BCM enabled") {

@@ -17,25 +17,25 @@ import (
 // no longer wants them by then, it removes them. Objects that it only disabled stay the
 // server's own.
 func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
-	l := serverLab(t)
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
+	l := serverEnv(t)
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)}, &accesscmd.CreateUser{
 		ID:       "u-x",
 		Name:     "brief",
 		Groups:   []string{access.Operators},
 		Password: "hash",
 	})
 
-	l.do("plan:sync", &sesamcmd.CreateSync{
+	l.mustApply("plan:sync", &sesamcmd.CreateSync{
 		ID:       "s1",
 		Server:   "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Steps:    sesamsync.Differences(l.view(), l.server()),
 	})
 
-	l.do("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
-	l.do("user:adm", &accesscmd.RemoveUser{ID: "u-x"})
+	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s1", From: fsm.Queued, Node: "m1"})
+	l.mustApply("user:adm", &accesscmd.RemoveUser{ID: "u-x"})
 	l.carryOut(l.order("s1").Steps)
-	l.do("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 
 	if got := l.steps(); !slices.Equal(got, []string{"remove user brief"}) {
 		t.Errorf("steps: %q", got)
@@ -45,8 +45,8 @@ func TestUnwantedObjectsOfAnOrderAreRemoved(t *testing.T) {
 // A password that a server has accepted is not sent again because the server refused
 // another one. The server may refuse a password that was used before.
 func TestFailedOrdersKeepTheirProgress(t *testing.T) {
-	l := serverLab(t)
-	l.do(
+	l := serverEnv(t)
+	l.mustApply(
 		"user:adm",
 		&sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)},
 		&accesscmd.CreateUser{
@@ -64,7 +64,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 	)
 
 	l.sync("s1")
-	l.do(
+	l.mustApply(
 		"user:adm",
 		&accesscmd.UpdateUser{ID: "u-x", Password: ptr("hash2"), Secret: []byte("for x")},
 		&accesscmd.UpdateUser{ID: "u-y", Password: ptr("hash2"), Secret: []byte("for y")},
@@ -80,15 +80,15 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		{"s3", []int32{1}, []string{"change user y password"}},
 		{"s4", []int32{0}, []string{"change user y password"}},
 	} {
-		l.do("plan:sync", &sesamcmd.CreateSync{
+		l.mustApply("plan:sync", &sesamcmd.CreateSync{
 			ID:       order.id,
 			Server:   "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Steps:    sesamsync.Differences(l.view(), l.server()),
 		})
 
-		l.do("plan:sync", &jobcmd.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
-		l.do("node:m1", &jobcmd.FinishJob{
+		l.mustApply("plan:sync", &jobcmd.AssignJob{ID: order.id, From: fsm.Queued, Node: "m1"})
+		l.mustApply("node:m1", &jobcmd.FinishJob{
 			ID:      order.id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", Undone: order.undone},
@@ -103,19 +103,19 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 // The cluster counts as the author of its own changes on a server, until somebody else
 // changes the object there.
 func TestChangesByTheCluster(t *testing.T) {
-	l := serverLab(t)
+	l := serverEnv(t)
 	by := func() string {
 		m, _ := l.view().RemoteObject("v1", fsm.ServerUser, "op")
 		return m.ChangedBy
 	}
 
-	l.do("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
+	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed)})
 	l.sync("s1")
 	there, _ := l.view().RemoteObject("v1", fsm.ServerUser, "op")
 	same := there.Observed
 	same.ChangedBy, same.Doc = "", []byte(`{"seen":"anew"}`)
 	l.observe(fsm.ServerUser, same)
-	l.do("user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
+	l.mustApply("user:adm", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
 
 	if len(l.steps()) != 1 || by() != access.OriginCluster {
 		t.Errorf("after a change in the cluster, the steps are %q and the object was changed by %q", l.steps(), by())

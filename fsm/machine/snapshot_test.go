@@ -32,7 +32,7 @@ func snapshotOf(t testing.TB, v *fsm.View) []byte {
 // snapshot changes nothing.
 func restoreInto(t testing.TB, data []byte) error {
 	t.Helper()
-	l := furnished(t)
+	l := populatedEnv(t)
 	before := l.view()
 	err := l.state.Restore(io.NopCloser(bytes.NewReader(data)))
 	if err != nil && (l.view() != before || l.state.Begin(0, 0, 0, "").Schedules.Len() != 1) {
@@ -52,7 +52,7 @@ func restoreInto(t testing.TB, data []byte) error {
 
 // A restored state continues like the one that was saved.
 func TestRestoredStateContinues(t *testing.T) {
-	l := eventfulLab(t)
+	l := eventfulEnv(t)
 	restored := New(hclog.NewNullLogger())
 	if err := restored.Restore(io.NopCloser(bytes.NewReader(snapshotOf(t, l.view())))); err != nil {
 		t.Fatal(err)
@@ -64,15 +64,15 @@ func TestRestoredStateContinues(t *testing.T) {
 		t.Fatal("the restored state differs")
 	}
 
-	twin := &lab{
+	twin := &testEnv{
 		t:     t,
 		state: restored,
 		log:   slices.Clip(l.log),
 		now:   l.now,
 	}
 
-	for _, each := range []*lab{l, twin} {
-		each.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
+	for _, each := range []*testEnv{l, twin} {
+		each.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
 		_, err := each.request("user:op", "request-1", "sum", &catalogcmd.CreateSchedule{
 			ID:   "again",
 			Name: "again",
@@ -82,7 +82,7 @@ func TestRestoredStateContinues(t *testing.T) {
 			t.Error("the stored answers are not restored: ", err)
 		}
 
-		each.do("plan:place", &catalogcmd.AssignBackup{
+		each.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       "live",
 			From:     fsm.Interrupted,
 			Attempt:  1,
@@ -95,12 +95,12 @@ func TestRestoredStateContinues(t *testing.T) {
 		t.Errorf("they differ:\n%s", strings.Join(difference(rows(l.view()), rows(twin.view())), "\n"))
 	}
 
-	sound(l)
+	checkInvariants(l)
 }
 
 // A snapshot is refused when any of its bytes is damaged, or when it was cut off anywhere.
 func TestDamagedSnapshotIsRefused(t *testing.T) {
-	good := snapshotOf(t, eventfulLab(t).view())
+	good := snapshotOf(t, eventfulEnv(t).view())
 	if err := restoreInto(t, good); err != nil {
 		t.Fatal(err)
 	}
@@ -239,14 +239,14 @@ func (s *sink) Cancel() error {
 // A snapshot has the state of the moment when it was taken, even if it is written later.
 // When it cannot be written, it is cancelled.
 func TestPersist(t *testing.T) {
-	l := eventfulLab(t)
+	l := eventfulEnv(t)
 	want := snapshotOf(t, l.view())
 	taken, err := l.state.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	l.do("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "more", Task: "t1"})
 	good := &sink{room: 1 << 20}
 	err = taken.Persist(good)
 	if err != nil || !good.closed || good.cancelled || !bytes.Equal(good.Bytes(), want) {

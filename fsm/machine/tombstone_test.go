@@ -9,15 +9,15 @@ import (
 )
 
 func TestRemovedObjectsKeepTheirNames(t *testing.T) {
-	remove := func(l *lab) {
-		l.do("user:op", &catalogcmd.RemoveTask{ID: "t1"}, &gridcmd.RemoveNode{ID: "b2", Force: true})
+	remove := func(l *testEnv) {
+		l.mustApply("user:op", &catalogcmd.RemoveTask{ID: "t1"}, &gridcmd.RemoveNode{ID: "b2", Force: true})
 	}
 
-	for name, steps := range map[string][]func(*lab){
-		"before the upgrade": {remove, (*lab).upgrade},
-		"after the upgrade":  {(*lab).upgrade, remove},
+	for name, steps := range map[string][]func(*testEnv){
+		"before the upgrade": {remove, (*testEnv).upgrade},
+		"after the upgrade":  {(*testEnv).upgrade, remove},
 	} {
-		l := furnished(t)
+		l := populatedEnv(t)
 		for _, step := range steps {
 			step(l)
 		}
@@ -29,6 +29,6 @@ func TestRemovedObjectsKeepTheirNames(t *testing.T) {
 			t.Errorf("%s: got %q of %d names, want only %q", name, got, v.Tombstones.Len(), want)
 		}
 
-		sound(l)
+		checkInvariants(l)
 	}
 }

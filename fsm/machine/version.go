@@ -19,7 +19,7 @@ func Permits(v *fsm.View, cmd fsm.Command) error {
 		return Permits(v, held)
 	}
 
-	needed := max(kindOf[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
+	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
 	if _, raises := cmd.(*fsm.RaiseVersion); raises {
 		return nil // it activates its own version
 	}
@@ -46,7 +46,7 @@ func Reduce(v *fsm.View, cmd fsm.Command) { versionedFields.ClearNewer(cmd, v.Ve
 // DecodeReport decodes the command of an entry that a node sent. The node's program may be
 // newer than this one, so unknown fields are ignored.
 func DecodeReport(e fsm.Entry) (fsm.Command, error) {
-	k, ok := kindNamed[e.Kind]
+	k, ok := kindsByName[e.Kind]
 	if !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "this manager does not know reports of kind %q: update it", e.Kind)
 	}

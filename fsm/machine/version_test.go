@@ -21,32 +21,32 @@ import (
 )
 
 // goldenSteps end the golden log, in the order of their names.
-var goldenSteps = map[string]func(*lab){}
+var goldenSteps = map[string]func(*testEnv){}
 
 // addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
-// the area's test file. The step gets a lab in which the newest version is active, and should
+// the area's test file. The step gets a test environment in which the newest version is active, and should
 // create the objects that it changes.
-func addGoldenStep(name string, step func(*lab)) { goldenSteps[name] = step }
+func addGoldenStep(name string, step func(*testEnv)) { goldenSteps[name] = step }
 
-// raised returns an eventful lab in which the newest version is active and all commands
+// raised returns an eventful test environment in which the newest version is active and all commands
 // that it introduced were used. Add new commands with addGoldenStep.
-func raised(t testing.TB) *lab {
-	l := eventfulLab(t)
+func raised(t testing.TB) *testEnv {
+	l := eventfulEnv(t)
 	l.upgrade()
 	l.copyState()
 	l.claimTwice()
 	l.restoreSnapshot()
 	l.acceptAnomaly()
 	l.listWarnings()
-	l.do("user:adm", &catalogcmd.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
+	l.mustApply("user:adm", &catalogcmd.CreateSchedule{ID: "steps", Name: "steps", Cron: "0 3 */2 * mon"})
 	l.notify()
 	age := 26 * time.Hour
-	l.do("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
+	l.mustApply("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
 	l.enrol("mail", "")
-	l.do("user:op", &gridcmd.RemoveNode{ID: "mail", Force: true}, &catalogcmd.UpdateClient{ID: "c-mail", Detach: true})
+	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "mail", Force: true}, &catalogcmd.UpdateClient{ID: "c-mail", Detach: true})
 	l.enrol("mail-2", "c-mail")
 
-	for _, step := range orderly(goldenSteps) {
+	for _, step := range sortedByKey(goldenSteps) {
 		step(l)
 	}
 
@@ -54,9 +54,9 @@ func raised(t testing.TB) *lab {
 }
 
 // notify tells a receiver about alerts.
-func (l *lab) notify() {
+func (l *testEnv) notify() {
 	l.t.Helper()
-	l.do(
+	l.mustApply(
 		"user:root",
 		&notifycmd.SetMailServer{Server: receiver.MailServer{
 			Address:  "mail:587",
@@ -109,8 +109,8 @@ func (l *lab) notify() {
 		Text:     "b2 is offline",
 	}
 
-	l.do("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
-	l.do("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
+	l.mustApply("user:root", &notifycmd.SilenceAlert{Alert: two.ID, Until: l.now.Add(time.Hour), Reason: "known"})
+	l.mustApply("system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{
 		{
 			ID:       "n1",
 			Receiver: "ops",
@@ -129,10 +129,10 @@ func (l *lab) notify() {
 }
 
 // upgrade makes the newest version the active one.
-func (l *lab) upgrade() {
+func (l *testEnv) upgrade() {
 	l.t.Helper()
 	for m := range l.view().Nodes.By("role", grid.RoleManager) {
-		l.do("node:"+m.ID, &gridcmd.ReportNode{
+		l.mustApply("node:"+m.ID, &gridcmd.ReportNode{
 			ID:          m.ID,
 			Addresses:   m.Addresses,
 			Version:     "test",
@@ -140,7 +140,7 @@ func (l *lab) upgrade() {
 		})
 	}
 
-	l.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	l.mustApply("plan:members", &fsm.RaiseVersion{To: fsm.Version})
 }
 
 // TestFields checks that every field of every stored type belongs to the version that
@@ -244,7 +244,7 @@ func plainType(t reflect.Type) string {
 }
 
 func TestRaiseVersion(t *testing.T) {
-	l := furnished(t)
+	l := populatedEnv(t)
 	if got := l.view().Version(); got != 1 {
 		t.Fatalf("version %d is active in a new state", got)
 	}

@@ -109,11 +109,11 @@ type ConstraintChange struct {
 
 // Of returns placement p after the change.
 func (c *PlacementChange) Of(p Placement) Placement {
-	set(&p.Managers.Sites, c.Managers.Sites)
-	set(&p.Managers.Labels, c.Managers.Labels)
-	set(&p.Storages.Sites, c.Storages.Sites)
-	set(&p.Storages.Labels, c.Storages.Labels)
-	set(&p.Spread, c.Spread)
+	setIfGiven(&p.Managers.Sites, c.Managers.Sites)
+	setIfGiven(&p.Managers.Labels, c.Managers.Labels)
+	setIfGiven(&p.Storages.Sites, c.Storages.Sites)
+	setIfGiven(&p.Storages.Labels, c.Storages.Labels)
+	setIfGiven(&p.Spread, c.Spread)
 
 	return p
 }

@@ -64,10 +64,10 @@ const (
 
 // Limits on the paths that a restore may name.
 const (
-	MaxOnly    = 1000
-	maxPath    = 4 << 10
-	maxAllOnly = 64 << 10 // bytes
-	maxShown   = 1 << 9   // bytes of a bad value that an error repeats
+	MaxOnly           = 1000
+	maxPath           = 4 << 10
+	maxTotalPathBytes = 64 << 10 // bytes
+	maxShown          = 1 << 9   // bytes of a bad value that an error repeats
 )
 
 // Choose returns the deepest folder that contains all paths, and the paths relative to it.
@@ -82,7 +82,7 @@ func Choose(paths []string) (folder string, only []string) {
 	slices.Sort(clean)
 	var chosen []string
 	for _, p := range clean {
-		if !slices.ContainsFunc(chosen, func(c string) bool { return below(p, c) }) {
+		if !slices.ContainsFunc(chosen, func(c string) bool { return isWithin(p, c) }) {
 			chosen = append(chosen, p)
 		}
 	}
@@ -96,7 +96,7 @@ func Choose(paths []string) (folder string, only []string) {
 
 	folder = path.Dir(chosen[0])
 	for _, p := range chosen[1:] {
-		for !below(p, folder) {
+		for !isWithin(p, folder) {
 			folder = path.Dir(folder)
 		}
 	}
@@ -108,8 +108,8 @@ func Choose(paths []string) (folder string, only []string) {
 	return folder, only
 }
 
-// below reports whether a clean path is folder itself or within it.
-func below(p, folder string) bool {
+// isWithin reports whether a clean path is folder itself or within it.
+func isWithin(p, folder string) bool {
 	return folder == "/" || p == folder || strings.HasPrefix(p, folder+"/")
 }
 
@@ -142,10 +142,10 @@ func (r *Restore) CheckFor(version int) error {
 
 		tooLong := len(p) > maxPath && version < longPathsSince
 		size += len(p)
-		if tooLong || size > maxAllOnly || len(r.Only) > MaxOnly {
+		if tooLong || size > maxTotalPathBytes || len(r.Only) > MaxOnly {
 			return errcode.InvalidField("paths",
 				"are too many or too long: at most %d, with %d bytes together; restore their common folder instead",
-				MaxOnly, maxAllOnly)
+				MaxOnly, maxTotalPathBytes)
 		}
 	}
 

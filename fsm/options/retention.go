@@ -22,7 +22,7 @@ type Retention struct {
 // Check returns an error when a number is out of range.
 func (r Retention) Check() error {
 	for _, rule := range r.rules() {
-		if rule.most < 0 || rule.most > 100_000 {
+		if rule.limit < 0 || rule.limit > 100_000 {
 			return errcode.InvalidField("retention", "each number must lie between 0 and 100000")
 		}
 	}
@@ -30,8 +30,8 @@ func (r Retention) Check() error {
 	return nil
 }
 
-// all reports whether the retention keeps all backups.
-func (r Retention) all() bool { return r == Retention{} }
+// keepsAll reports whether the retention keeps all backups.
+func (r Retention) keepsAll() bool { return r == Retention{} }
 
 const (
 	// defaultLast is how many of the newest backups are kept when Last is not set.
@@ -40,15 +40,15 @@ const (
 	minDeletionAge = 24 * time.Hour
 )
 
-// rule keeps the newest backup of each period, for a number of periods.
-type rule struct {
+// retentionRule keeps the newest backup of each period, for a number of periods.
+type retentionRule struct {
 	name   string
-	most   int
+	limit  int
 	period func(time.Time) string // the period of a time; "" counts each backup by itself
 }
 
-func (r Retention) rules() []rule {
-	return []rule{
+func (r Retention) rules() []retentionRule {
+	return []retentionRule{
 		{"last", r.Last, func(time.Time) string { return "" }},
 		{"hourly", r.Hourly, func(t time.Time) string { return t.UTC().Format("2006-01-02 15") }},
 		{"daily", r.Daily, func(t time.Time) string { return t.Format("2006-01-02") }},
@@ -65,15 +65,15 @@ func (r Retention) rules() []rule {
 // one does not.
 func (r Retention) KeepsLess(before Retention) bool {
 	switch {
-	case r.all():
+	case r.keepsAll():
 		return false
-	case before.all():
+	case before.keepsAll():
 		return true
 	}
 
 	old := before.rules()
 	for i, now := range r.rules() {
-		if now.most < old[i].most {
+		if now.limit < old[i].limit {
 			return true
 		}
 	}
@@ -83,7 +83,7 @@ func (r Retention) KeepsLess(before Retention) bool {
 
 // WithDefaults returns the retention with the number of newest backups that it really keeps.
 func (r Retention) WithDefaults() Retention {
-	if !r.all() && r.Last == 0 {
+	if !r.keepsAll() && r.Last == 0 {
 		r.Last = defaultLast
 	}
 
@@ -94,8 +94,8 @@ func (r Retention) WithDefaults() Retention {
 func (r Retention) String() string {
 	var parts []string
 	for _, rule := range r.rules() {
-		if rule.most > 0 {
-			parts = append(parts, fmt.Sprint(rule.most, " ", rule.name))
+		if rule.limit > 0 {
+			parts = append(parts, fmt.Sprint(rule.limit, " ", rule.name))
 		}
 	}
 
@@ -127,7 +127,7 @@ type Candidate struct {
 // Days begin and end in zone. A protected backup is kept, and counts for the rules like any
 // other.
 func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.Time) [][]string {
-	keepsAll := r.all()
+	keepsAll := r.keepsAll()
 	rules := r.WithDefaults().rules()
 	seen := make([]string, len(rules)) // the last period that each rule has counted
 	taken := make([]int, len(rules))
@@ -143,13 +143,13 @@ func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.T
 
 		for j, rule := range rules {
 			period := rule.period(b.StartedAt.In(zone))
-			if b.Anomaly || taken[j] == rule.most || period != "" && period == seen[j] {
+			if b.Anomaly || taken[j] == rule.limit || period != "" && period == seen[j] {
 				continue
 			}
 
 			seen[j] = period
 			taken[j]++
-			reasons = append(reasons, fmt.Sprintf("%s %d of %d", rule.name, taken[j], rule.most))
+			reasons = append(reasons, fmt.Sprintf("%s %d of %d", rule.name, taken[j], rule.limit))
 		}
 
 		if len(reasons) == 0 {

@@ -95,7 +95,7 @@ func cleanPaths(field string, paths []string, mayNest bool) error {
 	return nil
 }
 
-func overlap(p, q string) bool { return below(p, q) || below(q, p) }
+func overlap(p, q string) bool { return isWithin(p, q) || isWithin(q, p) }
 
 // Origins returns the paths under which backups show and restore the files, one for each path.
 func (s *Source) Origins() []string {
@@ -108,8 +108,8 @@ func (s *Source) Origins() []string {
 
 // Narrows reports whether the source may lack files that an earlier version of it had.
 func (s *Source) Narrows(old *Source) bool {
-	for _, was := range old.Origins() {
-		covers := func(p string) bool { return p == was || below(was, p) && !s.OneFileSystem }
+	for _, oldPath := range old.Origins() {
+		covers := func(p string) bool { return p == oldPath || isWithin(oldPath, p) && !s.OneFileSystem }
 		if !slices.ContainsFunc(s.Origins(), covers) {
 			return true
 		}

@@ -36,5 +36,5 @@ func SystemFolder(dir string) string {
 
 // Within reports whether a clean path is one of the folders, or lies in one.
 func Within(dir string, folders []string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool { return below(dir, path.Clean(folder)) })
+	return slices.ContainsFunc(folders, func(folder string) bool { return isWithin(dir, path.Clean(folder)) })
 }

@@ -45,16 +45,16 @@ type TaskOptionsChange struct {
 
 // Apply changes the options in to.
 func (c *TaskOptionsChange) Apply(to *TaskOptions) {
-	set(&to.Labels, c.Labels)
-	set(&to.Priority, c.Priority)
-	set(&to.MaxRuntime, c.MaxRuntime)
-	set(&to.Retry, c.Retry)
-	set(&to.Bandwidth, c.Bandwidth)
-	set(&to.Pre, c.Pre)
-	set(&to.Post, c.Post)
-	set(&to.HookLimit, c.HookLimit)
-	set(&to.MaxAge, c.MaxAge)
-	set(&to.Commands.User, c.User)
+	setIfGiven(&to.Labels, c.Labels)
+	setIfGiven(&to.Priority, c.Priority)
+	setIfGiven(&to.MaxRuntime, c.MaxRuntime)
+	setIfGiven(&to.Retry, c.Retry)
+	setIfGiven(&to.Bandwidth, c.Bandwidth)
+	setIfGiven(&to.Pre, c.Pre)
+	setIfGiven(&to.Post, c.Post)
+	setIfGiven(&to.HookLimit, c.HookLimit)
+	setIfGiven(&to.MaxAge, c.MaxAge)
+	setIfGiven(&to.Commands.User, c.User)
 
 	if len(c.Secrets) > 0 {
 		to.Commands.merge(c.Secrets)
@@ -202,8 +202,8 @@ func checkHook(field string, command []string) error {
 	}
 
 	size := 0
-	for _, word := range command {
-		size += len(word)
+	for _, arg := range command {
+		size += len(arg)
 	}
 
 	if size > 64<<10 {
@@ -213,8 +213,8 @@ func checkHook(field string, command []string) error {
 	return nil
 }
 
-// set assigns the new value to *to, if there is one.
-func set[T any](to, from *T) {
+// setIfGiven assigns the new value to *to, if there is one.
+func setIfGiven[T any](to, from *T) {
 	if from != nil {
 		*to = *from
 	}

@@ -22,36 +22,36 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		}
 	}
 
-	runs := false // whether the orders of all running backups may differ
-	known := v.Epoch() == old.Epoch() && unchanged(old.Nodes, v.Nodes, func(was, is *grid.Node) bool {
-		if was != nil &&
-			is != nil &&
-			was.Name == is.Name &&
-			was.Addresses == is.Addresses &&
-			slices.Equal(was.Roles, is.Roles) &&
-			was.Understands == is.Understands {
+	allBackups := false // whether the orders of all running backups may differ
+	known := v.Epoch() == old.Epoch() && allChangesHarmless(old.Nodes, v.Nodes, func(before, after *grid.Node) bool {
+		if before != nil &&
+			after != nil &&
+			before.Name == after.Name &&
+			before.Addresses == after.Addresses &&
+			slices.Equal(before.Roles, after.Roles) &&
+			before.Understands == after.Understands {
 			return true
 		}
 
-		has := func(role string) bool { return was != nil && was.Has(role) || is != nil && is.Has(role) }
-		id := cmp.Or(is, was).ID
+		has := func(role string) bool { return before != nil && before.Has(role) || after != nil && after.Has(role) }
+		id := cmp.Or(after, before).ID
 		nodes[id] = true
 		if s, ok := v.Servers.Get(id); ok {
 			nodes[s.Carrier] = true
 		}
 
-		runs = runs || has(grid.RoleStorage)
+		allBackups = allBackups || has(grid.RoleStorage)
 		return !has(grid.RoleManager) // which all nodes know
-	}) && unchanged(old.Servers, v.Servers, func(was, is *sesamstate.SesamServer) bool {
-		for _, s := range []*sesamstate.SesamServer{was, is} {
+	}) && allChangesHarmless(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
+		for _, s := range []*sesamstate.SesamServer{before, after} {
 			if s != nil {
 				nodes[s.Carrier] = true
 			}
 		}
 
 		return true
-	}) && unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
-		for _, b := range []*catalog.Backup{was, is} {
+	}) && allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
+		for _, b := range []*catalog.Backup{before, after} {
 			if b != nil && b.Status.Live() {
 				nodes[b.Node] = true
 			}
@@ -63,10 +63,10 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		return nil, true
 	}
 
-	if runs ||
-		!onlyNew(old.Tasks, v.Tasks) ||
-		!onlyNew(old.Clients, v.Clients) ||
-		!onlyNew(old.Repositories, v.Repositories) {
+	if allBackups ||
+		!onlyAdded(old.Tasks, v.Tasks) ||
+		!onlyAdded(old.Clients, v.Clients) ||
+		!onlyAdded(old.Repositories, v.Repositories) {
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			nodes[b.Node] = true
 		}
@@ -81,9 +81,9 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	return nodes, false
 }
 
-// onlyNew reports whether all rows of an older table are unchanged in the newer one.
-func onlyNew[T any](old, t fsm.Table[T]) bool {
-	return unchanged(old, t, func(was, _ *T) bool { return was == nil })
+// onlyAdded reports whether all rows of an older table are unchanged in the newer one.
+func onlyAdded[T any](old, t fsm.Table[T]) bool {
+	return allChangesHarmless(old, t, func(before, _ *T) bool { return before == nil })
 }
 
 // sameGrants reports whether nothing that the grants of a storage depend on has changed
@@ -93,50 +93,50 @@ func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
 		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
 	}
 
-	return unchanged(old.Backups, v.Backups, func(was, is *catalog.Backup) bool {
+	return allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
 		writes := func(b *catalog.Backup) bool {
 			return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
 		}
-		return writes(was) == writes(is) && (was == nil || is == nil || was.Fence == is.Fence)
+		return writes(before) == writes(after) && (before == nil || after == nil || before.Fence == after.Fence)
 	}) &&
-		unchanged(old.Jobs, v.Jobs, func(was, is *catalog.Job) bool {
-			return touching(old, was) == touching(v, is) && (was == nil || is == nil || was.Fence == is.Fence)
+		allChangesHarmless(old.Jobs, v.Jobs, func(before, after *catalog.Job) bool {
+			return touching(old, before) == touching(v, after) && (before == nil || after == nil || before.Fence == after.Fence)
 		}) &&
-		unchanged(old.Repositories, v.Repositories, func(was, is *catalog.Repository) bool {
+		allChangesHarmless(old.Repositories, v.Repositories, func(before, after *catalog.Repository) bool {
 			has := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
 			switch {
-			case !has(was) && !has(is):
+			case !has(before) && !has(after):
 				return true
 			case storage.Understands >= fsm.AnyNamespaceSince &&
-				(was == nil || was.Quota == 0) &&
-				(is == nil || is.Quota == 0):
-				return has(was) == has(is) || v.Jobs.Count("open", cmp.Or(is, was).ID) == 0
+				(before == nil || before.Quota == 0) &&
+				(after == nil || after.Quota == 0):
+				return has(before) == has(after) || v.Jobs.Count("open", cmp.Or(after, before).ID) == 0
 			}
 
-			return was != nil && is != nil && slices.Equal(was.Storages, is.Storages) && was.Quota == is.Quota
+			return before != nil && after != nil && slices.Equal(before.Storages, after.Storages) && before.Quota == after.Quota
 		}) &&
-		unchanged(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) bool {
-			if was != nil && is != nil {
+		allChangesHarmless(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) bool {
+			if before != nil && after != nil {
 				return true
 			}
-			r, ok := v.Repositories.Get(cmp.Or(is, was).Repository)
+			r, ok := v.Repositories.Get(cmp.Or(after, before).Repository)
 			return !ok || !slices.Contains(r.Storages, storage.ID)
 		}) &&
-		unchanged(old.Settings, v.Settings, func(was, is *fsm.Setting) bool {
-			return cmp.Or(is, was).ID != fsm.StateCopiesSetting
+		allChangesHarmless(old.Settings, v.Settings, func(before, after *fsm.Setting) bool {
+			return cmp.Or(after, before).ID != fsm.StateCopiesSetting
 		})
 }
 
-// unchanged reports whether same holds for every row that differs between two tables. It
+// allChangesHarmless reports whether same holds for every row that differs between two tables. It
 // returns false when the differences are not known.
-func unchanged[T any](old, t fsm.Table[T], same func(was, is *T) bool) bool {
+func allChangesHarmless[T any](old, t fsm.Table[T], same func(before, after *T) bool) bool {
 	changes, ok := t.Changes(old)
 	if !ok {
 		return false
 	}
 
-	for was, is := range changes {
-		if !same(was, is) {
+	for before, after := range changes {
+		if !same(before, after) {
 			return false
 		}
 	}
@@ -152,5 +152,5 @@ func sameReleases(old, v *fsm.View, storage *grid.Node) bool {
 
 	oldHere := func(u *catalog.Usage) bool { return u != nil && u.Old && u.Storage == storage.ID }
 
-	return unchanged(old.Usages, v.Usages, func(was, is *catalog.Usage) bool { return !oldHere(was) && !oldHere(is) })
+	return allChangesHarmless(old.Usages, v.Usages, func(before, after *catalog.Usage) bool { return !oldHere(before) && !oldHere(after) })
 }

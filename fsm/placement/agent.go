@@ -38,14 +38,14 @@ func agentWait(v *fsm.View, client *catalog.Client, r *fsm.Run) Wait {
 			client.Name, client.Name)
 	}
 
-	if w := absence(v, n.ID, ""); w.Text != "" {
+	if w := unavailability(v, n.ID, ""); w.Text != "" {
 		w.Text = "only the own agent of " + client.Name + " can read its data: " + w.Text
 		return w
 	}
 
-	if busy(v, n) {
+	if isBusy(v, n) {
 		return Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 	}
 
-	return pause(r)
+	return retryWait(r)
 }

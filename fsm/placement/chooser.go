@@ -124,7 +124,7 @@ func (c *Chooser) Grid() uint64 {
 	}
 
 	for n := range c.v.Nodes.All() {
-		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, c.longGone(n))
+		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, c.offlineTooLong(n))
 		if len(n.Labels) > 0 {
 			h.Write(table.MustEncode(n.Labels))
 		}
@@ -144,17 +144,17 @@ func (c *Chooser) Managers(client *catalog.Client) []string {
 		return nil
 	}
 
-	var have []string
+	var current []string
 	if a, ok := c.v.Assignments.Get(client.ID); ok {
-		have = a.Managers
+		current = a.Managers
 	}
 
-	w := requirements{within: []*fsm.Constraint{&client.Placement.Managers}}
-	if won := c.managers.pick(client.ID, have, w, managersPerClient, nil); len(won) > 0 {
+	w := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
+	if won := c.managers.pick(client.ID, current, w, managersPerClient, nil); len(won) > 0 {
 		return won
 	}
 
-	return c.keepers(have, w)
+	return c.remainingNodes(current, w)
 }
 
 // Storages chooses the storages of a repository, the primary first.
@@ -170,13 +170,13 @@ func (c *Chooser) Storages(r *catalog.Repository) []string {
 		return won
 	}
 
-	return c.keepers(r.Storages, w)
+	return c.remainingNodes(r.Storages, w)
 }
 
-// keepers returns the current nodes that stay when no other node can be chosen: those that
+// remainingNodes returns the current nodes that stay when no other node can be chosen: those that
 // neither drain nor violate the requirements.
-func (c *Chooser) keepers(have []string, w requirements) (keep []string) {
-	for _, id := range have {
+func (c *Chooser) remainingNodes(current []string, w requirements) (keep []string) {
+	for _, id := range current {
 		n, ok := c.v.Nodes.Get(id)
 		if ok && n.Mode != grid.Draining && w.whyUnmet(n) == "" {
 			keep = append(keep, id)
@@ -188,9 +188,9 @@ func (c *Chooser) keepers(have []string, w requirements) (keep []string) {
 
 // requirements are what the nodes of a client or a repository must fulfil.
 type requirements struct {
-	copies int
-	spread string
-	within []*fsm.Constraint
+	copies      int
+	spread      string
+	constraints []*fsm.Constraint
 }
 
 // requirementsOf combines what the clients of a repository require of its storages. The
@@ -202,7 +202,7 @@ func requirementsOf(v *fsm.View, repository string) requirements {
 		if w.spread == "" {
 			w.spread = c.Placement.Spread
 		}
-		w.within = append(w.within, &c.Placement.Storages)
+		w.constraints = append(w.constraints, &c.Placement.Storages)
 	}
 
 	return w
@@ -210,7 +210,7 @@ func requirementsOf(v *fsm.View, repository string) requirements {
 
 // whyUnmet returns why a node does not meet the requirements, "" when it does.
 func (w *requirements) whyUnmet(n *grid.Node) string {
-	for _, c := range w.within {
+	for _, c := range w.constraints {
 		if why := n.WhyUnfit(c); why != "" {
 			return why
 		}
@@ -242,15 +242,15 @@ func (w *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node 
 // pick chooses at most n nodes for key, in addition to those already chosen. Two copies
 // never share a failure domain that the requirements name; without a named one, they avoid
 // it where possible.
-func (f *candidates) pick(key string, have []string, w requirements, n int, chosen []*grid.Node) (won []string) {
+func (f *candidates) pick(key string, current []string, w requirements, n int, chosen []*grid.Node) (won []string) {
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
 		best := f.best(k, func(c *candidate) bool {
-			return f.eligible(c, have, &w, taken) && (w.copies == 0 || w.sameDomain(taken, c.node) == nil)
+			return f.eligible(c, current, &w, taken) && (w.copies == 0 || w.sameDomain(taken, c.node) == nil)
 		})
 		if best == nil && w.copies > 0 && w.spread == "" {
-			best = f.best(k, func(c *candidate) bool { return f.eligible(c, have, &w, taken) })
+			best = f.best(k, func(c *candidate) bool { return f.eligible(c, current, &w, taken) })
 		}
 		if best == nil {
 			break
@@ -262,15 +262,15 @@ func (f *candidates) pick(key string, have []string, w requirements, n int, chos
 	return won
 }
 
-func (f *candidates) eligible(c *candidate, have []string, w *requirements, taken []*grid.Node) bool {
-	return (c.ready || slices.Contains(have, c.node.ID)) && !slices.Contains(taken, c.node) && w.whyUnmet(c.node) == ""
+func (f *candidates) eligible(c *candidate, current []string, w *requirements, taken []*grid.Node) bool {
+	return (c.ready || slices.Contains(current, c.node.ID)) && !slices.Contains(taken, c.node) && w.whyUnmet(c.node) == ""
 }
 
 // best returns the node with the highest score for k among those that accept allows. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
 func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.Node) {
 	var floor uint64
-	var most float64
+	var bestScore float64
 	for i, hash := range f.hashes {
 		draw := mix(k ^ hash)
 		if draw < floor {
@@ -279,12 +279,12 @@ func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.No
 
 		c := &f.all[i]
 		score := c.weight / -math.Log((float64(draw>>11)+0.5)/(1<<53))
-		if score <= most || !accept(c) {
+		if score <= bestScore || !accept(c) {
 			continue
 		}
 
-		best, most = c.node, score
-		floor = uint64(math.Exp(-f.maxWeight/most) * (1 - 1e-9) * (1 << 63) * 2)
+		best, bestScore = c.node, score
+		floor = uint64(math.Exp(-f.maxWeight/bestScore) * (1 - 1e-9) * (1 << 63) * 2)
 	}
 
 	return best

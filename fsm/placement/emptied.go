@@ -18,10 +18,10 @@ func Emptied(v *fsm.View, r *catalog.Repository) bool {
 // MovedTo returns the storage with the most data of an [Emptied] repository, "" if none has
 // reported any since the state was restored.
 func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
-	var most int64
+	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
-		if u.Reported > v.Replaced() && u.Bytes > most {
-			storage, most = u.Storage, u.Bytes
+		if u.Reported > v.Replaced() && u.Bytes > largest {
+			storage, largest = u.Storage, u.Bytes
 		}
 	}
 

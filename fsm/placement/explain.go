@@ -56,7 +56,7 @@ func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 		}
 	}
 
-	within := requirements{within: []*fsm.Constraint{&client.Placement.Managers}}
+	within := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
 	for n := range c.v.Nodes.All() {
 		if n.Has(grid.RoleClient) && n.ID != client.Node {
 			continue // it only matters to its own client

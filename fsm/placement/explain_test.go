@@ -27,7 +27,7 @@ type lab struct {
 	now   time.Time
 }
 
-// newLab returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
+// newTestEnv returns a state with a manager, the backup managers b1 and b2, the storage s1, and s2,
 // which is both. Client c1 has data on s1, and c2 has none.
 func newLab(t *testing.T) *lab {
 	l := &lab{t, machine.New(hclog.NewNullLogger()), time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC)}

@@ -35,7 +35,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	if n.Has(n.As(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
 			c, ok := v.Clients.Get(t.Client)
-			if ok && !runnable(v, t, c, n) {
+			if ok && !runnableWithout(v, t, c, n) {
 				stranded[c.ID] = true
 			}
 		}
@@ -61,14 +61,14 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	return i
 }
 
-// runnable reports whether a node other than without could run a task now. It also returns
+// runnableWithout reports whether a node other than without could run a task now. It also returns
 // true when without could not run it either, because nothing depends on that node then.
-func runnable(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Node) bool {
+func runnableWithout(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Node) bool {
 	if c.Node != "" {
 		return c.Node != without.ID
 	}
 
-	here := false
+	runsThere := false
 	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
 		if !n.Ready(grid.RoleBackupManager) ||
 			n.WhyUnfit(&c.Placement.Managers) != "" ||
@@ -80,8 +80,8 @@ func runnable(v *fsm.View, t *catalog.Task, c *catalog.Client, without *grid.Nod
 			return true
 		}
 
-		here = true
+		runsThere = true
 	}
 
-	return !here
+	return !runsThere
 }

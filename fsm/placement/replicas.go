@@ -32,9 +32,9 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	var stay []*grid.Node
 	var list []string
 	for i, id := range r.Storages {
-		n, there := c.v.Nodes.Get(id)
-		if !there {
-			if i == 0 && c.v.Successor(r) != "" {
+		n, exists := c.v.Nodes.Get(id)
+		if !exists {
+			if i == 0 && c.v.SuccessorStorage(r) != "" {
 				s.list = r.Storages // first, the successor has to become the primary
 				return s
 			}
@@ -53,16 +53,16 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		return s
 	}
 
-	whole := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.Complete(r, n.ID) })
+	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.Complete(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
 		more := c.storages.pick(r.ID, nil, w, missing, stay)
 		s.missing = missing - len(more)
-		list, whole = append(list, more...), false
+		list, allComplete = append(list, more...), false
 	}
 
 	for i, id := range slices.Clone(list) {
-		if s.leaving[id] != "" && whole && i > 0 {
+		if s.leaving[id] != "" && allComplete && i > 0 {
 			list = slices.DeleteFunc(list, func(x string) bool { return x == id })
 		}
 	}
@@ -86,8 +86,8 @@ func (c *Chooser) Replacement(r *catalog.Repository) string {
 		return ""
 	}
 
-	first, there := c.v.Nodes.Get(r.Storages[0])
-	if !there || !first.Up() {
+	first, exists := c.v.Nodes.Get(r.Storages[0])
+	if !exists || !first.Up() {
 		return "" // replacing a primary that is lost or offline is another decision
 	}
 
@@ -123,7 +123,7 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 		return "it is no " + grid.RoleStorage
 	case n.Mode == grid.Draining:
 		return "it is draining"
-	case c.longGone(n):
+	case c.offlineTooLong(n):
 		return "it is " + string(n.Status) + " for more than " + copyOfflineGrace.String()
 	case w.whyUnmet(n) != "":
 		return w.whyUnmet(n)
@@ -139,9 +139,9 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 	return ""
 }
 
-// longGone reports whether a storage has been gone for so long that its copies count as
+// offlineTooLong reports whether a storage has been gone for so long that its copies count as
 // lost. A storage that was shut down may just be rebooting; otherwise it soon becomes offline.
-func (c *Chooser) longGone(n *grid.Node) bool {
+func (c *Chooser) offlineTooLong(n *grid.Node) bool {
 	if n.Status != grid.Offline || n.Mode == grid.Maintenance {
 		return false
 	}

@@ -31,27 +31,27 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 
 	a, ok := v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 {
-		return noStorage(v, client)
+		return noStorageWait(v, client)
 	}
 
 	storage := a.Storages[0]
-	if w := absence(v, storage, DataOf(v, b)); w.Text != "" {
+	if w := unavailability(v, storage, DataOf(v, b)); w.Text != "" {
 		return w
 	}
-	if b.Task != "" && running(v, b.Task) {
+	if b.Task != "" && hasRunningBackup(v, b.Task) {
 		return waitf("another backup of this task is running")
 	}
 
 	n, ok := v.Nodes.Get(storage)
 	if ok && n.Parallel > 0 && v.Backups.Count("writing", storage) >= n.Parallel {
 		return Wait{
-			Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backups(n.Parallel)),
+			Text: fmt.Sprintf("%s already receives %s, which is its limit", n.Name, backupCountText(n.Parallel)),
 			Node: n.ID,
 		}
 	}
 
 	if client.Parallel > 0 && v.Backups.Count("busy", client.ID) >= client.Parallel {
-		return waitf("%s already has %s running, which is its limit", client.Name, backups(client.Parallel))
+		return waitf("%s already has %s running, which is its limit", client.Name, backupCountText(client.Parallel))
 	}
 	if client.Node != "" {
 		return agentWait(v, client, &b.Run)
@@ -69,7 +69,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		return (len(only) == 0 || slices.Contains(only, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
 	})
 	if w.Text == "" {
-		return pause(&b.Run)
+		return retryWait(&b.Run)
 	}
 
 	return w
@@ -99,7 +99,7 @@ func RemovedNodes(v *fsm.View, t *catalog.Task) string {
 func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	r, ok := v.Repositories.Get(j.Repository)
 	if !ok || j.Server != "" {
-		return pause(&j.Run)
+		return retryWait(&j.Run)
 	}
 	if j.Kind.Maintains() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
@@ -124,15 +124,15 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	w := Wait{}
 	if j.Wish == "" {
 		w = workerWait(v, func(*grid.Node) bool { return true })
-	} else if w = absence(v, j.Wish, ""); w.Text == "" {
+	} else if w = unavailability(v, j.Wish, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.Wish)
-		if ok && busy(v, n) {
+		if ok && isBusy(v, n) {
 			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 		}
 	}
 
 	if w.Text == "" {
-		return pause(&j.Run)
+		return retryWait(&j.Run)
 	}
 
 	return w
@@ -156,7 +156,7 @@ func Unreadable(v *fsm.View, what string, storages []string) Wait {
 		if !ok {
 			continue
 		}
-		if last = absence(v, id, what); last.Text == "" {
+		if last = unavailability(v, id, what); last.Text == "" {
 			return Wait{}
 		}
 
@@ -173,18 +173,18 @@ func Unreadable(v *fsm.View, what string, storages []string) Wait {
 	return waitf("all storages with %s are unavailable: %s", what, strings.Join(names, ", "))
 }
 
-// absence returns why a node is not available now, and what it has.
-func absence(v *fsm.View, id, has string) Wait {
+// unavailability returns why a node is not available now, and what it has.
+func unavailability(v *fsm.View, id, data string) Wait {
 	n, ok := v.Nodes.Get(id)
-	if !ok && has != "" {
-		return waitf("the storage that had %s has been removed", has)
+	if !ok && data != "" {
+		return waitf("the storage that had %s has been removed", data)
 	} else if !ok {
 		return waitf("the node for this work has been removed")
 	}
 
 	name := n.Name
-	if has != "" {
-		name += ", which has " + has + ","
+	if data != "" {
+		name += ", which has " + data + ","
 	}
 
 	switch {
@@ -202,14 +202,14 @@ func absence(v *fsm.View, id, has string) Wait {
 		}
 	case n.Mode == grid.Maintenance:
 		return Wait{Text: name + " is in maintenance", Node: id}
-	case n.Mode == grid.Draining && has == "":
+	case n.Mode == grid.Draining && data == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
 	}
 
 	return Wait{}
 }
 
-func noStorage(v *fsm.View, client *catalog.Client) Wait {
+func noStorageWait(v *fsm.View, client *catalog.Client) Wait {
 	if v.Nodes.Count("role", grid.RoleStorage) == 0 {
 		return waitf("the grid has no storage yet; bcm token create --roles %s adds one", grid.RoleStorage)
 	}
@@ -219,16 +219,16 @@ func noStorage(v *fsm.View, client *catalog.Client) Wait {
 // workerWait returns why no backup manager can take a run now. fits selects those that may.
 func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	var absent Wait
-	may, full := 0, 0
+	eligible, full := 0, 0
 	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
 		if !fits(n) {
 			continue
 		}
 
-		may++
-		if w := absence(v, n.ID, ""); w.Text != "" {
+		eligible++
+		if w := unavailability(v, n.ID, ""); w.Text != "" {
 			absent = w
-		} else if !busy(v, n) {
+		} else if !isBusy(v, n) {
 			return Wait{}
 		} else {
 			full++
@@ -238,23 +238,23 @@ func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	switch {
 	case v.Nodes.Count("role", grid.RoleBackupManager) == 0:
 		return waitf("the grid has no backup manager yet; bcm token create --roles %s adds one", grid.RoleBackupManager)
-	case may == 0:
+	case eligible == 0:
 		return waitf("no backup manager meets the requirements of the task and its client")
 	case full > 0:
 		return waitf("all available backup managers are busy")
-	case may == 1:
+	case eligible == 1:
 		return absent
 	}
 
-	return waitf("none of the %d backup managers for this work is available", may)
+	return waitf("none of the %d backup managers for this work is available", eligible)
 }
 
-func busy(v *fsm.View, n *grid.Node) bool {
+func isBusy(v *fsm.View, n *grid.Node) bool {
 	return v.Backups.Count("active", n.ID)+v.Jobs.Count("active", n.ID) >= n.Slots
 }
 
-// running reports whether a backup of the task is running.
-func running(v *fsm.View, task string) bool {
+// hasRunningBackup reports whether a backup of the task is running.
+func hasRunningBackup(v *fsm.View, task string) bool {
 	for b := range v.Backups.By("open", task) {
 		if b.Status.Live() {
 			return true
@@ -264,15 +264,15 @@ func running(v *fsm.View, task string) bool {
 	return false
 }
 
-// pause returns the reason for a run that waits only because its last attempt failed.
-func pause(r *fsm.Run) Wait {
+// retryWait returns the reason for a run that waits only because its last attempt failed.
+func retryWait(r *fsm.Run) Wait {
 	if r.Status != fsm.Interrupted {
 		return Wait{}
 	}
 	return waitf("the last attempt was interrupted; the next one begins soon")
 }
 
-func backups(n int) string {
+func backupCountText(n int) string {
 	if n == 1 {
 		return "a backup"
 	}

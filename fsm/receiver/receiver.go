@@ -56,9 +56,9 @@ func (r *Rule) Check() error {
 		return errcode.NotOneOf("severity", r.Severity, Severities())
 	}
 
-	odd := func(c rune) bool { return c != '_' && (c < 'a' || c > 'z') }
+	isForbidden := func(c rune) bool { return c != '_' && (c < 'a' || c > 'z') }
 	for _, kind := range r.Alerts {
-		if kind == "" || strings.ContainsFunc(kind, odd) {
+		if kind == "" || strings.ContainsFunc(kind, isForbidden) {
 			return errcode.InvalidField("alerts", "%q is not a type of alert, such as backup_failed", kind)
 		}
 	}

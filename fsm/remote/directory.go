@@ -68,20 +68,20 @@ func (d *Directory) Check() error {
 		return errcode.NotOneOf("type", d.Type, DirectoryTypes())
 	}
 
-	scheme, place, _ := strings.Cut(d.URL, "://")
-	host, _, _ := strings.Cut(place, "/")
-	if scheme != "ldap" && scheme != "ldaps" || host == "" || len(d.URL) > 255 || strings.ContainsAny(place, "@?#\\ ") {
+	scheme, location, _ := strings.Cut(d.URL, "://")
+	host, _, _ := strings.Cut(location, "/")
+	if scheme != "ldap" && scheme != "ldaps" || host == "" || len(d.URL) > 255 || strings.ContainsAny(location, "@?#\\ ") {
 		return errcode.InvalidField("url", "%q is not of the form ldaps://host:port, without a user", d.URL)
 	}
 
-	odd := func(r rune) bool { return !unicode.IsPrint(r) }
+	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	for _, f := range []struct{ name, text string }{
 		{"url", d.URL}, {"domain", d.Domain}, {"user_base", d.UserBase}, {"base", d.Base}, {"manager", d.Manager},
 	} {
 		if err := check.Text(f.name, f.text, 255); err != nil {
 			return err
 		}
-		if strings.ContainsFunc(f.text, odd) || strings.TrimSpace(f.text) != f.text {
+		if strings.ContainsFunc(f.text, unprintable) || strings.TrimSpace(f.text) != f.text {
 			return errcode.InvalidField(f.name, "%q: must be printable text without a space at either end", f.text)
 		}
 	}

@@ -42,7 +42,7 @@ type Step struct {
 // Identify sets Wish to a hash of what the cluster wants. It does not change with the server's
 // object.
 func (s *Step) Identify() {
-	wish := Step{
+	wanted := Step{
 		Do:      s.Do,
 		Kind:    s.Kind,
 		Name:    s.Name,
@@ -52,10 +52,10 @@ func (s *Step) Identify() {
 		Version: s.Version,
 	}
 	if s.Do == DisableStep { // the other facts are the server's own
-		wish.Facts = Facts{}
+		wanted.Facts = Facts{}
 	}
 
-	sum := sha256.Sum256(table.MustEncode(&wish))
+	sum := sha256.Sum256(table.MustEncode(&wanted))
 	s.Wish = binary.BigEndian.Uint64(sum[:])
 }
 
@@ -70,23 +70,23 @@ func (s *Step) Place() string {
 // Summary describes the first steps and counts the others. Of an access list, it only gives
 // the kind of object, because the reader may not be allowed to see the object.
 func Summary(steps []Step) string {
-	const most = 8
+	const maxListed = 8
 	var all []string
-	for _, s := range steps[:min(len(steps), most)] {
+	for _, s := range steps[:min(len(steps), maxListed)] {
 		name := s.Name
 		if s.Kind == ServerACL {
 			name, _, _ = strings.Cut(name, "/")
 		}
 
-		said := string(s.Do) + " " + string(s.Kind) + " " + name
+		description := string(s.Do) + " " + string(s.Kind) + " " + name
 		if s.Do == ChangeStep {
-			said += " (" + strings.Join(s.Fields, ", ") + ")"
+			description += " (" + strings.Join(s.Fields, ", ") + ")"
 		}
 
-		all = append(all, said)
+		all = append(all, description)
 	}
 
-	if more := len(steps) - most; more > 0 {
+	if more := len(steps) - maxListed; more > 0 {
 		all = append(all, fmt.Sprintf("%d more", more))
 	}
 
@@ -136,8 +136,8 @@ func Wishes(steps []Step) (all []uint64) {
 }
 
 // HasWish reports whether a sorted list of such hashes contains one.
-func HasWish(wishes []uint64, wish uint64) bool {
-	_, among := slices.BinarySearch(wishes, wish)
+func HasWish(wishes []uint64, wanted uint64) bool {
+	_, among := slices.BinarySearch(wishes, wanted)
 	return among
 }
 

@@ -45,14 +45,14 @@ func Rejected(steps, tried []Step) []Step {
 // End records how an order has ended that tried some steps, and which of them are left. If
 // the server answered to the end (spoken), only those steps wait for the next attempt. When an
 // order has tried steps that were waiting, the remaining ones no longer wait.
-func (s *SyncState) End(tried, left []Step, failed, spoken bool, failure string, at Time) {
+func (s *SyncState) End(tried, left []Step, failed, allTried bool, failure string, at Time) {
 	refused := slices.Clone(s.Refused)
-	if !spoken || slices.ContainsFunc(tried, func(step Step) bool { return step.Refused }) {
+	if !allTried || slices.ContainsFunc(tried, func(step Step) bool { return step.Refused }) {
 		refused = nil
 	}
 
 	for i := range left {
-		if spoken {
+		if allTried {
 			refused = append(refused, left[i].Wish)
 		}
 	}

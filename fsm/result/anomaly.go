@@ -18,14 +18,14 @@ const (
 
 // DumpAnomaly says what is suspicious about the output of a command, "" if nothing. last is nil for
 // the first backup.
-func DumpAnomaly(is, last *Stats) string {
+func DumpAnomaly(current, last *Stats) string {
 	switch {
-	case is.Bytes == 0:
+	case current.Bytes == 0:
 		return "the command wrote nothing"
-	case last != nil && is.Bytes*maxDumpRatio < last.Bytes:
-		return fmt.Sprintf("the command wrote %d bytes, and %d the last time", is.Bytes, last.Bytes)
-	case last == nil && is.Bytes < minDumpBytes:
-		return fmt.Sprintf("the command wrote only %d bytes", is.Bytes)
+	case last != nil && current.Bytes*maxDumpRatio < last.Bytes:
+		return fmt.Sprintf("the command wrote %d bytes, and %d the last time", current.Bytes, last.Bytes)
+	case last == nil && current.Bytes < minDumpBytes:
+		return fmt.Sprintf("the command wrote only %d bytes", current.Bytes)
 	}
 
 	return ""
@@ -33,16 +33,16 @@ func DumpAnomaly(is, last *Stats) string {
 
 // FilesAnomaly says what is suspicious about a backup of files, "" if nothing. last is nil for the
 // first backup.
-func FilesAnomaly(is, last *Stats) string {
+func FilesAnomaly(current, last *Stats) string {
 	switch {
-	case is.Files == 0 && (last == nil || last.Files > 0):
+	case current.Files == 0 && (last == nil || last.Files > 0):
 		return "there was no file to back up"
 	case last == nil:
 		return ""
-	case last.Files >= minFilesCompared && is.Files*maxFileRatio < last.Files:
-		return fmt.Sprintf("only %d files were there, and %d the last time", is.Files, last.Files)
-	case last.Bytes >= minBytesCompared && is.Bytes*maxByteRatio < last.Bytes:
-		return fmt.Sprintf("only %d bytes were there, and %d the last time", is.Bytes, last.Bytes)
+	case last.Files >= minFilesCompared && current.Files*maxFileRatio < last.Files:
+		return fmt.Sprintf("only %d files were there, and %d the last time", current.Files, last.Files)
+	case last.Bytes >= minBytesCompared && current.Bytes*maxByteRatio < last.Bytes:
+		return fmt.Sprintf("only %d bytes were there, and %d the last time", current.Bytes, last.Bytes)
 	}
 
 	return ""

@@ -39,6 +39,6 @@ func (c Capacity) FullIn() (days int64, ok bool) {
 
 // OlderThan reports whether a storage has started with a directory that is older than its
 // last report. It was rolled back to an older image, or lost.
-func (c Capacity) OlderThan(told Capacity) bool {
-	return c.Began != 0 && c.Began != told.Began && c.Found < told.Mark
+func (c Capacity) OlderThan(reported Capacity) bool {
+	return c.Began != 0 && c.Began != reported.Began && c.Found < reported.Mark
 }

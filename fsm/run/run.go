@@ -187,9 +187,9 @@ func (r *Run) EndedAs(end Status) bool {
 
 // Retry schedules another attempt of a run that has just failed, unless it has used up its
 // attempts or would start too late.
-func (r *Run) Retry(how options.Retry, until, now Time) {
-	at := now.Add(how.Delay(r.Counted()))
-	if r.Status == Failed && !r.Cancel && r.Counted() < how.Attempts && (until == 0 || at <= until) {
+func (r *Run) Retry(policy options.Retry, until, now Time) {
+	at := now.Add(policy.Delay(r.Counted()))
+	if r.Status == Failed && !r.Cancel && r.Counted() < policy.Attempts && (until == 0 || at <= until) {
 		r.Status = Interrupted
 		r.RetryAt = at
 		r.FinishedAt = 0
@@ -218,7 +218,7 @@ func (r *Run) Stop(attempt int32, reason string, now Time) error {
 
 // Interrupt gives up an attempt. The run ends when it was cancelled, or when this was its
 // last attempt: at most this many count.
-func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time) error {
+func (r *Run) Interrupt(by string, attempt, maxAttempts int32, reason string, now Time) error {
 	if err := r.CheckAttempt(by, attempt); err != nil {
 		return err
 	}
@@ -236,7 +236,7 @@ func (r *Run) Interrupt(by string, attempt, most int32, reason string, now Time)
 	switch {
 	case r.Cancel:
 		r.Status, r.FinishedAt = Cancelled, now
-	case r.Counted() >= most:
+	case r.Counted() >= maxAttempts:
 		r.Status, r.FinishedAt = Failed, now
 	}
 

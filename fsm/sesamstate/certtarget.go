@@ -11,43 +11,43 @@ type CertificateTarget struct {
 
 // InstallerRole returns the role for which [fsm.Tables.CertificateTargets] yields the target. Nodes
 // with that role carry out its orders.
-func (h CertificateTarget) InstallerRole() string {
-	if h.Server == nil {
+func (t CertificateTarget) InstallerRole() string {
+	if t.Server == nil {
 		return grid.RoleManager
 	}
 	return grid.RoleSesam
 }
 
 // Pair returns the state of its certificate.
-func (h CertificateTarget) Pair() grid.PairState {
-	if h.Server == nil {
-		return h.Node.Pair
+func (t CertificateTarget) Pair() grid.PairState {
+	if t.Server == nil {
+		return t.Node.Pair
 	}
-	return h.Server.Pair
+	return t.Server.Pair
 }
 
 // Via returns the node that installs its certificates, "" when there is none.
-func (h CertificateTarget) Via() string {
-	if h.Server == nil {
-		return h.Node.ID
+func (t CertificateTarget) Via() string {
+	if t.Server == nil {
+		return t.Node.ID
 	}
-	return h.Server.Via
+	return t.Server.Via
 }
 
-// Called returns its kind and its name, for people.
-func (h CertificateTarget) Called() string {
-	if h.Server == nil {
-		return "manager " + h.Node.Name
+// Description returns its kind and its name, for people.
+func (t CertificateTarget) Description() string {
+	if t.Server == nil {
+		return "manager " + t.Node.Name
 	}
-	return "server " + h.Node.Name
+	return "server " + t.Node.Name
 }
 
 // Uncertifiable returns why it cannot get another certificate, "" when it can.
-func (h CertificateTarget) Uncertifiable() string {
-	if h.Server == nil {
+func (t CertificateTarget) Uncertifiable() string {
+	if t.Server == nil {
 		return ""
 	}
-	return h.Server.Uncertifiable()
+	return t.Server.Uncertifiable()
 }
 
 // Uncertifiable returns why the server cannot get another HTTPS certificate, "" when it

@@ -44,12 +44,12 @@ func (c *SyncConflict) Compare() {
 
 // Checksum returns a hash of the object as standalone servers have it.
 func (c *SyncConflict) Checksum() []byte {
-	var said []any
+	var parts []any
 	for _, s := range c.Sides {
 		if s.Origin != access.OriginCluster && !s.HasDrifted {
-			said = append(said, s.Origin, s.Facts)
+			parts = append(parts, s.Origin, s.Facts)
 		}
 	}
 
-	return table.Digest(table.MustEncode(said))
+	return table.Digest(table.MustEncode(parts))
 }

@@ -28,7 +28,7 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 	Indexes: []table.Index[RemoteObject]{
 		table.ByText("server", func(m *RemoteObject) *string { return &m.Server }, nil),
 		table.ByText("kind", func(m *RemoteObject) *string { return (*string)(&m.Kind) }, nil),
-		table.ByEach("place", func(m *RemoteObject, emit func(string)) { emit(PlaceKey(m.Server, m.Kind)) }),
+		table.ByEach("place", func(m *RemoteObject, emit func(string)) { emit(ServerKindKey(m.Server, m.Kind)) }),
 	},
 	Texts: func(m *RemoteObject, emit func(string)) {
 		emit(m.State)
@@ -41,7 +41,7 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 // NewTable returns an empty table for these rows.
 func (*RemoteObject) NewTable() table.Any { return table.New(RemoteObjectSchema) }
 
-func PlaceKey(server string, kind remote.ObjectKind) string { return server + "/" + string(kind) }
+func ServerKindKey(server string, kind remote.ObjectKind) string { return server + "/" + string(kind) }
 
 // RemoteObjectID returns the id of an object of a server.
 func RemoteObjectID(server string, kind remote.ObjectKind, name string) string {

@@ -30,16 +30,16 @@ var SyncedKinds = []SyncedKind{
 	{remote.ServerACL, CanACLs},
 }
 
-// builtIn are the accounts that every server has. The cluster never changes them.
-var builtIn = []string{"administrator", "root", "sesam"}
+// builtInAccounts are the accounts that every server has. The cluster never changes them.
+var builtInAccounts = []string{"administrator", "root", "sesam"}
 
-// Untouched reports whether the cluster never changes an object of a server: the built-in
+// ProtectionReason reports whether the cluster never changes an object of a server: the built-in
 // accounts and groups, and the accounts with which the cluster logs in. Letter case does
 // not matter, because a server may accept "bcm" for its user "BCM".
-func (s *SesamServer) Untouched(kind remote.ObjectKind, name string) bool {
+func (s *SesamServer) IsProtected(kind remote.ObjectKind, name string) bool {
 	switch kind {
 	case remote.ServerUser:
-		return strings.EqualFold(name, s.Account) || slices.Contains(builtIn, strings.ToLower(name)) ||
+		return strings.EqualFold(name, s.Account) || slices.Contains(builtInAccounts, strings.ToLower(name)) ||
 			slices.ContainsFunc(s.Accounts, func(a GroupAccount) bool { return strings.EqualFold(a.Account, name) })
 	case remote.ServerGroup:
 		return access.IsServerGroup(name)

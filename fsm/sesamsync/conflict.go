@@ -24,7 +24,7 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 
 	seen := make(map[object]bool)
 	var all []*sesamstate.SyncConflict
-	look := func(kind fsm.RemoteKind, name string) {
+	collect := func(kind fsm.RemoteKind, name string) {
 		if o := (object{kind, name}); !seen[o] {
 			seen[o] = true
 			if c := SyncConflict(t, kind, name); c != nil {
@@ -35,13 +35,13 @@ func SyncConflicts(t *fsm.Tables) []*sesamstate.SyncConflict {
 
 	for s := range t.Servers.All() {
 		for _, step := range s.Sync.Drift {
-			look(step.Kind, step.Name)
+			collect(step.Kind, step.Name)
 		}
 
 		for _, kind := range conflictKinds {
 			if s.Mode == sesamstate.Standalone {
-				for m := range t.RemoteObjects.By("place", sesamstate.PlaceKey(s.ID, kind)) {
-					look(kind, m.Name)
+				for m := range t.RemoteObjects.By("place", sesamstate.ServerKindKey(s.ID, kind)) {
+					collect(kind, m.Name)
 				}
 			}
 		}
@@ -64,7 +64,7 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 	drifted := false
 	for m := range RemoteObjectsNamed(t, kind, name) {
 		s, ok := t.Servers.Get(m.Server)
-		if ok && !s.Untouched(kind, name) {
+		if ok && !s.IsProtected(kind, name) {
 			side := sesamstate.Side{
 				Origin:     s.ID,
 				Facts:      &m.Facts,
@@ -82,8 +82,8 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 	}
 
 	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
-		_, there := t.RemoteObject(s.ID, kind, name)
-		if !there && hasDrifted(s, kind, name) {
+		_, onServer := t.RemoteObject(s.ID, kind, name)
+		if !onServer && hasDrifted(s, kind, name) {
 			c.Sides = append(c.Sides, sesamstate.Side{Origin: s.ID, HasDrifted: true})
 			drifted = true
 		}
@@ -124,7 +124,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			return &fsm.Facts{
 					Enabled: u.Enabled,
 					Comment: u.FullName,
-					Groups:  groupsThere(t, u),
+					Groups:  serverGroupNames(t, u),
 				}, max(u.Index, lastGroupChange(t, u.Groups)), audit.Object{
 					Noun: access.UserSchema.Name,
 					ID:   u.ID,
@@ -140,8 +140,8 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			}
 		}
 	case fsm.ServerExternal:
-		if there := ExternalGroups(t)[name]; there != nil {
-			return &fsm.Facts{Enabled: true, Groups: there}, t.Groups.LastIndex(), audit.Object{
+		if onServer := ExternalGroups(t)[name]; onServer != nil {
+			return &fsm.Facts{Enabled: true, Groups: onServer}, t.Groups.LastIndex(), audit.Object{
 				Noun: access.GroupSchema.Name,
 				ID:   "",
 				Name: name,
@@ -160,7 +160,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			if a, ok := t.ACL(o); ok {
 				return &fsm.Facts{
 						Enabled: true,
-						Rights:  rightsThere(t, a),
+						Rights:  serverACLEntries(t, a),
 					}, max(a.Index, lastGroupChange(t, a.GroupIDs)), audit.Object{
 						Noun: access.ACLSchema.Name,
 						ID:   a.ID,

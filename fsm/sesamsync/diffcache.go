@@ -28,11 +28,11 @@ type differingUsers struct {
 // cachedDiff is the result for one server, with everything that it depends on: the tables
 // that say what is wanted, the server's own row, and its mirrors.
 type cachedDiff struct {
-	index   uint64 // of the last view for which it was valid
-	wanted  [8]table.Sum
-	server  uint64
-	mirrors int
-	steps   []fsm.Step
+	index       uint64 // of the last view for which it was valid
+	wanted      [8]table.Sum
+	server      uint64
+	objectCount int
+	steps       []fsm.Step
 }
 
 // Differences returns the same as [Compare], from the cache while nothing that
@@ -43,25 +43,25 @@ func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
 		return Compare(v.Tables, s)
 	}
 
-	is := cachedDiff{
-		index:   v.Index,
-		wanted:  wantedSums(v.Tables),
-		server:  s.Index,
-		mirrors: v.RemoteObjects.Count("server", s.ID),
+	current := cachedDiff{
+		index:       v.Index,
+		wanted:      wantedSums(v.Tables),
+		server:      s.Index,
+		objectCount: v.RemoteObjects.Count("server", s.ID),
 	}
 
 	cache.mu.Lock()
-	was := cache.last[s.ID]
+	cached := cache.last[s.ID]
 	cache.mu.Unlock()
 
-	if was != nil && stillValid(v, was, &is, s.ID) {
-		is.steps = was.steps
+	if cached != nil && stillValid(v, cached, &current, s.ID) {
+		current.steps = cached.steps
 	} else {
-		is.steps = Compare(v.Tables, s)
+		current.steps = Compare(v.Tables, s)
 	}
 
-	cache.store(s.ID, &is)
-	return is.steps
+	cache.store(s.ID, &current)
+	return current.steps
 }
 
 // wantedSums returns the checksums of everything that says what servers should have.
@@ -77,12 +77,12 @@ func wantedSums(t *fsm.Tables) [8]table.Sum {
 }
 
 // stillValid reports whether the result for another view holds for this one, too.
-func stillValid(v *fsm.View, was, is *cachedDiff, server string) bool {
-	if was.wanted != is.wanted || was.server != is.server || was.mirrors != is.mirrors || was.index > is.index {
+func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
+	if cached.wanted != current.wanted || cached.server != current.server || cached.objectCount != current.objectCount || cached.index > current.index {
 		return false
 	}
 
-	for m := range v.RemoteObjects.Since(was.index) {
+	for m := range v.RemoteObjects.Since(cached.index) {
 		if m.Server == server {
 			return false
 		}
@@ -92,7 +92,7 @@ func stillValid(v *fsm.View, was, is *cachedDiff, server string) bool {
 }
 
 // store remembers a result, unless there is one for a newer view.
-func (c *diffCache) store(server string, is *cachedDiff) {
+func (c *diffCache) store(server string, current *cachedDiff) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -100,9 +100,9 @@ func (c *diffCache) store(server string, is *cachedDiff) {
 		c.last = make(map[string]*cachedDiff)
 	}
 
-	was := c.last[server]
-	if was == nil || was.index <= is.index {
-		c.last[server] = is
+	cached := c.last[server]
+	if cached == nil || cached.index <= current.index {
+		c.last[server] = current
 	}
 }
 

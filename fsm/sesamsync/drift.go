@@ -47,17 +47,17 @@ func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) b
 // Takeable reports whether the cluster can take over an object that only a server has.
 // Objects that the cluster created there itself and no longer wants are removed instead.
 func Takeable(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) bool {
-	if m.Ours || s.Untouched(m.Kind, m.Name) {
+	if m.Ours || s.IsProtected(m.Kind, m.Name) {
 		return false
 	}
 
 	switch m.Kind {
 	case fsm.ServerGroup:
 		_, known := t.Groups.Find(m.Name)
-		return !known && check.Name(m.Name) == nil && check.Mistakable(m.Name) == nil
+		return !known && check.Name(m.Name) == nil && check.Unambiguous(m.Name) == nil
 	case fsm.ServerUser:
 		_, known := t.Users.Find(m.Name)
-		return !known && check.Name(m.Name) == nil && check.Mistakable(m.Name) == nil
+		return !known && check.Name(m.Name) == nil && check.Unambiguous(m.Name) == nil
 	case fsm.ServerExternal:
 		return (m.Facts.Enabled || m.Held) && access.IsExternalName(m.Name) && ExternalGroups(t)[m.Name] == nil
 	}

@@ -12,8 +12,8 @@ import (
 // that has the same name by chance is another one: the members of the server's group must
 // not get its rights.
 func GroupByServerName(t *fsm.Tables, name string) (*access.Group, bool) {
-	for id, there := range access.ServerGroups {
-		if there == name {
+	for id, serverName := range access.ServerGroups {
+		if serverName == name {
 			return t.Groups.Get(id)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // RemoteObjectsOf returns the known objects of one kind on a server.
 func RemoteObjectsOf(t *fsm.Tables, server string, kind fsm.RemoteKind) []*sesamstate.RemoteObject {
-	return slices.Collect(t.RemoteObjects.By("place", sesamstate.PlaceKey(server, kind)))
+	return slices.Collect(t.RemoteObjects.By("place", sesamstate.ServerKindKey(server, kind)))
 }
 
 // RemoteObjectsNamed yields the objects of one kind and name on all servers, in the order of their

@@ -20,7 +20,7 @@ func Revision(t *fsm.Tables) uint64 { return t.Counter(sesamstate.SyncRevision) 
 func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
 	all := make(map[string]*fsm.Step)
 	add := func(name string, f fsm.Facts, user string) {
-		if !s.Untouched(kind, name) {
+		if !s.IsProtected(kind, name) {
 			all[name] = &fsm.Step{
 				Kind:  kind,
 				Name:  name,
@@ -42,7 +42,7 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 			add(u.Name, fsm.Facts{
 				Enabled: u.Enabled,
 				Comment: u.FullName,
-				Groups:  groupsThere(t, u),
+				Groups:  serverGroupNames(t, u),
 			}, u.ID)
 		}
 	case fsm.ServerExternal:
@@ -56,7 +56,7 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 			}
 		}
 	case fsm.ServerACL:
-		for _, l := range listsThere(t, s) {
+		for _, l := range wantedACLs(t, s) {
 			add(l.name, fsm.Facts{Enabled: true, Rights: l.rights}, "")
 		}
 	}
@@ -64,8 +64,8 @@ func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind
 	return all
 }
 
-// groupsThere returns the names that the groups of a user have on servers.
-func groupsThere(t *fsm.Tables, u *access.User) []string {
+// serverGroupNames returns the names that the groups of a user have on servers.
+func serverGroupNames(t *fsm.Tables, u *access.User) []string {
 	var names []string
 	for _, id := range u.Groups {
 		g, ok := t.Groups.Get(id)
@@ -83,16 +83,16 @@ func groupsThere(t *fsm.Tables, u *access.User) []string {
 // created there are removed. Steps for which the server lacks the capability are left out.
 // The result depends on nothing but the view. When it is empty, the server is in step.
 func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
-	var build, clear []fsm.Step
+	var additions, removals []fsm.Step
 	for _, k := range sesamstate.SyncedKinds {
 		if s.Lacks[k.Capability] != "" {
 			continue
 		}
-		b, c := compare(t, s, k.Kind)
-		build, clear = append(build, b...), append(c, clear...)
+		b, c := compareKind(t, s, k.Kind)
+		additions, removals = append(additions, b...), append(c, removals...)
 	}
 
-	steps := append(build, clear...)
+	steps := append(additions, removals...)
 	for i := range steps {
 		steps[i].Identify()
 		steps[i].Refused = remote.HasWish(s.Sync.Refused, steps[i].Wish)
@@ -101,16 +101,16 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 	return steps
 }
 
-// compare returns the steps for one kind. Those in build create and change objects, those
+// compareKind returns the steps for one kind. Those in build create and change objects, those
 // in clear disable and remove them.
-func compare(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (build, clear []fsm.Step) {
+func compareKind(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (additions, removals []fsm.Step) {
 	wanted := WantedObjects(t, s, kind)
 	for _, m := range RemoteObjectsOf(t, s.ID, kind) {
 		want := wanted[m.Name]
 		delete(wanted, m.Name)
 		if want == nil {
-			if step := unwanted(s, m); step != nil {
-				clear = append(clear, *step)
+			if step := stepForUnwanted(s, m); step != nil {
+				removals = append(removals, *step)
 			}
 			continue
 		}
@@ -122,26 +122,26 @@ func compare(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (bui
 		addSecret(t, s, want)
 
 		if len(want.Fields) > 0 {
-			build = append(build, *want)
+			additions = append(additions, *want)
 		}
 	}
 
 	for _, want := range wanted {
 		want.Do = fsm.CreateStep
 		addSecret(t, s, want)
-		build = append(build, *want)
+		additions = append(additions, *want)
 	}
 
 	byName := func(a, b fsm.Step) int { return cmp.Compare(a.Name, b.Name) }
-	slices.SortFunc(build, byName)
-	slices.SortFunc(clear, byName)
+	slices.SortFunc(additions, byName)
+	slices.SortFunc(removals, byName)
 
-	return build, clear
+	return additions, removals
 }
 
-// unwanted returns the step for an object that only the server has, nil when it stays as it
+// stepForUnwanted returns the step for an object that only the server has, nil when it stays as it
 // is.
-func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
+func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
 	step := &fsm.Step{
 		Do:     fsm.RemoveStep,
 		Kind:   m.Kind,
@@ -152,7 +152,7 @@ func unwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm.Step {
 
 	noun, _, _ := strings.Cut(m.Name, "/") // of an access list
 	switch {
-	case s.Untouched(m.Kind, m.Name):
+	case s.IsProtected(m.Kind, m.Name):
 		return nil
 	case m.Kind == fsm.ServerACL && s.Lacks[sesamstate.CanList(noun)] != "":
 		return nil
@@ -192,15 +192,15 @@ func addSecret(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) {
 	}
 }
 
-// listThere is an access list as servers store it.
-type listThere struct {
+// serverACL is an access list as servers store it.
+type serverACL struct {
 	name   string // "clients/NAME", "tasks/NAME" or "schedules/NAME"
 	rights []string
 }
 
-// listsThere returns the access lists that the cluster wants on a server: those of its own
+// wantedACLs returns the access lists that the cluster wants on a server: those of its own
 // objects whose names exist on the server, too. Repositories have no counterpart there.
-func listsThere(t *fsm.Tables, s *sesamstate.SesamServer) (lists []listThere) {
+func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 	kinds := map[string]fsm.RemoteKind{
 		catalog.ClientSchema.Name:   fsm.ServerClient,
 		catalog.TaskSchema.Name:     fsm.ServerTask,
@@ -217,23 +217,23 @@ func listsThere(t *fsm.Tables, s *sesamstate.SesamServer) (lists []listThere) {
 		if err != nil {
 			continue
 		}
-		if _, there := t.RemoteObject(s.ID, kind, o.Name); !there {
+		if _, exists := t.RemoteObject(s.ID, kind, o.Name); !exists {
 			continue
 		}
 
-		rights := rightsThere(t, a)
+		rights := serverACLEntries(t, a)
 		if s.Lacks[sesamstate.CanUsers] != "" { // its users cannot be told apart
 			rights = slices.DeleteFunc(rights, func(r string) bool { return strings.HasPrefix(r, "USER/") })
 		}
 
-		lists = append(lists, listThere{a.Noun + "/" + o.Name, rights})
+		lists = append(lists, serverACL{a.Noun + "/" + o.Name, rights})
 	}
 
 	return lists
 }
 
-// rightsThere returns the entries of an access list with the names that servers use.
-func rightsThere(t *fsm.Tables, a *access.ACL) []string {
+// serverACLEntries returns the entries of an access list with the names that servers use.
+func serverACLEntries(t *fsm.Tables, a *access.ACL) []string {
 	var rights []string
 	for _, id := range a.GroupIDs {
 		g, ok := t.Groups.Get(id)

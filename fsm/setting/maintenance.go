@@ -48,12 +48,12 @@ type MaintenanceChange struct {
 
 // Apply changes the settings in m and validates them.
 func (c *MaintenanceChange) Apply(m *Maintenance) error {
-	set(&m.PruneEvery, c.PruneEvery)
-	set(&m.VerifyEvery, c.VerifyEvery)
-	set(&m.VerifyPercent, c.VerifyPercent)
-	set(&m.DrillEvery, c.DrillEvery)
-	set(&m.DrillFiles, c.DrillFiles)
-	set(&m.ScrubEvery, c.ScrubEvery)
+	setIfGiven(&m.PruneEvery, c.PruneEvery)
+	setIfGiven(&m.VerifyEvery, c.VerifyEvery)
+	setIfGiven(&m.VerifyPercent, c.VerifyPercent)
+	setIfGiven(&m.DrillEvery, c.DrillEvery)
+	setIfGiven(&m.DrillFiles, c.DrillFiles)
+	setIfGiven(&m.ScrubEvery, c.ScrubEvery)
 
 	return m.check()
 }
@@ -97,8 +97,8 @@ func (r *AuditRule) Check() error {
 	return nil
 }
 
-// set assigns the new value to *to, if there is one.
-func set[T any](to, from *T) {
+// setIfGiven assigns the new value to *to, if there is one.
+func setIfGiven[T any](to, from *T) {
 	if from != nil {
 		*to = *from
 	}

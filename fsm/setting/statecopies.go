@@ -150,8 +150,8 @@ func (s *StateCopies) Check() error {
 }
 
 // Fail records that an attempt has failed, and when the next one follows.
-func (a *Attempts) Fail(at Time, why string, first, most time.Duration) {
+func (a *Attempts) Fail(at Time, why string, first, limit time.Duration) {
 	a.Failures++
-	a.RetryAt = at.Add(calendar.PauseAfter(a.Failures, first, most))
+	a.RetryAt = at.Add(calendar.PauseAfter(a.Failures, first, limit))
 	a.Error = check.Truncate(why, run.MaxMessage)
 }

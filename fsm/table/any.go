@@ -54,7 +54,7 @@ func (t *store[T]) Lookup(ref string) (id, label string, ok bool) {
 	if !ok {
 		return "", "", false
 	}
-	return t.def.Meta(row).ID, t.Label(row), true
+	return t.schema.Meta(row).ID, t.Label(row), true
 }
 
 func (t *store[T]) Same(other Any) bool {
@@ -64,7 +64,7 @@ func (t *store[T]) Same(other Any) bool {
 
 func (t *store[T]) Fork() Any {
 	fork := t.copy()
-	fork.gone = newRemovals()
+	fork.removed = newRemovals()
 	fork.texts.full = slices.Clip(t.texts.full)
 	fork.texts.tail = slices.Clip(t.texts.tail)
 
@@ -85,7 +85,7 @@ func (t *store[T]) AssignTo(variable any) { *variable.(*Table[T]) = t }
 
 // unbuilt returns functions that build the missing indexes.
 func (t *store[T]) unbuilt() (build []func()) {
-	for _, x := range t.idx {
+	for _, x := range t.indexes {
 		if lazy, ok := x.(*lazyIndex[T]); ok {
 			build = append(build, func() { lazy.built() })
 		}
@@ -115,17 +115,17 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 			return fmt.Errorf("snapshot is damaged: a row of %s cannot be read: %w", t.Name(), err)
 		}
 
-		id := t.def.Meta(row).ID
+		id := t.schema.Meta(row).ID
 		if id <= last {
 			return fmt.Errorf("snapshot is damaged: row %q of %s is out of order", id, t.Name())
 		}
 
 		last = id
-		if t.def.Intern != nil {
-			t.def.Intern(row, shared)
+		if t.schema.Intern != nil {
+			t.schema.Intern(row, shared)
 		}
 
-		if t.def.Canonical == nil {
+		if t.schema.Canonical == nil {
 			t.sum.add(t.sumOf(data)) // data is what the row would be encoded to
 		} else {
 			t.sum.add(t.rowSum(row))

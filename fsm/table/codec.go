@@ -49,22 +49,22 @@ func newCodec() codec {
 // maxElements is the maximum length of an encoded list, and so of a batch of commands.
 const maxElements = 1 << 20
 
-// wire never changes once the program runs.
-var wire = newCodec()
+// defaultCodec never changes once the program runs.
+var defaultCodec = newCodec()
 
 // Encode returns the encoding of v.
-func Encode(v any) ([]byte, error) { return wire.enc.Marshal(v) }
+func Encode(v any) ([]byte, error) { return defaultCodec.enc.Marshal(v) }
 
 // Decode decodes data into v and ignores unknown fields, which a newer program may have
 // sent.
-func Decode(data []byte, v any) error { return wire.dec.Unmarshal(data, v) }
+func Decode(data []byte, v any) error { return defaultCodec.dec.Unmarshal(data, v) }
 
 // DecodeStrict decodes data into v and refuses unknown and duplicate fields.
-func DecodeStrict(data []byte, v any) error { return wire.strict.Unmarshal(data, v) }
+func DecodeStrict(data []byte, v any) error { return defaultCodec.strict.Unmarshal(data, v) }
 
 // MustEncode encodes rows and commands, whose types are known to have an encoding.
 func MustEncode(v any) []byte {
-	b, err := wire.enc.Marshal(v)
+	b, err := defaultCodec.enc.Marshal(v)
 	if err != nil {
 		panic(fmt.Sprintf("table: %T has no encoding: %v", v, err))
 	}

@@ -4,37 +4,37 @@ package table
 // million rows takes as long as reading the rows, and most changes need none of them, so a
 // restarted manager accepts changes before they are built.
 type lazyIndex[T any] struct {
-	built func() sortedRows[T] // waits for the index, which never changes afterwards
-	own   sortedRows[T]        // a copy with later changes; nil when there are none
+	built    func() sortedRows[T] // waits for the index, which never changes afterwards
+	modified sortedRows[T]        // a copy with later changes; nil when there are none
 }
 
-func (x *lazyIndex[T]) now() sortedRows[T] {
-	if x.own != nil {
-		return x.own
+func (x *lazyIndex[T]) current() sortedRows[T] {
+	if x.modified != nil {
+		return x.modified
 	}
 	return x.built()
 }
 
 func (x *lazyIndex[T]) update(old, row *T) {
-	if x.own == nil {
-		x.own = x.built().copy()
+	if x.modified == nil {
+		x.modified = x.built().copy()
 	}
-	x.own.update(old, row)
+	x.modified.update(old, row)
 }
 
 func (x *lazyIndex[T]) copy() sortedRows[T] {
-	if x.own != nil {
-		return x.own.copy()
+	if x.modified != nil {
+		return x.modified.copy()
 	}
 	return &lazyIndex[T]{built: x.built}
 }
 
-func (x *lazyIndex[T]) load(rows []*T) { x.now().load(rows) }
+func (x *lazyIndex[T]) load(rows []*T) { x.current().load(rows) }
 
 func (x *lazyIndex[T]) walk(down bool, from *Position, yield func(key string, row *T) bool) {
-	x.now().walk(down, from, yield)
+	x.current().walk(down, from, yield)
 }
 
-func (x *lazyIndex[T]) by(key string, yield func(row *T) bool) { x.now().by(key, yield) }
+func (x *lazyIndex[T]) by(key string, yield func(row *T) bool) { x.current().by(key, yield) }
 
-func (x *lazyIndex[T]) count(key string) int { return x.now().count(key) }
+func (x *lazyIndex[T]) count(key string) int { return x.current().count(key) }

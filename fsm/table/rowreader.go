@@ -142,7 +142,7 @@ func (r *rowReader[T]) value(data []byte, to reflect.Value, f *fieldReader) (res
 		return r.fill(data, to, f.fields)
 	}
 
-	rest, err := wire.strict.UnmarshalFirst(data, to.Addr().Interface())
+	rest, err := defaultCodec.strict.UnmarshalFirst(data, to.Addr().Interface())
 	return rest, err == nil
 }
 

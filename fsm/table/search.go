@@ -7,13 +7,13 @@ import (
 )
 
 func (t *store[T]) Matches(row *T, q string) bool {
-	if contains(t.def.Meta(row).ID, q) || t.def.Label != nil && contains(*t.def.Label(row), q) {
+	if contains(t.schema.Meta(row).ID, q) || t.schema.Label != nil && contains(*t.schema.Label(row), q) {
 		return true
 	}
 
 	found := false
-	if t.def.Texts != nil {
-		t.def.Texts(row, func(s string) { found = found || contains(s, q) })
+	if t.schema.Texts != nil {
+		t.schema.Texts(row, func(s string) { found = found || contains(s, q) })
 	}
 
 	return found
@@ -21,7 +21,7 @@ func (t *store[T]) Matches(row *T, q string) bool {
 
 func (t *store[T]) Search(q string) iter.Seq[*T] {
 	q = strings.ToLower(q)
-	if !t.def.SearchIndex || q == "" {
+	if !t.schema.SearchIndex || q == "" {
 		return func(yield func(*T) bool) {
 			t.rows.Scan(func(_ string, row *T) bool { return !t.Matches(row, q) || yield(row) })
 		}
@@ -76,10 +76,10 @@ type searchTexts struct {
 }
 
 const (
-	textMark  = 0xFE
-	entryMark = 0xFF
-	chunkSize = 64 << 10
-	deadLeast = 1 << 20 // bytes that are not worth cleaning up
+	textMark     = 0xFE
+	entryMark    = 0xFF
+	chunkSize    = 64 << 10
+	minDeadBytes = 1 << 20 // bytes that are not worth cleaning up
 )
 
 // add appends the texts of a row.
@@ -95,11 +95,11 @@ func (c *searchTexts) add(entry []byte) {
 	c.bytes += len(entry)
 }
 
-// outdated counts an entry of that size as outdated and reports whether it is time to
+// markOutdated counts an entry of that size as outdated and reports whether it is time to
 // rebuild.
-func (c *searchTexts) outdated(size int) bool {
+func (c *searchTexts) markOutdated(size int) bool {
 	c.dead += size
-	return c.dead > deadLeast && c.dead > c.bytes/2
+	return c.dead > minDeadBytes && c.dead > c.bytes/2
 }
 
 // search yields the ids whose entries contain q, which must be in lower case. It may
@@ -156,32 +156,32 @@ func (s *Schema[T]) entryOf(row *T, buf []byte) []byte {
 	return append(buf, entryMark)
 }
 
-// changedText updates the search texts and rebuilds them once more than half are
+// updateSearchTexts updates the search texts and rebuilds them once more than half are
 // outdated.
-func (t *store[T]) changedText(old, row *T) {
-	var was, is []byte
+func (t *store[T]) updateSearchTexts(old, row *T) {
+	var before, after []byte
 	if old != nil {
-		was = t.def.entryOf(old, nil)
+		before = t.schema.entryOf(old, nil)
 	}
 	if row != nil {
-		is = t.def.entryOf(row, nil)
+		after = t.schema.entryOf(row, nil)
 	}
-	if bytes.Equal(was, is) {
+	if bytes.Equal(before, after) {
 		return
 	}
 
-	t.texts.add(is)
-	if t.texts.outdated(len(was)) {
-		t.writeTexts()
+	t.texts.add(after)
+	if t.texts.markOutdated(len(before)) {
+		t.rebuildSearchTexts()
 	}
 }
 
-// writeTexts rebuilds the search texts.
-func (t *store[T]) writeTexts() {
+// rebuildSearchTexts rebuilds the search texts.
+func (t *store[T]) rebuildSearchTexts() {
 	t.texts = searchTexts{}
 	var entry []byte
 	for row := range t.All() {
-		entry = t.def.entryOf(row, entry)
+		entry = t.schema.entryOf(row, entry)
 		t.texts.add(entry)
 	}
 }

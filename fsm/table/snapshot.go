@@ -84,7 +84,7 @@ func writeRecord(w io.Writer, data []byte) error {
 // needs one earlier builds it itself.
 func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 	head, err := readSnapshot(r, newest, func(in *summingReader, e Extent) error {
-		t := named(tables, e.Name)
+		t := findTable(tables, e.Name)
 		if t == nil {
 			return fmt.Errorf("snapshot has a table %q that this version does not know: update this member", e.Name)
 		}
@@ -126,7 +126,7 @@ func InspectSnapshot(r io.Reader, newest int, only Any) (Header, error) {
 	})
 }
 
-func named(tables []Any, name string) Any {
+func findTable(tables []Any, name string) Any {
 	for _, t := range tables {
 		if t.Name() == name {
 			return t

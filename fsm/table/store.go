@@ -9,14 +9,14 @@ import (
 
 // store implements [Table].
 type store[T any] struct {
-	def    *Schema[T]
-	rows   *btree.Map[string, *T]
-	idx    []sortedRows[T] // in the order of def.Indexes
-	texts  searchTexts
-	sum    Sum
-	gone   removals
-	dirty  bool // changed since the last snapshot
-	frozen bool
+	schema  *Schema[T]
+	rows    *btree.Map[string, *T]
+	indexes []sortedRows[T] // in the order of def.Indexes
+	texts   searchTexts
+	sum     Sum
+	removed removals
+	dirty   bool // changed since the last snapshot
+	frozen  bool
 }
 
 // New returns an empty table.
@@ -24,13 +24,13 @@ func New[T any](def *Schema[T]) Table[T] { return newStore(def) }
 
 func newStore[T any](def *Schema[T]) *store[T] {
 	t := &store[T]{
-		def:  def,
-		rows: new(btree.Map[string, *T]),
-		gone: newRemovals(),
+		schema:  def,
+		rows:    new(btree.Map[string, *T]),
+		removed: newRemovals(),
 	}
 
 	for _, x := range def.Indexes {
-		t.idx = append(t.idx, x.open(def.Meta))
+		t.indexes = append(t.indexes, x.open(def.Meta))
 	}
 
 	return t
@@ -38,17 +38,17 @@ func newStore[T any](def *Schema[T]) *store[T] {
 
 func (t *store[T]) Len() int { return t.rows.Len() }
 
-func (t *store[T]) Name() string { return t.def.Name }
+func (t *store[T]) Name() string { return t.schema.Name }
 
-func (t *store[T]) IntroducedIn() int { return t.def.Since }
+func (t *store[T]) IntroducedIn() int { return t.schema.Since }
 
-func (t *store[T]) Meta(row *T) *Meta { return t.def.Meta(row) }
+func (t *store[T]) Meta(row *T) *Meta { return t.schema.Meta(row) }
 
 func (t *store[T]) Label(row *T) string {
-	if t.def.Label == nil {
+	if t.schema.Label == nil {
 		return ""
 	}
-	return *t.def.Label(row)
+	return *t.schema.Label(row)
 }
 
 func (t *store[T]) Get(id string) (*T, bool) { return t.rows.Get(id) }
@@ -57,7 +57,7 @@ func (t *store[T]) Find(ref string) (*T, bool) {
 	if row, ok := t.rows.Get(ref); ok {
 		return row, true
 	}
-	if t.def.Label == nil {
+	if t.schema.Label == nil {
 		return nil, false
 	}
 
@@ -102,26 +102,26 @@ func (t *store[T]) Walk(index string, descending bool, from *Position) iter.Seq2
 
 func (t *store[T]) Since(index uint64) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		t.idx[0].walk(false, &Position{Key: numberKey(index + 1)}, func(_ string, row *T) bool { return yield(row) })
+		t.indexes[0].walk(false, &Position{Key: numberKey(index + 1)}, func(_ string, row *T) bool { return yield(row) })
 	}
 }
 
 func (t *store[T]) LastIndex() (last uint64) {
-	t.idx[0].walk(true, nil, func(_ string, row *T) bool {
-		last = t.def.Meta(row).Index
+	t.indexes[0].walk(true, nil, func(_ string, row *T) bool {
+		last = t.schema.Meta(row).Index
 		return false
 	})
 	return last
 }
 
 func (t *store[T]) index(name string) sortedRows[T] {
-	for i := range t.def.Indexes {
-		if t.def.Indexes[i].name == name {
-			return t.idx[i]
+	for i := range t.schema.Indexes {
+		if t.schema.Indexes[i].name == name {
+			return t.indexes[i]
 		}
 	}
 
-	panic("table: " + t.def.Name + " has no index " + name)
+	panic("table: " + t.schema.Name + " has no index " + name)
 }
 
 func (t *store[T]) First() *T {
@@ -135,35 +135,35 @@ func (t *store[T]) Last() *T {
 }
 
 func (t *store[T]) Set(row *T) (old *T) {
-	t.mustBeOpen()
-	old, _ = t.rows.Set(t.def.Meta(row).ID, row)
-	t.changed(old, row)
+	t.mustBeWritable()
+	old, _ = t.rows.Set(t.schema.Meta(row).ID, row)
+	t.updateDerived(old, row)
 	return old
 }
 
 func (t *store[T]) Delete(id string) (old *T) {
-	t.mustBeOpen()
+	t.mustBeWritable()
 	old, ok := t.rows.Delete(id)
 	if ok {
-		t.gone.add(id)
-		t.changed(old, nil)
+		t.removed.add(id)
+		t.updateDerived(old, nil)
 	}
 
 	return old
 }
 
-// mustBeOpen catches writes to a snapshot, which readers share.
-func (t *store[T]) mustBeOpen() {
+// mustBeWritable catches writes to a snapshot, which readers share.
+func (t *store[T]) mustBeWritable() {
 	if t.frozen {
-		panic("table: a snapshot of " + t.def.Name + " can't be changed")
+		panic("table: a snapshot of " + t.schema.Name + " can't be changed")
 	}
 }
 
-// changed updates everything that is derived from the rows. Either old or row may be
+// updateDerived updates everything that is derived from the rows. Either old or row may be
 // nil.
-func (t *store[T]) changed(old, row *T) {
+func (t *store[T]) updateDerived(old, row *T) {
 	t.dirty = true
-	for _, x := range t.idx {
+	for _, x := range t.indexes {
 		x.update(old, row)
 	}
 
@@ -173,31 +173,31 @@ func (t *store[T]) changed(old, row *T) {
 	if row != nil {
 		t.sum.add(t.rowSum(row))
 	}
-	if t.def.SearchIndex {
-		t.changedText(old, row)
+	if t.schema.SearchIndex {
+		t.updateSearchTexts(old, row)
 	}
 }
 
 // load fills an empty table with rows, which must come in the order of their ids. The caller
 // has already added them to the table's sum.
 func (t *store[T]) load(rows []*T) {
-	for i, x := range t.idx {
-		t.idx[i] = &lazyIndex[T]{built: sync.OnceValue(func() sortedRows[T] {
+	for i, x := range t.indexes {
+		t.indexes[i] = &lazyIndex[T]{built: sync.OnceValue(func() sortedRows[T] {
 			x.load(rows)
 			return x
 		})}
 	}
 
 	for _, row := range rows {
-		t.rows.Load(t.def.Meta(row).ID, row)
+		t.rows.Load(t.schema.Meta(row).ID, row)
 	}
 
 	// Loading leaves half of the memory of each tree node unused. Copying the tree and
 	// visiting it for changes replaces the nodes by copies without unused memory.
 	t.rows = t.rows.Copy()
 	t.rows.ScanMut(func(string, *T) bool { return true })
-	if t.def.SearchIndex {
-		t.writeTexts()
+	if t.schema.SearchIndex {
+		t.rebuildSearchTexts()
 	}
 
 	t.dirty = true
@@ -213,9 +213,9 @@ func (t *store[T]) Snapshot() Table[T] {
 func (t *store[T]) copy() *store[T] {
 	c := *t
 	c.rows = t.rows.Copy()
-	c.idx = make([]sortedRows[T], len(t.idx))
-	for i := range t.idx {
-		c.idx[i] = t.idx[i].copy()
+	c.indexes = make([]sortedRows[T], len(t.indexes))
+	for i := range t.indexes {
+		c.indexes[i] = t.indexes[i].copy()
 	}
 
 	c.dirty, c.frozen = false, false

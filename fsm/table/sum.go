@@ -25,8 +25,8 @@ func (s *Sum) subtract(o Sum) {
 func (t *store[T]) Sum() Sum { return t.sum }
 
 func (t *store[T]) rowSum(row *T) Sum {
-	if t.def.Canonical != nil {
-		row = t.def.Canonical(row)
+	if t.schema.Canonical != nil {
+		row = t.schema.Canonical(row)
 	}
 	return t.sumOf(MustEncode(row))
 }
@@ -34,7 +34,7 @@ func (t *store[T]) rowSum(row *T) Sum {
 // sumOf returns the sum of a row from its encoding.
 func (t *store[T]) sumOf(encoded []byte) Sum {
 	h := sha256.New()
-	h.Write([]byte(t.def.Name + "\x00"))
+	h.Write([]byte(t.schema.Name + "\x00"))
 	h.Write(encoded)
 	var b [32]byte
 	h.Sum(b[:0])

@@ -6,7 +6,7 @@ import (
 )
 
 func (t *store[T]) Verify() error {
-	fresh := newStore(t.def)
+	fresh := newStore(t.schema)
 	for row := range t.All() {
 		fresh.Set(row)
 	}
@@ -15,20 +15,20 @@ func (t *store[T]) Verify() error {
 		return fmt.Errorf("%s: the sum does not match the rows", t.Name())
 	}
 
-	for i, x := range t.def.Indexes {
-		if err := t.verifyIndex(x.name, entries(fresh.idx[i]), entries(t.idx[i])); err != nil {
+	for i, x := range t.schema.Indexes {
+		if err := t.verifyIndex(x.name, entries(fresh.indexes[i]), entries(t.indexes[i])); err != nil {
 			return err
 		}
 	}
 
 	for row := range t.All() {
 		found := false
-		for r := range t.Search(strings.ToUpper(t.def.Meta(row).ID)) {
+		for r := range t.Search(strings.ToUpper(t.schema.Meta(row).ID)) {
 			found = found || r == row
 		}
 
 		if !found {
-			return fmt.Errorf("%s: a search does not find %s by its id", t.Name(), t.def.Meta(row).ID)
+			return fmt.Errorf("%s: a search does not find %s by its id", t.Name(), t.schema.Meta(row).ID)
 		}
 	}
 

@@ -17,7 +17,7 @@ func (v Versions) Add(t reflect.Type) bool {
 		return has
 	}
 
-	v[t] = t.Implements(reflect.TypeFor[dated]())
+	v[t] = t.Implements(reflect.TypeFor[versioned]())
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array:
 		v[t] = v.Add(t.Elem()) || v[t]
@@ -32,8 +32,8 @@ func (v Versions) Add(t reflect.Type) bool {
 	return v[t]
 }
 
-// dated is a value that has a version.
-type dated interface{ Since() int }
+// versioned is a value that has a version.
+type versioned interface{ Since() int }
 
 // Since returns the version in the tag of a field, 0 when there is none.
 func Since(f reflect.StructField) int {
@@ -63,36 +63,36 @@ func (v Versions) ClearNewer(value any, version int) {
 
 // visit calls do for the non-zero fields and the values that have a version. It only looks into
 // types that were added for them.
-func (v Versions) visit(value reflect.Value, do func(field reflect.Value, since int)) {
+func (v Versions) visit(value reflect.Value, fn func(field reflect.Value, since int)) {
 	if !v[value.Type()] {
 		return
 	}
 
 	if value.CanInterface() && value.Kind() != reflect.Pointer {
-		d, ok := value.Interface().(dated)
+		d, ok := value.Interface().(versioned)
 		if ok && d.Since() > 0 {
-			do(value, d.Since())
+			fn(value, d.Since())
 		}
 	}
 
 	switch value.Kind() {
 	case reflect.Pointer:
 		if !value.IsNil() {
-			v.visit(value.Elem(), do)
+			v.visit(value.Elem(), fn)
 		}
 	case reflect.Slice, reflect.Array:
 		for i := range value.Len() {
-			v.visit(value.Index(i), do)
+			v.visit(value.Index(i), fn)
 		}
 	case reflect.Struct:
 		for i := range value.NumField() {
 			field := value.Field(i)
 			since := Since(value.Type().Field(i))
 			if since > 0 && !field.IsZero() {
-				do(field, since)
+				fn(field, since)
 			}
 
-			v.visit(field, do)
+			v.visit(field, fn)
 		}
 	}
 }

@@ -122,12 +122,12 @@ func (c *RemoveACL) Apply(tx *fsm.Tx) (string, error) {
 // removeFromACLs takes a removed user or group off all access lists, because a server may
 // bring another one with the same id. A list that becomes empty stays, and lets nobody in.
 func removeFromACLs(tx *fsm.Tx, id string) {
-	is := func(other string) bool { return other == id }
+	isRemoved := func(other string) bool { return other == id }
 	for _, old := range slices.Collect(tx.ACLs.All()) {
 		if slices.Contains(old.UserIDs, id) || slices.Contains(old.GroupIDs, id) {
 			a := *old
-			a.UserIDs = slices.DeleteFunc(slices.Clone(old.UserIDs), is)
-			a.GroupIDs = slices.DeleteFunc(slices.Clone(old.GroupIDs), is)
+			a.UserIDs = slices.DeleteFunc(slices.Clone(old.UserIDs), isRemoved)
+			a.GroupIDs = slices.DeleteFunc(slices.Clone(old.GroupIDs), isRemoved)
 			fsm.Put(tx, tx.ACLs, &a)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"bcm/fsm/access"
 )
 
-// ControlLife is how long a [access.Control] counts against new requests. It must end, because
+// ControlTTL is how long a [access.Control] counts against new requests. It must end, because
 // somebody else creates each account.
-const ControlLife = 24 * time.Hour
+const ControlTTL = 24 * time.Hour
 
 // Controllers returns the names of the users who could use an account between two moments, each
 // with the reason. The account's own user has an empty reason. Later controls count too, because
@@ -21,9 +21,9 @@ func Controllers(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]st
 	all := make(map[string]string)
 	add := func(controls []access.Control, did string) {
 		for _, c := range controls {
-			if c.At.Add(ControlLife) > from {
+			if c.At.Add(ControlTTL) > from {
 				all[c.User] = fmt.Sprintf("%s %s %s, which counts for requests until %s",
-					c.User, did, u.Name, c.At.Add(ControlLife))
+					c.User, did, u.Name, c.At.Add(ControlTTL))
 			}
 		}
 	}
@@ -89,7 +89,7 @@ func addControls(tx *fsm.Tx, old []access.Control, account string) []access.Cont
 	}
 
 	all := slices.DeleteFunc(slices.Clone(old), func(c access.Control) bool {
-		return c.At.Add(ControlLife+access.ApprovalLife) <= tx.At || slices.Contains(actors, c.User)
+		return c.At.Add(ControlTTL+access.ApprovalTTL) <= tx.At || slices.Contains(actors, c.User)
 	})
 	for _, name := range actors {
 		all = append(all, access.Control{User: name, At: tx.At})
@@ -98,28 +98,28 @@ func addControls(tx *fsm.Tx, old []access.Control, account string) []access.Cont
 	return all
 }
 
-// markRaised records that the author gives a group more rights or a higher rank.
-func markRaised(tx *fsm.Tx, old, g *access.Group) {
+// recordRaisedRights records that the author gives a group more rights or a higher rank.
+func recordRaisedRights(tx *fsm.Tx, old, g *access.Group) {
 	gained := slices.ContainsFunc(g.Rights, func(r access.Right) bool { return !slices.Contains(old.Rights, r) })
 	if gained || g.Rank > old.Rank {
 		g.Controls = addControls(tx, old.Controls, "")
 	}
 }
 
-// ChangesOther reports whether the author changes another user while approvals are
+// ChangesOtherUser reports whether the author changes another user while approvals are
 // required. That user can't grant the author's changes from then on.
-func ChangesOther(tx *fsm.Tx, u *access.User) bool {
+func ChangesOtherUser(tx *fsm.Tx, u *access.User) bool {
 	return tx.By != "user:"+u.Name && tx.ApprovalRule().Required
 }
 
-// MarkHandled records that somebody else set a user's password, enabled them or changed
+// RecordAccountChange records that somebody else set a user's password, enabled them or changed
 // their groups. They may be able to log in as that user, or have given them rights.
-func MarkHandled(tx *fsm.Tx, old, u *access.User) {
+func RecordAccountChange(tx *fsm.Tx, old, u *access.User) {
 	if u.Password == old.Password && u.Enabled == old.Enabled && slices.Equal(u.Groups, old.Groups) {
 		return
 	}
 
-	if ChangesOther(tx, old) {
+	if ChangesOtherUser(tx, old) {
 		u.HandledAt = tx.At
 	}
 

@@ -142,7 +142,7 @@ func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	markRaised(tx, old, &g)
+	recordRaisedRights(tx, old, &g)
 	fsm.Put(tx, tx.Groups, &g)
 	return g.ID, nil
 }

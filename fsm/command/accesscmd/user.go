@@ -174,7 +174,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		}
 	}
 
-	MarkHandled(tx, old, &u)
+	RecordAccountChange(tx, old, &u)
 	fsm.Put(tx, tx.Users, &u)
 	if c.Password != nil {
 		queuePassword(tx, u.ID, c.Secret)
@@ -250,12 +250,12 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Drop(tx, tx.Users, u.ID)
 	removeFromACLs(tx, u.ID)
 	fsm.Drop(tx, tx.Passwords, u.ID)
-	var held []string
+	var tokenIDs []string
 	for t := range tx.Tokens.By("user", u.ID) {
-		held = append(held, t.ID)
+		tokenIDs = append(tokenIDs, t.ID)
 	}
 
-	for _, id := range held {
+	for _, id := range tokenIDs {
 		fsm.Drop(tx, tx.Tokens, id)
 	}
 
@@ -274,7 +274,7 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	}
 
 	for s := range tx.Servers.All() {
-		if s.Lacks[sesamstate.CanUsers] == "" && !s.Untouched(fsm.ServerUser, u.Name) {
+		if s.Lacks[sesamstate.CanUsers] == "" && !s.IsProtected(fsm.ServerUser, u.Name) {
 			p.Waiting = append(p.Waiting, s.ID)
 		}
 	}
@@ -288,10 +288,10 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 }
 
 // EndSessions ends all sessions of a user except one.
-func EndSessions(tx *fsm.Tx, user, but string) {
+func EndSessions(tx *fsm.Tx, user, except string) {
 	var old []string
 	for t := range tx.Tokens.By("user", user) {
-		if t.Kind == access.Session && t.ID != but {
+		if t.Kind == access.Session && t.ID != except {
 			old = append(old, t.ID)
 		}
 	}

@@ -9,10 +9,10 @@ import (
 	"bcm/fsm/result"
 )
 
-// anomaly returns what is suspicious about the result of a backup compared with the last
+// detectAnomaly returns what is suspicious about the result of a backup compared with the last
 // good one of its task, "" when nothing is. Without this check, a share that was not
 // mounted or a truncated dump would look like a success.
-func anomaly(tx *fsm.Tx, b *catalog.Backup) string {
+func detectAnomaly(tx *fsm.Tx, b *catalog.Backup) string {
 	var last *catalog.Backup
 	for old := range tx.Backups.By("good", b.Task) {
 		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {

@@ -90,10 +90,10 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 	if !r.Filled || len(r.Storages) == 0 || len(to) > 0 && to[0] == r.Storages[0] {
 		return nil
 	}
-	if _, there := tx.Nodes.Get(r.Storages[0]); there {
+	if _, exists := tx.Nodes.Get(r.Storages[0]); exists {
 		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
 	}
-	if next := tx.Successor(r); next != "" {
+	if next := tx.SuccessorStorage(r); next != "" {
 		return fsm.Errorf(fsm.Conflict, "repository %s has a copy on %s, which has to become the primary first",
 			r.Name, next)
 	}

@@ -177,7 +177,7 @@ func openBackup(t *fsm.Tables, task string) *catalog.Backup {
 }
 
 // changeBackup applies do to a copy of a backup and stores the copy.
-func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (string, error) {
+func changeBackup(tx *fsm.Tx, id string, change func(b *catalog.Backup) error) (string, error) {
 	old, ok := tx.Backups.Get(id)
 	if !ok {
 		return "", errcode.Missing("backup", id)
@@ -193,7 +193,7 @@ func changeBackup(tx *fsm.Tx, id string, do func(b *catalog.Backup) error) (stri
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return "", err
 	}
-	if err := do(&b); err != nil {
+	if err := change(&b); err != nil {
 		return "", err
 	}
 
@@ -288,7 +288,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		b.Stats = c.Outcome.Stats
 		b.Missing = c.Outcome.Missing
 		if b.IsGood() && tx.Version() >= 2 {
-			if b.Anomaly = anomaly(tx, b); b.Anomaly != "" {
+			if b.Anomaly = detectAnomaly(tx, b); b.Anomaly != "" {
 				b.Status = fsm.Warning
 				b.Error = check.Truncate(b.Anomaly, run.MaxMessage)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
@@ -306,7 +306,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		StoreWarnings(tx, b.ID, c.Outcome.Warnings)
 		StoreWarningList(tx, b.ID, c.Outcome.AllWarnings)
-		keepOutput(tx, b.ID, c.Outcome.Log)
+		storeOutput(tx, b.ID, c.Outcome.Log)
 
 		return nil
 	})
@@ -352,11 +352,11 @@ type InterruptBackup struct {
 func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		tx.Detail = c.Reason
-		most := int32(fsm.MaxAttempts)
+		maxAttempts := int32(fsm.MaxAttempts)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
-			most = max(most, t.Retry.Attempts)
+			maxAttempts = max(maxAttempts, t.Retry.Attempts)
 		}
 
-		return InterruptRun(tx, &b.Run, c.Attempt, most, c.Reason)
+		return InterruptRun(tx, &b.Run, c.Attempt, maxAttempts, c.Reason)
 	})
 }

@@ -63,7 +63,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 
 		row.Repository = r.ID
 	} else {
-		if err := create(&c.Repository, tx, c.Name); err != nil {
+		if err := createRepository(&c.Repository, tx, c.Name); err != nil {
 			return "", err
 		}
 		row.Repository = c.Repository.ID
@@ -167,7 +167,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Drop(tx, tx.Clients, row.ID)
-	tx.KeepName(audit.Object{
+	tx.WriteTombstone(audit.Object{
 		Noun: catalog.ClientSchema.Name,
 		ID:   row.ID,
 		Name: row.Name,
@@ -217,8 +217,8 @@ func checkNoAgent(t *fsm.Tables, c *catalog.Client) error {
 // checkBackupNode returns an error when a node may not back up a client.
 func checkBackupNode(t *fsm.Tables, client, node string) error {
 	c, ok := t.Clients.Get(client)
-	n, there := t.Nodes.Get(node)
-	if ok && there && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
+	n, isNode := t.Nodes.Get(node)
+	if ok && isNode && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
 		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
 	}
 

@@ -30,7 +30,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if !b.Status.Ended() {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s; cancel it first", b.ID, b.Status)
 		}
-		if why := b.IsProtected(tx.At); why != "" {
+		if why := b.ProtectionReason(tx.At); why != "" {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
 		}
 

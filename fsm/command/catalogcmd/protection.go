@@ -26,7 +26,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: there is nothing stored to protect", b.ID, b.Status)
 		}
 
-		after, err := c.after(tx, b.Protection)
+		after, err := c.protectionAfter(tx, b.Protection)
 		if err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		b.Protection = after
-		tx.Detail = after.IsProtected(tx.At)
+		tx.Detail = after.ProtectionReason(tx.At)
 		return nil
 	})
 }
@@ -50,7 +50,7 @@ func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 		return ""
 	}
 
-	after, err := c.after(tx, b.Protection)
+	after, err := c.protectionAfter(tx, b.Protection)
 	if err == nil && after.IsWeaker(&b.Protection, tx.At) {
 		return "it gives up the protection of backup " + b.ID
 	}
@@ -58,8 +58,8 @@ func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 	return ""
 }
 
-// after returns the protection as it is after the change.
-func (c *ProtectBackup) after(tx *fsm.Tx, p catalog.Protection) (catalog.Protection, error) {
+// protectionAfter returns the protection as it is after the change.
+func (c *ProtectBackup) protectionAfter(tx *fsm.Tx, p catalog.Protection) (catalog.Protection, error) {
 	fsm.SetIfGiven(&p.Pinned, c.Pinned)
 	switch {
 	case c.Hold == nil:

@@ -12,8 +12,8 @@ var repositoryCommands = []fsm.CommandKind{
 	fsm.DefineCommand[UpdateRepository]("repository.update", 1, access.DataWrite, ""),
 }
 
-// create creates a repository with the name of its client.
-func create(n *catalog.NewRepository, tx *fsm.Tx, name string) error {
+// createRepository creates a repository with the name of its client.
+func createRepository(n *catalog.NewRepository, tx *fsm.Tx, name string) error {
 	if err := fsm.CheckNewID(tx.Repositories, "repository", n.ID); err != nil {
 		return err
 	}
@@ -72,10 +72,10 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 
 // ChangeRepository applies do to a copy of a repository and stores the copy. A repository
 // that is gone is skipped.
-func ChangeRepository(tx *fsm.Tx, id string, do func(r *catalog.Repository)) {
+func ChangeRepository(tx *fsm.Tx, id string, change func(r *catalog.Repository)) {
 	if old, ok := tx.Repositories.Get(id); ok {
 		r := *old
-		do(&r)
+		change(&r)
 		fsm.Put(tx, tx.Repositories, &r)
 	}
 }

@@ -15,7 +15,7 @@ var repositoryCopyCommands = []fsm.CommandKind{
 
 // ChangeRepositoryCopy changes the row of a repository on a storage, and creates it when there is
 // none.
-func ChangeRepositoryCopy(tx *fsm.Tx, repository, storage string, do func(c *catalog.RepositoryCopy)) {
+func ChangeRepositoryCopy(tx *fsm.Tx, repository, storage string, change func(c *catalog.RepositoryCopy)) {
 	c := catalog.RepositoryCopy{
 		Meta:       fsm.Meta{ID: catalog.RepositoryCopyID(repository, storage)},
 		Repository: repository,
@@ -25,7 +25,7 @@ func ChangeRepositoryCopy(tx *fsm.Tx, repository, storage string, do func(c *cat
 		c = *old
 	}
 
-	do(&c)
+	change(&c)
 	fsm.Put(tx, tx.RepositoryCopies, &c)
 }
 

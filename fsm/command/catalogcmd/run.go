@@ -24,12 +24,12 @@ func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node stri
 
 // InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched
 // off.
-func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, most int32, reason string) error {
+func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, maxAttempts int32, reason string) error {
 	n, ok := clientMachine(tx, r)
 	if ok && (!n.Up() || reason == run.AgentStopped) {
 		r.Absences++
 	}
-	return r.Interrupt(tx.AuthorNode(), attempt, most, reason, tx.At)
+	return r.Interrupt(tx.AuthorNode(), attempt, maxAttempts, reason, tx.At)
 }
 
 // FinishRun records the end of an attempt. A machine that wakes up has lost its access to the

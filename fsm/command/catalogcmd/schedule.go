@@ -40,7 +40,7 @@ func (c *CreateSchedule) row(version int) *catalog.Schedule {
 		Jitter:   c.Jitter,
 		Missed:   c.Missed,
 		Enabled:  !c.Disabled,
-		BothDays: version >= 3 && calendar.StepsDays(c.Cron),
+		BothDays: version >= 3 && calendar.HasDaySteps(c.Cron),
 	}
 }
 
@@ -102,7 +102,7 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	s := *old
 	c.change(&s)
 	if c.Cron != nil || c.Calendar != nil {
-		s.BothDays = tx.Version() >= 3 && calendar.StepsDays(s.Cron)
+		s.BothDays = tx.Version() >= 3 && calendar.HasDaySteps(s.Cron)
 	}
 	if s.Paused && s.PausedUntil != 0 && (s.PausedUntil <= tx.At || s.PausedUntil > tx.At.Add(options.MaxSpan)) {
 		return "", errcode.InvalidField("paused_until", "must lie ahead, by at most %s", options.MaxSpan)

@@ -205,7 +205,7 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Drop(tx, tx.Tasks, t.ID)
-	tx.KeepName(audit.Object{
+	tx.WriteTombstone(audit.Object{
 		Noun: catalog.TaskSchema.Name,
 		ID:   t.ID,
 		Name: t.Name,

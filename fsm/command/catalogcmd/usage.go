@@ -17,7 +17,7 @@ var usageCommands = []fsm.CommandKind{
 }
 
 // ChangeUsage changes the row of a repository on a storage, and creates it when there is none.
-func ChangeUsage(tx *fsm.Tx, repository, storage string, do func(c *usage.Copy)) {
+func ChangeUsage(tx *fsm.Tx, repository, storage string, change func(c *usage.Copy)) {
 	_, known := tx.Nodes.Get(storage)
 	if !known || tx.Version() < usage.Since {
 		return
@@ -28,7 +28,7 @@ func ChangeUsage(tx *fsm.Tx, repository, storage string, do func(c *usage.Copy))
 		Copy: *tx.UsageOf(repository, storage),
 	}
 
-	do(&u.Copy)
+	change(&u.Copy)
 	fsm.Put(tx, tx.Usages, &u)
 }
 

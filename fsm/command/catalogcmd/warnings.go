@@ -10,15 +10,15 @@ import (
 // StoreWarnings stores the first warnings of a run that has ended, and drops those of an earlier
 // attempt.
 func StoreWarnings(tx *fsm.Tx, run string, texts []string) {
-	texts = bounded(texts)
+	texts = truncateTexts(texts)
 	_, ok := tx.Warnings.Get(run)
 	if ok || len(texts) > 0 {
-		keepWarnings(tx, &catalog.Warnings{Meta: fsm.Meta{ID: run}, Texts: texts})
+		putWarnings(tx, &catalog.Warnings{Meta: fsm.Meta{ID: run}, Texts: texts})
 	}
 }
 
-// keepOutput stores the other output of a run that has ended.
-func keepOutput(tx *fsm.Tx, run string, log []string) {
+// storeOutput stores the other output of a run that has ended.
+func storeOutput(tx *fsm.Tx, run string, log []string) {
 	if len(log) == 0 {
 		return
 	}
@@ -28,12 +28,12 @@ func keepOutput(tx *fsm.Tx, run string, log []string) {
 		w = *old
 	}
 
-	w.Log = bounded(log)
-	keepWarnings(tx, &w)
+	w.Log = truncateTexts(log)
+	putWarnings(tx, &w)
 }
 
-// bounded cuts texts down to what is stored of them.
-func bounded(texts []string) (kept []string) {
+// truncateTexts cuts texts down to what is stored of them.
+func truncateTexts(texts []string) (kept []string) {
 	size := 0
 	for _, text := range texts[:min(len(texts), catalog.MaxWarnings)] {
 		text = check.Truncate(text, catalog.MaxWarning)
@@ -46,7 +46,7 @@ func bounded(texts []string) (kept []string) {
 	return kept
 }
 
-func keepWarnings(tx *fsm.Tx, w *catalog.Warnings) {
+func putWarnings(tx *fsm.Tx, w *catalog.Warnings) {
 	fsm.Put(tx, tx.Warnings, w)
 	if tx.Warnings.Len() <= catalog.KeepWarnings {
 		return
@@ -71,7 +71,7 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 		w.Count, w.More, w.Packed = 0, w.Count+w.More, nil
 	}
 
-	w.Paths = bounded(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])
+	w.Paths = truncateTexts(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])
 	fsm.Put(tx, tx.WarningLists, w)
 	size := 0
 	for kept := range tx.WarningLists.All() {

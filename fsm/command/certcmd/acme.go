@@ -16,12 +16,12 @@ import (
 
 // Bounds on the delay after failures.
 const (
-	AcmeMinPause = 15 * time.Minute
-	AcmeMaxPause = 12 * time.Hour
+	ACMEMinDelay = 15 * time.Minute
+	ACMEMaxDelay = 12 * time.Hour
 )
 
-func AcmePause(failures int) time.Duration {
-	return calendar.PauseAfter(failures, AcmeMinPause, AcmeMaxPause)
+func ACMERetryDelay(failures int) time.Duration {
+	return calendar.PauseAfter(failures, ACMEMinDelay, ACMEMaxDelay)
 }
 
 // RecordACME records the progress and the result of a certificate request. Tokens are
@@ -63,25 +63,25 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 	a.Tokens = maps.Clone(c.Tokens)
 	switch cert := c.Certificate; {
 	case c.Begun:
-		a.RetryAt = tx.At.Add(AcmeMinPause) // in case the end of the request is never reported
+		a.RetryAt = tx.At.Add(ACMEMinDelay) // in case the end of the request is never reported
 		tx.Detail = "asked"
 	case cert != nil:
-		if err := checkPair(cert); err != nil {
+		if err := checkKeyPair(cert); err != nil {
 			return "", err
 		}
 
-		is := *cert
-		is.Kind, is.Directory = grid.HTTPSCertificate, c.Directory
-		a.Certificate = &is
+		issued := *cert
+		issued.Kind, issued.Directory = grid.HTTPSCertificate, c.Directory
+		a.Certificate = &issued
 		a.Failures = 0
 		a.Error = ""
 
 		// a certificate that is already old when it is issued must not be replaced at once
-		a.RetryAt = tx.At.Add(AcmeMinPause)
+		a.RetryAt = tx.At.Add(ACMEMinDelay)
 		tx.Detail = "signed, until " + cert.NotAfter.String()
 	case c.Error != "":
 		a.Failures++
-		a.RetryAt = max(tx.At.Add(AcmePause(a.Failures)), c.NotBefore)
+		a.RetryAt = max(tx.At.Add(ACMERetryDelay(a.Failures)), c.NotBefore)
 		a.Error = check.Truncate(c.Error, run.MaxMessage)
 		tx.Detail = check.Truncate(c.Error, check.MaxName)
 	}

@@ -31,7 +31,7 @@ func (c *InstallKeyPair) AuditObject() (noun, ref string) {
 
 func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	cert := c.Certificate
-	h, err := tx.CertificateTarget(cert.Node)
+	target, err := tx.CertificateTarget(cert.Node)
 	if err != nil {
 		return "", err
 	}
@@ -42,27 +42,27 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	is, wave := h.Pair().Certificate, h.InstallerRole()
-	switch why := h.Uncertifiable(); {
+	installed, wave := target.Pair().Certificate, target.InstallerRole()
+	switch why := target.Uncertifiable(); {
 	case why != "":
-		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", h.Called(), why)
+		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
 	case tx.Jobs.Count("certify", cert.Node) > 0:
-		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", h.Called())
-	case c.Renews != "" && c.Renews != is:
-		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), is, c.Renews)
+		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", target.Description())
+	case c.Renews != "" && c.Renews != installed:
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", target.Description(), installed, c.Renews)
 	case c.Renews != "" && tx.Certifying(wave) >= tx.RenewRoom(wave):
 		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit",
 			tx.Certifying(wave))
 	}
 
-	if err := checkPair(&cert); err != nil {
+	if err := checkKeyPair(&cert); err != nil {
 		return "", err
 	}
 	if cert.NotAfter <= tx.At {
 		return "", errcode.InvalidField("certificate", "it expired at %s", cert.NotAfter)
 	}
 
-	DropPairs(tx, cert.Node, is) // those that could not be installed
+	DropKeyPairs(tx, cert.Node, installed) // those that could not be installed
 	cert.Kind = grid.HTTPSCertificate
 	cert.InstalledAt = 0
 	cert.Error = ""
@@ -79,8 +79,8 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.Object = audit.Object{
 		Noun: grid.NodeSchema.Name,
-		ID:   h.Node.ID,
-		Name: h.Node.Name,
+		ID:   target.Node.ID,
+		Name: target.Node.Name,
 	}
 
 	tx.Detail = fmt.Sprintf("certificate %s, until %s", cert.ID, cert.NotAfter)
@@ -99,55 +99,55 @@ type PostponeKeyPair struct {
 func (c *PostponeKeyPair) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Node }
 
 func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
-	h, err := tx.CertificateTarget(c.Node)
+	target, err := tx.CertificateTarget(c.Node)
 	if err != nil {
 		return "", err
 	}
 
-	pair := h.Pair()
+	pair := target.Pair()
 	if pair.Certificate != c.Renews {
-		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", h.Called(), pair.Certificate, c.Renews)
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", target.Description(), pair.Certificate, c.Renews)
 	}
 
 	pair.Fail(tx.At, check.Truncate(c.Error, run.MaxMessage))
-	SetPair(h, tx, pair)
+	SetKeyPairState(target, tx, pair)
 	tx.Object = audit.Object{
 		Noun: grid.NodeSchema.Name,
-		ID:   h.Node.ID,
-		Name: h.Node.Name,
+		ID:   target.Node.ID,
+		Name: target.Node.Name,
 	}
 
 	tx.Detail = pair.Error
 	return c.Node, nil
 }
 
-// checkPair returns an error for an HTTPS certificate that could not be installed.
-func checkPair(c *grid.Certificate) error {
+// checkKeyPair returns an error for an HTTPS certificate that could not be installed.
+func checkKeyPair(c *grid.Certificate) error {
 	if len(c.PEM) == 0 || len(c.Sealed) == 0 || !remote.IsFingerprint(c.Fingerprint) {
 		return errcode.InvalidField("certificate", "a certificate with its key and fingerprint is needed")
 	}
 	return nil
 }
 
-// DropPairs drops the HTTPS certificates of a server or a manager except one.
-func DropPairs(tx *fsm.Tx, holder, keep string) {
-	for _, c := range slices.Collect(tx.Certificates.By("node", holder)) {
+// DropKeyPairs drops the HTTPS certificates of a server or a manager except one.
+func DropKeyPairs(tx *fsm.Tx, node, keep string) {
+	for _, c := range slices.Collect(tx.Certificates.By("node", node)) {
 		if c.Kind == grid.HTTPSCertificate && c.ID != keep {
 			fsm.Drop(tx, tx.Certificates, c.ID)
 		}
 	}
 }
 
-// SetPair stores the state of its certificate.
-func SetPair(h sesamstate.CertificateTarget, tx *fsm.Tx, p grid.PairState) {
-	if h.Server == nil {
-		n := *h.Node
+// SetKeyPairState stores the state of its certificate.
+func SetKeyPairState(target sesamstate.CertificateTarget, tx *fsm.Tx, p grid.PairState) {
+	if target.Server == nil {
+		n := *target.Node
 		n.Pair = p
 		fsm.Put(tx, tx.Nodes, &n)
 		return
 	}
 
-	s := *h.Server
+	s := *target.Server
 	s.Pair = p
 	fsm.Put(tx, tx.Servers, &s)
 }

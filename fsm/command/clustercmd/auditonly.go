@@ -13,7 +13,7 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-var eventCommands = []fsm.CommandKind{
+var auditOnlyCommands = []fsm.CommandKind{
 	fsm.DefineCommand[TransferLeadership]("cluster.transfer", 1, access.ClusterWrite, ""),
 	fsm.DefineCommand[RemoveMember]("cluster.remove", 1, access.ClusterWrite, ""),
 	fsm.DefineCommand[RestoreSnapshot]("cluster.restore", 1, "", "system"),
@@ -38,7 +38,7 @@ func (c *TransferLeadership) Apply(tx *fsm.Tx) (string, error) {
 		return "", nil
 	}
 
-	aboutMember(tx, c.To)
+	setMemberObject(tx, c.To)
 	return c.To, nil
 }
 
@@ -53,7 +53,7 @@ func (c *RemoveMember) Apply(tx *fsm.Tx) (string, error) {
 	if c.ID == "" {
 		return "", errcode.InvalidField("id", "must not be empty")
 	}
-	aboutMember(tx, c.ID)
+	setMemberObject(tx, c.ID)
 	return c.ID, nil
 }
 
@@ -99,7 +99,7 @@ func (c *CallServer) Apply(tx *fsm.Tx) (string, error) {
 	return node.ID, nil
 }
 
-func aboutMember(tx *fsm.Tx, id string) {
+func setMemberObject(tx *fsm.Tx, id string) {
 	name := ""
 	if n, ok := tx.Nodes.Get(id); ok {
 		name = n.Name
@@ -122,27 +122,27 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 		return "", errcode.InvalidField("tries", "must have 1 to %d rows", MaxRefusedTries)
 	}
 
-	var says []string
-	one := c.Tries[0].User
+	var details []string
+	onlyUser := c.Tries[0].User
 	for _, t := range c.Tries {
 		name := "unknown names"
 		if u, ok := tx.Users.Get(t.User); ok {
 			name = u.Name
 		}
-		if t.User != one {
-			one = ""
+		if t.User != onlyUser {
+			onlyUser = ""
 		}
 
-		says = append(says, fmt.Sprintf("%s from %s: %d wrong, %d put off", name, t.From, t.Wrong, t.Limited))
+		details = append(details, fmt.Sprintf("%s from %s: %d wrong, %d put off", name, t.From, t.Wrong, t.Limited))
 	}
 
 	if c.More > 0 {
-		says = append(says, fmt.Sprintf("%d others", c.More))
+		details = append(details, fmt.Sprintf("%d others", c.More))
 	}
-	if u, ok := tx.Users.Get(one); ok {
+	if u, ok := tx.Users.Get(onlyUser); ok {
 		tx.SetObject(tx.Users.Name(), u.ID, u.Name)
 	}
 
-	tx.Detail = strings.Join(says, "; ")
+	tx.Detail = strings.Join(details, "; ")
 	return "", nil
 }

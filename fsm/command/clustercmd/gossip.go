@@ -19,7 +19,7 @@ func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	tx.PutRing(r)
+	tx.PutGossipRing(r)
 	return fsm.GossipSetting, nil
 }
 
@@ -34,7 +34,7 @@ func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d", r.Version, c.From)
 	}
 
-	tx.PutRing(r.Advance())
+	tx.PutGossipRing(r.Advance())
 	return fsm.GossipSetting, nil
 }
 
@@ -57,6 +57,6 @@ func (c *HoldGossip) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	r.Held[n.ID] = c.Version
-	tx.PutRing(r)
+	tx.PutGossipRing(r)
 	return fsm.GossipSetting, nil
 }

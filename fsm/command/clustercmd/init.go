@@ -30,7 +30,7 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CACertificate}, Value: c.CACertificate})
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.CAKey}, Value: c.CAKey})
 
-	for _, g := range predefined() {
+	for _, g := range predefinedGroups() {
 		fsm.Put(tx, tx.Groups, &g)
 	}
 
@@ -44,15 +44,15 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	return c.Cluster, nil
 }
 
-// predefined returns the groups of a new cluster. Their ids follow from their names, and
+// predefinedGroups returns the groups of a new cluster. Their ids follow from their names, and
 // are the same in every cluster.
-func predefined() []access.Group {
-	look := []access.Right{access.NodesRead, access.DataRead, access.BackupsRead, access.ClusterRead}
-	group := func(name, what string, rank int, rights ...access.Right) access.Group {
+func predefinedGroups() []access.Group {
+	readRights := []access.Right{access.NodesRead, access.DataRead, access.BackupsRead, access.ClusterRead}
+	group := func(name, description string, rank int, rights ...access.Right) access.Group {
 		return access.Group{
 			Meta:        fsm.Meta{ID: strings.ReplaceAll(strings.ToLower(name), " ", "-")},
 			Name:        name,
-			Description: what,
+			Description: description,
 			Rank:        rank,
 			Rights:      rights,
 			Predefined:  true,
@@ -71,13 +71,13 @@ func predefined() []access.Group {
 		group(access.Superusers, "May do everything, the cluster itself included", 100, access.All),
 		group(access.Administrators, "Manage nodes, people, data and backups", 80, administer...),
 		group(access.Operators, "Keep backups going: data, runs, restores and the mode of nodes", 60,
-			append(look, access.NodesWrite, access.DataWrite, access.BackupsRun,
+			append(readRights, access.NodesWrite, access.DataWrite, access.BackupsRun,
 				access.BackupsRestore, access.EventsRead, access.CertificatesRead, access.UsersRead,
 				access.GroupsRead)...),
-		group(access.BackupUsers, "Start and watch backups", 40, append(look, access.BackupsRun)...),
-		group(access.RestoreUsers, "Browse backups and restore from them", 30, append(look, access.BackupsRestore)...),
+		group(access.BackupUsers, "Start and watch backups", 40, append(readRights, access.BackupsRun)...),
+		group(access.RestoreUsers, "Browse backups and restore from them", 30, append(readRights, access.BackupsRestore)...),
 		group(access.Auditors, "See everything, change nothing", 20,
-			append(look, access.UsersRead, access.GroupsRead, access.TokensRead,
+			append(readRights, access.UsersRead, access.GroupsRead, access.TokensRead,
 				access.CertificatesRead, access.EventsRead)...),
 	}
 }

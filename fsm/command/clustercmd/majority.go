@@ -13,8 +13,8 @@ import (
 // CheckMajority returns an error when a command would leave the cluster without a working majority
 // of its voters. Nothing could be changed afterwards, so nobody could undo the command.
 func CheckMajority(t *fsm.Tables, cmd fsm.Command, voters fsm.Voters) error {
-	lost, action := disconnects(t, cmd)
-	if lost == nil || !voters[lost.ID] || revoked(t, lost) {
+	lost, action := disconnectedNode(t, cmd)
+	if lost == nil || !voters[lost.ID] || isRevoked(t, lost) {
 		return nil
 	}
 
@@ -31,7 +31,7 @@ func CheckMajority(t *fsm.Tables, cmd fsm.Command, voters fsm.Voters) error {
 		case id == lost.ID:
 		case !ok:
 			total-- // it was removed, and is about to lose its vote
-		case works && !revoked(t, n):
+		case works && !isRevoked(t, n):
 			working++
 		default:
 			down = append(down, n.Name)
@@ -52,9 +52,9 @@ func CheckMajority(t *fsm.Tables, cmd fsm.Command, voters fsm.Voters) error {
 		"and nothing could be changed any more; %s", action, lost.Name, working, total, advice)
 }
 
-// disconnects returns the node that a command cuts off from the cluster, nil if there is none, and
+// disconnectedNode returns the node that a command cuts off from the cluster, nil if there is none, and
 // the action for messages.
-func disconnects(t *fsm.Tables, cmd fsm.Command) (lost *grid.Node, action string) {
+func disconnectedNode(t *fsm.Tables, cmd fsm.Command) (lost *grid.Node, action string) {
 	switch c := cmd.(type) {
 	case *gridcmd.RemoveNode:
 		lost, _ = t.Nodes.Get(c.ID)
@@ -70,8 +70,8 @@ func disconnects(t *fsm.Tables, cmd fsm.Command) (lost *grid.Node, action string
 	return nil, ""
 }
 
-// revoked reports whether the current certificate of a node is revoked.
-func revoked(t *fsm.Tables, n *grid.Node) bool {
+// isRevoked reports whether the current certificate of a node is revoked.
+func isRevoked(t *fsm.Tables, n *grid.Node) bool {
 	c, ok := t.Certificates.Get(n.Certificate)
 
 	return ok && c.RevokedAt != 0

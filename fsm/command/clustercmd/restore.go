@@ -70,9 +70,9 @@ func (c *DropPieces) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // dropPieces drops the pieces of all uploads except one.
-func dropPieces(tx *fsm.Tx, but string) {
+func dropPieces(tx *fsm.Tx, except string) {
 	for _, p := range slices.Collect(tx.Pieces.All()) {
-		if p.Upload() != but {
+		if p.Upload() != except {
 			fsm.Drop(tx, tx.Pieces, p.ID)
 		}
 	}
@@ -141,13 +141,13 @@ func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 // managers need to continue together.
 func replaceState(tx *fsm.Tx, v *fsm.View) error {
 	epoch := max(tx.Epoch(), v.Epoch()) + 1
-	was := tx.ReplaceTables(v)
-	if err := keepManagers(tx, was); err != nil {
+	previous := tx.ReplaceTables(v)
+	if err := keepManagers(tx, previous); err != nil {
 		return err
 	}
 
 	for _, name := range []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting} {
-		if s, ok := was.Settings.Get(name); ok {
+		if s, ok := previous.Settings.Get(name); ok {
 			fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: s.Value})
 		} else {
 			fsm.Drop(tx, tx.Settings, name)
@@ -163,12 +163,12 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 }
 
 // keepManagers gives the new state the managers of the old one.
-func keepManagers(tx *fsm.Tx, was *fsm.Tables) error {
+func keepManagers(tx *fsm.Tx, previous *fsm.Tables) error {
 	stay := make(map[string]bool)
-	for old := range was.Nodes.By("role", grid.RoleManager) {
+	for old := range previous.Nodes.By("role", grid.RoleManager) {
 		stay[old.ID] = true
 		keepRow(tx, tx.Nodes, *old)
-		for cert := range was.Certificates.By("node", old.ID) {
+		for cert := range previous.Certificates.By("node", old.ID) {
 			keepRow(tx, tx.Certificates, *cert)
 		}
 	}

@@ -40,7 +40,7 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 			return "", fsm.Errorf(fsm.Conflict, "setting %s is a number that can only grow; it is %d",
 				c.Name, tx.Epoch())
 		}
-	case fsm.UpkeepSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:
+	case fsm.MaintenanceSetting, fsm.ApprovalSetting, fsm.RenewalSetting, fsm.AuditSetting:
 		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
 	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting:
 		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
@@ -68,7 +68,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		if err := c.Upkeep.Apply(&m); err != nil {
 			return "", err
 		}
-		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.UpkeepSetting}, Value: table.MustEncode(m)})
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.MaintenanceSetting}, Value: table.MustEncode(m)})
 	}
 
 	if c.Approval != nil {

@@ -67,11 +67,11 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		s.Trying = setting.Attempts{Wanted: true}
 	}
 
-	keepStateCopies(tx, &s)
+	putStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }
 
-func keepStateCopies(tx *fsm.Tx, s *fsm.StateCopies) {
+func putStateCopies(tx *fsm.Tx, s *fsm.StateCopies) {
 	fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(s)})
 }
 
@@ -97,7 +97,7 @@ func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 		s.Copying.Fail(tx.At, c.Error, time.Minute, 15*time.Minute)
 	}
 
-	keepStateCopies(tx, &s)
+	putStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }
 
@@ -124,7 +124,7 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 		tx.Detail = "failed: " + s.Rehearsal.Error
 	}
 
-	keepStateCopies(tx, &s)
+	putStateCopies(tx, &s)
 	return fsm.StateCopiesSetting, nil
 }
 

@@ -11,7 +11,7 @@ import (
 // ReadClaim parses the claim of a node's request. The instance is empty for older programs,
 // which send no claim.
 func ReadClaim(node, header string) *fsm.ClaimNode {
-	var text grid.InstanceText
+	var text grid.InstanceHeaderValue
 	if header == "" || json.Unmarshal([]byte(header), &text) != nil {
 		return &fsm.ClaimNode{ID: node}
 	}
@@ -27,6 +27,6 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 
 // Claim reports whether the state has to record a process's claim.
 func Claim(n *grid.Node, c *fsm.ClaimNode, now fsm.Time) bool {
-	_, changed := fsm.Claimed(n, c, now)
+	_, changed := fsm.InstancesAfterClaim(n, c, now)
 	return changed
 }

@@ -29,7 +29,7 @@ func RemoveFormerAgent(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 			c.Name, old.Name, old.Status, old.Name)
 	}
 
-	return supersede(tx, old, node)
+	return replaceNode(tx, old, node)
 }
 
 // ApplyEnrolment creates what the enrolment names, and attaches the node to the client.
@@ -99,8 +99,8 @@ func createEnrolmentTask(e *catalog.Enrolment, tx *fsm.Tx) error {
 	return err
 }
 
-// supersede removes a node whose place another one takes.
-func supersede(tx *fsm.Tx, old *grid.Node, by string) error {
+// replaceNode removes a node whose place another one takes.
+func replaceNode(tx *fsm.Tx, old *grid.Node, by string) error {
 	if _, err := (&RemoveNode{ID: old.ID, Force: true}).Apply(tx); err != nil {
 		return err
 	}

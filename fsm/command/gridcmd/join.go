@@ -12,9 +12,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// joinToken finds a join token and checks its secret. The error does not reveal whether the
+// findJoinToken finds a join token and checks its secret. The error does not reveal whether the
 // token exists.
-func joinToken(t *fsm.Tables, id string, hash []byte) (*access.Token, error) {
+func findJoinToken(t *fsm.Tables, id string, hash []byte) (*access.Token, error) {
 	row, ok := t.Tokens.Get(id)
 	if !ok || row.Kind != access.JoinToken || subtle.ConstantTimeCompare(row.Hash, hash) != 1 {
 		return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
@@ -37,7 +37,7 @@ type JoinNode struct {
 func (c *JoinNode) NewName() string { return c.Node.Name }
 
 func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
-	t, err := joinToken(tx.Tables, c.Token, c.Secret)
+	t, err := findJoinToken(tx.Tables, c.Token, c.Secret)
 	if err != nil {
 		return "", err
 	}
@@ -63,7 +63,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	if err := grid.CheckRoles(c.Node.Roles, t.Roles); err != nil {
 		return "", fsm.Errorf(fsm.Denied, "join token %s: %v", t.ID, err)
 	}
-	if err := c.replace(tx); err != nil {
+	if err := c.replaceLostManager(tx); err != nil {
 		return "", err
 	}
 
@@ -92,9 +92,9 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	return c.Certificate.ID, nil
 }
 
-// replace removes the lost manager whose name the new one has. It returns an error when
+// replaceLostManager removes the lost manager whose name the new one has. It returns an error when
 // that manager is online again.
-func (c *JoinNode) replace(tx *fsm.Tx) error {
+func (c *JoinNode) replaceLostManager(tx *fsm.Tx) error {
 	if c.Replaces == "" {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (c *JoinNode) replace(tx *fsm.Tx) error {
 			old.Name, old.Status)
 	}
 
-	return supersede(tx, old, c.Node.ID)
+	return replaceNode(tx, old, c.Node.ID)
 }
 
 // admit admits a new node, or renews the certificate of a known one. A node needs this after

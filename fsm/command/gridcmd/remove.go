@@ -49,7 +49,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	sesamcmd.CancelOrders(tx, n.ID, "sync", "launched", "certify")
-	certcmd.DropPairs(tx, n.ID, "")
+	certcmd.DropKeyPairs(tx, n.ID, "")
 
 	for _, cert := range slices.Collect(tx.Certificates.By("node", n.ID)) {
 		revoked := *cert
@@ -68,7 +68,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Drop(tx, tx.Usages, u.ID)
 	}
 
-	tx.KeepName(audit.Object{
+	tx.WriteTombstone(audit.Object{
 		Noun: grid.NodeSchema.Name,
 		ID:   n.ID,
 		Name: n.Name,
@@ -113,7 +113,7 @@ func dropServer(tx *fsm.Tx, n *grid.Node, force bool) error {
 		catalogcmd.PutServer(tx, a, "")
 	}
 
-	certcmd.DropPairs(tx, s.ID, "")
+	certcmd.DropKeyPairs(tx, s.ID, "")
 	removeFromCredentials(tx, s.ID)
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
@@ -141,11 +141,11 @@ func markGossipKeyKnown(tx *fsm.Tx, manager string) {
 	r.Known = true
 	r.Held = maps.Clone(r.Held)
 	delete(r.Held, manager)
-	tx.PutRing(r)
+	tx.PutGossipRing(r)
 }
 
-// maxNamed is how many repositories an error names.
-const maxNamed = 5
+// maxNamedRepositories is how many repositories an error names.
+const maxNamedRepositories = 5
 
 // checkOnlyCopies returns an error when a node has the only copy of something.
 func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
@@ -155,7 +155,7 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 	}
 
 	var named []string
-	for _, r := range only[:min(len(only), maxNamed)] {
+	for _, r := range only[:min(len(only), maxNamedRepositories)] {
 		var clients []string
 		for c := range t.Clients.By("repository", r.ID) {
 			clients = append(clients, c.Name)
@@ -164,8 +164,8 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 	}
 
 	more := ""
-	if len(only) > maxNamed {
-		more = fmt.Sprintf(" and %d more", len(only)-maxNamed)
+	if len(only) > maxNamedRepositories {
+		more = fmt.Sprintf(" and %d more", len(only)-maxNamedRepositories)
 	}
 
 	return fsm.Errorf(fsm.Conflict,

@@ -71,25 +71,25 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 		}
 
 		best := bestCopy(tx.Tables, r, n.ID)
-		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(h *catalog.RepositoryCopy) {
-			h.AsOf = 0
-			h.TrimmedAt = 0
-			h.Failures = 0
+		catalogcmd.ChangeRepositoryCopy(tx, r.ID, n.ID, func(replica *catalog.RepositoryCopy) {
+			replica.AsOf = 0
+			replica.TrimmedAt = 0
+			replica.Failures = 0
 
 			if r.Storages[0] != n.ID {
 				return
 			}
 
-			has := until
+			dataUntil := until
 			if best != nil {
-				h.Heal, has = best.Storage, max(until, best.AsOf)
+				replica.Heal, dataUntil = best.Storage, max(until, best.AsOf)
 			}
 
-			if has < h.ChangedAt {
-				if h.LostTo == 0 || has < h.LostFrom {
-					h.LostFrom = has
+			if dataUntil < replica.ChangedAt {
+				if replica.LostTo == 0 || dataUntil < replica.LostFrom {
+					replica.LostFrom = dataUntil
 				}
-				h.LostTo = h.ChangedAt
+				replica.LostTo = replica.ChangedAt
 				catalogcmd.RecordLoss(tx, r)
 			}
 		})
@@ -98,11 +98,11 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 
 // bestCopy returns the most recent copy of a repository on a storage other than but, nil
 // when there is none.
-func bestCopy(t *fsm.Tables, r *catalog.Repository, but string) (best *catalog.RepositoryCopy) {
+func bestCopy(t *fsm.Tables, r *catalog.Repository, except string) (best *catalog.RepositoryCopy) {
 	for _, id := range r.Storages {
-		h, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if ok && id != but && h.AsOf != 0 && (best == nil || h.AsOf > best.AsOf) {
-			best = h
+		replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if ok && id != except && replica.AsOf != 0 && (best == nil || replica.AsOf > best.AsOf) {
+			best = replica
 		}
 	}
 

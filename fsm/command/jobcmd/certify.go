@@ -22,30 +22,30 @@ func (certifyHandler) uncancellable(j *catalog.Job) string {
 // record records the result of an order to install a certificate. After a success,
 // the cluster expects the new certificate from the server.
 func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
-	h, err := tx.CertificateTarget(j.Server)
-	is, ok := tx.Certificates.Get(j.Certificate)
+	target, err := tx.CertificateTarget(j.Server)
+	stored, ok := tx.Certificates.Get(j.Certificate)
 	if err != nil || !ok {
 		return // it has been removed since
 	}
 
-	cert, pair := *is, h.Pair()
+	cert, pair := *stored, target.Pair()
 	cert.Sealed = nil
 	if j.Status == fsm.Succeeded || j.Status == fsm.Warning {
 		pair = grid.PairState{Certificate: cert.ID}
 		cert.InstalledAt = tx.At
-		if h.Server != nil {
-			n, s := *h.Node, *h.Server
+		if target.Server != nil {
+			n, s := *target.Node, *target.Server
 			n.NotAfter, s.Fingerprint = cert.NotAfter, cert.Fingerprint
 			fsm.Put(tx, tx.Nodes, &n)
-			h.Server = &s
+			target.Server = &s
 		}
 
-		certcmd.DropPairs(tx, j.Server, cert.ID)
+		certcmd.DropKeyPairs(tx, j.Server, cert.ID)
 	} else {
 		pair.Fail(tx.At, j.Error)
 		cert.Error = cmp.Or(j.Error, string(j.Status))
 	}
 
-	certcmd.SetPair(h, tx, pair)
+	certcmd.SetKeyPairState(target, tx, pair)
 	fsm.Put(tx, tx.Certificates, &cert)
 }

@@ -87,7 +87,7 @@ func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded fu
 			}
 
 			switch {
-			case !good(j) || report == nil:
+			case !hasSucceeded(j) || report == nil:
 				c.Failures, c.Error = c.Failures+1, j.Error
 			case succeeded(c):
 				c.Failures = 0

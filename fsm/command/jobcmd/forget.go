@@ -14,7 +14,7 @@ func (forgetHandler) uncancellable(*catalog.Job) string {
 }
 
 func (forgetHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
-	if good(j) {
+	if hasSucceeded(j) {
 		catalogcmd.MarkChanged(tx, j.Repository, false)
 	}
 	if j.Status != fsm.Succeeded {

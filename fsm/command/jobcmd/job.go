@@ -7,10 +7,10 @@ import (
 	"bcm/fsm/errcode"
 )
 
-// good reports whether the job has done its work.
-func good(j *catalog.Job) bool { return j.Status == fsm.Succeeded || j.Status == fsm.Warning }
+// hasSucceeded reports whether the job has done its work.
+func hasSucceeded(j *catalog.Job) bool { return j.Status == fsm.Succeeded || j.Status == fsm.Warning }
 
-func changeJob(tx *fsm.Tx, id string, do func(j *catalog.Job) error) (string, error) {
+func changeJob(tx *fsm.Tx, id string, change func(j *catalog.Job) error) (string, error) {
 	old, ok := tx.Jobs.Get(id)
 	if !ok {
 		return "", errcode.Missing("job", id)
@@ -21,7 +21,7 @@ func changeJob(tx *fsm.Tx, id string, do func(j *catalog.Job) error) (string, er
 	if err := tx.CheckAccess(tx.GuardsOf(old)...); err != nil {
 		return "", err
 	}
-	if err := do(&j); err != nil {
+	if err := change(&j); err != nil {
 		return "", err
 	}
 
@@ -100,11 +100,11 @@ type InterruptJob struct {
 func (c *InterruptJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
 		tx.Detail = c.Reason
-		most := int32(fsm.MaxAttempts)
+		maxAttempts := int32(fsm.MaxAttempts)
 		if catalog.JobRules[j.Kind].SingleAttempt {
-			most = 1
+			maxAttempts = 1
 		}
-		if err := catalogcmd.InterruptRun(tx, &j.Run, c.Attempt, most, c.Reason); err != nil {
+		if err := catalogcmd.InterruptRun(tx, &j.Run, c.Attempt, maxAttempts, c.Reason); err != nil {
 			return err
 		}
 		if j.Status.Ended() {

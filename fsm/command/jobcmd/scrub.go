@@ -57,8 +57,8 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 			tx.NodeName(j.Wish), tx.NodeName(r.Storages[0]))
 	}
 
-	h, ok := tx.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, j.Wish))
-	if !ok || h.Lost == 0 {
+	primary, ok := tx.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, j.Wish))
+	if !ok || primary.Lost == 0 {
 		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out",
 			tx.NodeName(j.Wish), r.Name)
 	}
@@ -74,7 +74,7 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 				n.Name, r.Name, n.Status)
 		}
 
-		if h.Failures == 0 {
+		if primary.Failures == 0 {
 			return fsm.Errorf(fsm.Conflict,
 				"%s has a copy of repository %s that may have the lost data; "+
 					"it is asked for it automatically, so wait for that",
@@ -86,7 +86,7 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 		if v.Kind == catalog.VerifyJob &&
 			v.Backup == "" &&
 			(v.Status == fsm.Succeeded || v.Status == fsm.Failed) &&
-			v.FinishedAt > h.ScrubbedAt {
+			v.FinishedAt > primary.ScrubbedAt {
 			return nil
 		}
 	}

@@ -28,7 +28,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		return
 	}
 
-	s, carried := *old, carriedOut(o, j.Steps)
+	s, carried := *old, completedSteps(o, j.Steps)
 	for i := range carried {
 		step := &carried[i]
 		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
@@ -45,16 +45,16 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 			}
 			s.Secrets[step.User] = step.Version
 		default:
-			delivered(tx, step.User, s.ID, step.Sealed)
+			recordPasswordDelivery(tx, step.User, s.ID, step.Sealed)
 		}
 	}
 
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
 		if len(s.Sync.Owed) > 0 {
-			still := remote.Wishes(steps)
+			remaining := remote.Wishes(steps)
 			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
-				return !remote.HasWish(still, wish)
+				return !remote.HasWish(remaining, wish)
 			})
 		}
 
@@ -66,8 +66,8 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	j.DropSecrets()
 }
 
-// carriedOut returns the steps of an order that were carried out, as far as that is known.
-func carriedOut(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
+// completedSteps returns the steps of an order that were carried out, as far as that is known.
+func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 	if o.Status != fsm.Succeeded && len(o.Undone) == 0 {
 		return nil
 	}
@@ -83,16 +83,16 @@ func carriedOut(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 
 // markDone records in an object of a server what the cluster has done with it, and that the
 // last change there was the cluster's.
-func markDone(tx *fsm.Tx, m *sesamstate.RemoteObject, do fsm.StepKind) {
+func markDone(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind) {
 	done := *m
 	done.ChangedBy = access.OriginCluster
-	done.Ours = m.Ours || do == fsm.CreateStep || do == fsm.ChangeStep
-	done.Held = m.Held || do == fsm.DisableStep
+	done.Ours = m.Ours || action == fsm.CreateStep || action == fsm.ChangeStep
+	done.Held = m.Held || action == fsm.DisableStep
 	fsm.Put(tx, tx.RemoteObjects, &done)
 }
 
-// delivered records that a server has got the password with that ciphertext.
-func delivered(tx *fsm.Tx, user, server string, sealed []byte) {
+// recordPasswordDelivery records that a server has got the password with that ciphertext.
+func recordPasswordDelivery(tx *fsm.Tx, user, server string, sealed []byte) {
 	p, ok := tx.Passwords.Get(user)
 	if ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
 		sesamcmd.StopWaiting(tx, p, server)

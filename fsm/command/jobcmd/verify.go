@@ -7,8 +7,8 @@ import (
 	"bcm/fsm/errcode"
 )
 
-// maxHit is how many damaged snapshots of a verification are kept.
-const maxHit = 1000
+// maxDamagedSnapshots is how many damaged snapshots of a verification are kept.
+const maxDamagedSnapshots = 1000
 
 // verifyHandler creates and ends jobs of the kind [catalog.VerifyJob].
 type verifyHandler struct{ baseHandler }
@@ -26,7 +26,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 }
 
 func (verifyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
-	j.Hit = o.Hit[:min(len(o.Hit), maxHit)]
+	j.Hit = o.Hit[:min(len(o.Hit), maxDamagedSnapshots)]
 	if j.Status == fsm.Succeeded && j.Backup == "" {
 		catalogcmd.ChangeRepository(tx, j.Repository, func(r *catalog.Repository) { r.VerifiedAt = tx.At })
 	}

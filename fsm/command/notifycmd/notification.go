@@ -63,7 +63,7 @@ func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
 				return fsm.Errorf(fsm.Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
 			}
 
-			a.Told = with(a.Told, r.ID)
+			a.Told = addID(a.Told, r.ID)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
 	case alerting.ReportNotification:
@@ -92,8 +92,8 @@ func knownAlert(tx *fsm.Tx, id string) alerting.KnownAlert {
 	return alerting.KnownAlert{Meta: fsm.Meta{ID: id}}
 }
 
-// with returns a sorted list with one more id.
-func with(ids []string, id string) []string { return table.SortedSet(append(slices.Clone(ids), id)) }
+// addID returns a sorted list with one more id.
+func addID(ids []string, id string) []string { return table.SortedSet(append(slices.Clone(ids), id)) }
 
 // endAlerts forgets alerts, and withdraws queued notifications that are only about alerts that
 // have ended.
@@ -113,9 +113,9 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 
 // forgetReceiver removes a receiver from an alert.
 func forgetReceiver(tx *fsm.Tx, old *alerting.KnownAlert, receiver string) {
-	a, it := *old, func(id string) bool { return id == receiver }
-	a.Told = slices.DeleteFunc(slices.Clone(a.Told), it)
-	a.Got = slices.DeleteFunc(slices.Clone(a.Got), it)
+	a, isReceiver := *old, func(id string) bool { return id == receiver }
+	a.Told = slices.DeleteFunc(slices.Clone(a.Told), isReceiver)
+	a.Got = slices.DeleteFunc(slices.Clone(a.Got), isReceiver)
 	fsm.Put(tx, tx.KnownAlerts, &a)
 }
 
@@ -159,7 +159,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	default:
 		n.Failures++
 		n.Error = check.Truncate(c.Error, run.MaxMessage)
-		n.RetryAt = tx.At.Add(calendar.PauseAfter(n.Failures, alerting.FirstRetry, alerting.LastRetry))
+		n.RetryAt = tx.At.Add(calendar.PauseAfter(n.Failures, alerting.MinRetryDelay, alerting.MaxRetryDelay))
 		if tx.At.Sub(n.CreatedAt) > alerting.GiveUpAfter {
 			n.Status, n.EndedAt = alerting.NotificationFailed, tx.At
 		}
@@ -169,7 +169,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	if n.Status == alerting.NotificationDelivered && n.Type == alerting.AlertNotification {
 		for _, alert := range tx.Current(&n) {
 			a := knownAlert(tx, alert.ID)
-			a.Got = with(a.Got, n.Receiver)
+			a.Got = addID(a.Got, n.Receiver)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
 	}

@@ -124,7 +124,7 @@ type UpdateCredential struct {
 func (c *UpdateCredential) NewName() string { return fsm.ValueOf(c.Name) }
 
 func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
-	old, err := credential(tx, c.ID, c.IfIndex)
+	old, err := findEditableCredential(tx, c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -161,7 +161,7 @@ type RemoveCredential struct {
 }
 
 func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
-	row, err := credential(tx, c.ID, c.IfIndex)
+	row, err := findEditableCredential(tx, c.ID, c.IfIndex)
 	if err != nil {
 		return "", err
 	}
@@ -170,8 +170,8 @@ func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
 	return row.ID, nil
 }
 
-// credential finds a credential and checks that the author may change it.
-func credential(tx *fsm.Tx, id string, ifIndex uint64) (*sesamstate.Credential, error) {
+// findEditableCredential finds a credential and checks that the author may change it.
+func findEditableCredential(tx *fsm.Tx, id string, ifIndex uint64) (*sesamstate.Credential, error) {
 	c, ok := tx.Credentials.Get(id)
 	if !ok {
 		return nil, errcode.Missing("credential", id)

@@ -40,7 +40,7 @@ func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
 			node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
 	}
 
-	if err := checkSeen(old, c.From); err != nil {
+	if err := checkServerUnchanged(old, c.From); err != nil {
 		return "", err
 	}
 
@@ -52,10 +52,10 @@ func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
 	return s.ID, nil
 }
 
-// checkSeen returns an error when the server's row has changed since the plan decided about
+// checkServerUnchanged returns an error when the server's row has changed since the plan decided about
 // its drift, because a person may have decided otherwise. Entries of older versions have no
 // such index.
-func checkSeen(s *sesamstate.SesamServer, from uint64) error {
+func checkServerUnchanged(s *sesamstate.SesamServer, from uint64) error {
 	if from != 0 && s.Index != from {
 		return fsm.Errorf(fsm.Conflict, "server %s was changed at %d, and seen at %d", s.ID, s.Index, from)
 	}
@@ -75,7 +75,7 @@ func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed
 	s.Sync.Drift = remote.Drift(drift)
 	s.Sync.Owed = owed
 	fsm.Put(tx, tx.Servers, &s)
-	markAllOurs(tx, old)
+	markAllManaged(tx, old)
 }
 
 // takeOver makes the users, groups and external groups that only the server has the
@@ -94,15 +94,15 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 
 	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
-			isIt := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
+			sameObject := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
 			if !sesamsync.Takeable(tx.Tables, s, m) ||
 				m.Held && tx.AuthorUser() == nil ||
 				escalates(tx, &access.User{}, &m.Facts) ||
-				slices.ContainsFunc(owed, isIt) {
+				slices.ContainsFunc(owed, sameObject) {
 				continue
 			}
 
-			if err := takeObject(tx, m, node.Name); err != nil {
+			if err := importObject(tx, m, node.Name); err != nil {
 				return err
 			}
 		}
@@ -111,18 +111,18 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 	return nil
 }
 
-// takeObject makes one object the cluster's own.
-func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+// importObject makes one object the cluster's own.
+func importObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	switch m.Kind {
 	case fsm.ServerGroup:
-		g := takeGroup(tx, m, from)
+		g := importGroup(tx, m, from)
 		tx.AddAuditRow(audit.Object{
 			Noun: access.GroupSchema.Name,
 			ID:   g.ID,
 			Name: g.Name,
 		}, "taken over from "+from)
 	case fsm.ServerUser:
-		if err := takeUser(tx, m, from); err != nil {
+		if err := importUser(tx, m, from); err != nil {
 			return err
 		}
 
@@ -132,7 +132,7 @@ func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 			Name: m.Name,
 		}, "taken over from "+from+": "+m.Facts.Summary())
 	case fsm.ServerExternal:
-		err := setExternalGroup(tx, m.Name, groupIDsThere(tx.Tables, m.Facts.Groups))
+		err := setExternalGroup(tx, m.Name, groupIDsByServerName(tx.Tables, m.Facts.Groups))
 		if fsm.CodeOf(err) == fsm.Denied {
 			return err
 		}
@@ -141,7 +141,7 @@ func takeObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	return nil
 }
 
-func takeGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.Group {
+func importGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.Group {
 	g := &access.Group{
 		Meta:        fsm.Meta{ID: m.ID},
 		Name:        m.Name,
@@ -156,12 +156,12 @@ func takeGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.Gr
 	return g
 }
 
-func takeUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
+func importUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 	u := &access.User{
 		Meta:     fsm.Meta{ID: m.ID},
 		Name:     m.Name,
 		FullName: check.Truncate(m.Facts.Comment, 255),
-		Groups:   groupIDsThere(tx.Tables, m.Facts.Groups),
+		Groups:   groupIDsByServerName(tx.Tables, m.Facts.Groups),
 		Enabled:  m.Facts.Enabled || m.Held,
 		Origin:   origin,
 		Password: sesamstate.NoPassword,
@@ -177,16 +177,16 @@ func takeUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 // escalates reports whether following a server would give a user rights to manage users or
 // groups without a person's decision. Otherwise, the administrator of one server could soon
 // manage all servers.
-func escalates(tx *fsm.Tx, old *access.User, there *fsm.Facts) bool {
-	was := tx.Access(old)
-	is := tx.Access(&access.User{Groups: groupIDsThere(tx.Tables, there.Groups), Enabled: there.Enabled})
-	return tx.AuthorUser() == nil && (is.May(access.UsersWrite) || is.May(access.GroupsWrite)) &&
-		slices.ContainsFunc(is.Rights, func(r access.Right) bool { return !was.May(r) })
+func escalates(tx *fsm.Tx, old *access.User, onServer *fsm.Facts) bool {
+	before := tx.Access(old)
+	after := tx.Access(&access.User{Groups: groupIDsByServerName(tx.Tables, onServer.Groups), Enabled: onServer.Enabled})
+	return tx.AuthorUser() == nil && (after.May(access.UsersWrite) || after.May(access.GroupsWrite)) &&
+		slices.ContainsFunc(after.Rights, func(r access.Right) bool { return !before.May(r) })
 }
 
-// groupIDsThere returns the ids of the groups that have those names on servers. It skips
+// groupIDsByServerName returns the ids of the groups that have those names on servers. It skips
 // groups that the cluster doesn't have.
-func groupIDsThere(t *fsm.Tables, names []string) []string {
+func groupIDsByServerName(t *fsm.Tables, names []string) []string {
 	var ids []string
 	for _, name := range names {
 		if g, ok := sesamsync.GroupByServerName(t, name); ok {
@@ -215,7 +215,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
 			node.Name, s.Mode, s.Policy, sesamsync.Revision(tx.Tables))
 	}
-	if err := checkSeen(s, c.From); err != nil {
+	if err := checkServerUnchanged(s, c.From); err != nil {
 		return "", err
 	}
 
@@ -227,7 +227,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 
 	for _, step := range remote.Without(steps, owed) {
 		if step.Adoptable() {
-			adopt(tx, &step, node.Name)
+			adoptChange(tx, &step, node.Name)
 		}
 	}
 
@@ -241,14 +241,14 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 	return s.ID, nil
 }
 
-// adopt changes an object to what the server has, unless that needs a person's decision or
+// adoptChange changes an object to what the server has, unless that needs a person's decision or
 // would leave no enabled superuser.
-func adopt(tx *fsm.Tx, step *fsm.Step, from string) {
+func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 	if step.Kind == fsm.ServerExternal {
-		given := groupIDsThere(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
+		given := groupIDsByServerName(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
 		if !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
 			// a change that is refused remains a difference
-			_ = setExternalGroup(tx, step.Name, groupIDsThere(tx.Tables, step.Was.Groups))
+			_ = setExternalGroup(tx, step.Name, groupIDsByServerName(tx.Tables, step.Was.Groups))
 		}
 
 		return
@@ -270,7 +270,7 @@ func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
 	u := *old
 	u.Enabled = f.Enabled
 	u.FullName = check.Truncate(f.Comment, 255)
-	u.Groups = groupIDsThere(tx.Tables, f.Groups)
+	u.Groups = groupIDsByServerName(tx.Tables, f.Groups)
 	for _, id := range old.Groups {
 		g, ok := tx.Groups.Get(id)
 		if ok && g.ServerName() == "" {
@@ -288,7 +288,7 @@ func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
 		}
 	}
 
-	accesscmd.MarkHandled(tx, old, &u)
+	accesscmd.RecordAccountChange(tx, old, &u)
 	fsm.Put(tx, tx.Users, &u)
 	if !u.Enabled || !slices.Equal(old.Groups, u.Groups) {
 		accesscmd.EndSessions(tx, u.ID, "")

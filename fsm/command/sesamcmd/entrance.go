@@ -42,7 +42,7 @@ func checkEntrances(tx *fsm.Tx, s *sesamstate.SesamServer) error {
 			return err
 		}
 
-		if m := loopsTo(tx, s, e); m != "" {
+		if m := loopingManager(tx, s, e); m != "" {
 			return errcode.InvalidField("entrances",
 				"port %d would lead back to itself, because the server and manager %s are on the "+
 					"same host; choose another port",
@@ -53,9 +53,9 @@ func checkEntrances(tx *fsm.Tx, s *sesamstate.SesamServer) error {
 	return nil
 }
 
-// loopsTo returns the manager on the server's host at which an entrance would lead back to
+// loopingManager returns the manager on the server's host at which an entrance would lead back to
 // itself, "" when there is none.
-func loopsTo(tx *fsm.Tx, s *sesamstate.SesamServer, e fsm.Entrance) string {
+func loopingManager(tx *fsm.Tx, s *sesamstate.SesamServer, e fsm.Entrance) string {
 	host, port := remote.SplitPort(remote.HostOf(s.Address))
 	if e.To != 0 {
 		port = strconv.Itoa(e.To)
@@ -66,7 +66,7 @@ func loopsTo(tx *fsm.Tx, s *sesamstate.SesamServer, e fsm.Entrance) string {
 	}
 
 	for m := range tx.Nodes.By("role", grid.RoleManager) {
-		if its, _ := remote.SplitPort(m.Addresses.API); its == host {
+		if managerHost, _ := remote.SplitPort(m.Addresses.API); managerHost == host {
 			return m.Name
 		}
 	}

@@ -39,16 +39,16 @@ func setExternalGroup(tx *fsm.Tx, external string, ids []string) error {
 
 	for _, g := range changed {
 		fsm.Put(tx, tx.Groups, g)
-		said := "given to the external group "
+		detail := "given to the external group "
 		if !slices.Contains(g.External, external) {
-			said = "taken from the external group "
+			detail = "taken from the external group "
 		}
 
 		tx.AddAuditRow(audit.Object{
 			Noun: access.GroupSchema.Name,
 			ID:   g.ID,
 			Name: g.Name,
-		}, said+external)
+		}, detail+external)
 	}
 
 	return nil

@@ -55,13 +55,13 @@ func setAccounts(tx *fsm.Tx, s *sesamstate.SesamServer, all []sesamstate.GroupAc
 	return nil
 }
 
-// accountsText describes accounts for the audit trail.
-func accountsText(t *fsm.Tables, all []sesamstate.GroupAccount) (said []string) {
+// describeAccounts describes accounts for the audit trail.
+func describeAccounts(t *fsm.Tables, all []sesamstate.GroupAccount) (descriptions []string) {
 	for _, a := range all {
 		if g, ok := t.Groups.Get(a.Group); ok {
-			said = append(said, g.Name+":"+a.Account)
+			descriptions = append(descriptions, g.Name+":"+a.Account)
 		}
 	}
 
-	return said
+	return descriptions
 }

@@ -35,12 +35,12 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		return "", errcode.NotOneOf("kind", c.Kind, remote.ObjectKinds())
 	}
 
-	_, s, err := monitored(tx, c.Server)
+	_, s, err := findMonitoredServer(tx, c.Server)
 	if err != nil {
 		return "", err
 	}
 
-	here := make(map[string]bool, len(c.Objects))
+	present := make(map[string]bool, len(c.Objects))
 	for i := range c.Objects {
 		o := &c.Objects[i]
 		if o.Name == "" || len(o.Name) > access.MaxRemoteName {
@@ -53,7 +53,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 			o.Calendar = nil
 		}
 
-		here[mirror(tx, s, c.Kind, o)] = true
+		present[storeObserved(tx, s, c.Kind, o)] = true
 	}
 
 	for _, name := range c.Gone {
@@ -62,11 +62,11 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 	if c.Whole {
 		for _, name := range c.Keep {
-			here[sesamstate.RemoteObjectID(s.ID, c.Kind, name)] = true
+			present[sesamstate.RemoteObjectID(s.ID, c.Kind, name)] = true
 		}
 
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
-			if !here[m.ID] {
+			if !present[m.ID] {
 				fsm.Drop(tx, tx.RemoteObjects, m.ID)
 			}
 		}
@@ -75,9 +75,9 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	return s.ID, nil
 }
 
-// mirror stores an object as it was seen and returns its id. An unchanged row is left
+// storeObserved stores an object as it was seen and returns its id. An unchanged row is left
 // alone.
-func mirror(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
+func storeObserved(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o *fsm.Observed) (id string) {
 	id = sesamstate.RemoteObjectID(s.ID, kind, o.Name)
 	m := sesamstate.RemoteObject{
 		Meta:     fsm.Meta{ID: id},

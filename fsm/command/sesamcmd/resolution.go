@@ -36,39 +36,39 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	dispute := sesamsync.SyncConflict(tx.Tables, c.Kind, c.Name)
-	if dispute == nil {
+	conflict := sesamsync.SyncConflict(tx.Tables, c.Kind, c.Name)
+	if conflict == nil {
 		return "", fsm.Errorf(fsm.NotFound,
 			"there is no conflict about %s %q: all sides agree, or it has been resolved",
 			c.Kind, c.Name)
 	}
 
-	if c.Index != 0 && c.Index != dispute.Index {
+	if c.Index != 0 && c.Index != conflict.Index {
 		return "", fsm.Errorf(fsm.Precondition,
 			"the conflict about %s %q has changed: it is at index %d, not %d; read it again",
-			c.Kind, c.Name, dispute.Index, c.Index)
+			c.Kind, c.Name, conflict.Index, c.Index)
 	}
 
-	take := c.Take
-	n, ok := tx.Nodes.Find(take)
-	if ok && take != access.OriginCluster {
-		take = n.ID
+	origin := c.Take
+	n, ok := tx.Nodes.Find(origin)
+	if ok && origin != access.OriginCluster {
+		origin = n.ID
 	}
 
-	i := slices.IndexFunc(dispute.Sides, func(s sesamstate.Side) bool { return s.Origin == take })
+	i := slices.IndexFunc(conflict.Sides, func(s sesamstate.Side) bool { return s.Origin == origin })
 	if i < 0 {
 		return "", errcode.InvalidField("take", "%q is not a side of the conflict about %s %q; choose one of %s",
-			c.Take, c.Kind, c.Name, strings.Join(origins(tx.Tables, dispute), ", "))
+			c.Take, c.Kind, c.Name, strings.Join(originNames(tx.Tables, conflict), ", "))
 	}
 
 	_, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name)
-	if take != access.OriginCluster {
-		if err := adoptSide(tx, dispute, &dispute.Sides[i]); err != nil {
+	if origin != access.OriginCluster {
+		if err := adoptSide(tx, conflict, &conflict.Sides[i]); err != nil {
 			return "", err
 		}
 	}
 
-	recordResolution(tx, dispute, take)
+	recordResolution(tx, conflict, origin)
 	if _, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name); tx.Object.ID == "" {
 		tx.Object = audit.Object{
 			Noun: sesamstate.ResolutionSchema.Name,
@@ -78,7 +78,7 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.Detail = fmt.Sprintf("%s %s: as %s has it (%s)",
-		c.Kind, c.Name, tx.NodeName(take), strings.Join(dispute.Fields, ", "))
+		c.Kind, c.Name, tx.NodeName(origin), strings.Join(conflict.Fields, ", "))
 	return sesamstate.ResolutionID(c.Kind, c.Name), nil
 }
 
@@ -100,7 +100,7 @@ func checkResolver(tx *fsm.Tx, kind fsm.RemoteKind) error {
 	return nil
 }
 
-func origins(t *fsm.Tables, c *sesamstate.SyncConflict) (names []string) {
+func originNames(t *fsm.Tables, c *sesamstate.SyncConflict) (names []string) {
 	for _, s := range c.Sides {
 		names = append(names, t.NodeName(s.Origin))
 	}
@@ -109,7 +109,7 @@ func origins(t *fsm.Tables, c *sesamstate.SyncConflict) (names []string) {
 
 // recordResolution records the decision, and lets managed servers with drift in the object
 // follow it.
-func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, take string) {
+func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, origin string) {
 	for _, side := range c.Sides {
 		old, ok := tx.Servers.Get(side.Origin)
 		if !ok || !side.HasDrifted {
@@ -130,7 +130,7 @@ func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, take string) {
 		Meta: fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)},
 		Kind: c.Kind,
 		Name: c.Name,
-		Take: take,
+		Take: origin,
 		Sum:  c.Checksum(),
 	})
 }
@@ -150,9 +150,9 @@ func adoptSide(tx *fsm.Tx, c *sesamstate.SyncConflict, side *sesamstate.Side) er
 	m, _ := tx.RemoteObject(side.Origin, c.Kind, c.Name)
 	switch c.Kind {
 	case fsm.ServerUser:
-		return takeUserFrom(tx, m, from)
+		return adoptUser(tx, m, from)
 	case fsm.ServerGroup:
-		return takeGroupFrom(tx, m, from)
+		return adoptGroup(tx, m, from)
 	case fsm.ServerExternal:
 		if !f.Enabled {
 			return fsm.Errorf(fsm.Conflict,
@@ -161,28 +161,28 @@ func adoptSide(tx *fsm.Tx, c *sesamstate.SyncConflict, side *sesamstate.Side) er
 				c.Name, from)
 		}
 
-		return setExternalGroup(tx, c.Name, groupIDsThere(tx.Tables, f.Groups))
+		return setExternalGroup(tx, c.Name, groupIDsByServerName(tx.Tables, f.Groups))
 	case fsm.ServerCredential:
-		return takeCredentialFrom(tx, m, from)
+		return adoptCredential(tx, m, from)
 	default:
-		return takeListFrom(tx, m, from)
+		return adoptACL(tx, m, from)
 	}
 }
 
 // unknownGroups returns those of the server groups that the cluster does not have.
 func unknownGroups(t *fsm.Tables, names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return len(groupIDsThere(t, []string{name})) > 0
+		return len(groupIDsByServerName(t, []string{name})) > 0
 	})
 }
 
-func takeUserFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+func adoptUser(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	old, ok := tx.Users.Named(m.Name)
 	if !ok {
 		if err := check.Name(m.Name); err != nil {
 			return err
 		}
-		return takeUser(tx, m, from)
+		return importUser(tx, m, from)
 	}
 
 	if err := accesscmd.CheckRank(tx, old); err != nil {
@@ -192,7 +192,7 @@ func takeUserFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	return copyFromServer(tx, old, &m.Facts)
 }
 
-func takeGroupFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+func adoptGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	if !m.Facts.Enabled {
 		return fsm.Errorf(fsm.Conflict, "group %s is disabled on %s; the cluster cannot disable groups", m.Name, from)
 	}
@@ -215,11 +215,11 @@ func takeGroupFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 		return err
 	}
 
-	takeGroup(tx, m, from)
+	importGroup(tx, m, from)
 	return nil
 }
 
-func takeCredentialFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+func adoptCredential(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	old, ok := tx.Credentials.Named(m.Name)
 	if !ok || m.Facts.Directory == nil {
 		return fsm.Errorf(fsm.Conflict,
@@ -242,7 +242,7 @@ func takeCredentialFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) err
 	return nil
 }
 
-func takeListFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
+func adoptACL(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	o, err := tx.Listed(m.Name)
 	if err != nil {
 		return err
@@ -260,7 +260,7 @@ func takeListFrom(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	for _, right := range m.Facts.Rights {
 		typ, name, _ := strings.Cut(right, "/")
 		u, isUser := tx.Users.Named(name)
-		ids := groupIDsThere(tx.Tables, []string{name})
+		ids := groupIDsByServerName(tx.Tables, []string{name})
 		switch {
 		case typ == "USER" && isUser:
 			a.UserIDs = append(a.UserIDs, u.ID)

@@ -173,7 +173,7 @@ func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
 	s := *old
 	if s.Carrier = c.To; c.To == "" {
 		s.Error = "no node that could reach it is online"
-		markServer(tx, node, grid.Offline, s.Error)
+		setServerStatus(tx, node, grid.Offline, s.Error)
 	}
 
 	fsm.Put(tx, tx.Servers, &s)
@@ -190,7 +190,7 @@ type ObserveServer struct {
 }
 
 func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
-	node, old, err := monitored(tx, c.ID)
+	node, old, err := findMonitoredServer(tx, c.ID)
 	if err != nil {
 		return "", err
 	}
@@ -220,14 +220,14 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 		n.Version = check.Truncate(c.Release, check.MaxName)
 	}
 
-	markServer(tx, &n, status, s.Error)
+	setServerStatus(tx, &n, status, s.Error)
 	fsm.Put(tx, tx.Servers, &s)
 	return s.ID, nil
 }
 
-// markServer records the status of a server in its node. A monitoring node does not report
+// setServerStatus records the status of a server in its node. A monitoring node does not report
 // an unchanged status, so a server that was online until now was seen until now.
-func markServer(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason string) {
+func setServerStatus(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason string) {
 	n := *old
 	n.Status, n.Reason = status, reason
 	if status == grid.Online || old.Status == grid.Online {
@@ -237,9 +237,9 @@ func markServer(tx *fsm.Tx, old *grid.Node, status grid.NodeStatus, reason strin
 	fsm.Put(tx, tx.Nodes, &n)
 }
 
-// monitored finds a server, and returns an error when the command comes from a node that
+// findMonitoredServer finds a server, and returns an error when the command comes from a node that
 // does not monitor it.
-func monitored(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, error) {
+func findMonitoredServer(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, error) {
 	n, s, err := FindServer(tx, id)
 	if err != nil {
 		return nil, nil, err

@@ -78,9 +78,9 @@ func CancelOrders(tx *fsm.Tx, server string, indexes ...string) {
 	}
 }
 
-// markOurs records that the cluster wants an object of a server. When the cluster no longer
+// markManaged records that the cluster wants an object of a server. When the cluster no longer
 // does, the object is removed there.
-func markOurs(tx *fsm.Tx, m *sesamstate.RemoteObject) {
+func markManaged(tx *fsm.Tx, m *sesamstate.RemoteObject) {
 	if !m.Ours {
 		ours := *m
 		ours.Ours = true
@@ -88,13 +88,13 @@ func markOurs(tx *fsm.Tx, m *sesamstate.RemoteObject) {
 	}
 }
 
-// markAllOurs records which objects of a server the cluster wants there.
-func markAllOurs(tx *fsm.Tx, s *sesamstate.SesamServer) {
+// markAllManaged records which objects of a server the cluster wants there.
+func markAllManaged(tx *fsm.Tx, s *sesamstate.SesamServer) {
 	for _, k := range sesamstate.SyncedKinds {
 		wanted := sesamsync.WantedObjects(tx.Tables, s, k.Kind)
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, k.Kind) {
 			if wanted[m.Name] != nil {
-				markOurs(tx, m)
+				markManaged(tx, m)
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func (c *SettleServer) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
 	}
 
-	markAllOurs(tx, old)
+	markAllManaged(tx, old)
 	s := *old
 	s.Sync = fsm.SyncState{Reached: c.Revision, At: tx.At}
 	fsm.Put(tx, tx.Servers, &s)

@@ -133,7 +133,7 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) stri
 		{"pass-through", old.PassThrough, s.PassThrough},
 		{"name in TLS", old.SNI, s.SNI},
 		{"entrances", old.Entrances, s.Entrances},
-		{"accounts of groups", accountsText(tx.Tables, old.Accounts), accountsText(tx.Tables, s.Accounts)},
+		{"accounts of groups", describeAccounts(tx.Tables, old.Accounts), describeAccounts(tx.Tables, s.Accounts)},
 	} {
 		if was, now := strings.Trim(fmt.Sprint(is.was), "[]"), strings.Trim(fmt.Sprint(is.is), "[]"); was != now {
 			all = append(all, fmt.Sprintf("%s %s → %s", is.what, cmp.Or(was, "none"), cmp.Or(now, "none")))
@@ -260,6 +260,6 @@ func trustCertificate(tx *fsm.Tx, n *grid.Node, s *sesamstate.SesamServer) error
 		}
 	}
 
-	certcmd.DropPairs(tx, s.ID, s.Pair.Certificate)
+	certcmd.DropKeyPairs(tx, s.ID, s.Pair.Certificate)
 	return nil
 }

@@ -164,7 +164,7 @@ func (c *CreateToken) bindUser(tx *fsm.Tx, t *access.Token) error {
 		return errcode.Missing("user", t.User)
 	}
 
-	t.Lent = accesscmd.ChangesOther(tx, u)
+	t.Lent = accesscmd.ChangesOtherUser(tx, u)
 	t.Holders = accesscmd.Actors(tx, u.Name)
 	return accesscmd.CheckRank(tx, u)
 }
