@@ -124,6 +124,7 @@ func (t *Tables) oldestEvent(trail audit.Trail) *audit.Event {
 	return nil
 }
 
+// CountEvents returns the number of rows in a part of the audit trail.
 func (t *Tables) CountEvents(trail audit.Trail) int { return t.Events.Count("trail", string(trail)) }
 
 // trimEvents drops the rows of the audit trail that are beyond its limits. It does so only
@@ -141,8 +142,11 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
 	// row of a node may have to wait for an older one of a person.
 	for e := tx.oldestEvent(audit.MixedTrail); e != nil; e = tx.oldestEvent(audit.MixedTrail) {
-		if trailOf(e.By) == audit.GridTrail && mixed+grid <= audit.MaxGridEvents ||
-			trailOf(e.By) == audit.PeopleTrail && e.CreatedAt > expired && mixed+people <= audit.MaxUserEvents {
+		keep := mixed+grid <= audit.MaxGridEvents
+		if trailOf(e.By) == audit.PeopleTrail {
+			keep = e.CreatedAt > expired && mixed+people <= audit.MaxUserEvents
+		}
+		if keep {
 			break
 		}
 
@@ -154,8 +158,11 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 		tx.Events.Delete(tx.oldestEvent(audit.GridTrail).ID)
 	}
 
-	for e := tx.oldestEvent(audit.PeopleTrail); e != nil &&
-		(people > audit.MaxUserEvents || e.CreatedAt <= expired); e = tx.oldestEvent(audit.PeopleTrail) {
+	for e := tx.oldestEvent(audit.PeopleTrail); e != nil; e = tx.oldestEvent(audit.PeopleTrail) {
+		if people <= audit.MaxUserEvents && e.CreatedAt > expired {
+			break
+		}
+
 		tx.Events.Delete(e.ID)
 		people--
 	}
@@ -169,47 +176,53 @@ func (v *View) Reach() (people, grid audit.Reach) {
 		return all, all
 	}
 
-	mixed := v.CountEvents(audit.MixedTrail)
-	first := v.oldestEvent(audit.MixedTrail)
-	for _, part := range []struct {
-		trail audit.Trail
-		most  int
-		reach *audit.Reach
-	}{{audit.PeopleTrail, audit.MaxUserEvents, &people}, {audit.GridTrail, audit.MaxGridEvents, &grid}} {
-		n, oldest := v.CountEvents(part.trail), first
-		if oldest == nil || n >= part.most { // rows between the mixed part and this one have been dropped
-			oldest = v.oldestEvent(part.trail)
-		}
-
-		*part.reach = v.reachOf(oldest, n+mixed >= part.most)
-		if oldest != nil &&
-			part.trail == audit.PeopleTrail &&
-			v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-setting.Day {
-			part.reach.Index = oldest.Index // older rows may have been dropped because of their age
-		}
+	people, oldest := v.trailReach(audit.PeopleTrail, audit.MaxUserEvents)
+	if oldest != nil && v.At.Sub(oldest.CreatedAt) >= v.AuditRule().Keep-setting.Day {
+		people.Index = oldest.Index // older rows may have been dropped because of their age
 	}
 
+	grid, _ = v.trailReach(audit.GridTrail, audit.MaxGridEvents)
+
 	return people, grid
+}
+
+// trailReach returns how far back a part of the audit trail goes, and its oldest row. limit is the
+// number of rows that the part may have.
+func (v *View) trailReach(trail audit.Trail, limit int) (audit.Reach, *audit.Event) {
+	rows := v.CountEvents(trail)
+	oldest := v.oldestEvent(audit.MixedTrail)
+	if oldest == nil || rows >= limit { // rows between the mixed part and this one have been dropped
+		oldest = v.oldestEvent(trail)
+	}
+
+	full := rows+v.CountEvents(audit.MixedTrail) >= limit
+
+	return v.reachOf(oldest, full), oldest
 }
 
 func (v *View) reachOf(oldest *audit.Event, full bool) (r audit.Reach) {
 	if oldest == nil {
 		return r
 	}
-	if r.Since, r.Full = oldest.CreatedAt, full; full {
+
+	r.Since = oldest.CreatedAt
+	r.Full = full
+	if full {
 		r.Index = oldest.Index
 	}
 
 	return r
 }
 
+// SetClusterObject makes the cluster itself the object of the audit row.
 func (tx *Tx) SetClusterObject() {
 	if s, ok := tx.Settings.Get(ClusterID); ok {
 		tx.SetObject("cluster", string(s.Value), "")
 	}
 }
 
-// WriteTombstone writes a tombstone for a removed node, and for a removed client or task with backups.
+// WriteTombstone writes a tombstone for a removed node, and for a removed client or task with
+// backups.
 func (tx *Tx) WriteTombstone(o audit.Object) {
 	needed := false
 	switch o.Noun {

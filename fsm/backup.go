@@ -41,8 +41,11 @@ func (t *Tables) SuccessorStorage(r *catalog.Repository) string {
 // another one if its last copy began after the last change.
 func (t *Tables) Complete(r *catalog.Repository, storage string) bool {
 	_, exists := t.Nodes.Get(storage)
-	if !exists || len(r.Storages) == 0 || r.Storages[0] == storage {
-		return exists && len(r.Storages) > 0
+	if !exists || len(r.Storages) == 0 {
+		return false
+	}
+	if r.Storages[0] == storage {
+		return true
 	}
 
 	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))

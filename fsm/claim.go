@@ -35,16 +35,15 @@ func (c *ClaimNode) Header() string {
 	return string(text)
 }
 
+// Apply records which process acts for the node. A refused copy is recorded too, and is no error.
 func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 	old, err := tx.ReportingNode(c.ID)
 	if err != nil {
 		return "", err
 	}
 
-	if c.Instance == "" ||
-		len(c.Instance) > check.MaxName ||
-		len(c.Before) > check.MaxName ||
-		len(c.Place) > grid.MaxPlace {
+	tooLong := len(c.Instance) > check.MaxName || len(c.Before) > check.MaxName || len(c.Place) > grid.MaxPlace
+	if c.Instance == "" || tooLong {
 		return "", invalidField("instance", "an id is needed, and no text may be too long")
 	}
 
@@ -64,12 +63,16 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 	return n.ID, nil
 }
 
+// InstancesAfterClaim returns the processes of a node after a claim, and whether the claim changes
+// them.
 func InstancesAfterClaim(n *grid.Node, c *ClaimNode, now Time) (next instance.Instances, changed bool) {
-	return n.Instances.Claim(instance.Claim{
+	offline := n.Status == grid.Left || n.Status == grid.Offline
+	claim := instance.Claim{
 		Instance: c.Instance,
 		Before:   c.Before,
 		Ended:    c.Ended,
 		Place:    c.Place,
-	},
-		n.Status == grid.Left || n.Status == grid.Offline, now)
+	}
+
+	return n.Instances.Claim(claim, offline, now)
 }

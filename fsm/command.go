@@ -11,7 +11,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Command is a change to the state. The set is closed: see [machine.kinds].
+// Command is a change to the state. The set is closed: package machine lists all commands.
 type Command interface {
 	// Apply changes the state or returns an [*Error]. It returns the id of the object that
 	// the command is about.
@@ -65,8 +65,10 @@ func (k CommandKind) Routine() CommandKind {
 	return k
 }
 
+// RequestKey is the key under which a context carries a [Request].
 type RequestKey struct{}
 
+// Request identifies the request that a command belongs to; see [WithRequest].
 type Request struct {
 	ID  string
 	Sum []byte

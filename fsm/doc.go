@@ -14,8 +14,8 @@
 //     that is read through one view belongs to one index.
 //
 // Commands, fields and tables belong to a version of the stored formats, and the state says which
-// version is active: see [Version]. Golden files under testdata/ hold each released version as it
-// was.
+// version is active: see [Version]. Golden files of package machine hold each released version as
+// it was.
 //
 // Rows are never modified in place: a command copies a row, changes the copy and stores it.
 package fsm

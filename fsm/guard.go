@@ -109,7 +109,8 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 		return t.guardsOfMentioned(r.Object)
 	case *audit.Event:
 		noun, _, _ := strings.Cut(r.Action, ".")
-		if r.Action == "server.launch" || r.Result != "" && slices.Contains(guardedNouns(), noun) {
+		refusedGuarded := r.Result != "" && slices.Contains(guardedNouns(), noun)
+		if r.Action == "server.launch" || refusedGuarded {
 			return t.allGuards() // its text may mention other objects
 		}
 		return t.guardsOfMentioned(r.Object)

@@ -33,6 +33,7 @@ var StoredAnswerSchema = table.Define(table.Schema[StoredAnswer]{
 // NewTable returns an empty table for these rows.
 func (*StoredAnswer) NewTable() table.Any { return table.New(StoredAnswerSchema) }
 
+// Replay returns the stored answer, or an error when the entry uses its id for another request.
 func (a *StoredAnswer) Replay(e Entry) (Result, *Error) {
 	if !bytes.Equal(a.Sum, e.Sum) {
 		return Result{}, Errorf(Mismatch, "request id %s was used for another request; take a new one", e.ID)

@@ -15,7 +15,10 @@ func (t *Tables) NodeName(id string) string { return audit.NameOf(t.Tombstones, 
 // complete copy.
 func (t *Tables) OnlyCopies(n *grid.Node) (only []*catalog.Repository) {
 	for r := range t.Repositories.By("storage", n.ID) {
-		if !r.Filled || !t.Complete(r, n.ID) && !t.HasCopy(r, n.ID) {
+		if !r.Filled {
+			continue
+		}
+		if !t.Complete(r, n.ID) && !t.HasCopy(r, n.ID) {
 			continue
 		}
 
@@ -57,9 +60,10 @@ func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
 // Runs reports whether a backup or a job was assigned to a node last.
 func (v *View) Runs(node, id string) bool {
 	b, j := v.BackupRun(id), v.JobRun(id)
-	return b != nil && b.Node == node || j != nil && j.Node == node
+	return (b != nil && b.Node == node) || (j != nil && j.Node == node)
 }
 
+// BackupRun returns the run of a backup, nil when there is no backup with that id.
 func (v *View) BackupRun(id string) *Run {
 	if b, ok := v.Backups.Get(id); ok {
 		return &b.Run
@@ -67,6 +71,7 @@ func (v *View) BackupRun(id string) *Run {
 	return nil
 }
 
+// JobRun returns the run of a job, nil when there is no job with that id.
 func (v *View) JobRun(id string) *Run {
 	if j, ok := v.Jobs.Get(id); ok {
 		return &j.Run
@@ -74,5 +79,5 @@ func (v *View) JobRun(id string) *Run {
 	return nil
 }
 
-// Voters tells for the id of each manager with a vote whether it works.
+// Voters maps the id of each voting manager to whether that manager works.
 type Voters map[string]bool

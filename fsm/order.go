@@ -18,7 +18,8 @@ func OrderKinds(role string) []OrderKind {
 	}
 
 	for _, r := range catalog.JobKinds {
-		if r.Role == role || role == grid.RoleClient && r.AgentMayRun {
+		forAgent := role == grid.RoleClient && r.AgentMayRun
+		if r.Role == role || forAgent {
 			kinds = append(kinds, OrderKind(r.Kind))
 		}
 	}

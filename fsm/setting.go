@@ -23,7 +23,7 @@ const (
 	MaintenanceSetting = "maintenance"    // a [MaintenanceSettings]
 	ApprovalSetting    = "approval"       // an [ApprovalRule]
 	RenewalSetting     = "renewal"        // a [RenewalRule]
-	ACMESetting        = "acme"           // an [grid.ACME]
+	ACMESetting        = "acme"           // a [grid.ACME]
 	GossipSetting      = "gossip"         // a [GossipRing]
 	AuditSetting       = "audit"          // a [setting.AuditRule]
 	VersionSetting     = "format.version" // a number in decimal; see [View.Version]
@@ -67,7 +67,8 @@ func (t *Tables) ApprovalRule() ApprovalRule {
 
 // RenewalRule says how HTTPS certificates are renewed.
 type RenewalRule struct {
-	// share of the servers, and of the managers, that are renewed at the same time; at least one is
+	// share of the servers, and of the managers, that are renewed at the same time; at least one
+	// node
 	Percent int `cbor:"percent"`
 }
 
@@ -134,6 +135,7 @@ func (t *Tables) GossipRing() GossipRing {
 	return r
 }
 
+// PutGossipRing stores the keys of the managers' gossip.
 func (tx *Tx) PutGossipRing(r GossipRing) {
 	Put(tx, tx.Settings, &Setting{Meta{ID: GossipSetting}, encode(r)})
 }

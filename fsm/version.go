@@ -38,6 +38,7 @@ type RaiseVersion struct {
 	To int `cbor:"to"`
 }
 
+// Apply refuses a version that is active already, or that a manager does not understand.
 func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	if active := tx.Version(); c.To <= active {
 		return "", Errorf(Conflict, "version %d of the stored formats is active already", active)

@@ -100,6 +100,7 @@ func (t *Tables) setTable(position int, to table.Any) {
 	to.AssignTo(reflect.ValueOf(t).Elem().Field(position).Addr().Interface())
 }
 
+// NewTables returns an empty state.
 func NewTables() *Tables {
 	t := new(Tables)
 	for i, each := range Nouns() {

@@ -40,6 +40,7 @@ func Listable() []string {
 	}
 }
 
+// Allows reports whether the list includes the user, or one of the user's groups.
 func (a *ACL) Allows(u *User) bool {
 	return slices.Contains(a.UserIDs, u.ID) ||
 		slices.ContainsFunc(u.Groups, func(g string) bool { return slices.Contains(a.GroupIDs, g) })

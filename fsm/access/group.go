@@ -87,6 +87,7 @@ func (g *Group) CheckExternal() error {
 	return nil
 }
 
+// IsExternalName reports whether a group of a directory may have the name.
 func IsExternalName(name string) bool {
 	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
 	return name != "" && len(name) <= maxExternalName && utf8.ValidString(name) &&

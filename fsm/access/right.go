@@ -82,6 +82,7 @@ func (a Access) NeedAccount(server string) error {
 	return a.Need(UsersWrite, "node "+server+" (the account of the cluster there may change users too)")
 }
 
+// JoinOrNone joins names with commas. It returns "(none)" for an empty list.
 func JoinOrNone(names []string) string {
 	if len(names) == 0 {
 		return "(none)"

@@ -49,6 +49,8 @@ var UserSchema = table.Define(table.Schema[User]{
 // NewTable returns an empty table for these rows.
 func (*User) NewTable() table.Any { return table.New(UserSchema) }
 
+// SuperusersID is the id of the predefined group [Superusers].
 const SuperusersID = "superusers"
 
+// IsSuperuser reports whether the user is enabled and belongs to the [Superusers].
 func (u *User) IsSuperuser() bool { return u.Enabled && slices.Contains(u.Groups, SuperusersID) }

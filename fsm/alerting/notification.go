@@ -22,7 +22,7 @@ type Notification struct {
 	EndedAt  table.Time         `cbor:"ended_at,omitempty"`
 }
 
-// NotifiedAlert is an alert as a notification tells it.
+// NotifiedAlert is an alert as it appears in a notification.
 type NotifiedAlert struct {
 	ID       string            `cbor:"id"` // see [AlertID]
 	Severity receiver.Severity `cbor:"severity"`
@@ -61,8 +61,10 @@ const (
 	GiveUpAfter = 3 * 24 * time.Hour
 	// MaxNotifications is how many ended notifications are kept.
 	MaxNotifications = 1000
-	MinRetryDelay    = 30 * time.Second
-	MaxRetryDelay    = time.Hour
+	// MinRetryDelay is the pause after the first failed delivery. It doubles with each further one.
+	MinRetryDelay = 30 * time.Second
+	// MaxRetryDelay is the longest pause between two attempts to deliver a notification.
+	MaxRetryDelay = time.Hour
 )
 
 // NotificationSchema describes the table and its indexes.

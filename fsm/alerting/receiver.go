@@ -41,6 +41,7 @@ var ReceiverSchema = table.Define(table.Schema[Receiver]{
 // NewTable returns an empty table for these rows.
 func (*Receiver) NewTable() table.Any { return table.New(ReceiverSchema) }
 
+// Check returns an error for a receiver whose settings are invalid or don't fit its type.
 func (r *Receiver) Check() error {
 	if err := check.Name(r.Name); err != nil {
 		return err

@@ -1,6 +1,6 @@
 package catalog
 
-// Enrolment makes the node that joins with a token the own agent of a client: it reads the
+// Enrolment makes the node that joins with a token a client's own agent: it reads the
 // files of its machine and runs commands there. It gets runs and secrets of this client only,
 // and no backup manager reads the client's data any more, because the paths of its tasks are
 // paths of that machine.

@@ -45,12 +45,13 @@ type jobRule struct {
 	NeedsNode     bool   // the author has to name the node that runs it
 	urgent        bool   // people wait for it, so it starts before others
 	SingleAttempt bool   // it is not tried again when its node is lost
-	AgentMayRun   bool   // the own agent of a client may run it for that client, when the author names it
+	AgentMayRun   bool   // a client's own agent may run it for that client, when the author names it
 	needsLease    bool   // holds the repository's lease, which one job has at a time
 	// for the repository, on the storages that it reads from; nil when it reads from none
 	Permissions []grant.Permission
 
-	// unfinishedIndex is an index of the unfinished jobs of the kind, by the field that key returns.
+	// unfinishedIndex is an index of the unfinished jobs of the kind, by the field that key
+	// returns.
 	unfinishedIndex string
 	indexKey        func(*Job) *string
 }

@@ -26,7 +26,7 @@ const (
 	TrimAll     = options.TrimAll
 )
 
-// DrillPayload is what only restore drills have.
+// DrillPayload has the fields that only restore drills need.
 type DrillPayload struct {
 	Files  int            `cbor:"files,omitempty"` // in the sample
 	Report *result.Report `cbor:"report,omitempty"`
@@ -39,7 +39,7 @@ const (
 	KeepReports = 400 * setting.Day
 )
 
-// RestorePayload is what only restores have.
+// RestorePayload has the fields that only restores need.
 type RestorePayload struct {
 	Restore options.Restore `cbor:"restore"`
 	AsOf    table.Time      `cbor:"as_of,omitempty"` // the repository is read as it was then; 0 means as it is now
@@ -51,18 +51,18 @@ type ScrubPayload struct {
 	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and no longer expects those that stay lost
 }
 
-// VerifyPayload is what only verifications have.
+// VerifyPayload has the fields that only verifications need.
 type VerifyPayload struct {
 	Percent int      `cbor:"percent,omitempty"` // of the data that is read
 	Hit     []string `cbor:"hit,omitempty"`     // the first damaged snapshots
 }
 
-// CertifyPayload is what only installations of certificates have.
+// CertifyPayload has the fields that only installations of certificates need.
 type CertifyPayload struct {
 	Certificate string `cbor:"certificate,omitempty"` // id
 }
 
-// LaunchPayload is what only launches have.
+// LaunchPayload has the fields that only launches need.
 type LaunchPayload struct {
 	Launch *Launch `cbor:"launch,omitempty"`
 }
@@ -73,7 +73,7 @@ type Launch struct {
 	Level options.Level `cbor:"level"`
 }
 
-// SyncPayload is what only syncs have.
+// SyncPayload has the fields that only syncs need.
 type SyncPayload struct {
 	Revision uint64        `cbor:"revision,omitempty"` // that the server gets
 	Steps    []remote.Step `cbor:"steps,omitempty"`

@@ -8,6 +8,7 @@ import (
 	"bcm/fsm/grid"
 )
 
+// JobOrder returns the order for the current attempt of a job.
 func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 	o := fsm.Order{
 		ID:         j.ID,
@@ -92,10 +93,11 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == j.Repository &&
-				b.Status != fsm.Deleted &&
-				b.Snapshot != "" &&
-				(j.Kind == catalog.VerifyJob || !v.Lost(b)) {
+			stored := b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != ""
+			if !stored {
+				continue
+			}
+			if j.Kind == catalog.VerifyJob || !v.Lost(b) {
 				snapshots = append(snapshots, b.Snapshot)
 			}
 		}

@@ -102,6 +102,7 @@ func ServerAccess(v *fsm.View, s *sesamstate.SesamServer) fsm.ServerAccess {
 	return a
 }
 
+// BackupOrder returns the order for the current attempt of a backup.
 func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 	o := fsm.Order{
 		ID:         b.ID,

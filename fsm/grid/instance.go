@@ -8,6 +8,8 @@ const MaxPlace = 300
 // InstanceHeader is the header of a node's requests that identifies the process.
 const InstanceHeader = "Bcm-Instance"
 
+// InstanceHeaderValue is the JSON in an [InstanceHeader]. Its fields are those of an
+// [instance.Claim].
 type InstanceHeaderValue struct {
 	ID     string `json:"id"`
 	Before string `json:"before,omitempty"`

@@ -14,7 +14,7 @@ const (
 	RoleBackupManager = "backup-manager"
 	RoleStorage       = "backup-storage"
 	RoleSesam         = "sesam-server"
-	RoleClient        = "backup-client" // the own agent of a client; see [catalog.Enrolment]
+	RoleClient        = "backup-client" // a client's own agent; see [catalog.Enrolment]
 )
 
 // ClientWait is how long the managers hold a request for orders of a client's own agent. There may

@@ -81,7 +81,8 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 	}
 
 	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.Heard)) > offlineMarkGrace
-	if n.Instance == nil || c.Ended && c.Before == n.Instance.ID || entry.mayTakeOver(gone, now) {
+	restarted := n.Instance != nil && c.Ended && c.Before == n.Instance.ID
+	if n.Instance == nil || restarted || entry.mayTakeOver(gone, now) {
 		if position >= 0 {
 			next.Copies = slices.Delete(next.Copies, position, position+1)
 		}

@@ -91,11 +91,13 @@ func TestDestructive(t *testing.T) {
 			l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "third", Job: "f3"})
 		}, &catalogcmd.DeleteBackup{ID: "done", Job: "f"}, ""},
 		{
-			name:  "giving up a pin",
-			by:    "user:adm",
-			given: func(l *testEnv) { l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)}) },
-			cmd:   &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)},
-			says:  "gives up the protection",
+			name: "giving up a pin",
+			by:   "user:adm",
+			given: func(l *testEnv) {
+				l.mustApply("user:op", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(true)})
+			},
+			cmd:  &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false)},
+			says: "gives up the protection",
 		},
 		{"a storage with data", "user:adm", nil, &gridcmd.RemoveNode{ID: "s1", Force: true}, "storage name-s1"},
 		{"a node without", "user:adm", nil, &gridcmd.RemoveNode{ID: "b2", Force: true}, ""},

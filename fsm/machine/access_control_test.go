@@ -13,8 +13,8 @@ import (
 	"bcm/fsm/command/tokencmd"
 )
 
-// controlEnv returns a test environment of the newest version that requires approvals. The accounts root, root2,
-// adm and adm2 are older than that setting.
+// controlEnv returns a test environment of the newest version that requires approvals. The accounts
+// root, root2, adm and adm2 are older than that setting.
 func controlEnv(t *testing.T) *testEnv {
 	t.Helper()
 

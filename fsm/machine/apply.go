@@ -28,7 +28,12 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 
 	result := fsm.Result{Index: tx.Index, ID: id}
 	class, _ := fsm.SplitAuthor(e.By)
-	if refused == nil && !k.Unaudited || refused != nil && class == "user" {
+	audited := !k.Unaudited
+	if refused != nil {
+		audited = class == "user"
+	}
+
+	if audited {
 		tx.RecordEntry(e, refused)
 		if refused == nil && tx.Granted != nil {
 			recordGranted(tx)
@@ -70,8 +75,8 @@ func tryCommand(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) (id string, refu
 	return "", fsm.Errorf(fsm.Internal, "%v", err)
 }
 
-// applyCommand checks the effects of a command and applies it. While approvals are required, it refuses
-// a user's destructive command after checking that the command would succeed.
+// applyCommand checks the effects of a command and applies it. While approvals are required, it
+// refuses a user's destructive command after checking that the command would succeed.
 func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 	if err := checkEffects(tx, cmd); err != nil {
 		return "", err

@@ -43,6 +43,7 @@ func NewApproval(id string, cmd fsm.Command) (*CreateApproval, error) {
 	}, nil
 }
 
+// Apply tries the change and undoes it, so that an impossible change gets no approval.
 func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Approvals.Get(c.ID)
 	if ok && old.By == tx.By && old.Kind == c.Kind {
@@ -133,8 +134,8 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 	return &a, authorize(tx, kindsByName[a.Kind])
 }
 
-// handledSince reports whether somebody else has changed a user like that since a moment,
-// has created a token for them or has changed one of their groups.
+// handledSince reports whether, since a moment, somebody else has changed a user's password or
+// groups, enabled the user, created a token for them, or changed one of their groups.
 func handledSince(tx *fsm.Tx, u *access.User, since fsm.Time) bool {
 	for t := range tx.Tokens.By("user", u.ID) {
 		if t.Lent && t.CreatedAt > since {
@@ -155,6 +156,7 @@ type GrantApproval struct {
 	ID string `cbor:"id"`
 }
 
+// Apply refuses a user who may be the same person as the author of the change.
 func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	a, err := pendingApproval(tx, c.ID)
 	if err != nil {
@@ -214,6 +216,7 @@ type DenyApproval struct {
 	ID string `cbor:"id"`
 }
 
+// Apply implements [fsm.Command].
 func (c *DenyApproval) Apply(tx *fsm.Tx) (string, error) {
 	a, err := pendingApproval(tx, c.ID)
 	if err != nil {
@@ -244,7 +247,9 @@ func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) erro
 			continue
 		}
 
-		reasons := slices.DeleteFunc([]string{authorControllers[user], granterControllers[user]}, func(s string) bool { return s == "" })
+		reasons := slices.DeleteFunc([]string{authorControllers[user], granterControllers[user]}, func(s string) bool {
+			return s == ""
+		})
 
 		return fsm.Errorf(fsm.Denied, "one person could use the accounts of both %s and %s: %s; "+
 			"another user has to grant approval %s", author.Name, granter.Name, strings.Join(reasons, ", and "), a.ID)

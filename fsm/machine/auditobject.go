@@ -22,7 +22,7 @@ type auditNamer interface {
 // so. It may have been refused before anything was looked up.
 func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object {
 	if c, ok := cmd.(*CreateApproval); ok {
-		if held, err := DecodeCommand((fsm.Entry{Kind: c.Kind, Body: c.Body})); err == nil {
+		if held, err := DecodeCommand(fsm.Entry{Kind: c.Kind, Body: c.Body}); err == nil {
 			return refusedObject(tx, kindsByName[c.Kind], held)
 		}
 	}

@@ -46,7 +46,7 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	return nil
 }
 
-// agentReports are the commands that the own agent of a client may use. They are about the node
+// agentReports are the commands that a client's own agent may use. They are about the node
 // itself and the runs that it has.
 var agentReports = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
 	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt"}

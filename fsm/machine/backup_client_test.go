@@ -304,7 +304,12 @@ func TestChangingCopies(t *testing.T) {
 func TestClientCreatedAgain(t *testing.T) {
 	l := populatedEnv(t)
 	l.mustApply("user:bu", &catalogcmd.CancelBackup{ID: "live"}, &catalogcmd.CancelBackup{ID: "wait"})
-	l.mustApply("node:b1", &catalogcmd.FinishBackup{ID: "live", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Cancelled},
+	})
+
 	l.mustApply(
 		"user:op",
 		&catalogcmd.RemoveTask{ID: "t1"},

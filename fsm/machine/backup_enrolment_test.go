@@ -124,7 +124,12 @@ func TestEnrolExistingClient(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c2",
+		Managers: []string{"db-1"},
+		Storages: []string{"s1"},
+	})
+
 	assign := func(id, node string) error {
 		_, err := l.try("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
@@ -421,11 +426,20 @@ func TestAgentOfClientChangesNothingElse(t *testing.T) {
 func TestAgentReportsItsOwnSnapshot(t *testing.T) {
 	l := populatedEnv(t)
 	l.enrol("db-1", "c2")
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"db-1"}, Storages: []string{"s1"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c2",
+		Managers: []string{"db-1"},
+		Storages: []string{"s1"},
+	})
 
 	for i, snapshot := range []string{"one", "one", "two"} {
 		id := "run-" + string(rune('a'+i))
-		l.mustApply("user:op", &catalogcmd.CreateBackup{ID: id, Client: "db", Source: &fsm.Source{Paths: []string{"/srv"}}})
+		l.mustApply("user:op", &catalogcmd.CreateBackup{
+			ID:     id,
+			Client: "db",
+			Source: &fsm.Source{Paths: []string{"/srv"}},
+		})
+
 		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,

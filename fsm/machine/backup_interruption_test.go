@@ -45,7 +45,12 @@ func TestCleanupFailureOutlastsItsAttempt(t *testing.T) {
 		Storages: []string{"s1"},
 	})
 
-	l.mustApply("node:b2", &catalogcmd.FinishBackup{ID: "live", Attempt: 2, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	l.mustApply("node:b2", &catalogcmd.FinishBackup{
+		ID:      "live",
+		Attempt: 2,
+		Outcome: fsm.Outcome{Status: fsm.Cancelled},
+	})
+
 	l.mustApply("node:b1", &catalogcmd.ReportCleanup{ID: "live", Attempt: 1, Error: "exit status 1"})
 	check("after the end of the backup", true)
 

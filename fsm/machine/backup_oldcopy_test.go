@@ -47,7 +47,12 @@ func (l *testEnv) storeMover() {
 
 func (l *testEnv) backUpMover(storage string) {
 	id := fmt.Sprint("moved-", l.view().Index)
-	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "mover", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("user:root", &catalogcmd.CreateBackup{
+		ID:     id,
+		Client: "mover",
+		Source: &fsm.Source{Paths: []string{"/x"}},
+	})
+
 	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,
@@ -90,7 +95,12 @@ func (l *testEnv) addCopy(from, to string, report fsm.CopyReport) {
 	})
 
 	l.mustApply("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: to})
-	l.mustApply("node:"+to, &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report}})
+	l.mustApply("node:"+to, &jobcmd.FinishJob{
+		ID:      id,
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Copy: &report},
+	})
+
 	l.reportUsage(to, usage.Report{Blobs: 3, Bytes: 30})
 }
 

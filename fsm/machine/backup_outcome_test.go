@@ -120,7 +120,12 @@ func TestWarningLists(t *testing.T) {
 
 	l.mustApply("user:adm", &catalogcmd.DeleteBackup{ID: "large", Job: "forget-large"})
 	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "forget-large", From: fsm.Queued, Node: "b1"})
-	l.mustApply("node:b1", &jobcmd.FinishJob{ID: "forget-large", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	l.mustApply("node:b1", &jobcmd.FinishJob{
+		ID:      "forget-large",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded},
+	})
+
 	l.now = l.now.Add(catalog.KeepDeleted)
 	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "later", Task: "t1"})
 

@@ -255,8 +255,8 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	}
 }
 
-// maintenanceEnv returns a furnished test environment in which repository r2 is on two storages and has
-// one backup.
+// maintenanceEnv returns a furnished test environment in which repository r2 is on two storages and
+// has one backup.
 func maintenanceEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)
 	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
@@ -416,7 +416,12 @@ func TestOrdersOfJobs(t *testing.T) {
 	}
 
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 1}}
-	l.mustApply("node:s2", &jobcmd.StartJob{ID: "c1", Attempt: 1}, &jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied})
+	l.mustApply(
+		"node:s2",
+		&jobcmd.StartJob{ID: "c1", Attempt: 1},
+		&jobcmd.FinishJob{ID: "c1", Attempt: 1, Outcome: copied},
+	)
+
 	l.mustApply("plan:members", &gridcmd.MarkNode{ID: "s1", From: grid.Online, To: grid.Offline})
 
 	if got := storages("b2", "r0"); !slices.Equal(got, []string{"s2", "s1"}) {

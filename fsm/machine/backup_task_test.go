@@ -186,6 +186,11 @@ func TestScheduleCommands(t *testing.T) {
 	})
 
 	l := populatedEnv(t)
-	l.mustApply("user:op", &catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")}, &catalogcmd.RemoveSchedule{ID: "nightly"})
+	l.mustApply(
+		"user:op",
+		&catalogcmd.UpdateTask{ID: "t1", Schedule: ptr("")},
+		&catalogcmd.RemoveSchedule{ID: "nightly"},
+	)
+
 	checkInvariants(l)
 }

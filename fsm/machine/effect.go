@@ -105,7 +105,10 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 	}
 
 	return []requirement{
-		{right: access.BackupsDelete, purpose: "remove storage " + n.Name + ", which has the only complete copy of backups"},
+		{
+			right:   access.BackupsDelete,
+			purpose: "remove storage " + n.Name + ", which has the only complete copy of backups",
+		},
 	}
 }
 
@@ -125,7 +128,10 @@ func restoreRequirements(t *fsm.Tables, c *jobcmd.CreateJob) []requirement {
 		return nil
 	case r.Exact:
 		return []requirement{
-			{right: access.DataWrite, purpose: "make an exact restore into a target, which deletes the other files there"},
+			{
+				right:   access.DataWrite,
+				purpose: "make an exact restore into a target, which deletes the other files there",
+			},
 		}
 	}
 

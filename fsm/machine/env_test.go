@@ -110,8 +110,8 @@ func (l *testEnv) mustApply(by string, cmds ...fsm.Command) {
 // furnishedOnce is the test environment that all furnished ones are copied from.
 var furnishedOnce *testEnv
 
-// populatedEnv returns a test environment with some rows of every kind. Its users are named after their
-// groups; root and root2 are superusers, and night is in a group that is not predefined.
+// populatedEnv returns a test environment with some rows of every kind. Its users are named after
+// their groups; root and root2 are superusers, and night is in a group that is not predefined.
 func populatedEnv(t testing.TB) *testEnv {
 	if furnishedOnce == nil {
 		furnishedOnce = buildPopulatedEnv(t)

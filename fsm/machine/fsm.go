@@ -90,11 +90,13 @@ func (f *FSM) Replay(index uint64, entries ...fsm.Entry) (Outcomes, error) {
 		return nil, err
 	}
 
-	switch answer := f.Apply(&raft.Log{
+	record := &raft.Log{
 		Index: index,
 		Type:  raft.LogCommand,
 		Data:  data,
-	}).(type) {
+	}
+
+	switch answer := f.Apply(record).(type) {
 	case Outcomes:
 		return answer, nil
 	case error:

@@ -237,7 +237,12 @@ func TestViewsWhileApplying(t *testing.T) {
 
 	for i := range 100 {
 		id := "w" + strings.Repeat("x", i%7) + time.Duration(i).String()
-		l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: id, Client: "web", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.mustApply("user:bu", &catalogcmd.CreateBackup{
+			ID:     id,
+			Client: "web",
+			Source: &fsm.Source{Paths: []string{"/x"}},
+		})
+
 		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,

@@ -52,7 +52,8 @@ type goldenRecord struct {
 	Data  []byte `cbor:"data"`
 }
 
-// eventfulEnv returns a furnished test environment in which all other kinds of commands were used, too.
+// eventfulEnv returns a furnished test environment in which all other kinds of commands were used,
+// too.
 func eventfulEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
 	l.now = l.now.Add(access.SeeEvery)
@@ -162,7 +163,12 @@ func eventfulEnv(t testing.TB) *testEnv {
 		Storages: []string{"s2", "s1"},
 	})
 
-	l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "far", Client: "far", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("user:bu", &catalogcmd.CreateBackup{
+		ID:     "far",
+		Client: "far",
+		Source: &fsm.Source{Paths: []string{"/x"}},
+	})
+
 	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       "far",
 		From:     fsm.Queued,

@@ -27,12 +27,13 @@ func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused 
 	dropOldAnswers(tx, maxAnswers)
 }
 
-// dropOldAnswers drops the answers that are too old and, beyond the number most, the oldest
+// dropOldAnswers drops the answers that are too old and, beyond the limit, the oldest
 // ones.
 func dropOldAnswers(tx *fsm.Tx, limit int) {
 	var expired []string
 	for oldest := range tx.Requests.Since(0) {
-		if tx.At.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(expired) <= limit || len(expired) == 16 {
+		keep := tx.At.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(expired) <= limit
+		if keep || len(expired) == 16 {
 			break
 		}
 		expired = append(expired, oldest.ID)

@@ -73,7 +73,11 @@ func TestExternalAuthority(t *testing.T) {
 		t.Errorf("other domains: %+v", is)
 	}
 
-	l.mustApply("system:acme", &certcmd.RecordACME{Directory: "https://other.example/dir", Domains: []string{"c.example.org"}})
+	l.mustApply("system:acme", &certcmd.RecordACME{
+		Directory: "https://other.example/dir",
+		Domains:   []string{"c.example.org"},
+	})
+
 	if is = l.view().ACME(); is.Account != nil {
 		t.Errorf("another authority: %+v", is)
 	}

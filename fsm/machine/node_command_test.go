@@ -213,7 +213,12 @@ func TestStorageWithData(t *testing.T) {
 		}
 	}
 
-	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "c2", Managers: []string{"b1"}, Storages: []string{"s2"}})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+		Client:   "c2",
+		Managers: []string{"b1"},
+		Storages: []string{"s2"},
+	})
+
 	_, err := l.try("user:root", &gridcmd.UpdateNode{ID: "s2", Roles: &grid.RoleNames{grid.RoleBackupManager}})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a storage with data lost its role: %v", err)

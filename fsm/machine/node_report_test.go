@@ -61,7 +61,12 @@ func TestReportedOnce(t *testing.T) {
 			}
 		}
 
-		l.mustApply("user:bu", &catalogcmd.CreateBackup{ID: "run", Client: "c4", Source: &fsm.Source{Paths: []string{"/x"}}})
+		l.mustApply("user:bu", &catalogcmd.CreateBackup{
+			ID:     "run",
+			Client: "c4",
+			Source: &fsm.Source{Paths: []string{"/x"}},
+		})
+
 		l.mustApply("plan:place", &catalogcmd.AssignBackup{
 			ID:       "run",
 			From:     fsm.Queued,

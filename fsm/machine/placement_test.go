@@ -134,8 +134,9 @@ func TestResponsibleServers(t *testing.T) {
 		&gridcmd.RemoveNode{ID: "v1"},
 	)
 
-	if a, ok := l.View().Assignments.Get("c1"); !ok || a.Server != "" {
-		t.Errorf("a server that is gone: %+v", a)
+	kept, ok := l.View().Assignments.Get("c1")
+	if !ok || kept.Server != "" {
+		t.Errorf("assignment after its server was removed: got %+v, want one without a server", kept)
 	}
 	if _, ok := l.View().Assignments.Get("c2"); ok {
 		t.Error("an assignment without nodes is left")

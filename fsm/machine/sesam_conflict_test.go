@@ -13,7 +13,8 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// conflictEnv returns a test environment with a second server, whose users op and local have other data.
+// conflictEnv returns a test environment with a second server, whose users op and local have other
+// data.
 func conflictEnv(t *testing.T) *testEnv {
 	l := serverEnv(t)
 	l.mustApply("user:adm", &sesamcmd.AddServer{

@@ -29,8 +29,8 @@ func (l *testEnv) useEntrances() {
 	l.mustApply("user:root", &catalogcmd.AssignServer{Client: "c1", Server: "sesam-1"})
 }
 
-// twoServerEnv returns a test environment with a second server. Both servers accept connections of their
-// own clients.
+// twoServerEnv returns a test environment with a second server. Both servers accept connections of
+// their own clients.
 func twoServerEnv(t testing.TB) *testEnv {
 	l := serverEnv(t)
 	l.mustApply("user:adm", &sesamcmd.AddServer{
@@ -126,11 +126,11 @@ func TestEntrances(t *testing.T) {
 		c.cmd.ID = "v1"
 		before := l.view().Servers.LastIndex()
 		_, err := l.try("user:adm", &c.cmd)
+		refused, _ := errors.AsType[*fsm.Error](err)
 		if fsm.CodeOf(err) != c.code || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
-		} else if refused, _ := errors.AsType[*fsm.Error](err); len(refused.Fields) != 1 ||
-			!strings.Contains(refused.Fields[0].Message, c.says) {
-			t.Errorf("%s: the error of the field is %+v", name, refused.Fields)
+			t.Errorf("%s: got %v, want code %q with %q", name, err, c.code, c.says)
+		} else if len(refused.Fields) != 1 || !strings.Contains(refused.Fields[0].Message, c.says) {
+			t.Errorf("%s: got field errors %+v, want one with %q", name, refused.Fields, c.says)
 		}
 
 		if l.view().Servers.LastIndex() != before {

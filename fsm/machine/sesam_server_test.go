@@ -312,7 +312,11 @@ func TestServerFailuresBackOff(t *testing.T) {
 
 	l.mustApply("plan:sync", &jobcmd.AssignJob{ID: "s3", From: fsm.Queued, Node: "m1"})
 	l.carryOut(l.order("s3").Steps[:1])
-	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "s3", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"}})
+	l.mustApply("node:m1", &jobcmd.FinishJob{
+		ID:      "s3",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "no room"},
+	})
 
 	if s := l.server().Sync; s.Failures != 1 {
 		t.Errorf("when some of it was done: %+v", s)

@@ -229,12 +229,20 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("of all kinds: %v", got)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+		ID:    "v1",
+		Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"},
+	})
+
 	if got := l.steps(); len(got) != 2 {
 		t.Errorf("without lists of tasks: %v", got)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanUsers: "not offered"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+		ID:    "v1",
+		Lacks: map[string]string{sesamstate.CanUsers: "not offered"},
+	})
+
 	steps = sesamsync.Differences(l.view(), l.server())
 	if steps[0].Name != "clients/web" || !slices.Equal(steps[0].Facts.Rights, []string{"GROUP/OPERATOR"}) {
 		t.Errorf("where users cannot be asked for: %+v", steps)

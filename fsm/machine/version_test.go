@@ -24,12 +24,12 @@ import (
 var goldenSteps = map[string]func(*testEnv){}
 
 // addGoldenStep adds the commands of an area to the golden log. Call it from an init function in
-// the area's test file. The step gets a test environment in which the newest version is active, and should
-// create the objects that it changes.
+// the area's test file. The step gets a test environment in which the newest version is active, and
+// should create the objects that it changes.
 func addGoldenStep(name string, step func(*testEnv)) { goldenSteps[name] = step }
 
-// raised returns an eventful test environment in which the newest version is active and all commands
-// that it introduced were used. Add new commands with addGoldenStep.
+// raised returns an eventful test environment in which the newest version is active and all
+// commands that it introduced were used. Add new commands with addGoldenStep.
 func raised(t testing.TB) *testEnv {
 	l := eventfulEnv(t)
 	l.upgrade()
@@ -43,7 +43,13 @@ func raised(t testing.TB) *testEnv {
 	age := 26 * time.Hour
 	l.mustApply("user:adm", &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &age}})
 	l.enrol("mail", "")
-	l.mustApply("user:op", &gridcmd.RemoveNode{ID: "mail", Force: true}, &catalogcmd.UpdateClient{ID: "c-mail", Detach: true})
+
+	l.mustApply(
+		"user:op",
+		&gridcmd.RemoveNode{ID: "mail", Force: true},
+		&catalogcmd.UpdateClient{ID: "c-mail", Detach: true},
+	)
+
 	l.enrol("mail-2", "c-mail")
 
 	for _, step := range sortedByKey(goldenSteps) {

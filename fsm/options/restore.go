@@ -118,11 +118,12 @@ func (r *Restore) Check() error { return r.CheckFor(longPathsSince) }
 
 // CheckFor is like Check, with the limits of a version of the stored formats.
 func (r *Restore) CheckFor(version int) error {
+	validTarget := strings.HasPrefix(r.Target, "/") && !strings.ContainsRune(r.Target, 0) && len(r.Target) <= maxPath
+
 	switch {
 	case r.Origin && r.Target != "":
 		return errcode.InvalidField("target", "a restore to the origin has no other target")
-	case !r.Origin &&
-		(!strings.HasPrefix(r.Target, "/") || strings.ContainsRune(r.Target, 0) || len(r.Target) > maxPath):
+	case !r.Origin && !validTarget:
 		return errcode.InvalidField("target", "%q is not an absolute path", check.Truncate(r.Target, maxShown))
 	}
 

@@ -143,7 +143,8 @@ func (r Retention) Keep(newestFirst []Candidate, zone *time.Location, now time.T
 
 		for j, rule := range rules {
 			period := rule.period(b.StartedAt.In(zone))
-			if b.Anomaly || taken[j] == rule.limit || period != "" && period == seen[j] {
+			counted := period != "" && period == seen[j]
+			if b.Anomaly || taken[j] == rule.limit || counted {
 				continue
 			}
 

@@ -19,7 +19,7 @@ func CheckTimes(cron string, rules []calendar.Rule, window, jitter time.Duration
 		return errcode.InvalidField("cron", "a schedule has a cron expression or a calendar, not both")
 	case len(rules) > calendar.MaxRules:
 		return errcode.InvalidField("calendar", "takes at most %d rules", calendar.MaxRules)
-	case window < 0 || window > MaxSpan || window > 0 && window < time.Minute:
+	case !zeroOrBetween(window, time.Minute, MaxSpan):
 		return errcode.InvalidField("window", "must lie between 1m and %s, or be 0 for no limit", MaxSpan)
 	case jitter < 0 || jitter > 24*time.Hour:
 		return errcode.InvalidField("jitter", "must lie between 0 and 24h")

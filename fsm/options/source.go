@@ -115,10 +115,11 @@ func (s *Source) Narrows(old *Source) bool {
 		}
 	}
 
-	return len(s.Exclude) > 0 && !slices.Equal(s.Exclude, old.Exclude) ||
-		s.OneFileSystem && !old.OneFileSystem ||
-		s.ExcludeSnapshots && !old.ExcludeSnapshots ||
-		!slices.Equal(s.Command, old.Command)
+	otherExcludes := len(s.Exclude) > 0 && !slices.Equal(s.Exclude, old.Exclude)
+	dropsMounts := s.OneFileSystem && !old.OneFileSystem
+	dropsSnapshots := s.ExcludeSnapshots && !old.ExcludeSnapshots
+
+	return otherExcludes || dropsMounts || dropsSnapshots || !slices.Equal(s.Command, old.Command)
 }
 
 // Misread says what an agent that understands the given version of the stored formats does wrong

@@ -137,15 +137,15 @@ func (c *TaskOptions) Check() error {
 	switch {
 	case c.Priority < -100 || c.Priority > 100:
 		return errcode.InvalidField("priority", "must lie between -100 and 100")
-	case c.MaxRuntime < 0 || c.MaxRuntime > MaxSpan || c.MaxRuntime > 0 && c.MaxRuntime < time.Minute:
+	case !zeroOrBetween(c.MaxRuntime, time.Minute, MaxSpan):
 		return errcode.InvalidField("max_runtime", "must lie between 1m and %s, or be 0 for no limit", MaxSpan)
 	case c.Retry.Attempts < 0 || c.Retry.Attempts > maxRetries:
 		return errcode.InvalidField("retry.attempts", "must lie between 0 and %d", maxRetries)
-	case c.Retry.Pause < 0 || c.Retry.Pause > MaxSpan || c.Retry.Pause > 0 && c.Retry.Pause < minPause:
+	case !zeroOrBetween(c.Retry.Pause, minPause, MaxSpan):
 		return errcode.InvalidField("retry.pause", "must lie between %s and %s", minPause, MaxSpan)
-	case c.HookLimit < 0 || c.HookLimit > 24*time.Hour || c.HookLimit > 0 && c.HookLimit < time.Second:
+	case !zeroOrBetween(c.HookLimit, time.Second, 24*time.Hour):
 		return errcode.InvalidField("command_timeout", "must lie between 1s and 24h, or be 0 for %s", DefaultHookLimit)
-	case c.MaxAge < 0 || c.MaxAge > MaxSpan || c.MaxAge > 0 && c.MaxAge < time.Minute:
+	case !zeroOrBetween(c.MaxAge, time.Minute, MaxSpan):
 		return errcode.InvalidField("max_age", "must lie between 1m and %s, or be 0 to derive it from the schedule",
 			MaxSpan)
 	case len(c.Bandwidth) > calendar.MaxRules:
@@ -219,3 +219,6 @@ func setIfGiven[T any](to, from *T) {
 		*to = *from
 	}
 }
+
+// zeroOrBetween reports whether an optional duration is unset or within its bounds.
+func zeroOrBetween(d, low, high time.Duration) bool { return d == 0 || (d >= low && d <= high) }

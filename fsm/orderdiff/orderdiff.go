@@ -22,51 +22,19 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		}
 	}
 
-	allBackups := false // whether the orders of all running backups may differ
-	known := v.Epoch() == old.Epoch() && allChangesHarmless(old.Nodes, v.Nodes, func(before, after *grid.Node) bool {
-		if before != nil &&
-			after != nil &&
-			before.Name == after.Name &&
-			before.Addresses == after.Addresses &&
-			slices.Equal(before.Roles, after.Roles) &&
-			before.Understands == after.Understands {
-			return true
-		}
-
-		has := func(role string) bool { return before != nil && before.Has(role) || after != nil && after.Has(role) }
-		id := cmp.Or(after, before).ID
-		nodes[id] = true
-		if s, ok := v.Servers.Get(id); ok {
-			nodes[s.Carrier] = true
-		}
-
-		allBackups = allBackups || has(grid.RoleStorage)
-		return !has(grid.RoleManager) // which all nodes know
-	}) && allChangesHarmless(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
-		for _, s := range []*sesamstate.SesamServer{before, after} {
-			if s != nil {
-				nodes[s.Carrier] = true
-			}
-		}
-
-		return true
-	}) && allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
-		for _, b := range []*catalog.Backup{before, after} {
-			if b != nil && b.Status.Live() {
-				nodes[b.Node] = true
-			}
-		}
-
-		return true
-	})
-	if !known {
+	if v.Epoch() != old.Epoch() {
 		return nil, true
 	}
 
-	if allBackups ||
-		!onlyAdded(old.Tasks, v.Tasks) ||
-		!onlyAdded(old.Clients, v.Clients) ||
-		!onlyAdded(old.Repositories, v.Repositories) {
+	storageChanged, all := markChangedNodes(old, v, nodes)
+	if all || !markMonitors(old, v, nodes) || !markBackupNodes(old, v, nodes) {
+		return nil, true
+	}
+
+	onlyAdditions := onlyAdded(old.Tasks, v.Tasks) &&
+		onlyAdded(old.Clients, v.Clients) &&
+		onlyAdded(old.Repositories, v.Repositories)
+	if storageChanged || !onlyAdditions {
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			nodes[b.Node] = true
 		}
@@ -81,6 +49,70 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	return nodes, false
 }
 
+// markChangedNodes adds the changed nodes, and the monitors of changed servers, to nodes. It
+// reports whether a storage has changed, which affects all running backups, and whether the orders
+// of all nodes may differ.
+func markChangedNodes(old, v *fsm.View, nodes map[string]bool) (storageChanged, all bool) {
+	limited := allChangesHarmless(old.Nodes, v.Nodes, func(before, after *grid.Node) bool {
+		if before != nil && after != nil && sameInOrders(before, after) {
+			return true
+		}
+
+		id := cmp.Or(after, before).ID
+		nodes[id] = true
+		if s, ok := v.Servers.Get(id); ok {
+			nodes[s.Carrier] = true
+		}
+
+		storageChanged = storageChanged || eitherHas(before, after, grid.RoleStorage)
+
+		return !eitherHas(before, after, grid.RoleManager) // all nodes know the managers
+	})
+
+	return storageChanged, !limited
+}
+
+// sameInOrders reports whether two rows of a node agree in the fields that orders depend on.
+func sameInOrders(a, b *grid.Node) bool {
+	return a.Name == b.Name &&
+		a.Addresses == b.Addresses &&
+		a.Understands == b.Understands &&
+		slices.Equal(a.Roles, b.Roles)
+}
+
+// eitherHas reports whether one of two nodes has the role. Both may be nil.
+func eitherHas(a, b *grid.Node, role string) bool {
+	return (a != nil && a.Has(role)) || (b != nil && b.Has(role))
+}
+
+// markMonitors adds the nodes that monitor changed servers. It returns false when the changes are
+// not known.
+func markMonitors(old, v *fsm.View, nodes map[string]bool) bool {
+	return allChangesHarmless(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
+		for _, s := range []*sesamstate.SesamServer{before, after} {
+			if s != nil {
+				nodes[s.Carrier] = true
+			}
+		}
+
+		return true
+	})
+}
+
+// markBackupNodes adds the nodes that run changed backups. It returns false when the changes are
+// not known.
+func markBackupNodes(old, v *fsm.View, nodes map[string]bool) bool {
+	return allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
+		for _, b := range []*catalog.Backup{before, after} {
+			if b != nil && b.Status.Live() {
+				nodes[b.Node] = true
+			}
+		}
+
+		return true
+	})
+}
+
 // onlyAdded reports whether all rows of an older table are unchanged in the newer one.
 func onlyAdded[T any](old, t fsm.Table[T]) bool {
 	return allChangesHarmless(old, t, func(before, _ *T) bool { return before == nil })
@@ -89,42 +121,70 @@ func onlyAdded[T any](old, t fsm.Table[T]) bool {
 // sameGrants reports whether nothing that the grants of a storage depend on has changed
 // since an older view. It returns false when in doubt.
 func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
-	touching := func(view *fsm.View, j *catalog.Job) bool {
-		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
+	sameCopies := func(before, after *catalog.RepositoryCopy) bool {
+		if before != nil && after != nil {
+			return true
+		}
+
+		r, ok := v.Repositories.Get(cmp.Or(after, before).Repository)
+
+		return !ok || !slices.Contains(r.Storages, storage.ID)
+	}
+
+	otherSetting := func(before, after *fsm.Setting) bool {
+		return cmp.Or(after, before).ID != fsm.StateCopiesSetting
+	}
+
+	return sameWriters(old, v, storage) &&
+		sameReaders(old, v, storage) &&
+		sameRepositories(old, v, storage) &&
+		allChangesHarmless(old.RepositoryCopies, v.RepositoryCopies, sameCopies) &&
+		allChangesHarmless(old.Settings, v.Settings, otherSetting)
+}
+
+// sameWriters reports whether the same attempts of backups write to a storage in both views.
+func sameWriters(old, v *fsm.View, storage *grid.Node) bool {
+	writes := func(b *catalog.Backup) bool {
+		return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
 	}
 
 	return allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
-		writes := func(b *catalog.Backup) bool {
-			return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
-		}
-		return writes(before) == writes(after) && (before == nil || after == nil || before.Fence == after.Fence)
-	}) &&
-		allChangesHarmless(old.Jobs, v.Jobs, func(before, after *catalog.Job) bool {
-			return touching(old, before) == touching(v, after) && (before == nil || after == nil || before.Fence == after.Fence)
-		}) &&
-		allChangesHarmless(old.Repositories, v.Repositories, func(before, after *catalog.Repository) bool {
-			has := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
-			switch {
-			case !has(before) && !has(after):
-				return true
-			case storage.Understands >= fsm.AnyNamespaceSince &&
-				(before == nil || before.Quota == 0) &&
-				(after == nil || after.Quota == 0):
-				return has(before) == has(after) || v.Jobs.Count("open", cmp.Or(after, before).ID) == 0
-			}
+		reassigned := before != nil && after != nil && before.Fence != after.Fence
 
-			return before != nil && after != nil && slices.Equal(before.Storages, after.Storages) && before.Quota == after.Quota
-		}) &&
-		allChangesHarmless(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) bool {
-			if before != nil && after != nil {
-				return true
-			}
-			r, ok := v.Repositories.Get(cmp.Or(after, before).Repository)
-			return !ok || !slices.Contains(r.Storages, storage.ID)
-		}) &&
-		allChangesHarmless(old.Settings, v.Settings, func(before, after *fsm.Setting) bool {
-			return cmp.Or(after, before).ID != fsm.StateCopiesSetting
-		})
+		return writes(before) == writes(after) && !reassigned
+	})
+}
+
+// sameReaders reports whether the same attempts of jobs read from a storage in both views.
+func sameReaders(old, v *fsm.View, storage *grid.Node) bool {
+	reads := func(view *fsm.View, j *catalog.Job) bool {
+		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
+	}
+
+	return allChangesHarmless(old.Jobs, v.Jobs, func(before, after *catalog.Job) bool {
+		reassigned := before != nil && after != nil && before.Fence != after.Fence
+
+		return reads(old, before) == reads(v, after) && !reassigned
+	})
+}
+
+// sameRepositories reports whether no change of a repository affects the grants of a storage.
+func sameRepositories(old, v *fsm.View, storage *grid.Node) bool {
+	stored := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
+	unlimited := func(r *catalog.Repository) bool { return r == nil || r.Quota == 0 }
+
+	return allChangesHarmless(old.Repositories, v.Repositories, func(before, after *catalog.Repository) bool {
+		switch {
+		case !stored(before) && !stored(after):
+			return true
+		case storage.Understands >= fsm.AnyNamespaceSince && unlimited(before) && unlimited(after):
+			return stored(before) == stored(after) || v.Jobs.Count("open", cmp.Or(after, before).ID) == 0
+		case before == nil || after == nil:
+			return false
+		}
+
+		return slices.Equal(before.Storages, after.Storages) && before.Quota == after.Quota
+	})
 }
 
 // allChangesHarmless reports whether same holds for every row that differs between two tables. It
@@ -152,5 +212,7 @@ func sameReleases(old, v *fsm.View, storage *grid.Node) bool {
 
 	oldHere := func(u *catalog.Usage) bool { return u != nil && u.Old && u.Storage == storage.ID }
 
-	return allChangesHarmless(old.Usages, v.Usages, func(before, after *catalog.Usage) bool { return !oldHere(before) && !oldHere(after) })
+	return allChangesHarmless(old.Usages, v.Usages, func(before, after *catalog.Usage) bool {
+		return !oldHere(before) && !oldHere(after)
+	})
 }

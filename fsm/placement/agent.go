@@ -30,7 +30,7 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 	return v
 }
 
-// agentWait returns why the own agent of a client has not started a run yet. No other node can.
+// agentWait returns why a client's own agent has not started a run yet. No other node can.
 func agentWait(v *fsm.View, client *catalog.Client, r *fsm.Run) Wait {
 	n, ok := v.Nodes.Get(client.Node)
 	if !ok {

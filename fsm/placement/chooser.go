@@ -263,7 +263,9 @@ func (f *candidates) pick(key string, current []string, w requirements, n int, c
 }
 
 func (f *candidates) eligible(c *candidate, current []string, w *requirements, taken []*grid.Node) bool {
-	return (c.ready || slices.Contains(current, c.node.ID)) && !slices.Contains(taken, c.node) && w.whyUnmet(c.node) == ""
+	return (c.ready || slices.Contains(current, c.node.ID)) &&
+		!slices.Contains(taken, c.node) &&
+		w.whyUnmet(c.node) == ""
 }
 
 // best returns the node with the highest score for k among those that accept allows. It

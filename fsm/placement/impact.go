@@ -70,9 +70,8 @@ func runnableWithout(v *fsm.View, t *catalog.Task, c *catalog.Client, without *g
 
 	runsThere := false
 	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
-		if !n.Ready(grid.RoleBackupManager) ||
-			n.WhyUnfit(&c.Placement.Managers) != "" ||
-			len(t.Nodes) > 0 && !slices.Contains(t.Nodes, n.ID) {
+		allowed := len(t.Nodes) == 0 || slices.Contains(t.Nodes, n.ID)
+		if !allowed || !n.Ready(grid.RoleBackupManager) || n.WhyUnfit(&c.Placement.Managers) != "" {
 			continue
 		}
 

@@ -173,7 +173,8 @@ func Unreadable(v *fsm.View, what string, storages []string) Wait {
 	return waitf("all storages with %s are unavailable: %s", what, strings.Join(names, ", "))
 }
 
-// unavailability returns why a node is not available now, and what it has.
+// unavailability returns why a node is not available now. data names what the run needs from a
+// storage; it is "" for other nodes.
 func unavailability(v *fsm.View, id, data string) Wait {
 	n, ok := v.Nodes.Get(id)
 	if !ok && data != "" {

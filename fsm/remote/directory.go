@@ -70,7 +70,8 @@ func (d *Directory) Check() error {
 
 	scheme, location, _ := strings.Cut(d.URL, "://")
 	host, _, _ := strings.Cut(location, "/")
-	if scheme != "ldap" && scheme != "ldaps" || host == "" || len(d.URL) > 255 || strings.ContainsAny(location, "@?#\\ ") {
+	isLDAP := scheme == "ldap" || scheme == "ldaps"
+	if !isLDAP || host == "" || len(d.URL) > 255 || strings.ContainsAny(location, "@?#\\ ") {
 		return errcode.InvalidField("url", "%q is not of the form ldaps://host:port, without a user", d.URL)
 	}
 

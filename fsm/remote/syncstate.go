@@ -16,15 +16,15 @@ type SyncState struct {
 	Error    string `cbor:"error,omitempty"`    // of the last attempt
 	Anew     bool   `cbor:"anew,omitempty"`     // it has to be compared again, drift included
 	Drift    []Step `cbor:"drift,omitempty"`    // differences that are left to a person
-	// what the next look at the server finds is taken over, too; until then, nothing is changed
-	// there
+	// the objects in the next report about the server are taken over, too; until then, the
+	// cluster changes nothing there
 	Taking bool `cbor:"taking,omitempty"`
 
-	// Refused has the wishes of the steps that the server rejects. Only those wait for
-	// RetryAt then; when there are none, all steps do.
+	// Refused has the hashes ([Step.Wish]) of the steps that the server rejects. Only those wait
+	// for RetryAt then; when there are none, all steps do.
 	Refused []uint64 `cbor:"refused,omitempty"`
 
-	// Owed has the wishes of the steps that the server still has to get after it was
+	// Owed has the hashes of the steps that the server still has to get after it was
 	// compared. All other differences are drift.
 	Owed []uint64 `cbor:"owed,omitempty"`
 }
@@ -42,9 +42,9 @@ func Rejected(steps, tried []Step) []Step {
 	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return !HasWish(wishes, s.Wish) })
 }
 
-// End records how an order has ended that tried some steps, and which of them are left. If
-// the server answered to the end (spoken), only those steps wait for the next attempt. When an
-// order has tried steps that were waiting, the remaining ones no longer wait.
+// End records the result of an order. tried has its steps, and left those that are still to be
+// done. If the server answered all of them (allTried), only the steps in left wait for the next
+// attempt. When an order has tried steps that were waiting, the remaining ones no longer wait.
 func (s *SyncState) End(tried, left []Step, failed, allTried bool, failure string, at Time) {
 	refused := slices.Clone(s.Refused)
 	if !allTried || slices.ContainsFunc(tried, func(step Step) bool { return step.Refused }) {

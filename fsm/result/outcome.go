@@ -57,8 +57,8 @@ type CopyReport struct {
 	Bytes   int64 `cbor:"bytes"`
 	Lost    int64 `cbor:"lost,omitempty"`
 	Found   int64 `cbor:"found,omitempty"`   // damaged or missing blobs that this scrub found
-	Differ  int64 `cbor:"differ,omitempty"`  // see [fsm.RepositoryCopy]
-	Extra   int64 `cbor:"extra,omitempty"`   // see [fsm.RepositoryCopy]
+	Differ  int64 `cbor:"differ,omitempty"`  // blobs whose content differs from the source
+	Extra   int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has
 	Trimmed int64 `cbor:"trimmed,omitempty"` // deleted blobs
 	Refused int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
 }

@@ -93,7 +93,7 @@ func (r *Run) Intern(p *table.Interner) { p.Text((*string)(&r.Status), &r.Node) 
 
 // Assign assigns the run to a node. from and attempt are what the plan saw.
 func (r *Run) Assign(from Status, attempt int32, node string, fence Fence) error {
-	if r.Status != from || r.Attempt != attempt || from != Queued && from != Interrupted {
+	if r.Status != from || r.Attempt != attempt || !from.Waits() {
 		return errcode.Errorf(errcode.Conflict, "the run is %s in attempt %d, not %s in attempt %d",
 			r.Status, r.Attempt, from, attempt)
 	}
@@ -182,14 +182,18 @@ func (r *Run) Finish(by string, attempt int32, status Status, message string, no
 
 // EndedAs reports whether the recorded end of the attempt is the one that a node reports.
 func (r *Run) EndedAs(end Status) bool {
-	return r.Status == end || r.Overdue && r.Status == Failed && end == Cancelled || r.RetryAt != 0 && end == Failed
+	stopped := r.Overdue && r.Status == Failed && end == Cancelled
+	awaitsRetry := r.RetryAt != 0 && end == Failed
+
+	return r.Status == end || stopped || awaitsRetry
 }
 
 // Retry schedules another attempt of a run that has just failed, unless it has used up its
 // attempts or would start too late.
 func (r *Run) Retry(policy options.Retry, until, now Time) {
 	at := now.Add(policy.Delay(r.Counted()))
-	if r.Status == Failed && !r.Cancel && r.Counted() < policy.Attempts && (until == 0 || at <= until) {
+	inTime := until == 0 || at <= until
+	if r.Status == Failed && !r.Cancel && r.Counted() < policy.Attempts && inTime {
 		r.Status = Interrupted
 		r.RetryAt = at
 		r.FinishedAt = 0
@@ -217,7 +221,7 @@ func (r *Run) Stop(attempt int32, reason string, now Time) error {
 }
 
 // Interrupt gives up an attempt. The run ends when it was cancelled, or when this was its
-// last attempt: at most this many count.
+// last attempt according to maxAttempts.
 func (r *Run) Interrupt(by string, attempt, maxAttempts int32, reason string, now Time) error {
 	if err := r.CheckAttempt(by, attempt); err != nil {
 		return err

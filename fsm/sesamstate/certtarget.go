@@ -18,7 +18,7 @@ func (t CertificateTarget) InstallerRole() string {
 	return grid.RoleSesam
 }
 
-// Pair returns the state of its certificate.
+// Pair returns the state of the target's certificate.
 func (t CertificateTarget) Pair() grid.PairState {
 	if t.Server == nil {
 		return t.Node.Pair
@@ -26,7 +26,7 @@ func (t CertificateTarget) Pair() grid.PairState {
 	return t.Server.Pair
 }
 
-// Via returns the node that installs its certificates, "" when there is none.
+// Via returns the node that installs the target's certificates, "" when there is none.
 func (t CertificateTarget) Via() string {
 	if t.Server == nil {
 		return t.Node.ID
@@ -34,7 +34,7 @@ func (t CertificateTarget) Via() string {
 	return t.Server.Via
 }
 
-// Description returns its kind and its name, for people.
+// Description returns the kind and the name of the target, for messages.
 func (t CertificateTarget) Description() string {
 	if t.Server == nil {
 		return "manager " + t.Node.Name
@@ -42,7 +42,7 @@ func (t CertificateTarget) Description() string {
 	return "server " + t.Node.Name
 }
 
-// Uncertifiable returns why it cannot get another certificate, "" when it can.
+// Uncertifiable returns why the target cannot get another certificate, "" when it can.
 func (t CertificateTarget) Uncertifiable() string {
 	if t.Server == nil {
 		return ""

@@ -41,6 +41,7 @@ var RemoteObjectSchema = table.Define(table.Schema[RemoteObject]{
 // NewTable returns an empty table for these rows.
 func (*RemoteObject) NewTable() table.Any { return table.New(RemoteObjectSchema) }
 
+// ServerKindKey returns the key of a server's objects of one kind in the index "place".
 func ServerKindKey(server string, kind remote.ObjectKind) string { return server + "/" + string(kind) }
 
 // RemoteObjectID returns the id of an object of a server.

@@ -28,6 +28,7 @@ var ResolutionSchema = table.Define(table.Schema[Resolution]{
 // NewTable returns an empty table for these rows.
 func (*Resolution) NewTable() table.Any { return table.New(ResolutionSchema) }
 
+// ResolutionID returns the id of the resolution of the conflict about an object.
 func ResolutionID(kind remote.ObjectKind, name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return string(kind) + "." + hex.EncodeToString(sum[:12])

@@ -15,6 +15,8 @@ const SyncRevision = "sync.revision"
 // MaxSteps bounds the steps of one order; the rest follows in the next one.
 const MaxSteps = 500
 
+// SyncedKind is a kind of object that is kept in step, with the capability that a server needs for
+// it.
 type SyncedKind struct {
 	Kind       remote.ObjectKind
 	Capability string

@@ -73,7 +73,8 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 				HasDrifted: hasDrifted(s, kind, name),
 			}
 
-			if side.HasDrifted || s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind) {
+			independent := s.Mode == sesamstate.Standalone && slices.Contains(conflictKinds, kind)
+			if side.HasDrifted || independent {
 				c.Sides = append(c.Sides, side)
 				c.Index = max(c.Index, m.Index)
 				drifted = drifted || side.HasDrifted
@@ -96,7 +97,8 @@ func SyncConflict(t *fsm.Tables, kind fsm.RemoteKind, name string) *sesamstate.S
 		c.Index = max(c.Index, index)
 	}
 
-	if c.Compare(); len(c.Fields) == 0 {
+	c.Compare()
+	if len(c.Fields) == 0 {
 		return nil
 	}
 
@@ -121,52 +123,61 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 	switch kind {
 	case fsm.ServerUser:
 		if u, ok := t.Users.Named(name); ok {
-			return &fsm.Facts{
-					Enabled: u.Enabled,
-					Comment: u.FullName,
-					Groups:  serverGroupNames(t, u),
-				}, max(u.Index, lastGroupChange(t, u.Groups)), audit.Object{
-					Noun: access.UserSchema.Name,
-					ID:   u.ID,
-					Name: u.Name,
-				}
+			facts := &fsm.Facts{
+				Enabled: u.Enabled,
+				Comment: u.FullName,
+				Groups:  serverGroupNames(t, u),
+			}
+
+			object := audit.Object{
+				Noun: access.UserSchema.Name,
+				ID:   u.ID,
+				Name: u.Name,
+			}
+
+			return facts, max(u.Index, lastGroupChange(t, u.Groups)), object
 		}
 	case fsm.ServerGroup:
 		if g, ok := GroupByServerName(t, name); ok {
-			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, audit.Object{
+			object := audit.Object{
 				Noun: access.GroupSchema.Name,
 				ID:   g.ID,
 				Name: g.Name,
 			}
+
+			return &fsm.Facts{Enabled: true, Comment: g.Description}, g.Index, object
 		}
 	case fsm.ServerExternal:
-		if onServer := ExternalGroups(t)[name]; onServer != nil {
-			return &fsm.Facts{Enabled: true, Groups: onServer}, t.Groups.LastIndex(), audit.Object{
-				Noun: access.GroupSchema.Name,
-				ID:   "",
-				Name: name,
-			}
+		if groups := ExternalGroups(t)[name]; groups != nil {
+			object := audit.Object{Noun: access.GroupSchema.Name, Name: name}
+
+			return &fsm.Facts{Enabled: true, Groups: groups}, t.Groups.LastIndex(), object
 		}
 	case fsm.ServerCredential:
 		if c, ok := t.Credentials.Named(name); ok {
-			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, audit.Object{
+			object := audit.Object{
 				Noun: sesamstate.CredentialSchema.Name,
 				ID:   c.ID,
 				Name: c.Name,
 			}
+
+			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, object
 		}
 	case fsm.ServerACL:
-		if o, err := t.Listed(name); err == nil {
-			if a, ok := t.ACL(o); ok {
-				return &fsm.Facts{
-						Enabled: true,
-						Rights:  serverACLEntries(t, a),
-					}, max(a.Index, lastGroupChange(t, a.GroupIDs)), audit.Object{
-						Noun: access.ACLSchema.Name,
-						ID:   a.ID,
-						Name: o.Name,
-					}
+		o, err := t.Listed(name)
+		if err != nil {
+			break
+		}
+
+		if a, ok := t.ACL(o); ok {
+			facts := &fsm.Facts{Enabled: true, Rights: serverACLEntries(t, a)}
+			object := audit.Object{
+				Noun: access.ACLSchema.Name,
+				ID:   a.ID,
+				Name: o.Name,
 			}
+
+			return facts, max(a.Index, lastGroupChange(t, a.GroupIDs)), object
 		}
 	}
 

@@ -26,7 +26,7 @@ type differingUsers struct {
 }
 
 // cachedDiff is the result for one server, with everything that it depends on: the tables
-// that say what is wanted, the server's own row, and its mirrors.
+// that say what is wanted, the server's own row, and its objects.
 type cachedDiff struct {
 	index       uint64 // of the last view for which it was valid
 	wanted      [8]table.Sum
@@ -78,7 +78,10 @@ func wantedSums(t *fsm.Tables) [8]table.Sum {
 
 // stillValid reports whether the result for another view holds for this one, too.
 func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
-	if cached.wanted != current.wanted || cached.server != current.server || cached.objectCount != current.objectCount || cached.index > current.index {
+	if cached.wanted != current.wanted ||
+		cached.server != current.server ||
+		cached.objectCount != current.objectCount ||
+		cached.index > current.index {
 		return false
 	}
 

@@ -32,11 +32,9 @@ func Changed(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) (change
 
 // changedOnServer reports whether a difference appeared on a server that was in step.
 func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) bool {
-	if s.Sync.At == 0 ||
-		s.Sync.Anew ||
-		len(step.Sealed) > 0 ||
-		step.Do == fsm.RemoveStep ||
-		remote.HasWish(s.Sync.Owed, step.Wish) {
+	wasInStep := s.Sync.At != 0 && !s.Sync.Anew
+	fromCluster := len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.HasWish(s.Sync.Owed, step.Wish)
+	if !wasInStep || fromCluster {
 		return false
 	}
 

@@ -101,8 +101,8 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 	return steps
 }
 
-// compareKind returns the steps for one kind. Those in build create and change objects, those
-// in clear disable and remove them.
+// compareKind returns the steps for one kind. The additions create and change objects, the
+// removals disable and remove them.
 func compareKind(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) (additions, removals []fsm.Step) {
 	wanted := WantedObjects(t, s, kind)
 	for _, m := range RemoteObjectsOf(t, s.ID, kind) {

@@ -36,7 +36,7 @@ func DefaultMaintenance() Maintenance {
 	}
 }
 
-// MaintenanceChange has the fields of an [Maintenance] that should change.
+// MaintenanceChange has the fields of a [Maintenance] that should change.
 type MaintenanceChange struct {
 	PruneEvery    *time.Duration `cbor:"prune_every,omitempty"`
 	VerifyEvery   *time.Duration `cbor:"verify_every,omitempty"`

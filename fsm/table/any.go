@@ -28,7 +28,7 @@ type Any interface {
 	// AssignTo stores the table in a variable, given as a pointer to a [Table] of the same noun.
 	AssignTo(variable any)
 
-	// The tests of package fsm need the following, and can't see inside a table.
+	// The tests of package machine need the following, and can't see inside a table.
 
 	// Fork returns a writable copy of a snapshot.
 	Fork() Any

@@ -5,6 +5,7 @@ import (
 	"slices"
 )
 
+// Digest returns the first 16 bytes of the SHA-256 of b.
 func Digest(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	return sum[:16]

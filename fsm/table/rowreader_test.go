@@ -38,8 +38,10 @@ func randomRecord(rnd *rand.Rand) *record {
 
 	r.Inner.Text, r.Inner.Index = text(), -rnd.IntN(1000)
 	if rnd.IntN(2) == 0 {
-		r.Data, r.Tags, r.Labels, r.Last = []byte(text()), []string{text(), text()},
-			map[string]string{text(): text()}, &Position{text(), text()}
+		r.Data = []byte(text())
+		r.Tags = []string{text(), text()}
+		r.Labels = map[string]string{text(): text()}
+		r.Last = &Position{text(), text()}
 	}
 
 	return r

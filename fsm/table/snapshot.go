@@ -140,7 +140,8 @@ func findTable(tables []Any, name string) Any {
 func readSnapshot(r io.Reader, newest int, read func(*summingReader, Extent) error) (head Header, err error) {
 	in := &summingReader{r: bufio.NewReaderSize(r, 1<<18), sum: sha256.New()}
 	magic := make([]byte, len(snapshotMagic))
-	if _, err := io.ReadFull(in, magic); err != nil || string(magic) != snapshotMagic {
+	_, err = io.ReadFull(in, magic)
+	if err != nil || string(magic) != snapshotMagic {
 		return head, errors.New("this is not a bcm snapshot, or one of another format")
 	}
 	if head, err = readHeader(in, newest); err != nil {
@@ -163,7 +164,8 @@ func readSnapshot(r io.Reader, newest int, read func(*summingReader, Extent) err
 
 	want := in.sum.Sum(nil)
 	got := make([]byte, len(want))
-	if _, err := io.ReadFull(in.r, got); err != nil || !bytes.Equal(got, want) {
+	_, err = io.ReadFull(in.r, got)
+	if err != nil || !bytes.Equal(got, want) {
 		return head, errors.New("snapshot is damaged: its checksum does not match")
 	}
 

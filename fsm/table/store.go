@@ -102,7 +102,9 @@ func (t *store[T]) Walk(index string, descending bool, from *Position) iter.Seq2
 
 func (t *store[T]) Since(index uint64) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		t.indexes[0].walk(false, &Position{Key: numberKey(index + 1)}, func(_ string, row *T) bool { return yield(row) })
+		t.indexes[0].walk(false, &Position{Key: numberKey(index + 1)}, func(_ string, row *T) bool {
+			return yield(row)
+		})
 	}
 }
 

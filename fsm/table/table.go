@@ -62,8 +62,10 @@ type Table[T any] interface {
 	LastIndex() (last uint64)
 
 	// Changes returns the rows that differ from an older snapshot, each with its old and its
-	// new value: was is nil for a new row, is for a removed one. The cost depends only on the
-	// number of changes. It returns false when the changes are not known, because a snapshot
+	// new value: the old one is nil for a new row, the new one for a removed row.
+	// The cost depends only on the number of changes.
+	//
+	// It returns false when the changes are not known, because a snapshot
 	// was restored or too many rows were removed since.
 	Changes(old Table[T]) (iter.Seq2[*T, *T], bool)
 

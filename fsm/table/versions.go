@@ -10,7 +10,7 @@ import (
 // which returns the version of a value.
 type Versions map[reflect.Type]bool
 
-// Add looks at a type and at those of its fields, and reports whether any is like that. Maps
+// Add looks at a type and at those of its fields, and reports whether any has a version. Maps
 // are left out, because their values cannot be changed in place.
 func (v Versions) Add(t reflect.Type) bool {
 	if has, known := v[t]; known {
@@ -61,7 +61,7 @@ func (v Versions) ClearNewer(value any, version int) {
 	})
 }
 
-// visit calls do for the non-zero fields and the values that have a version. It only looks into
+// visit calls fn for the non-zero fields and the values that have a version. It only looks into
 // types that were added for them.
 func (v Versions) visit(value reflect.Value, fn func(field reflect.Value, since int)) {
 	if !v[value.Type()] {

@@ -52,8 +52,10 @@ func TestFieldsOfNewerVersions(t *testing.T) {
 		if got != want {
 			t.Errorf("version %d: %s, not %s", active, got, want)
 		}
-		if got := types.Newest(r); got != min(active, 3) && active > 1 {
-			t.Errorf("version %d: a field of version %d is left", active, got)
+
+		newest := types.Newest(r)
+		if active > 1 && newest != min(active, 3) {
+			t.Errorf("version %d: the newest field has version %d, want %d", active, newest, min(active, 3))
 		}
 	}
 }

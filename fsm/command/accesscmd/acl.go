@@ -24,8 +24,10 @@ type PutACL struct {
 	Groups  []string `cbor:"groups,omitempty"` // ids or names
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *PutACL) AuditObject() (noun, ref string) { return c.Noun, c.Object }
 
+// Apply refuses an author whom the current list excludes.
 func (c *PutACL) Apply(tx *fsm.Tx) (string, error) {
 	o, err := tx.NamedObject(c.Noun, c.Object)
 	if err != nil {
@@ -93,8 +95,10 @@ type RemoveACL struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *RemoveACL) AuditObject() (noun, ref string) { return c.Noun, c.Object }
 
+// Apply refuses an author whom the list excludes.
 func (c *RemoveACL) Apply(tx *fsm.Tx) (string, error) {
 	o, err := tx.NamedObject(c.Noun, c.Object)
 	if err != nil {

@@ -27,8 +27,10 @@ type CreateGroup struct {
 	External []string `cbor:"external,omitempty"`
 }
 
+// NewName returns the name of the new group.
 func (c *CreateGroup) NewName() string { return c.Name }
 
+// Apply refuses a group with a higher rank or more rights than the author has.
 func (c *CreateGroup) Apply(tx *fsm.Tx) (string, error) {
 	g := &access.Group{
 		Meta:        fsm.Meta{ID: c.ID},
@@ -113,8 +115,10 @@ type UpdateGroup struct {
 	External fsm.Opt[[]string] `cbor:"external,omitempty"`
 }
 
+// NewName returns the new name, "" when the name stays.
 func (c *UpdateGroup) NewName() string { return fsm.ValueOf(c.Name) }
 
+// Apply refuses a group that has, or would get, a higher rank or more rights than the author.
 func (c *UpdateGroup) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Groups, "group", c.ID, c.IfIndex)
 	if err != nil {
@@ -153,6 +157,7 @@ type RemoveGroup struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply also takes the group off all access lists.
 func (c *RemoveGroup) Apply(tx *fsm.Tx) (string, error) {
 	g, err := fsm.FindEditable(tx, tx.Groups, "group", c.ID, c.IfIndex)
 	if err != nil {

@@ -32,8 +32,10 @@ type CreateUser struct {
 	Secret   []byte   `cbor:"secret,omitempty"` // the password for managed servers, sealed under "secret/ID"
 }
 
+// NewName returns the name of the new user.
 func (c *CreateUser) NewName() string { return c.Name }
 
+// Apply refuses more rights than the author has, and queues the password for SEP sesam servers.
 func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 	if err := check.Name(c.Name); err != nil {
 		return "", err
@@ -137,6 +139,7 @@ type UpdateUser struct {
 	Secret   []byte            `cbor:"secret,omitempty"`   // as in [CreateUser]
 }
 
+// Apply ends the user's sessions when it changes the password or the groups, or disables the user.
 func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Users, "user", c.ID, c.IfIndex)
 	if err != nil {
@@ -210,6 +213,7 @@ type ChangePassword struct {
 	Secret   []byte `cbor:"secret,omitempty"` // as in [CreateUser]
 }
 
+// Apply ends the user's other sessions, and queues the password for SEP sesam servers.
 func (c *ChangePassword) Apply(tx *fsm.Tx) (string, error) {
 	by := tx.AuthorUser()
 	if by == nil || by.ID != c.ID {
@@ -232,6 +236,7 @@ type RemoveUser struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply refuses the last enabled superuser, and users with more rights than the author.
 func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	u, err := fsm.FindEditable(tx, tx.Users, "user", c.ID, c.IfIndex)
 	if err != nil {

@@ -65,6 +65,7 @@ type AcceptBackup struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *AcceptBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {

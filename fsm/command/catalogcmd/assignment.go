@@ -29,6 +29,7 @@ type PutAssignment struct {
 	Storages []string `cbor:"storages"`
 }
 
+// Apply implements [fsm.Command].
 func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	client, ok := tx.Clients.Get(c.Client)
 	if !ok {
@@ -87,8 +88,11 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 	if len(table.SortedSet(to)) != len(to) {
 		return errcode.InvalidField("storages", "%v contains a storage twice", to)
 	}
-	if !r.Filled || len(r.Storages) == 0 || len(to) > 0 && to[0] == r.Storages[0] {
+	if !r.Filled || len(r.Storages) == 0 {
 		return nil
+	}
+	if len(to) > 0 && to[0] == r.Storages[0] {
+		return nil // the primary stays
 	}
 	if _, exists := tx.Nodes.Get(r.Storages[0]); exists {
 		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
@@ -107,8 +111,10 @@ type AssignServer struct {
 	Server string `cbor:"server"` // id or name; "" means the servers that know the client
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *AssignServer) AuditObject() (noun, ref string) { return catalog.ClientSchema.Name, c.Client }
 
+// Apply implements [fsm.Command].
 func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 	client, ok := tx.Clients.Get(c.Client)
 	if !ok {

@@ -44,6 +44,7 @@ type CreateBackup struct {
 	Slot     fsm.Time            `cbor:"slot,omitempty"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *CreateBackup) AuditObject() (noun, ref string) {
 	if c.Task == "" {
 		return catalog.ClientSchema.Name, c.Client
@@ -51,6 +52,7 @@ func (c *CreateBackup) AuditObject() (noun, ref string) {
 	return catalog.TaskSchema.Name, c.Task
 }
 
+// Apply also drops a few rows of old backups and jobs.
 func (c *CreateBackup) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Backups, "backup", c.ID); err != nil {
 		return "", err
@@ -176,7 +178,7 @@ func openBackup(t *fsm.Tables, task string) *catalog.Backup {
 	return nil
 }
 
-// changeBackup applies do to a copy of a backup and stores the copy.
+// changeBackup applies change to a copy of a backup and stores the copy.
 func changeBackup(tx *fsm.Tx, id string, change func(b *catalog.Backup) error) (string, error) {
 	old, ok := tx.Backups.Get(id)
 	if !ok {
@@ -211,6 +213,7 @@ type AssignBackup struct {
 	Storages []string   `cbor:"storages"`
 }
 
+// Apply refuses a node that may not read the client, and marks the repository as filled.
 func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := checkBackupNode(tx.Tables, b.Client, c.Node); err != nil {
@@ -258,6 +261,7 @@ type StartBackup struct {
 	Attempt int32  `cbor:"attempt"`
 }
 
+// Apply implements [fsm.Command].
 func (c *StartBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error { return b.Start(tx.AuthorNode(), c.Attempt, tx.At) })
 }
@@ -269,6 +273,7 @@ type FinishBackup struct {
 	Outcome fsm.Outcome `cbor:"outcome"`
 }
 
+// Apply compares the result with the last good backup, and schedules a retry after a failure.
 func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		warnOfOldAgent(tx, b, &c.Outcome)
@@ -320,6 +325,7 @@ type StopBackup struct {
 	Reason  string `cbor:"reason"`
 }
 
+// Apply implements [fsm.Command].
 func (c *StopBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		tx.Detail = c.Reason
@@ -333,6 +339,7 @@ type CancelBackup struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *CancelBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
@@ -349,6 +356,7 @@ type InterruptBackup struct {
 	Reason  string `cbor:"reason"`
 }
 
+// Apply implements [fsm.Command].
 func (c *InterruptBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		tx.Detail = c.Reason

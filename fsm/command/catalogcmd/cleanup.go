@@ -19,9 +19,10 @@ type ReportCleanup struct {
 	Error   string `cbor:"error,omitempty"` // "" for success
 }
 
+// Apply implements [fsm.Command].
 func (c *ReportCleanup) Apply(tx *fsm.Tx) (string, error) {
 	b, ok := tx.Backups.Get(c.ID)
-	if !ok || c.Attempt < 1 || c.Attempt > b.Attempt || c.Attempt == b.Attempt && b.Node != tx.AuthorNode() {
+	if !ok || !mayHaveRun(b, c.Attempt, tx.AuthorNode()) {
 		return "", fsm.Errorf(fsm.Conflict, "the node did not have attempt %d of backup %s", c.Attempt, c.ID)
 	}
 	if err := checkBackupNode(tx.Tables, b.Client, tx.AuthorNode()); err != nil {
@@ -49,4 +50,14 @@ func (c *ReportCleanup) IsRoutine(v *fsm.View) bool {
 
 	t, ok := v.Tasks.Get(b.Task)
 	return ok && t.CleanupFailure == nil
+}
+
+// mayHaveRun reports whether a node may have run an attempt of a backup. The state only knows the
+// node of the last attempt.
+func mayHaveRun(b *catalog.Backup, attempt int32, node string) bool {
+	if attempt < 1 || attempt > b.Attempt {
+		return false
+	}
+
+	return attempt < b.Attempt || b.Node == node
 }

@@ -24,8 +24,10 @@ var clientCommands = []fsm.CommandKind{
 // read one of them can read all.
 type CreateClient catalog.NewClient
 
+// NewName returns the name of the new client.
 func (c *CreateClient) NewName() string { return c.Name }
 
+// Apply refuses to share the repository of a client that has its own agent.
 func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Clients, "client", c.ID); err != nil {
 		return "", err
@@ -63,7 +65,7 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 
 		row.Repository = r.ID
 	} else {
-		if err := createRepository(&c.Repository, tx, c.Name); err != nil {
+		if err := createRepository(tx, &c.Repository, c.Name); err != nil {
 			return "", err
 		}
 		row.Repository = c.Repository.ID
@@ -111,8 +113,10 @@ type UpdateClient struct {
 	Detach bool `cbor:"detach,omitempty" since:"5"`
 }
 
+// NewName returns the new name, "" when the name stays.
 func (c *UpdateClient) NewName() string { return fsm.ValueOf(c.Name) }
 
+// Apply implements [fsm.Command].
 func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Clients, "client", c.ID, c.IfIndex)
 	if err != nil {
@@ -148,6 +152,7 @@ type RemoveClient struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply also drops the client's assignment, and its repository if that never had data.
 func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	row, err := fsm.FindEditable(tx, tx.Clients, "client", c.ID, c.IfIndex)
 	if err != nil {
@@ -184,6 +189,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	return row.ID, nil
 }
 
+// DestructiveReason names the repository that still has data of the client.
 func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
 	row, ok := tx.Clients.Get(c.ID)
 	if !ok {
@@ -218,7 +224,11 @@ func checkNoAgent(t *fsm.Tables, c *catalog.Client) error {
 func checkBackupNode(t *fsm.Tables, client, node string) error {
 	c, ok := t.Clients.Get(client)
 	n, isNode := t.Nodes.Get(node)
-	if ok && isNode && c.Node != node && (c.Node != "" || n.Has(grid.RoleClient)) {
+	if !ok || !isNode || c.Node == node {
+		return nil
+	}
+
+	if c.Node != "" || n.Has(grid.RoleClient) {
 		return fsm.Errorf(fsm.Conflict, "node %s may not read the data of client %s", n.Name, c.Name)
 	}
 

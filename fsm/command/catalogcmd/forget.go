@@ -19,6 +19,7 @@ type DeleteBackup struct {
 	Job     string `cbor:"job"` // id of the job that removes the snapshot
 }
 
+// Apply refuses a backup that has not ended, is protected, or is in use by a job.
 func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {

@@ -40,8 +40,10 @@ type ReleaseCopies struct {
 	Repositories []string `cbor:"repositories"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *ReleaseCopies) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Storage }
 
+// Apply implements [fsm.Command].
 func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.NodeName(c.Storage)
 	tx.SetObject(grid.NodeSchema.Name, c.Storage, storage)
@@ -65,6 +67,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 	return c.Storage, nil
 }
 
+// DestructiveReason always returns a reason, because the command deletes data.
 func (c *ReleaseCopies) DestructiveReason(tx *fsm.Tx) string {
 	return fmt.Sprintf("it deletes old copies of repositories (%d) on %s", len(c.Repositories), tx.NodeName(c.Storage))
 }
@@ -76,10 +79,12 @@ type PurgeCopy struct {
 	Release    fsm.Fence `cbor:"release"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *PurgeCopy) AuditObject() (noun, ref string) {
 	return catalog.RepositorySchema.Name, c.Repository
 }
 
+// Apply implements [fsm.Command].
 func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
 	u := tx.UsageOf(c.Repository, tx.AuthorNode())
 	if !u.Released(tx.Epoch()) || u.Release != c.Release {

@@ -17,6 +17,7 @@ type ProtectBackup struct {
 	Hold    *catalog.Hold `cbor:"hold,omitempty"` // the zero value removes the hold; By is ignored
 }
 
+// Apply implements [fsm.Command].
 func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := fsm.CheckUnchanged(&b.Meta, c.IfIndex); err != nil {
@@ -44,6 +45,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 	})
 }
 
+// DestructiveReason returns a reason when the backup would be less protected than before.
 func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 	b, ok := tx.Backups.Get(c.ID)
 	if !ok {

@@ -13,7 +13,7 @@ var repositoryCommands = []fsm.CommandKind{
 }
 
 // createRepository creates a repository with the name of its client.
-func createRepository(n *catalog.NewRepository, tx *fsm.Tx, name string) error {
+func createRepository(tx *fsm.Tx, n *catalog.NewRepository, name string) error {
 	if err := fsm.CheckNewID(tx.Repositories, "repository", n.ID); err != nil {
 		return err
 	}
@@ -46,6 +46,7 @@ type UpdateRepository struct {
 	Name    fsm.Opt[string] `cbor:"name,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Repositories, "repository", c.ID, c.IfIndex)
 	if err != nil {
@@ -70,7 +71,7 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
-// ChangeRepository applies do to a copy of a repository and stores the copy. A repository
+// ChangeRepository applies change to a copy of a repository and stores the copy. A repository
 // that is gone is skipped.
 func ChangeRepository(tx *fsm.Tx, id string, change func(r *catalog.Repository)) {
 	if old, ok := tx.Repositories.Get(id); ok {

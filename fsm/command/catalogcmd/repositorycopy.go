@@ -64,6 +64,7 @@ type PromoteCopy struct {
 	Storage    string `cbor:"storage"`
 }
 
+// Apply refuses while a run changes the repository, or when the copy is not complete enough.
 func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Repositories.Get(c.Repository)
 	if !ok {

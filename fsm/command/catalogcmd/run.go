@@ -42,7 +42,7 @@ func FinishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again boo
 	return r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)
 }
 
-// clientMachine returns the node of a run if it may come and go: the own agent of a client.
+// clientMachine returns the node of a run if it may come and go: a client's own agent.
 func clientMachine(tx *fsm.Tx, r *fsm.Run) (*grid.Node, bool) {
 	n, ok := tx.Nodes.Get(r.Node)
 	return n, ok && n.Has(grid.RoleClient) && tx.Version() >= 6

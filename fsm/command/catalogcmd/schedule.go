@@ -51,8 +51,10 @@ func (c *CreateSchedule) Preview(version int) (*catalog.Schedule, error) {
 	return s, s.Check()
 }
 
+// NewName returns the name of the new schedule.
 func (c *CreateSchedule) NewName() string { return c.Name }
 
+// Apply implements [fsm.Command].
 func (c *CreateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Schedules, "schedule", c.ID); err != nil {
 		return "", err
@@ -85,8 +87,10 @@ type UpdateSchedule struct {
 	PausedUntil fsm.Opt[fsm.Time]        `cbor:"paused_until,omitempty"`
 }
 
+// NewName returns the new name, "" when the name stays.
 func (c *UpdateSchedule) NewName() string { return fsm.ValueOf(c.Name) }
 
+// Apply implements [fsm.Command].
 func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Schedules.Get(c.ID)
 	if !ok {
@@ -104,7 +108,9 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 	if c.Cron != nil || c.Calendar != nil {
 		s.BothDays = tx.Version() >= 3 && calendar.HasDaySteps(s.Cron)
 	}
-	if s.Paused && s.PausedUntil != 0 && (s.PausedUntil <= tx.At || s.PausedUntil > tx.At.Add(options.MaxSpan)) {
+
+	endInRange := s.PausedUntil > tx.At && s.PausedUntil <= tx.At.Add(options.MaxSpan)
+	if s.Paused && s.PausedUntil != 0 && !endInRange {
 		return "", errcode.InvalidField("paused_until", "must lie ahead, by at most %s", options.MaxSpan)
 	}
 	if err := checkSchedule(tx, &s); err != nil {
@@ -113,7 +119,9 @@ func (c *UpdateSchedule) Apply(tx *fsm.Tx) (string, error) {
 
 	fsm.Put(tx, tx.Schedules, &s)
 	moved := s.Cron != old.Cron || s.BothDays != old.BothDays || s.Zone != old.Zone || c.Calendar != nil
-	if moved || s.Enabled && !old.Enabled || old.PausedAt(tx.At) && !s.PausedAt(tx.At) {
+	enabled := s.Enabled && !old.Enabled
+	resumed := old.PausedAt(tx.At) && !s.PausedAt(tx.At)
+	if moved || enabled || resumed {
 		skipSlots(tx, s.ID)
 	}
 
@@ -164,6 +172,7 @@ type RemoveSchedule struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RemoveSchedule) Apply(tx *fsm.Tx) (string, error) {
 	s, ok := tx.Schedules.Get(c.ID)
 	if !ok {

@@ -81,8 +81,10 @@ func backupManagers(tx *fsm.Tx, refs []string) ([]string, error) {
 // CreateTask creates a task. Other objects are given by id or name.
 type CreateTask catalog.NewTask
 
+// NewName returns the name of the new task.
 func (c *CreateTask) NewName() string { return c.Name }
 
+// Apply implements [fsm.Command].
 func (c *CreateTask) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Tasks, "task", c.ID); err != nil {
 		return "", err
@@ -133,8 +135,10 @@ type UpdateTask struct {
 	fsm.TaskOptionsChange `cbor:"conduct,omitzero"`
 }
 
+// NewName returns the new name, "" when the name stays.
 func (c *UpdateTask) NewName() string { return fsm.ValueOf(c.Name) }
 
+// Apply implements [fsm.Command].
 func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
 	if err != nil {
@@ -172,6 +176,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	return t.ID, nil
 }
 
+// DestructiveReason returns a reason when the new retention keeps fewer backups.
 func (c *UpdateTask) DestructiveReason(tx *fsm.Tx) string {
 	t, ok := tx.Tasks.Get(c.ID)
 	if !ok || c.Retention == nil {
@@ -195,6 +200,7 @@ type RemoveTask struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 	t, err := fsm.FindEditable(tx, tx.Tasks, "task", c.ID, c.IfIndex)
 	if err != nil {

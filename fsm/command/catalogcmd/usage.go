@@ -37,6 +37,7 @@ type ReportUsage struct {
 	Reports []usage.Report `cbor:"reports"`
 }
 
+// Apply ignores repositories that are unknown or empty in the state.
 func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.AuthorNode()
 	n, ok := tx.Nodes.Get(storage)

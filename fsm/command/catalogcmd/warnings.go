@@ -68,7 +68,9 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 
 	w := &catalog.WarningList{Meta: fsm.Meta{ID: run}, List: *all}
 	if len(w.Packed) > warninglist.MaxPacked {
-		w.Count, w.More, w.Packed = 0, w.Count+w.More, nil
+		w.More += w.Count
+		w.Count = 0
+		w.Packed = nil
 	}
 
 	w.Paths = truncateTexts(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])

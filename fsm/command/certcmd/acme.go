@@ -20,6 +20,7 @@ const (
 	ACMEMaxDelay = 12 * time.Hour
 )
 
+// ACMERetryDelay returns the pause after so many failed requests in a row.
 func ACMERetryDelay(failures int) time.Duration {
 	return calendar.PauseAfter(failures, ACMEMinDelay, ACMEMaxDelay)
 }
@@ -38,6 +39,7 @@ type RecordACME struct {
 	NotBefore   fsm.Time          `cbor:"not_before,omitempty"` // with an error: the authority must not be asked before
 }
 
+// Apply implements [fsm.Command].
 func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 	if c.Directory == "" || len(c.Domains) == 0 {
 		return "", errcode.InvalidField("directory", "an authority and domains are needed")

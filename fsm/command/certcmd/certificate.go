@@ -13,6 +13,7 @@ type IssueCertificate struct {
 	Certificate grid.Certificate `cbor:"certificate"`
 }
 
+// Apply implements [fsm.Command].
 func (c *IssueCertificate) Apply(tx *fsm.Tx) (string, error) {
 	old, err := tx.ReportingNode(c.Certificate.Node)
 	if err != nil {
@@ -69,6 +70,7 @@ type RevokeCertificate struct {
 	ID string `cbor:"id"`
 }
 
+// Apply refuses HTTPS certificates, because their clients don't check for revocation.
 func (c *RevokeCertificate) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Certificates.Get(c.ID)
 	if !ok {

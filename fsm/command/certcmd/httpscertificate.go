@@ -25,10 +25,12 @@ type InstallKeyPair struct {
 	Renews string `cbor:"renews,omitempty"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *InstallKeyPair) AuditObject() (noun, ref string) {
 	return grid.NodeSchema.Name, c.Certificate.Node
 }
 
+// Apply refuses while the target gets another certificate, and renewals beyond the limit of a wave.
 func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	cert := c.Certificate
 	target, err := tx.CertificateTarget(cert.Node)
@@ -96,8 +98,10 @@ type PostponeKeyPair struct {
 	Error  string `cbor:"error"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *PostponeKeyPair) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Node }
 
+// Apply implements [fsm.Command].
 func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	target, err := tx.CertificateTarget(c.Node)
 	if err != nil {
@@ -106,11 +110,12 @@ func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 
 	pair := target.Pair()
 	if pair.Certificate != c.Renews {
-		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", target.Description(), pair.Certificate, c.Renews)
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q",
+			target.Description(), pair.Certificate, c.Renews)
 	}
 
 	pair.Fail(tx.At, check.Truncate(c.Error, run.MaxMessage))
-	SetKeyPairState(target, tx, pair)
+	SetKeyPairState(tx, target, pair)
 	tx.Object = audit.Object{
 		Noun: grid.NodeSchema.Name,
 		ID:   target.Node.ID,
@@ -138,8 +143,8 @@ func DropKeyPairs(tx *fsm.Tx, node, keep string) {
 	}
 }
 
-// SetKeyPairState stores the state of its certificate.
-func SetKeyPairState(target sesamstate.CertificateTarget, tx *fsm.Tx, p grid.PairState) {
+// SetKeyPairState stores the state of a target's HTTPS certificate.
+func SetKeyPairState(tx *fsm.Tx, target sesamstate.CertificateTarget, p grid.PairState) {
 	if target.Server == nil {
 		n := *target.Node
 		n.Pair = p

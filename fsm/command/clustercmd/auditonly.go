@@ -29,8 +29,10 @@ type TransferLeadership struct {
 	To string `cbor:"to,omitempty"` // id of the requested manager; "" when the cluster chose
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *TransferLeadership) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.To }
 
+// Apply implements [fsm.Command].
 func (c *TransferLeadership) Apply(tx *fsm.Tx) (string, error) {
 	if c.To == "" {
 		tx.SetClusterObject()
@@ -47,8 +49,10 @@ type RemoveMember struct {
 	ID string `cbor:"id"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *RemoveMember) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.ID }
 
+// Apply implements [fsm.Command].
 func (c *RemoveMember) Apply(tx *fsm.Tx) (string, error) {
 	if c.ID == "" {
 		return "", errcode.InvalidField("id", "must not be empty")
@@ -64,6 +68,7 @@ type RestoreSnapshot struct {
 	User string `cbor:"user"` // name
 }
 
+// Apply implements [fsm.Command].
 func (c *RestoreSnapshot) Apply(tx *fsm.Tx) (string, error) {
 	tx.SetClusterObject()
 	tx.Detail = "asked for by user " + c.User
@@ -79,6 +84,7 @@ type CallServer struct {
 	Path   string `cbor:"path"` // without the query
 }
 
+// Apply implements [fsm.Command].
 func (c *CallServer) Apply(tx *fsm.Tx) (string, error) {
 	node, s, err := sesamcmd.FindServer(tx, c.ID)
 	if err != nil {
@@ -117,6 +123,7 @@ type RefuseLogins struct {
 // MaxRefusedTries bounds the rows of one entry.
 const MaxRefusedTries = 100
 
+// Apply implements [fsm.Command].
 func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 	if len(c.Tries) == 0 || len(c.Tries) > MaxRefusedTries {
 		return "", errcode.InvalidField("tries", "must have 1 to %d rows", MaxRefusedTries)

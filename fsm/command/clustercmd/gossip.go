@@ -13,6 +13,7 @@ type RotateGossip struct {
 	Old fsm.GossipKey `cbor:"old,omitzero"` // the current one, which the state does not have before the first change
 }
 
+// Apply implements [fsm.Command].
 func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
 	r, err := tx.GossipRing().Rotate(c.Key, c.Old)
 	if err != nil {
@@ -28,6 +29,7 @@ type TurnGossip struct {
 	From uint64 `cbor:"from"` // the version that the managers use
 }
 
+// Apply implements [fsm.Command].
 func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
 	r := tx.GossipRing()
 	if !r.Changing() || r.Version != c.From {
@@ -43,6 +45,7 @@ type HoldGossip struct {
 	Version uint64 `cbor:"version"`
 }
 
+// Apply implements [fsm.Command].
 func (c *HoldGossip) Apply(tx *fsm.Tx) (string, error) {
 	r := tx.GossipRing()
 	n, ok := tx.Nodes.Get(tx.AuthorNode())

@@ -21,6 +21,7 @@ type InitCluster struct {
 	Certificate   grid.Certificate     `cbor:"certificate"`
 }
 
+// Apply refuses a state that has been initialised before.
 func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	if tx.Settings.Len() > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "this cluster is initialized already")
@@ -37,7 +38,7 @@ func (c *InitCluster) Apply(tx *fsm.Tx) (string, error) {
 	if _, err := c.Admin.Apply(tx); err != nil {
 		return "", err
 	}
-	if err := gridcmd.AdmitNode(&c.Manager, tx, c.Certificate); err != nil {
+	if err := gridcmd.AdmitNode(tx, &c.Manager, c.Certificate); err != nil {
 		return "", err
 	}
 
@@ -75,7 +76,8 @@ func predefinedGroups() []access.Group {
 				access.BackupsRestore, access.EventsRead, access.CertificatesRead, access.UsersRead,
 				access.GroupsRead)...),
 		group(access.BackupUsers, "Start and watch backups", 40, append(readRights, access.BackupsRun)...),
-		group(access.RestoreUsers, "Browse backups and restore from them", 30, append(readRights, access.BackupsRestore)...),
+		group(access.RestoreUsers, "Browse backups and restore from them", 30,
+			append(readRights, access.BackupsRestore)...),
 		group(access.Auditors, "See everything, change nothing", 20,
 			append(readRights, access.UsersRead, access.GroupsRead, access.TokensRead,
 				access.CertificatesRead, access.EventsRead)...),

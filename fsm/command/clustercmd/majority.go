@@ -52,8 +52,8 @@ func CheckMajority(t *fsm.Tables, cmd fsm.Command, voters fsm.Voters) error {
 		"and nothing could be changed any more; %s", action, lost.Name, working, total, advice)
 }
 
-// disconnectedNode returns the node that a command cuts off from the cluster, nil if there is none, and
-// the action for messages.
+// disconnectedNode returns the node that a command cuts off from the cluster, nil if there is none,
+// and the action for messages.
 func disconnectedNode(t *fsm.Tables, cmd fsm.Command) (lost *grid.Node, action string) {
 	switch c := cmd.(type) {
 	case *gridcmd.RemoveNode:

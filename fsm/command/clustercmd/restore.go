@@ -32,6 +32,7 @@ type StagePiece struct {
 	Data   []byte `cbor:"data"`
 }
 
+// Apply implements [fsm.Command].
 func (c *StagePiece) Apply(tx *fsm.Tx) (string, error) {
 	if c.Upload == "" || strings.Contains(c.Upload, "/") || c.Number < 0 || len(c.Data) > fsm.MaxPiece {
 		return "", fsm.Errorf(fsm.Invalid, "this is not a piece of a snapshot")
@@ -58,6 +59,7 @@ type DropPieces struct {
 	Upload string `cbor:"upload"`
 }
 
+// Apply implements [fsm.Command].
 func (c *DropPieces) Apply(tx *fsm.Tx) (string, error) {
 	for p := range tx.Pieces.All() {
 		if p.Upload() == c.Upload {
@@ -97,6 +99,7 @@ type ReplaceState struct {
 	Sum    []byte `cbor:"sum"` // SHA-256 of all pieces together
 }
 
+// Apply refuses a snapshot that is incomplete, of another cluster, or of a newer version.
 func (c *ReplaceState) Apply(tx *fsm.Tx) (string, error) {
 	all := stagedPieces(tx, c.Upload)
 	if len(all) == 0 {

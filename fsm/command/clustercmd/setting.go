@@ -30,6 +30,7 @@ type PutSetting struct {
 	Value []byte `cbor:"value"`
 }
 
+// Apply refuses settings that are fixed, or that have a command of their own.
 func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 	switch c.Name {
 	case fsm.ClusterID, fsm.CACertificate, fsm.CAKey:
@@ -62,6 +63,7 @@ type ChangeSettings struct {
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"` // how long the audit trail keeps what people did
 }
 
+// Apply implements [fsm.Command].
 func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 	m := tx.Maintenance()
 	if c.Upkeep != (fsm.MaintenanceChange{}) {
@@ -108,6 +110,7 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 	return tx.Object.ID, nil
 }
 
+// DestructiveReason returns a reason when the command switches approvals off.
 func (c *ChangeSettings) DestructiveReason(tx *fsm.Tx) string {
 	if c.Approval != nil && !*c.Approval && tx.ApprovalRule().Required {
 		return "it lets one person alone make destructive changes"

@@ -25,6 +25,7 @@ type ChangeStateCopies struct {
 	Rehearse      bool                   `cbor:"rehearse,omitempty"` // carry out a rehearsal now
 }
 
+// Apply implements [fsm.Command].
 func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 	s := tx.StateCopies()
 	if c.Off {
@@ -83,6 +84,7 @@ type RecordStateCopy struct {
 	Error     string         `cbor:"error,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
 	s, err := stateCopiesOf(tx, c.Recipient)
 	if err != nil {
@@ -107,6 +109,7 @@ type RecordRehearsal struct {
 	Rehearsal fsm.StateRehearsal `cbor:"rehearsal"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 	s, err := stateCopiesOf(tx, c.Recipient)
 	if err != nil {
@@ -144,6 +147,7 @@ type SaveRecoveryKit struct {
 	Index uint64 `cbor:"index"` // of the state in the kit
 }
 
+// Apply implements [fsm.Command].
 func (c *SaveRecoveryKit) Apply(tx *fsm.Tx) (string, error) {
 	tx.SetClusterObject()
 	tx.Detail = "with the state of index " + strconv.FormatUint(c.Index, 10)

@@ -12,7 +12,7 @@ import (
 
 // RemoveFormerAgent removes the former agent of the client. It returns an error when that one is
 // online.
-func RemoveFormerAgent(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
+func RemoveFormerAgent(tx *fsm.Tx, e *catalog.Enrolment, node string) error {
 	c, ok := tx.Clients.Get(e.Client)
 	if !ok || c.Node == node {
 		return nil
@@ -33,7 +33,7 @@ func RemoveFormerAgent(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 }
 
 // ApplyEnrolment creates what the enrolment names, and attaches the node to the client.
-func ApplyEnrolment(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
+func ApplyEnrolment(tx *fsm.Tx, e *catalog.Enrolment, node string) error {
 	id := e.Client
 	if e.New != nil {
 		if _, err := (*catalogcmd.CreateClient)(e.New).Apply(tx); err != nil {
@@ -76,10 +76,10 @@ func ApplyEnrolment(e *catalog.Enrolment, tx *fsm.Tx, node string) error {
 		}
 	}
 
-	return createEnrolmentTask(e, tx)
+	return createEnrolmentTask(tx, e)
 }
 
-func createEnrolmentTask(e *catalog.Enrolment, tx *fsm.Tx) error {
+func createEnrolmentTask(tx *fsm.Tx, e *catalog.Enrolment) error {
 	if e.Schedule != nil {
 		if _, ok := tx.Schedules.Find(e.Schedule.Name); !ok {
 			if _, err := (*catalogcmd.CreateSchedule)(e.Schedule).Apply(tx); err != nil {

@@ -34,8 +34,10 @@ type JoinNode struct {
 	Replaces string `cbor:"replaces,omitempty" since:"2"`
 }
 
+// NewName returns the name of the new node.
 func (c *JoinNode) NewName() string { return c.Node.Name }
 
+// Apply checks the token and its roles, and carries out the token's enrolment if it has one.
 func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	t, err := findJoinToken(tx.Tables, c.Token, c.Secret)
 	if err != nil {
@@ -68,7 +70,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if t.Enrols != nil {
-		if err := RemoveFormerAgent(t.Enrols, tx, c.Node.ID); err != nil {
+		if err := RemoveFormerAgent(tx, t.Enrols, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
@@ -79,7 +81,7 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if t.Enrols != nil {
-		if err := ApplyEnrolment(t.Enrols, tx, c.Node.ID); err != nil {
+		if err := ApplyEnrolment(tx, t.Enrols, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
@@ -116,7 +118,7 @@ func (c *JoinNode) replaceLostManager(tx *fsm.Tx) error {
 func (c *JoinNode) admit(tx *fsm.Tx) error {
 	old, ok := tx.Nodes.Get(c.Node.ID)
 	if !ok {
-		return AdmitNode(&c.Node, tx, c.Certificate)
+		return AdmitNode(tx, &c.Node, c.Certificate)
 	}
 
 	last, ok := tx.Certificates.Get(old.Certificate)
@@ -149,7 +151,7 @@ func (c *JoinNode) admit(tx *fsm.Tx) error {
 }
 
 // AdmitNode creates the rows of a node and of its certificate.
-func AdmitNode(n *grid.NewNode, tx *fsm.Tx, c grid.Certificate) error {
+func AdmitNode(tx *fsm.Tx, n *grid.NewNode, c grid.Certificate) error {
 	if err := n.Check(); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ type MarkNode struct {
 	LastSeen fsm.Time        `cbor:"last_seen"`
 }
 
+// Apply implements [fsm.Command].
 func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 	if !slices.Contains([]grid.NodeStatus{grid.Joining, grid.Online, grid.Degraded, grid.Offline, grid.Left}, c.To) {
 		return "", errcode.InvalidField("to", "%q is not a status", c.To)
@@ -57,6 +58,7 @@ type UpdateNode struct {
 	Parallel fsm.Opt[int] `cbor:"parallel,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	old, err := fsm.FindEditable(tx, tx.Nodes, "node", c.ID, c.IfIndex)
 	if err != nil {
@@ -86,9 +88,11 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 		if old.Has(grid.RoleManager) != slices.Contains(*c.Roles, grid.RoleManager) {
 			return "", errcode.InvalidField("roles", "a manager keeps this role until it is removed from the grid")
 		}
-		if n := tx.Repositories.Count("storage", old.ID); n > 0 && !slices.Contains(*c.Roles, grid.RoleStorage) {
+
+		stored := tx.Repositories.Count("storage", old.ID)
+		if stored > 0 && !slices.Contains(*c.Roles, grid.RoleStorage) {
 			return "", fsm.Errorf(fsm.Conflict, "node %s keeps the data of %d repositories and stays a storage",
-				old.Name, n)
+				old.Name, stored)
 		}
 
 		n.Roles = table.SortedSet(*c.Roles)
@@ -108,6 +112,7 @@ type DrainNode struct {
 	ID string `cbor:"id"`
 }
 
+// Apply implements [fsm.Command].
 func (c *DrainNode) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Nodes.Get(c.ID)
 	if !ok {

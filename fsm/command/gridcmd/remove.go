@@ -25,6 +25,7 @@ type RemoveNode struct {
 	Force   bool   `cbor:"force,omitempty"`
 }
 
+// Apply refuses to remove the only manager, even with force.
 func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	n, err := fsm.FindEditable(tx, tx.Nodes, "node", c.ID, c.IfIndex)
 	if err != nil {
@@ -77,6 +78,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
+// DestructiveReason returns a reason when the node stores data of a repository.
 func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	n, ok := tx.Nodes.Get(c.ID)
 	if !ok {

@@ -19,6 +19,7 @@ type ReportNode struct {
 	Slots       int            `cbor:"slots"`
 }
 
+// Apply also detects a storage that was rolled back to an older image.
 func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	old, err := tx.ReportingNode(c.ID)
 	if err != nil {
@@ -47,6 +48,7 @@ type LeaveNode struct {
 	ID string `cbor:"id"`
 }
 
+// Apply implements [fsm.Command].
 func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 	old, err := tx.ReportingNode(c.ID)
 	if err != nil {
@@ -96,7 +98,7 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 	}
 }
 
-// bestCopy returns the most recent copy of a repository on a storage other than but, nil
+// bestCopy returns the most recent copy of a repository on a storage other than except, nil
 // when there is none.
 func bestCopy(t *fsm.Tables, r *catalog.Repository, except string) (best *catalog.RepositoryCopy) {
 	for _, id := range r.Storages {

@@ -46,6 +46,6 @@ func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 		cert.Error = cmp.Or(j.Error, string(j.Status))
 	}
 
-	certcmd.SetKeyPairState(target, tx, pair)
+	certcmd.SetKeyPairState(tx, target, pair)
 	fsm.Put(tx, tx.Certificates, &cert)
 }

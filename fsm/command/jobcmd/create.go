@@ -29,6 +29,7 @@ type CreateJob struct {
 	AsOf       fsm.Time        `cbor:"as_of,omitempty"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *CreateJob) AuditObject() (noun, ref string) {
 	if c.Backup == "" {
 		return catalog.RepositorySchema.Name, c.Repository
@@ -36,6 +37,7 @@ func (c *CreateJob) AuditObject() (noun, ref string) {
 	return catalog.BackupSchema.Name, c.Backup
 }
 
+// Apply checks the right that the kind of job needs, and lets the kind's handler complete the job.
 func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err

@@ -12,7 +12,8 @@ type drillHandler struct{ baseHandler }
 
 // prepare sets how many files the drill restores; the default comes from the settings.
 func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
-	if j.Files = c.Files; c.Files == 0 {
+	j.Files = c.Files
+	if j.Files == 0 {
 		j.Files = tx.Maintenance().DrillFiles
 	}
 	if j.Files < 1 || j.Files > setting.MaxDrillFiles {

@@ -37,6 +37,7 @@ type AssignJob struct {
 	Node    string     `cbor:"node"`
 }
 
+// Apply refuses a maintenance job while another one holds the repository's lease.
 func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
 		if j.Kind.Maintains() {
@@ -62,6 +63,7 @@ type StartJob struct {
 	Attempt int32  `cbor:"attempt"`
 }
 
+// Apply implements [fsm.Command].
 func (c *StartJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error { return j.Start(tx.AuthorNode(), c.Attempt, tx.At) })
 }
@@ -73,6 +75,7 @@ type FinishJob struct {
 	Outcome fsm.Outcome `cbor:"outcome"`
 }
 
+// Apply lets the handler of the job's kind record the result. A repeated report has no effect.
 func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
 		again, err := catalogcmd.FinishRun(tx, &j.Run, c.Attempt, &c.Outcome)
@@ -97,6 +100,7 @@ type InterruptJob struct {
 	Reason  string `cbor:"reason"`
 }
 
+// Apply implements [fsm.Command].
 func (c *InterruptJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
 		tx.Detail = c.Reason
@@ -121,6 +125,7 @@ type CancelJob struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
 		if why := jobHandlers[j.Kind].uncancellable(j); why != "" {

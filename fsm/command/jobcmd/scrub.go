@@ -83,10 +83,9 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 	}
 
 	for v := range tx.Jobs.By("repository", r.ID) {
-		if v.Kind == catalog.VerifyJob &&
-			v.Backup == "" &&
-			(v.Status == fsm.Succeeded || v.Status == fsm.Failed) &&
-			v.FinishedAt > primary.ScrubbedAt {
+		verifiesAll := v.Kind == catalog.VerifyJob && v.Backup == ""
+		hasResult := v.Status == fsm.Succeeded || v.Status == fsm.Failed
+		if verifiesAll && hasResult && v.FinishedAt > primary.ScrubbedAt {
 			return nil
 		}
 	}

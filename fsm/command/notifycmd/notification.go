@@ -28,6 +28,7 @@ type QueueNotifications struct {
 	Ended []string                   `cbor:"ended,omitempty"` // ids of alerts whose problem is solved
 }
 
+// Apply implements [fsm.Command].
 func (c *QueueNotifications) Apply(tx *fsm.Tx) (string, error) {
 	tx.SetClusterObject()
 	for i := range c.Items {
@@ -113,7 +114,8 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 
 // forgetReceiver removes a receiver from an alert.
 func forgetReceiver(tx *fsm.Tx, old *alerting.KnownAlert, receiver string) {
-	a, isReceiver := *old, func(id string) bool { return id == receiver }
+	a := *old
+	isReceiver := func(id string) bool { return id == receiver }
 	a.Told = slices.DeleteFunc(slices.Clone(a.Told), isReceiver)
 	a.Got = slices.DeleteFunc(slices.Clone(a.Got), isReceiver)
 	fsm.Put(tx, tx.KnownAlerts, &a)
@@ -142,6 +144,7 @@ type RecordNotification struct {
 	Error string `cbor:"error,omitempty"` // "" after a success
 }
 
+// Apply schedules the next attempt after a failure, until [alerting.GiveUpAfter] has passed.
 func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	old, ok := tx.Notifications.Get(c.ID)
 	if !ok {
@@ -185,6 +188,7 @@ type SilenceAlert struct {
 	End    bool     `cbor:"end,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *SilenceAlert) Apply(tx *fsm.Tx) (string, error) {
 	if c.Until != 0 && c.Until <= tx.At {
 		return "", errcode.InvalidField("until", "must lie in the future")

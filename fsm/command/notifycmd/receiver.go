@@ -32,6 +32,7 @@ type PutReceiver struct {
 	Rule    receiver.Rule `cbor:"rule"`
 }
 
+// Apply implements [fsm.Command].
 func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 	row := alerting.Receiver{Meta: fsm.Meta{ID: c.ID}, Rule: receiver.Rule{Report: -1}}
 	if c.New {
@@ -87,6 +88,7 @@ type RemoveReceiver struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RemoveReceiver) Apply(tx *fsm.Tx) (string, error) {
 	if _, err := findReceiver(tx, c.ID, c.IfIndex); err != nil {
 		return "", err
@@ -111,6 +113,7 @@ type SetMailServer struct {
 	Server receiver.MailServer `cbor:"server"`
 }
 
+// Apply refuses to remove the mail server while a receiver gets e-mails.
 func (c *SetMailServer) Apply(tx *fsm.Tx) (string, error) {
 	if c.Server.Address == "" {
 		for r := range tx.Receivers.All() {

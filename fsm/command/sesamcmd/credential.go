@@ -78,8 +78,10 @@ type CreateCredential struct {
 	Sealed    []byte        `cbor:"sealed,omitempty"`
 }
 
+// NewName returns the name of the new credential.
 func (c *CreateCredential) NewName() string { return c.Name }
 
+// Apply implements [fsm.Command].
 func (c *CreateCredential) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Credentials, "credential", c.ID); err != nil {
 		return "", err
@@ -121,8 +123,10 @@ type UpdateCredential struct {
 	Sealed   []byte                     `cbor:"sealed,omitempty"`  // a new secret
 }
 
+// NewName returns the new name, "" when the name stays.
 func (c *UpdateCredential) NewName() string { return fsm.ValueOf(c.Name) }
 
+// Apply implements [fsm.Command].
 func (c *UpdateCredential) Apply(tx *fsm.Tx) (string, error) {
 	old, err := findEditableCredential(tx, c.ID, c.IfIndex)
 	if err != nil {
@@ -160,6 +164,7 @@ type RemoveCredential struct {
 	IfIndex uint64 `cbor:"if_index,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *RemoveCredential) Apply(tx *fsm.Tx) (string, error) {
 	row, err := findEditableCredential(tx, c.ID, c.IfIndex)
 	if err != nil {

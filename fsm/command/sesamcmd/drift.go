@@ -26,16 +26,15 @@ type NoteDrift struct {
 	From     uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
 }
 
+// Apply implements [fsm.Command].
 func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
 		return "", err
 	}
 
-	if old.Mode != sesamstate.Managed ||
-		old.Policy == sesamstate.Repair ||
-		c.Revision != sesamsync.Revision(tx.Tables) ||
-		len(c.Drift) > remote.MaxDrift {
+	keepsDrift := old.Mode == sesamstate.Managed && old.Policy != sesamstate.Repair
+	if !keepsDrift || c.Revision != sesamsync.Revision(tx.Tables) || len(c.Drift) > remote.MaxDrift {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s with the policy %s, at revision %d",
 			node.Name, old.Mode, old.Policy, sesamsync.Revision(tx.Tables))
 	}
@@ -52,8 +51,8 @@ func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
 	return s.ID, nil
 }
 
-// checkServerUnchanged returns an error when the server's row has changed since the plan decided about
-// its drift, because a person may have decided otherwise. Entries of older versions have no
+// checkServerUnchanged returns an error when the server's row has changed since the plan decided
+// about its drift, because a person may have decided otherwise. Entries of older versions have no
 // such index.
 func checkServerUnchanged(s *sesamstate.SesamServer, from uint64) error {
 	if from != 0 && s.Index != from {
@@ -95,10 +94,12 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
 			sameObject := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
-			if !sesamsync.Takeable(tx.Tables, s, m) ||
-				m.Held && tx.AuthorUser() == nil ||
-				escalates(tx, &access.User{}, &m.Facts) ||
-				slices.ContainsFunc(owed, sameObject) {
+			if !sesamsync.Takeable(tx.Tables, s, m) || slices.ContainsFunc(owed, sameObject) {
+				continue
+			}
+
+			needsPerson := m.Held && tx.AuthorUser() == nil
+			if needsPerson || escalates(tx, &access.User{}, &m.Facts) {
 				continue
 			}
 
@@ -179,7 +180,11 @@ func importUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 // manage all servers.
 func escalates(tx *fsm.Tx, old *access.User, onServer *fsm.Facts) bool {
 	before := tx.Access(old)
-	after := tx.Access(&access.User{Groups: groupIDsByServerName(tx.Tables, onServer.Groups), Enabled: onServer.Enabled})
+	after := tx.Access(&access.User{
+		Groups:  groupIDsByServerName(tx.Tables, onServer.Groups),
+		Enabled: onServer.Enabled,
+	})
+
 	return tx.AuthorUser() == nil && (after.May(access.UsersWrite) || after.May(access.GroupsWrite)) &&
 		slices.ContainsFunc(after.Rights, func(r access.Right) bool { return !before.May(r) })
 }
@@ -206,6 +211,7 @@ type AdoptDrift struct {
 	From     uint64 `cbor:"from,omitempty"` // index of the server's row that the plan saw
 }
 
+// Apply implements [fsm.Command].
 func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 	node, s, err := FindServer(tx, c.ID)
 	if err != nil {

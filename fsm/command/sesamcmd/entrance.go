@@ -15,7 +15,8 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-const MaxEntrances = 16 // of one server
+// MaxEntrances is the number of entrances that one server may have.
+const MaxEntrances = 16
 
 // checkEntrances returns an error for ports that cannot be opened or are in use.
 func checkEntrances(tx *fsm.Tx, s *sesamstate.SesamServer) error {
@@ -125,6 +126,7 @@ type ReportEntrances struct {
 	Closed map[int]string `cbor:"closed,omitempty"` // reasons by port
 }
 
+// Apply implements [fsm.Command].
 func (c *ReportEntrances) Apply(tx *fsm.Tx) (string, error) {
 	old, err := tx.ReportingNode(c.ID)
 	if err != nil {

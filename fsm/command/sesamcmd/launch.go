@@ -17,8 +17,10 @@ type CreateLaunch struct {
 	Level  fsm.Level `cbor:"level,omitempty"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *CreateLaunch) AuditObject() (noun, ref string) { return grid.NodeSchema.Name, c.Server }
 
+// Apply refuses a task that is already running there, and a server that cannot be reached.
 func (c *CreateLaunch) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err

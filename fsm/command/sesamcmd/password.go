@@ -29,6 +29,7 @@ type ExpirePassword struct {
 	ID string `cbor:"id"` // of the user
 }
 
+// Apply implements [fsm.Command].
 func (c *ExpirePassword) Apply(tx *fsm.Tx) (string, error) {
 	p, ok := tx.Passwords.Get(c.ID)
 	if !ok {

@@ -30,6 +30,7 @@ type ObserveObjects struct {
 	Keep []string `cbor:"keep,omitempty"`
 }
 
+// Apply skips objects with unusable names, and new objects beyond the limit of a server.
 func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	if !slices.Contains(remote.ObjectKinds(), c.Kind) {
 		return "", errcode.NotOneOf("kind", c.Kind, remote.ObjectKinds())

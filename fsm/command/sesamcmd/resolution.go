@@ -29,8 +29,10 @@ type ResolveConflict struct {
 	Index uint64         `cbor:"index,omitempty"` // of the conflict as the user saw it; 0 accepts any
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *ResolveConflict) AuditObject() (noun, ref string) { return string(c.Kind) + "s", c.Name }
 
+// Apply implements [fsm.Command].
 func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkResolver(tx, c.Kind); err != nil {
 		return "", err
@@ -69,7 +71,8 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	recordResolution(tx, conflict, origin)
-	if _, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name); tx.Object.ID == "" {
+	_, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name)
+	if tx.Object.ID == "" {
 		tx.Object = audit.Object{
 			Noun: sesamstate.ResolutionSchema.Name,
 			ID:   sesamstate.ResolutionID(c.Kind, c.Name),

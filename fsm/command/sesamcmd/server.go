@@ -41,8 +41,10 @@ type AddServer struct {
 	PassThrough bool              `cbor:"passthrough,omitempty"`
 }
 
+// NewName returns the name of the new server.
 func (c *AddServer) NewName() string { return c.Name }
 
+// Apply implements [fsm.Command].
 func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 	node := grid.NewNode{
 		ID:     c.ID,
@@ -161,6 +163,7 @@ type CarryServer struct {
 	To   string `cbor:"to,omitempty"` // "" when there is none
 }
 
+// Apply implements [fsm.Command].
 func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
@@ -171,7 +174,8 @@ func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
-	if s.Carrier = c.To; c.To == "" {
+	s.Carrier = c.To
+	if c.To == "" {
 		s.Error = "no node that could reach it is online"
 		setServerStatus(tx, node, grid.Offline, s.Error)
 	}
@@ -189,6 +193,7 @@ type ObserveServer struct {
 	Error   string            `cbor:"error,omitempty"` // why it could not be read
 }
 
+// Apply implements [fsm.Command].
 func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := findMonitoredServer(tx, c.ID)
 	if err != nil {
@@ -196,7 +201,8 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
-	if s.Error = check.Truncate(c.Error, run.MaxMessage); c.Error == "" {
+	s.Error = check.Truncate(c.Error, run.MaxMessage)
+	if c.Error == "" {
 		s.Lacks = maps.Clone(c.Lacks)
 		if old.Error != "" {
 			s.Sync.RetryAt = 0 // the server is back, so there is no reason to wait

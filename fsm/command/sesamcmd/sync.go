@@ -30,6 +30,7 @@ type CreateSync struct {
 	Steps    []fsm.Step `cbor:"steps"`
 }
 
+// Apply refuses a server that is standalone, has reached a later revision, or has another sync.
 func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Jobs, "job", c.ID); err != nil {
 		return "", err
@@ -106,6 +107,7 @@ type SettleServer struct {
 	Revision uint64 `cbor:"revision"`
 }
 
+// Apply compares the server again, and refuses when it differs.
 func (c *SettleServer) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
@@ -134,6 +136,7 @@ type RetrySync struct {
 	IDs []string `cbor:"ids"`
 }
 
+// AuditObject returns the object that the audit row names when the command is refused.
 func (c *RetrySync) AuditObject() (noun, ref string) {
 	if len(c.IDs) != 1 {
 		return "", ""
@@ -141,6 +144,7 @@ func (c *RetrySync) AuditObject() (noun, ref string) {
 	return grid.NodeSchema.Name, c.IDs[0]
 }
 
+// Apply implements [fsm.Command].
 func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 	for _, id := range c.IDs {
 		node, old, err := FindServer(tx, id)

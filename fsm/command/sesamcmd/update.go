@@ -36,6 +36,7 @@ type UpdateServer struct {
 	TakeOver bool `cbor:"take_over,omitempty"`
 }
 
+// Apply implements [fsm.Command].
 func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
@@ -50,7 +51,8 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&s.Address, c.Address)
 	fsm.SetIfGiven(&s.Account, c.Account)
 
-	if fsm.SetIfGiven(&s.Password, c.Password); c.Password != nil {
+	if c.Password != nil {
+		s.Password = *c.Password
 		s.Said = tx.Index
 	}
 
@@ -70,22 +72,8 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if !slices.Contains([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}, s.Mode) {
-		return "", errcode.NotOneOf("cluster_mode", s.Mode, []sesamstate.ClusterMode{
-			sesamstate.Standalone,
-			sesamstate.Managed,
-		})
-	}
-
-	if !slices.Contains(
-		[]sesamstate.DriftPolicy{sesamstate.Repair, sesamstate.ReportOnly, sesamstate.Adopt},
-		s.Policy,
-	) {
-		return "", errcode.NotOneOf("drift_policy", s.Policy, []sesamstate.DriftPolicy{
-			sesamstate.Repair,
-			sesamstate.ReportOnly,
-			sesamstate.Adopt,
-		})
+	if err := checkModeAndPolicy(&s); err != nil {
+		return "", err
 	}
 
 	if s.Mode != old.Mode || s.Policy != old.Policy || c.TakeOver {
@@ -113,32 +101,42 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
-// describe says what a change has changed in a server, for the audit row.
+// checkModeAndPolicy returns an error for an unknown cluster mode or drift policy.
+func checkModeAndPolicy(s *sesamstate.SesamServer) error {
+	modes := []sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}
+	if !slices.Contains(modes, s.Mode) {
+		return errcode.NotOneOf("cluster_mode", s.Mode, modes)
+	}
+
+	policies := []sesamstate.DriftPolicy{sesamstate.Repair, sesamstate.ReportOnly, sesamstate.Adopt}
+	if !slices.Contains(policies, s.Policy) {
+		return errcode.NotOneOf("drift_policy", s.Policy, policies)
+	}
+
+	return nil
+}
+
+// describe lists the changes of a server, for the audit row.
 func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) string {
 	var all []string
-	for _, is := range []struct {
-		what    string
-		was, is any
-	}{
-		{"cluster mode", old.Mode, s.Mode},
-		{"drift", old.Policy, s.Policy},
-		{"address", old.Address, s.Address},
-		{"account", old.Account, s.Account},
-		{
-			what: "trusted certificate",
-			was:  old.Fingerprint,
-			is:   s.Fingerprint,
-		},
-		{"via", tx.NodeName(old.Via), tx.NodeName(s.Via)},
-		{"pass-through", old.PassThrough, s.PassThrough},
-		{"name in TLS", old.SNI, s.SNI},
-		{"entrances", old.Entrances, s.Entrances},
-		{"accounts of groups", describeAccounts(tx.Tables, old.Accounts), describeAccounts(tx.Tables, s.Accounts)},
-	} {
-		if was, now := strings.Trim(fmt.Sprint(is.was), "[]"), strings.Trim(fmt.Sprint(is.is), "[]"); was != now {
-			all = append(all, fmt.Sprintf("%s %s → %s", is.what, cmp.Or(was, "none"), cmp.Or(now, "none")))
+	compare := func(field string, oldValue, newValue any) {
+		before := strings.Trim(fmt.Sprint(oldValue), "[]")
+		after := strings.Trim(fmt.Sprint(newValue), "[]")
+		if before != after {
+			all = append(all, fmt.Sprintf("%s %s → %s", field, cmp.Or(before, "none"), cmp.Or(after, "none")))
 		}
 	}
+
+	compare("cluster mode", old.Mode, s.Mode)
+	compare("drift", old.Policy, s.Policy)
+	compare("address", old.Address, s.Address)
+	compare("account", old.Account, s.Account)
+	compare("trusted certificate", old.Fingerprint, s.Fingerprint)
+	compare("via", tx.NodeName(old.Via), tx.NodeName(s.Via))
+	compare("pass-through", old.PassThrough, s.PassThrough)
+	compare("name in TLS", old.SNI, s.SNI)
+	compare("entrances", old.Entrances, s.Entrances)
+	compare("accounts of groups", describeAccounts(tx.Tables, old.Accounts), describeAccounts(tx.Tables, s.Accounts))
 
 	if c.Password != nil {
 		all = append(all, "password")
@@ -157,12 +155,9 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) stri
 // would change where its password is sent, or which other accounts the cluster uses there.
 func (c *UpdateServer) checkRedirect(tx *fsm.Tx, old, s *sesamstate.SesamServer, name string) error {
 	by := tx.AuthorUser()
-	if by == nil ||
-		c.Accounts == nil &&
-			s.Address == old.Address &&
-			s.Account == old.Account &&
-			s.Fingerprint == old.Fingerprint &&
-			s.Via == old.Via {
+	sameHost := s.Address == old.Address && s.Fingerprint == old.Fingerprint && s.Via == old.Via
+	sameAccounts := c.Accounts == nil && s.Account == old.Account
+	if by == nil || (sameHost && sameAccounts) {
 		return nil
 	}
 
@@ -225,7 +220,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 			whyUnreachable(old))
 	}
 
-	if c.TakeOver { // the next look, which this requests, finds what was created since the last one
+	if c.TakeOver { // this requests a new report, which has the objects created since the last one
 		s.Sync.Taking, s.Said = true, tx.Index
 		return takeOver(tx, s)
 	}
@@ -251,9 +246,9 @@ func trustCertificate(tx *fsm.Tx, n *grid.Node, s *sesamstate.SesamServer) error
 	}
 
 	s.Pair, n.NotAfter = grid.PairState{}, 0
-	for _, is := range slices.Collect(tx.Certificates.By("node", s.ID)) {
-		if is.Kind == grid.HTTPSCertificate && is.Fingerprint == s.Fingerprint {
-			cert := *is
+	for _, stored := range slices.Collect(tx.Certificates.By("node", s.ID)) {
+		if stored.Kind == grid.HTTPSCertificate && stored.Fingerprint == s.Fingerprint {
+			cert := *stored
 			cert.InstalledAt, cert.Error = tx.At, ""
 			fsm.Put(tx, tx.Certificates, &cert)
 			s.Pair.Certificate, n.NotAfter = cert.ID, cert.NotAfter

@@ -10,7 +10,7 @@ import (
 
 // checkEnrolment returns an error when a node could not join with the token, or when the author may
 // not change the client.
-func checkEnrolment(e *catalog.Enrolment, tx *fsm.Tx) error {
+func checkEnrolment(tx *fsm.Tx, e *catalog.Enrolment) error {
 	if by := tx.AuthorUser(); by != nil {
 		if err := tx.Access(by).Need(access.DataWrite, "a client to enrol"); err != nil {
 			return err
@@ -34,10 +34,10 @@ func checkEnrolment(e *catalog.Enrolment, tx *fsm.Tx) error {
 		}
 	}
 
-	if err := gridcmd.RemoveFormerAgent(e, tx, ""); err != nil {
+	if err := gridcmd.RemoveFormerAgent(tx, e, ""); err != nil {
 		return err
 	}
-	if err := gridcmd.ApplyEnrolment(e, tx, ""); err != nil {
+	if err := gridcmd.ApplyEnrolment(tx, e, ""); err != nil {
 		return err
 	}
 

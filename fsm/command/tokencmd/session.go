@@ -18,6 +18,7 @@ type CreateSession struct {
 	TTL  time.Duration `cbor:"ttl"`
 }
 
+// Apply implements [fsm.Command].
 func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	u, ok := tx.Users.Get(c.User)
 	if !ok || !u.Enabled {
@@ -57,6 +58,7 @@ type SeeSession struct {
 	ID string `cbor:"id"`
 }
 
+// Apply implements [fsm.Command].
 func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
 	if !ok || t.Kind != access.Session {
@@ -78,6 +80,7 @@ type EndSession struct {
 	ID string `cbor:"id"`
 }
 
+// Apply implements [fsm.Command].
 func (c *EndSession) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
 	if !ok || t.Kind != access.Session {

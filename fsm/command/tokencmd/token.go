@@ -48,6 +48,7 @@ type CreateToken struct {
 	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"`
 }
 
+// NewName returns the name of the client that the token creates, "" when it creates none.
 func (c *CreateToken) NewName() string {
 	if c.Enrols == nil || c.Enrols.New == nil {
 		return ""
@@ -55,6 +56,7 @@ func (c *CreateToken) NewName() string {
 	return c.Enrols.New.Name
 }
 
+// Apply also drops a few tokens that expired long ago.
 func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	if err := fsm.CheckNewID(tx.Tokens, "token", c.ID); err != nil {
 		return "", err
@@ -142,7 +144,7 @@ func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
 	case enrols && c.Uses != 1:
 		return errcode.InvalidField("uses", "must be 1, because a client has one agent")
 	case enrols:
-		return checkEnrolment(c.Enrols, tx)
+		return checkEnrolment(tx, c.Enrols)
 	}
 
 	return nil
@@ -174,6 +176,7 @@ type RevokeToken struct {
 	ID string `cbor:"id"`
 }
 
+// Apply refuses the token of a user with more rights than the author.
 func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
 	if !ok {
