@@ -3,7 +3,7 @@ package grid
 import (
 	"time"
 
-	"bcm/fsm/calendar"
+	"bcm/backoff"
 	"bcm/fsm/setting"
 	"bcm/fsm/table"
 )
@@ -36,5 +36,5 @@ func (p *PairState) Fail(at table.Time, why string) {
 
 // InstallRetryDelay returns how long a server is left alone after so many failures in a row.
 func InstallRetryDelay(failures int) time.Duration {
-	return calendar.PauseAfter(failures, time.Hour, setting.Day)
+	return backoff.Delay(time.Hour, setting.Day, failures)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/fsm/calendar"
+	"bcm/backoff"
 )
 
 // SyncState is how far a managed server is in step with the cluster.
@@ -78,5 +78,5 @@ func (s *SyncState) End(tried, left []Step, failed, allTried bool, failure strin
 	}
 
 	s.Failures++
-	s.RetryAt = at.Add(calendar.PauseAfter(s.Failures, time.Second, 5*time.Minute))
+	s.RetryAt = at.Add(backoff.Delay(time.Second, 5*time.Minute, s.Failures))
 }

@@ -3,7 +3,7 @@ package setting
 import (
 	"time"
 
-	"bcm/fsm/calendar"
+	"bcm/backoff"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
 	"bcm/fsm/run"
@@ -152,6 +152,6 @@ func (s *StateCopies) Check() error {
 // Fail records that an attempt has failed, and when the next one follows.
 func (a *Attempts) Fail(at Time, why string, first, limit time.Duration) {
 	a.Failures++
-	a.RetryAt = at.Add(calendar.PauseAfter(a.Failures, first, limit))
+	a.RetryAt = at.Add(backoff.Delay(first, limit, a.Failures))
 	a.Error = check.Truncate(why, run.MaxMessage)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
-	"bcm/fsm/calendar"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
@@ -22,7 +22,7 @@ const (
 
 // ACMERetryDelay returns the pause after so many failed requests in a row.
 func ACMERetryDelay(failures int) time.Duration {
-	return calendar.PauseAfter(failures, ACMEMinDelay, ACMEMaxDelay)
+	return backoff.Delay(ACMEMinDelay, ACMEMaxDelay, failures)
 }
 
 // RecordACME records the progress and the result of a certificate request. Tokens are

@@ -3,10 +3,10 @@ package notifycmd
 import (
 	"slices"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/alerting"
-	"bcm/fsm/calendar"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
 	"bcm/fsm/run"
@@ -162,7 +162,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	default:
 		n.Failures++
 		n.Error = check.Truncate(c.Error, run.MaxMessage)
-		n.RetryAt = tx.At.Add(calendar.PauseAfter(n.Failures, alerting.MinRetryDelay, alerting.MaxRetryDelay))
+		n.RetryAt = tx.At.Add(backoff.Delay(alerting.MinRetryDelay, alerting.MaxRetryDelay, n.Failures))
 		if tx.At.Sub(n.CreatedAt) > alerting.GiveUpAfter {
 			n.Status, n.EndedAt = alerting.NotificationFailed, tx.At
 		}
