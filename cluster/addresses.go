@@ -15,10 +15,10 @@ import (
 // before that.
 
 const (
-	exchangeEvery   = time.Second      // how often a manager checks whether an exchange is due
-	exchangeAgain   = 15 * time.Second // how often it repeats an answered exchange, and searches for missing managers
-	exchangeTimeout = 5 * time.Second
-	missingAfter    = 5 * time.Second // after the start
+	exchangeEvery       = time.Second      // how often a manager checks whether an exchange is due
+	exchangeRepeatEvery = 15 * time.Second // how often it repeats an answered exchange, and searches for missing managers
+	exchangeTimeout     = 5 * time.Second
+	missingAfter        = 5 * time.Second // after the start
 )
 
 // addresses returns where a member may be reached: the address at which it answered last,
@@ -50,23 +50,23 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 
-	a := exchangeTimes{answered: map[string]time.Time{}, busy: map[string]bool{}}
+	times := exchangeTimes{answered: map[string]time.Time{}, busy: map[string]bool{}}
 	began := time.Now()
 	for {
-		missed := false
+		anyMissing := false
 		others := n.addressBook.Others(n.state.Now())
 		for id := range others {
-			if a.due(id) {
-				calls.Go(func() { a.end(id, n.exchangeWith(ctx, id)) })
+			if times.tryBegin(id) {
+				calls.Go(func() { times.end(id, n.exchangeWith(ctx, id)) })
 			}
-			_, alive := n.soft.Alive(id, time.Now())
-			missed = missed || !alive && time.Since(began) > missingAfter
+			_, alive := n.heartbeats.Alive(id, time.Now())
+			anyMissing = anyMissing || !alive && time.Since(began) > missingAfter
 		}
 
-		if (missed || len(others) == 0 && n.leaderID() == "") && n.cfg.Find != nil && a.due("") {
+		if (anyMissing || len(others) == 0 && n.leaderID() == "") && n.cfg.Find != nil && times.tryBegin("") {
 			calls.Go(func() {
-				n.search(ctx, n.cfg.Find(ctx))
-				a.end("", true)
+				n.searchManagers(ctx, n.cfg.Find(ctx))
+				times.end("", true)
 			})
 		}
 
@@ -102,8 +102,8 @@ func (n *Node) handleAddresses(
 	return n.addressBook.Message(), nil
 }
 
-// search tries addresses and records which managers answer there.
-func (n *Node) search(ctx context.Context, addresses []string) {
+// searchManagers tries addresses and records which managers answer there.
+func (n *Node) searchManagers(ctx context.Context, addresses []string) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 
@@ -132,24 +132,24 @@ type exchangeTimes struct {
 	busy     map[string]bool
 }
 
-// due reports whether an exchange should begin now, and marks it as begun.
-func (a *exchangeTimes) due(id string) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+// tryBegin reports whether an exchange should begin now, and marks it as begun.
+func (times *exchangeTimes) tryBegin(id string) bool {
+	times.mu.Lock()
+	defer times.mu.Unlock()
 
-	if a.busy[id] || time.Since(a.answered[id]) < exchangeAgain {
+	if times.busy[id] || time.Since(times.answered[id]) < exchangeRepeatEvery {
 		return false
 	}
 
-	a.busy[id] = true
+	times.busy[id] = true
 	return true
 }
 
-func (a *exchangeTimes) end(id string, answered bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.busy[id] = false
+func (times *exchangeTimes) end(id string, answered bool) {
+	times.mu.Lock()
+	defer times.mu.Unlock()
+	times.busy[id] = false
 	if answered {
-		a.answered[id] = time.Now()
+		times.answered[id] = time.Now()
 	}
 }

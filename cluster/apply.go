@@ -22,7 +22,7 @@ const (
 
 // Apply changes the state. It returns when a view of this node shows the change, whichever
 // member leads. Without a leader it waits for one until ctx ends or, if ctx has no deadline,
-// for [Config.Timeout]. Without a majority of managers it gives up after [electionFor].
+// for [Config.Timeout]. Without a majority of managers it gives up after [electionGrace].
 //
 // The error is an [*fsm.Error]. The command itself may have been refused. With Unavailable or
 // NoRoom, nothing was changed. With OutcomeUnknown, the change may have been made; it is safe
@@ -34,7 +34,7 @@ func (n *Node) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 		return fsm.Result{}, err
 	}
 
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
 	return n.deliver(ctx, e)
@@ -63,36 +63,36 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	retry, unknown := firstRetry, false
 	for {
 		changed := n.leader.changed()
-		result, err := n.try(ctx, &e)
-		var m *rpc.LeaderError
-		if !errors.As(err, &m) {
+		result, err := n.sendOnce(ctx, &e)
+		var leaderErr *rpc.LeaderError
+		if !errors.As(err, &leaderErr) {
 			if unknown && fsm.CodeOf(err).NotDone() {
 				return result, (&rpc.LeaderError{Cause: err, Unknown: true}).Final()
 			}
 			return result, err
 		}
 
-		unknown = unknown || m.Unknown
-		if lost := n.noMajority(); lost != nil {
+		unknown = unknown || leaderErr.Unknown
+		if noMajority := n.noMajority(); noMajority != nil {
 			if unknown {
-				return result, (&rpc.LeaderError{Cause: lost, Unknown: true}).Final()
+				return result, (&rpc.LeaderError{Cause: noMajority, Unknown: true}).Final()
 			}
-			return result, lost
+			return result, noMajority
 		}
 
 		if ctx.Err() == nil && (!unknown || e.ID != "") {
-			pause(ctx, changed, time.Now().Add(retry))
+			waitUntil(ctx, changed, time.Now().Add(retry))
 			retry = min(2*retry, maxRetry)
 		}
 
 		if ctx.Err() != nil || n.closed() || unknown && e.ID == "" {
-			return fsm.Result{}, (&rpc.LeaderError{Cause: m.Cause, Unknown: unknown}).Final()
+			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, Unknown: unknown}).Final()
 		}
 	}
 }
 
-// try sends the entry once, to the current leader.
-func (n *Node) try(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
+// sendOnce sends the entry once, to the current leader.
+func (n *Node) sendOnce(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	if n.raft.State() == raft.Leader {
 		return n.propose(ctx, *e)
 	}
@@ -106,12 +106,12 @@ func (n *Node) try(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	}
 
 	addRequestID(e)
-	return n.forwards.do(ctx, *e)
+	return n.forwards.submit(ctx, *e)
 }
 
-// whileLeads returns a context that also ends when another leader becomes known. A leader
+// whileLeaderIs returns a context that also ends when another leader becomes known. A leader
 // that was cut off neither answers nor refuses.
-func (n *Node) whileLeads(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
+func (n *Node) whileLeaderIs(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		for ctx.Err() == nil {
@@ -121,7 +121,7 @@ func (n *Node) whileLeads(ctx context.Context, leader string) (context.Context, 
 				cancel()
 			}
 
-			pause(ctx, changed, time.Time{})
+			waitUntil(ctx, changed, time.Time{})
 		}
 	}()
 
@@ -134,39 +134,39 @@ func (n *Node) propose(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	return n.batches.wait(ctx, p)
+	return n.proposals.wait(ctx, p)
 }
 
 // enqueue queues an entry for the log, as the leader.
 func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*proposal, error) {
-	if err := n.acceptable(e); err != nil {
+	if err := n.checkEntry(e); err != nil {
 		return nil, err
 	}
-	return n.batches.put(ctx, e)
+	return n.proposals.put(ctx, e)
 }
 
 // proposeBatch writes a batch as one record of the log and delivers the results.
 func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
-	n.stamped = max(n.stamped, n.state.Now().At, fsm.At(time.Now()))
+	n.lastStamp = max(n.lastStamp, n.state.Now().At, fsm.At(time.Now()))
 	entries := make([]fsm.Entry, len(batch))
 	for i, p := range batch {
 		entries[i] = p.entry
-		entries[i].At = n.stamped
+		entries[i].At = n.lastStamp
 	}
 
 	data, err := fsm.EncodeBatch(entries)
 	if err != nil {
-		n.batches.free()
-		refuse(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
+		n.proposals.releaseSlot()
+		failAll(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
 		return
 	}
 
 	future := n.raft.Apply(data, n.cfg.Timeout)
 	go func() {
 		err := future.Error()
-		n.batches.free()
+		n.proposals.releaseSlot()
 		if err != nil {
-			refuse(batch, applyError(err))
+			failAll(batch, applyError(err))
 			return
 		}
 
@@ -177,9 +177,9 @@ func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
 				p.answer <- answer{result, err}
 			}
 		case error:
-			refuse(batch, fsm.Errorf(fsm.Internal, "%v", r))
+			failAll(batch, fsm.Errorf(fsm.Internal, "%v", r))
 		default:
-			refuse(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
+			failAll(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
 		}
 	}()
 }
@@ -197,9 +197,9 @@ func addRequestID(e *fsm.Entry) {
 	e.ID, e.Sum = pki.NewID(), sum[:16]
 }
 
-// acceptable refuses an entry before it gets into the log, if it is unreadable or too large,
+// checkEntry refuses an entry before it gets into the log, if it is unreadable or too large,
 // if its name could be confused with another one, or if the disk is almost full.
-func (n *Node) acceptable(e fsm.Entry) error {
+func (n *Node) checkEntry(e fsm.Entry) error {
 	if err := checkSize(e); err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (n *Node) acceptable(e fsm.Entry) error {
 		return fsm.Errorf(fsm.Invalid, "the leader does not know changes of kind %q; upgrade it", e.Kind)
 	}
 
-	cmd, err := readable(e)
+	cmd, err := decodeFromLog(e)
 	if err != nil {
 		return err
 	}
@@ -230,21 +230,21 @@ func checkSize(e fsm.Entry) error {
 	return nil
 }
 
-// readable returns the command of an entry. It refuses an entry that cannot be decoded from
+// decodeFromLog returns the command of an entry. It refuses an entry that cannot be decoded from
 // the log again, e.g. because its body has the wrong type or is nested too deeply. Such an
 // entry would stop every member, and again after each restart.
-func readable(e fsm.Entry) (fsm.Command, error) {
+func decodeFromLog(e fsm.Entry) (fsm.Command, error) {
 	data, err := fsm.EncodeBatch([]fsm.Entry{e})
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s cannot be encoded: %v", e.Kind, err)
 	}
 
-	back, err := fsm.DecodeBatch(data)
+	decoded, err := fsm.DecodeBatch(data)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%s: %v", e.Kind, err)
 	}
 
-	cmd, err := machine.DecodeCommand(back[0])
+	cmd, err := machine.DecodeCommand(decoded[0])
 	if err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}

@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	maxBatch  = 512 << 10 // bytes of entries in one log record
-	maxEntry  = 2 << 20   // bytes of one entry
-	inFlight  = 2         // records waiting to be committed
-	calling   = 1         // calls waiting for the leader; more calls would carry fewer entries each and cost more
-	queued    = 1024      // entries waiting for a record or a call
-	entryCost = 64        // approximate overhead of an entry in bytes, in addition to its body
+	maxBytes        = 512 << 10 // bytes of entries in one log record
+	maxEntry        = 2 << 20   // bytes of one entry
+	maxUncommitted  = 2         // records waiting to be committed
+	maxForwardCalls = 1         // calls waiting for the leader; more calls would carry fewer entries each and cost more
+	queueLength     = 1024      // entries waiting for a record or a call
+	entryOverhead   = 64        // approximate overhead of an entry in bytes, in addition to its body
 )
 
 // batches combines entries that are proposed at the same time. The leader writes them as one
 // log record, since each record costs a disk sync and a round trip to the followers, however
 // much it contains. A follower sends them to the leader in one call.
 type batches struct {
-	in   chan *proposal
-	slot chan struct{}
-	done <-chan struct{}                              // closed when the node begins to close
-	send func(ctx context.Context, batch []*proposal) // answers the batch, then calls free
+	queue chan *proposal
+	slots chan struct{}
+	done  <-chan struct{}                              // closed when the node begins to close
+	send  func(ctx context.Context, batch []*proposal) // answers the batch, then calls free
 }
 
 // proposal is an entry on its way into the log or to the leader.
@@ -41,10 +41,10 @@ type answer struct {
 
 func newBatches(done <-chan struct{}, atOnce int, send func(context.Context, []*proposal)) *batches {
 	return &batches{
-		in:   make(chan *proposal, queued),
-		slot: make(chan struct{}, atOnce),
-		done: done,
-		send: send,
+		queue: make(chan *proposal, queueLength),
+		slots: make(chan struct{}, atOnce),
+		done:  done,
+		send:  send,
 	}
 }
 
@@ -52,7 +52,7 @@ func newBatches(done <-chan struct{}, atOnce int, send func(context.Context, []*
 func (b *batches) put(ctx context.Context, e fsm.Entry) (*proposal, error) {
 	p := &proposal{entry: e, answer: make(chan answer, 1)}
 	select {
-	case b.in <- p:
+	case b.queue <- p:
 		return p, nil
 	case <-b.done:
 		return nil, &rpc.LeaderError{Cause: raft.ErrRaftShutdown}
@@ -73,10 +73,10 @@ func (b *batches) wait(ctx context.Context, p *proposal) (fsm.Result, error) {
 	}
 }
 
-func (p *proposal) size() int { return len(p.entry.Body) + entryCost }
+func (p *proposal) size() int { return len(p.entry.Body) + entryOverhead }
 
-// do queues an entry and waits for its result.
-func (b *batches) do(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
+// submit queues an entry and waits for its result.
+func (b *batches) submit(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	p, err := b.put(ctx, e)
 	if err != nil {
 		return fsm.Result{}, err
@@ -84,15 +84,15 @@ func (b *batches) do(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	return b.wait(ctx, p)
 }
 
-// free allows the next batch to be sent.
-func (b *batches) free() { <-b.slot }
+// releaseSlot allows the next batch to be sent.
+func (b *batches) releaseSlot() { <-b.slots }
 
 // run fills batches until ctx ends.
 func (b *batches) run(ctx context.Context) {
 	for {
 		var batch []*proposal
 		select {
-		case first := <-b.in:
+		case first := <-b.queue:
 			batch = append(batch, first)
 		case <-ctx.Done():
 			return
@@ -100,7 +100,7 @@ func (b *batches) run(ctx context.Context) {
 
 		batch, ok := b.fill(ctx, batch)
 		if !ok {
-			refuse(batch, &rpc.LeaderError{Cause: raft.ErrRaftShutdown})
+			failAll(batch, &rpc.LeaderError{Cause: raft.ErrRaftShutdown})
 			return
 		}
 
@@ -112,27 +112,27 @@ func (b *batches) run(ctx context.Context) {
 func (b *batches) fill(ctx context.Context, batch []*proposal) ([]*proposal, bool) {
 	size := batch[0].size()
 	for {
-		more := b.in
-		if size >= maxBatch {
+		more := b.queue
+		if size >= maxBytes {
 			more = nil
 		}
 
 		select {
 		case p := <-more:
 			batch, size = append(batch, p), size+p.size()
-		case b.slot <- struct{}{}:
-			return b.drain(batch, size), true
+		case b.slots <- struct{}{}:
+			return b.takeQueued(batch, size), true
 		case <-ctx.Done():
 			return batch, false
 		}
 	}
 }
 
-// drain adds the entries that are queued at this moment.
-func (b *batches) drain(batch []*proposal, size int) []*proposal {
-	for size < maxBatch {
+// takeQueued adds the entries that are queued at this moment.
+func (b *batches) takeQueued(batch []*proposal, size int) []*proposal {
+	for size < maxBytes {
 		select {
-		case p := <-b.in:
+		case p := <-b.queue:
 			batch, size = append(batch, p), size+p.size()
 		default:
 			return batch
@@ -148,13 +148,13 @@ func (b *batches) hold(ctx context.Context) (release func(), err error) {
 	held := 0
 	release = func() {
 		for range held {
-			b.free()
+			b.releaseSlot()
 		}
 	}
 
-	for held < cap(b.slot) {
+	for held < cap(b.slots) {
 		select {
-		case b.slot <- struct{}{}:
+		case b.slots <- struct{}{}:
 			held++
 		case <-ctx.Done():
 			release()
@@ -165,7 +165,7 @@ func (b *batches) hold(ctx context.Context) (release func(), err error) {
 	return release, nil
 }
 
-func refuse(batch []*proposal, err error) {
+func failAll(batch []*proposal, err error) {
 	for _, p := range batch {
 		p.answer <- answer{err: err}
 	}

@@ -18,8 +18,8 @@ import (
 // itself.
 const (
 	pathApply       = "/v1/apply"    // fsm.Entry -> applied
-	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> appliedAll
-	pathIndex       = "/v1/index"    // nothing -> readAt
+	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
+	pathIndex       = "/v1/index"    // nothing -> indexResponse
 	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> nothing
 	pathAddresses   = "/v1/meet"     // transport.AddressExchange -> transport.AddressExchange
 	pathTryLogin    = "/v1/try"      // loginlimit.Login -> permit
@@ -27,7 +27,7 @@ const (
 	pathTransfer    = "/v1/transfer" // target -> nothing
 	pathRemove      = "/v1/remove"   // target -> nothing
 	pathRestore     = "/v1/restore"  // a snapshot -> nothing
-	pathFolder      = "/v1/folder"   // nodeAnswer -> nothing
+	pathFolder      = "/v1/folder"   // folderResponse -> nothing
 	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> nothing
 	pathProbe       = "/v1/probe"    // probeRequest -> nothing
 )
@@ -45,21 +45,21 @@ const (
 	sideConns = 2
 )
 
-// target identifies a member.
-type target struct {
+// memberRequest identifies a member.
+type memberRequest struct {
 	ID string `cbor:"id"`
 }
 
-// calls has the clients for calls to other managers.
-type calls struct {
+// callClients has the clients for calls to other managers.
+type callClients struct {
 	changes    *rpc.Client // and reads
 	heartbeats *rpc.Client
 	short      *rpc.Client // calls that are answered without using the log
 	probes     *rpc.Client // calls that wait for servers outside the grid
 }
 
-func newCalls(p *transport.Port) *calls {
-	return &calls{
+func newCallClients(p *transport.Port) *callClients {
+	return &callClients{
 		changes:    rpc.NewClient(p, callConns),
 		heartbeats: rpc.NewClient(p, sideConns),
 		short:      rpc.NewClient(p, sideConns),
@@ -67,7 +67,7 @@ func newCalls(p *transport.Port) *calls {
 	}
 }
 
-func (c *calls) close() {
+func (c *callClients) close() {
 	for _, one := range []*rpc.Client{c.changes, c.heartbeats, c.short, c.probes} {
 		one.Close()
 	}
@@ -118,15 +118,15 @@ func (n *Node) handler() http.Handler {
 	return mux
 }
 
-// leadsFor returns an error for a call that only the leader can serve, if this node does not
+// requireLeader returns an error for a call that only the leader can serve, if this node does not
 // lead or the peer is no longer a manager.
-func (n *Node) leadsFor(from rpc.Peer) error {
+func (n *Node) requireLeader(from rpc.Peer) error {
 	if n.raft.State() != raft.Leader {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
-	err := n.known(from.Identity, from.Certificate)
-	if err != nil && n.leader.ready.Load() != n.raft.CurrentTerm() {
+	err := n.requireKnownManager(from.Identity, from.Certificate)
+	if err != nil && n.leader.readyTerm.Load() != n.raft.CurrentTerm() {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader} // the state here may not contain the peer yet
 	}
 
@@ -137,9 +137,9 @@ func (n *Node) leadsFor(from rpc.Peer) error {
 type nothing struct{}
 
 // handleIndex returns an index that covers every write acknowledged so far.
-func (n *Node) handleIndex(ctx context.Context, _ rpc.Peer, _ nothing) (readAt, error) {
-	ctx, cancel := n.bounded(ctx)
+func (n *Node) handleIndex(ctx context.Context, _ rpc.Peer, _ nothing) (indexResponse, error) {
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
-	index, err := n.confirm(ctx)
-	return readAt{index, n.committed()}, err
+	index, err := n.confirmedIndex(ctx)
+	return indexResponse{index, n.committed()}, err
 }

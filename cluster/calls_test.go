@@ -36,7 +36,7 @@ func FuzzCalls(f *testing.F) {
 		entry,
 		nothing{},
 		heartbeat.Message{Seen: []heartbeat.Contact{{ID: "n", Ago: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
-		target{"x"},
+		memberRequest{"x"},
 	} {
 		data, err := fsm.Encode(in)
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 	"bcm/pki"
 )
 
-// nodeAnswer is the answer of a node, on its way to the manager that waits for it.
-type nodeAnswer struct {
+// folderResponse is the answer of a node, on its way to the manager that waits for it.
+type folderResponse struct {
 	Node   string           `cbor:"node"` // id
 	Answer fsm.FolderAnswer `cbor:"answer"`
 }
@@ -19,7 +19,7 @@ type nodeAnswer struct {
 // ListFolder asks a node to list a folder. It doesn't matter from which manager the node gets its
 // orders. ListFolder waits for the answer until ctx ends.
 func (n *Node) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
-	answer, end, err := n.soft.RequestFolder(fsm.FolderRequest{
+	answer, end, err := n.heartbeats.RequestFolder(fsm.FolderRequest{
 		ID:      pki.NewID(),
 		Node:    node,
 		Manager: n.cfg.ID,
@@ -42,7 +42,7 @@ func (n *Node) ListFolder(ctx context.Context, node, path string) (fsm.FolderLis
 // AnswerFolder delivers the answer of a node to the manager that waits for it.
 func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer) error {
 	if a.Manager == n.cfg.ID {
-		n.soft.AnswerFolder(node, a)
+		n.heartbeats.AnswerFolder(node, a)
 		return nil
 	}
 
@@ -51,7 +51,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
 
-	err := n.calls.short.Post(ctx, a.Manager, pathFolder, nodeAnswer{node, a}, &nothing{})
+	err := n.calls.short.Post(ctx, a.Manager, pathFolder, folderResponse{node, a}, &nothing{})
 	if _, lost := errors.AsType[*rpc.LeaderError](err); lost {
 		return fsm.Errorf(fsm.Unavailable, "the answer can't be passed on: %v", err)
 	}
@@ -59,7 +59,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 	return err
 }
 
-func (n *Node) handleFolder(_ context.Context, _ rpc.Peer, in nodeAnswer) (nothing, error) {
-	n.soft.AnswerFolder(in.Node, in.Answer)
+func (n *Node) handleFolder(_ context.Context, _ rpc.Peer, in folderResponse) (nothing, error) {
+	n.heartbeats.AnswerFolder(in.Node, in.Answer)
 	return nothing{}, nil
 }

@@ -81,7 +81,7 @@ func TestForwardedEntriesFit(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
 	var batch []*proposal
 	size := 0
-	for i := 0; size < maxBatch+maxEntry-4096; i++ { // the maximum size of a batch from [batches.fill]
+	for i := 0; size < maxBytes+maxEntry-4096; i++ { // the maximum size of a batch from [batches.fill]
 		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
 			Name:  fmt.Sprint("k", i),
 			Value: make([]byte, 60<<10),

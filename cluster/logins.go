@@ -15,12 +15,12 @@ import (
 // itself.
 
 const (
-	limitTimeout = 2 * time.Second // for a call to the leader
-	refusedEvery = time.Minute     // how often refused logins are recorded
+	loginCallTimeout  = 2 * time.Second // for a call to the leader
+	auditRefusedEvery = time.Minute     // how often refused logins are recorded
 )
 
-// permit is the leader's answer to a request to try a login.
-type permit struct {
+// loginPermit is the leader's answer to a request to try a login.
+type loginPermit struct {
 	Wait time.Duration `cbor:"wait"`
 }
 
@@ -33,11 +33,11 @@ type loginResult struct {
 // TryLogin returns how long to wait before a login to account from a network may be tried, or
 // zero if it may be tried now. Call it before checking the password.
 func (n *Node) TryLogin(ctx context.Context, account, from string) time.Duration {
-	who := loginlimit.Login{Account: account, From: from}
-	var p permit
-	err := n.atLoginCounter(ctx, pathTryLogin, who, &p, func() { p.Wait = n.logins.Try(who, time.Now()) })
+	login := loginlimit.Login{Account: account, From: from}
+	var p loginPermit
+	err := n.atLoginCounter(ctx, pathTryLogin, login, &p, func() { p.Wait = n.logins.Try(login, time.Now()) })
 	if err != nil {
-		return n.logins.Try(who, time.Now())
+		return n.logins.Try(login, time.Now())
 	}
 
 	return p.Wait
@@ -45,20 +45,20 @@ func (n *Node) TryLogin(ctx context.Context, account, from string) time.Duration
 
 // RecordLogin records the result of a login that TryLogin has allowed.
 func (n *Node) RecordLogin(ctx context.Context, account, from string, ok bool) {
-	end := loginResult{loginlimit.Login{Account: account, From: from}, ok}
-	here := func() { n.logins.Record(end.Login, ok, time.Now()) }
-	if err := n.atLoginCounter(ctx, pathLoginResult, end, &nothing{}, here); err != nil {
-		here()
+	result := loginResult{loginlimit.Login{Account: account, From: from}, ok}
+	local := func() { n.logins.Record(result.Login, ok, time.Now()) }
+	if err := n.atLoginCounter(ctx, pathLoginResult, result, &nothing{}, local); err != nil {
+		local()
 	}
 }
 
 // atLoginCounter calls here if this node leads, and otherwise sends a request to the leader.
-func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, here func()) error {
-	ctx, cancel := context.WithTimeout(ctx, limitTimeout)
+func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, local func()) error {
+	ctx, cancel := context.WithTimeout(ctx, loginCallTimeout)
 	defer cancel()
 
 	err := n.atLeader(ctx, path, in, out, func(context.Context) error {
-		here()
+		local()
 		return nil
 	})
 	if err != nil {
@@ -68,25 +68,25 @@ func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, her
 	return err
 }
 
-func (n *Node) handleTryLogin(_ context.Context, from rpc.Peer, who loginlimit.Login) (permit, error) {
-	if err := n.leadsFor(from); err != nil {
-		return permit{}, err
+func (n *Node) handleTryLogin(_ context.Context, from rpc.Peer, login loginlimit.Login) (loginPermit, error) {
+	if err := n.requireLeader(from); err != nil {
+		return loginPermit{}, err
 	}
-	return permit{n.logins.Try(who, time.Now())}, nil
+	return loginPermit{n.logins.Try(login, time.Now())}, nil
 }
 
-func (n *Node) handleLoginResult(_ context.Context, from rpc.Peer, end loginResult) (nothing, error) {
-	if err := n.leadsFor(from); err != nil {
+func (n *Node) handleLoginResult(_ context.Context, from rpc.Peer, result loginResult) (nothing, error) {
+	if err := n.requireLeader(from); err != nil {
 		return nothing{}, err
 	}
-	n.logins.Record(end.Login, end.OK, time.Now())
+	n.logins.Record(result.Login, result.OK, time.Now())
 	return nothing{}, nil
 }
 
 // auditRefusedLogins writes the refused logins to the audit trail, once a minute. [Node.leave]
 // writes the last ones.
 func (n *Node) auditRefusedLogins(ctx context.Context) {
-	tick := time.NewTicker(refusedEvery)
+	tick := time.NewTicker(auditRefusedEvery)
 	defer tick.Stop()
 	for {
 		select {
@@ -129,19 +129,19 @@ func (n *Node) handlePassword(
 // unlock ends the delays that wrong passwords have caused for an account. If the leader can't be
 // reached, they end by themselves within a minute.
 func (n *Node) unlock(ctx context.Context, account string) {
-	here := func() { n.logins.Unlock(account) }
+	local := func() { n.logins.Unlock(account) }
 
-	if err := n.atLoginCounter(ctx, pathUnlock, loginlimit.Login{Account: account}, &nothing{}, here); err != nil {
-		here()
+	if err := n.atLoginCounter(ctx, pathUnlock, loginlimit.Login{Account: account}, &nothing{}, local); err != nil {
+		local()
 	}
 }
 
-func (n *Node) handleUnlock(_ context.Context, from rpc.Peer, who loginlimit.Login) (nothing, error) {
-	if err := n.leadsFor(from); err != nil {
+func (n *Node) handleUnlock(_ context.Context, from rpc.Peer, login loginlimit.Login) (nothing, error) {
+	if err := n.requireLeader(from); err != nil {
 		return nothing{}, err
 	}
 
-	n.logins.Unlock(who.Account)
+	n.logins.Unlock(login.Account)
 
 	return nothing{}, nil
 }

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	compareEvery  = time.Second
-	comparePause  = 100 * time.Millisecond
-	changeTimeout = 10 * time.Second // of one change of raft's configuration
-	settleFor     = 2 * time.Second  // contacts from before a node left may still arrive for so long
+	reconcileEvery    = time.Second
+	reconcilePause    = 100 * time.Millisecond
+	changeTimeout     = 10 * time.Second // of one change of raft's configuration
+	lateContactWindow = 2 * time.Second  // contacts from before a node left may still arrive for so long
 	// a removed member without heartbeats stays in the group for so long, to learn of its removal
 	removalGrace = 2 * time.Second
 	removalLimit = 30 * time.Second // the same for a member with heartbeats that has not applied its removal yet
@@ -35,9 +35,9 @@ const restartGrace = 150 * time.Second
 // find out as well.
 type reconciler struct {
 	*Node
-	began    time.Time            // start of the term; nodes without contact get the whole timeout from here
-	keptUp   map[string]time.Time // since when a non-voter has kept up, by id
-	removals map[string]removal   // removed managers that are still in the group, by id
+	termStart      time.Time            // start of the term; nodes without contact get the whole timeout from here
+	keepingUpSince map[string]time.Time // since when a non-voter has kept up, by id
+	removals       map[string]removal   // removed managers that are still in the group, by id
 }
 
 // removal is when a removed member was first noticed, and the index of the state then.
@@ -48,55 +48,55 @@ type removal struct {
 
 // reconcileMembers runs when poked, when the state changes, and every second.
 func (n *Node) reconcileMembers(term context.Context) {
-	k := &reconciler{
-		Node:     n,
-		began:    time.Now(),
-		keptUp:   map[string]time.Time{},
-		removals: map[string]removal{},
+	r := &reconciler{
+		Node:           n,
+		termStart:      time.Now(),
+		keepingUpSince: map[string]time.Time{},
+		removals:       map[string]removal{},
 	}
 
 	for term.Err() == nil {
 		v := n.state.Now()
-		err := n.do(
+		err := n.applyCommands(
 			term,
 			byMembers,
-			append(k.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...),
+			append(r.statusChanges(v, time.Now()), append(raiseVersion(v), dropAbandoned(v, time.Now())...)...),
 		)
 
 		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot record the status of nodes or the new version", "error", err)
-			pause(term, nil, time.Now().Add(compareEvery))
+			waitUntil(term, nil, time.Now().Add(reconcileEvery))
 		}
 
-		changed, err := k.changeGroup(term, v)
+		changed, err := r.changeGroup(term, v)
 		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot change the group of managers; trying again", "error", err)
 		}
 
-		pause(term, nil, time.Now().Add(comparePause))
+		waitUntil(term, nil, time.Now().Add(reconcilePause))
 		if changed && err == nil {
 			continue
 		}
 
-		pauseStale(term, v, k.poked, time.Now().Add(compareEvery))
+		waitUntilStale(term, v, r.reconcileNow, time.Now().Add(reconcileEvery))
 	}
 }
 
 // statusChanges returns the commands that update the status of nodes.
-func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
+func (r *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	var cmds []fsm.Command
 	for n := range v.Nodes.All() {
 		if n.Certificate == "" {
 			continue // it has no agent; the node that monitors it reports its status
 		}
 
-		seen := k.soft.LastSeen(n.ID)
-		if n.ID == k.cfg.ID {
+		seen := r.heartbeats.LastSeen(n.ID)
+		if n.ID == r.cfg.ID {
 			seen = now
 		}
 
-		to := observed(n, seen, k.began, now, silence(n, k.cfg.NodeTimeout))
-		to, reason := k.diskStatus(n, to, now)
+		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.cfg.NodeTimeout))
+		to, reason := r.diskStatus(n, to, now)
 		if n.Status == grid.Left && to == grid.Offline {
 			seen = leftAt(n, seen)
 			reason = "it was shut down, and is not in maintenance"
@@ -116,17 +116,17 @@ func (k *reconciler) statusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	return cmds
 }
 
-// silence returns how long a node may be silent before it counts as offline. The agents of clients
+// offlineAfter returns how long a node may be silent before it counts as offline. The agents of clients
 // call less often than others, for which timeout is meant.
-func silence(n *grid.Node, timeout time.Duration) time.Duration {
+func offlineAfter(n *grid.Node, timeout time.Duration) time.Duration {
 	if n.Has(grid.RoleClient) {
 		return max(timeout, 3*grid.ClientWait)
 	}
 	return timeout
 }
 
-// observed returns the status of a node, given when it was last seen.
-func observed(n *grid.Node, seen, began, now time.Time, timeout time.Duration) grid.NodeStatus {
+// observedStatus returns the status of a node, given when it was last seen.
+func observedStatus(n *grid.Node, seen, began, now time.Time, timeout time.Duration) grid.NodeStatus {
 	heard := !seen.IsZero() && now.Sub(seen) < timeout
 	switch n.Status {
 	case grid.Joining, grid.Offline:
@@ -134,7 +134,7 @@ func observed(n *grid.Node, seen, began, now time.Time, timeout time.Duration) g
 			return grid.Online
 		}
 	case grid.Left:
-		if heard && seen.Sub(n.UpdatedAt.Time()) > settleFor {
+		if heard && seen.Sub(n.UpdatedAt.Time()) > lateContactWindow {
 			return grid.Online
 		}
 
@@ -164,27 +164,27 @@ func leftAt(n *grid.Node, seen time.Time) time.Time {
 // changeGroup makes at most one change to raft's configuration. Removed managers leave
 // first, then new ones join without a vote, then those that have kept up for long enough
 // get one.
-func (k *reconciler) changeGroup(term context.Context, v *fsm.View) (changed bool, err error) {
+func (r *reconciler) changeGroup(term context.Context, v *fsm.View) (changed bool, err error) {
 	if v.Nodes.Len() == 0 {
 		return false, nil // a new cluster without nodes yet
 	}
 
-	f := k.raft.GetConfiguration()
+	f := r.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return false, err
 	}
 
 	servers := f.Configuration().Servers
-	if change := k.next(v, servers, time.Now()); change != nil {
-		k.log.Info("changing the group of managers", "change", change.what, "id", change.id)
-		return true, k.execute(term, change)
+	if change := r.nextChange(v, servers, time.Now()); change != nil {
+		r.log.Info("changing the group of managers", "change", change.action, "id", change.id)
+		return true, r.execute(term, change)
 	}
 
 	return false, nil
 }
 
 // change is one change of raft's configuration, or a hand-over of the leadership.
-type change struct{ what, id string }
+type change struct{ action, id string }
 
 const (
 	removeServer = "remove"
@@ -193,8 +193,8 @@ const (
 	addVoter     = "promote to voter"
 )
 
-// next returns the next change, or nil if there is nothing to change.
-func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *change {
+// nextChange returns the next change, or nil if there is nothing to change.
+func (r *reconciler) nextChange(v *fsm.View, servers []raft.Server, now time.Time) *change {
 	in := make(map[string]raft.ServerSuffrage)
 	voters := 0
 	for _, s := range servers {
@@ -204,8 +204,8 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 		}
 	}
 
-	if (k.store.Room() != nil || k.damaged(servers)[k.cfg.ID]) && k.successor(servers, now) != "" {
-		return &change{handOver, k.cfg.ID} // another manager has room on its disk, or an undamaged state
+	if (r.store.Room() != nil || r.damaged(servers)[r.cfg.ID]) && r.successor(servers, now) != "" {
+		return &change{handOver, r.cfg.ID} // another manager has room on its disk, or an undamaged state
 	}
 
 	for _, s := range servers {
@@ -214,10 +214,10 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 		if ok && n.Has(grid.RoleManager) {
 			continue
 		}
-		if id == k.cfg.ID {
+		if id == r.cfg.ID {
 			return &change{handOver, id}
 		}
-		if !k.removalDelivered(id, v.Index, now) {
+		if !r.removalDelivered(id, v.Index, now) {
 			return nil
 		}
 
@@ -227,11 +227,11 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 	var ready []string
 	for n := range v.Nodes.By("role", grid.RoleManager) {
 		suffrage, ok := in[n.ID]
-		peer, alive := k.soft.Alive(n.ID, now)
+		peer, alive := r.heartbeats.Alive(n.ID, now)
 		switch {
 		case !ok && alive, !ok && n.Status == grid.Joining && n.Addresses.Member != "":
 			return &change{addNonvoter, n.ID}
-		case ok && suffrage != raft.Voter && k.stable(n.ID, peer, alive, now):
+		case ok && suffrage != raft.Voter && r.isStable(n.ID, peer, alive, now):
 			ready = append(ready, n.ID)
 		}
 	}
@@ -243,14 +243,14 @@ func (k *reconciler) next(v *fsm.View, servers []raft.Server, now time.Time) *ch
 // time to learn of it. Outside the group nobody would tell it, and it would wait for a
 // leader forever. A member without heartbeats is not necessarily dead: this leader may have
 // only just started, and a removed member may no longer call.
-func (k *reconciler) removalDelivered(id string, index uint64, now time.Time) bool {
-	first, ok := k.removals[id]
+func (r *reconciler) removalDelivered(id string, index uint64, now time.Time) bool {
+	first, ok := r.removals[id]
 	if !ok {
 		first = removal{now, index}
-		k.removals[id] = first
+		r.removals[id] = first
 	}
 
-	t, alive := k.soft.Alive(id, now)
+	t, alive := r.heartbeats.Alive(id, now)
 	if alive && now.Sub(first.at) < removalLimit {
 		return t.Applied >= first.index
 	}
@@ -258,18 +258,18 @@ func (k *reconciler) removalDelivered(id string, index uint64, now time.Time) bo
 	return now.Sub(first.at) >= removalGrace
 }
 
-// stable reports whether a manager has kept up for long enough to get a vote.
-func (k *reconciler) stable(id string, t heartbeat.Peer, alive bool, now time.Time) bool {
-	if !alive || t.Full || t.Diverged || !k.soft.KeepsUp(t.At, t.Applied) {
-		delete(k.keptUp, id)
+// isStable reports whether a manager has kept up for long enough to get a vote.
+func (r *reconciler) isStable(id string, t heartbeat.Peer, alive bool, now time.Time) bool {
+	if !alive || t.Full || t.Diverged || !r.heartbeats.KeepsUp(t.At, t.Applied) {
+		delete(r.keepingUpSince, id)
 		return false
 	}
 
-	if k.keptUp[id].IsZero() {
-		k.keptUp[id] = now
+	if r.keepingUpSince[id].IsZero() {
+		r.keepingUpSince[id] = now
 	}
 
-	return now.Sub(k.keptUp[id]) >= k.cfg.StableFor
+	return now.Sub(r.keepingUpSince[id]) >= r.cfg.StableFor
 }
 
 // promote returns the change that gives a manager a vote, or nil. An even number of voters
@@ -283,17 +283,17 @@ func promote(voters int, ready []string) *change {
 }
 
 // execute makes a change and waits until it is committed.
-func (k *reconciler) execute(term context.Context, c *change) error {
+func (r *reconciler) execute(term context.Context, c *change) error {
 	id, addr := raft.ServerID(c.id), raft.ServerAddress(c.id)
-	switch c.what {
+	switch c.action {
 	case removeServer:
-		return k.raft.RemoveServer(id, 0, changeTimeout).Error()
+		return r.raft.RemoveServer(id, 0, changeTimeout).Error()
 	case addNonvoter:
-		return k.raft.AddNonvoter(id, addr, 0, changeTimeout).Error()
+		return r.raft.AddNonvoter(id, addr, 0, changeTimeout).Error()
 	case addVoter:
-		return k.raft.AddVoter(id, addr, 0, changeTimeout).Error()
+		return r.raft.AddVoter(id, addr, 0, changeTimeout).Error()
 	default: // this leader was removed, or cannot write any more
-		return k.transfer(term, "")
+		return r.transfer(term, "")
 	}
 }
 
@@ -303,7 +303,7 @@ func (n *Node) successor(servers []raft.Server, now time.Time) string {
 	var heirs []raft.Server
 	damaged := n.damaged(servers)
 	for _, s := range servers {
-		t, alive := n.soft.Alive(string(s.ID), now)
+		t, alive := n.heartbeats.Alive(string(s.ID), now)
 		if s.Suffrage == raft.Voter && string(s.ID) != n.cfg.ID && alive && !t.Full && !damaged[string(s.ID)] {
 			heirs = append(heirs, s)
 		}
@@ -314,8 +314,8 @@ func (n *Node) successor(servers []raft.Server, now time.Time) string {
 	}
 
 	best := slices.MaxFunc(heirs, func(a, b raft.Server) int {
-		x, _ := n.soft.Alive(string(a.ID), now)
-		y, _ := n.soft.Alive(string(b.ID), now)
+		x, _ := n.heartbeats.Alive(string(a.ID), now)
+		y, _ := n.heartbeats.Alive(string(b.ID), now)
 		return cmp.Compare(x.Applied, y.Applied)
 	})
 
@@ -329,11 +329,11 @@ func (n *Node) damaged(servers []raft.Server) map[string]bool {
 	for _, s := range servers {
 		ids = append(ids, string(s.ID))
 	}
-	return n.soft.Damaged(ids)
+	return n.heartbeats.Damaged(ids)
 }
 
-// mayLead refuses a manager that would have to hand over the leadership at once.
-func (n *Node) mayLead(id string, servers []raft.Server) error {
+// checkCanLead refuses a manager that would have to hand over the leadership at once.
+func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	name := id
 	if m, ok := n.state.Now().Nodes.Get(id); ok {
 		name = m.Name
@@ -343,7 +343,7 @@ func (n *Node) mayLead(id string, servers []raft.Server) error {
 			name, raftstore.JoinAgain)
 	}
 
-	t, alive := n.soft.Alive(id, time.Now())
+	t, alive := n.heartbeats.Alive(id, time.Now())
 	if alive && t.Full {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, t.Disk.Full)
 	}
@@ -352,7 +352,7 @@ func (n *Node) mayLead(id string, servers []raft.Server) error {
 }
 
 // diskStatus returns Degraded for a manager whose disk is too full for changes.
-func (k *reconciler) diskStatus(
+func (r *reconciler) diskStatus(
 	m *grid.Node,
 	status grid.NodeStatus,
 	now time.Time,
@@ -361,9 +361,9 @@ func (k *reconciler) diskStatus(
 		return status, ""
 	}
 
-	t, alive := k.soft.Alive(m.ID, now)
-	if m.ID == k.cfg.ID {
-		t.Disk, alive = k.store.DiskState(), true
+	t, alive := r.heartbeats.Alive(m.ID, now)
+	if m.ID == r.cfg.ID {
+		t.Disk, alive = r.store.DiskState(), true
 	}
 
 	switch {

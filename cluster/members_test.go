@@ -50,7 +50,7 @@ func TestObserved(t *testing.T) {
 
 	for _, tt := range tests {
 		n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
-		if got := observed(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
+		if got := observedStatus(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
 	}
@@ -60,7 +60,7 @@ func TestNodeInMaintenanceStaysLeft(t *testing.T) {
 	then := time.Unix(1_000_000, 0)
 	n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(then)}, Status: grid.Left, Mode: grid.Maintenance}
 
-	if got := observed(n, then, then, then.Add(time.Hour), 9*time.Second); got != grid.Left {
+	if got := observedStatus(n, then, then, then.Add(time.Hour), 9*time.Second); got != grid.Left {
 		t.Errorf("got %s, want %s", got, grid.Left)
 	}
 }
@@ -74,7 +74,7 @@ func TestSilence(t *testing.T) {
 		{grid.RoleClient, 9 * time.Second, 30 * time.Second},
 		{grid.RoleClient, 2 * time.Minute, 2 * time.Minute},
 	} {
-		if got := silence(&grid.Node{Roles: []string{tt.role}}, tt.timeout); got != tt.want {
+		if got := offlineAfter(&grid.Node{Roles: []string{tt.role}}, tt.timeout); got != tt.want {
 			t.Errorf("%s with a timeout of %v: %v, want %v", tt.role, tt.timeout, got, tt.want)
 		}
 	}
@@ -93,7 +93,7 @@ func TestPromote(t *testing.T) {
 
 	for _, tt := range tests {
 		got := promote(tt.voters, tt.ready)
-		if tt.want == "" && got != nil || tt.want != "" && (got == nil || got.id != tt.want || got.what != addVoter) {
+		if tt.want == "" && got != nil || tt.want != "" && (got == nil || got.id != tt.want || got.action != addVoter) {
 			t.Errorf("%d voters and %v ready: %+v, want %q", tt.voters, tt.ready, got, tt.want)
 		}
 	}
@@ -148,13 +148,13 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 	defer store.Close()
 
 	k := &reconciler{
-		Node:     &Node{cfg: Config{ID: "m1"}, soft: heartbeat.New(heartbeat.Config{ID: "m1"}), store: store},
+		Node:     &Node{cfg: Config{ID: "m1"}, heartbeats: heartbeat.New(heartbeat.Config{ID: "m1"}), store: store},
 		removals: map[string]removal{},
 	}
 
 	v := machine.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
 	v.Index = 14
-	heard := func(id string, applied uint64) { k.soft.SetPeer(id, heartbeat.Peer{At: now, Applied: applied}) }
+	heard := func(id string, applied uint64) { k.heartbeats.SetPeer(id, heartbeat.Peer{At: now, Applied: applied}) }
 	expect := func(what, want string, ids ...string) {
 		t.Helper()
 		var servers []raft.Server
@@ -163,8 +163,8 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 		}
 
 		got := ""
-		if c := k.next(v, servers, now); c != nil {
-			got = c.what + " " + c.id
+		if c := k.nextChange(v, servers, now); c != nil {
+			got = c.action + " " + c.id
 		}
 		if got != want {
 			t.Errorf("%s: %q, want %q", what, got, want)

@@ -24,10 +24,10 @@ import (
 // it is still a member.
 
 const (
-	membershipFirst   = time.Second
-	membershipEvery   = 10 * time.Second
-	membershipTimeout = 5 * time.Second
-	maxMembership     = 1 << 10
+	firstMembershipCheck = time.Second
+	membershipEvery      = 10 * time.Second
+	membershipTimeout    = 5 * time.Second
+	maxMembershipBytes   = 1 << 10
 )
 
 // membership tells a manager whether it is still a member.
@@ -65,7 +65,7 @@ func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 
-	peer, key, err := keyOf(conn)
+	peer, key, err := peerKey(conn)
 	if err != nil {
 		return err
 	}
@@ -84,8 +84,8 @@ func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 	return err
 }
 
-// keyOf returns the identity of the peer and the digest of its public key.
-func keyOf(conn net.Conn) (pki.Identity, []byte, error) {
+// peerKey returns the identity of the peer and the digest of its public key.
+func peerKey(conn net.Conn) (pki.Identity, []byte, error) {
 	c, ok := conn.(*tls.Conn)
 	if !ok {
 		return pki.Identity{}, nil, fmt.Errorf("connection of type %T", conn)
@@ -115,7 +115,7 @@ func isMember(v *fsm.View, id string, key []byte) bool {
 // watchMembership checks this manager's own membership until ctx ends. It returns an error
 // that wraps [ErrRemoved] if the manager was removed.
 func (n *Node) watchMembership(ctx context.Context) error {
-	next := time.NewTimer(membershipFirst)
+	next := time.NewTimer(firstMembershipCheck)
 	defer next.Stop()
 	for {
 		select {
@@ -126,7 +126,7 @@ func (n *Node) watchMembership(ctx context.Context) error {
 
 		for _, s := range n.raft.GetConfiguration().Configuration().Servers {
 			id := string(s.ID)
-			_, alive := n.soft.Alive(id, time.Now())
+			_, alive := n.heartbeats.Alive(id, time.Now())
 			if alive || id == n.cfg.ID {
 				continue
 			}
@@ -160,7 +160,7 @@ func (n *Node) askMembership(ctx context.Context, id string) (membership, error)
 		return membership{}, err
 	}
 
-	data, err := io.ReadAll(io.LimitReader(conn, maxMembership))
+	data, err := io.ReadAll(io.LimitReader(conn, maxMembershipBytes))
 	if err != nil {
 		return membership{}, err
 	}
@@ -209,7 +209,7 @@ func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) er
 	}
 
 	v := n.state.Now()
-	if removed(v, peer.ID) {
+	if wasRemoved(v, peer.ID) {
 		return fsm.Errorf(fsm.Denied, "node %s was removed from the grid", peer.ID)
 	}
 
@@ -241,18 +241,18 @@ func (n *Node) mayTunnel(id, serial string) error {
 	return nil
 }
 
-// known refuses managers that are missing from the state. It is for calls that change the state:
+// requireKnownManager refuses managers that are missing from the state. It is for calls that change the state:
 // the leader serves them, and its state is up to date.
-func (n *Node) known(peer pki.Identity, cert *x509.Certificate) error {
+func (n *Node) requireKnownManager(peer pki.Identity, cert *x509.Certificate) error {
 	if err := n.admits(peer, cert, transport.ALPNRPC); err != nil {
 		return err
 	}
 	return n.state.Now().Admits(peer.ID, serial(cert))
 }
 
-// removed reports whether a node has been removed. Its certificates remain in the state, as
+// wasRemoved reports whether a node has been removed. Its certificates remain in the state, as
 // revoked.
-func removed(v *fsm.View, id string) bool {
+func wasRemoved(v *fsm.View, id string) bool {
 	if _, ok := v.Nodes.Get(id); ok {
 		return false
 	}

@@ -45,27 +45,27 @@ type Node struct {
 
 	store         *raftstore.Store
 	port          *transport.Port
-	trans         *transport.Raft
+	raftTransport *transport.Raft
 	raft          *raft.Raft
 	gossip        *gossip.Ring
 	addressBook   *transport.AddressBook
-	calls         *calls
+	calls         *callClients
 	leader        *leadership
-	batches       *batches // proposals for the log
+	proposals     *batches // proposals for the log
 	forwards      *batches // proposals for the leader
-	stamped       fsm.Time // time of the last record; only for [Node.proposeBatch]
+	lastStamp     fsm.Time // time of the last record; only for [Node.proposeBatch]
 	reads         *reads
 	verifications *verifications
 	followers     *followers
-	soft          *heartbeat.State
+	heartbeats    *heartbeat.State
 	orders        *orderWatch
 	logins        *loginlimit.Limiter
 	handOverMu    sync.Mutex    // held during a hand-over of the leadership
-	poked         chan struct{} // wakes the reconciler; has room for one signal
+	reconcileNow  chan struct{} // wakes the reconciler; has room for one signal
 
 	closing atomic.Bool
 	done    chan struct{} // closed when Close begins
-	gone    chan struct{} // closed when Close has finished
+	stopped chan struct{} // closed when Close has finished
 }
 
 // Open opens the files and ports of a member and starts raft. It refuses a data directory
@@ -79,33 +79,33 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 
 	cfg.Network = cfg.Network.OrSystem()
 	n := &Node{
-		cfg:    cfg,
-		state:  state,
-		plans:  plans,
-		log:    log,
-		leader: newLeadership(),
-		poked:  make(chan struct{}, 1),
-		done:   make(chan struct{}),
-		gone:   make(chan struct{}),
+		cfg:          cfg,
+		state:        state,
+		plans:        plans,
+		log:          log,
+		leader:       newLeadership(),
+		reconcileNow: make(chan struct{}, 1),
+		done:         make(chan struct{}),
+		stopped:      make(chan struct{}),
 	}
 
 	n.replayed = &replayFSM{FSM: state}
-	n.soft = heartbeat.New(heartbeat.Config{
+	n.heartbeats = heartbeat.New(heartbeat.Config{
 		ID:   cfg.ID,
 		Now:  state.Now,
 		Send: n.sendHeartbeat,
-		News: n.poke,
+		News: n.wakeReconciler,
 		Log:  log,
 		Disk: func() raftstore.DiskState { return n.store.DiskState() },
 	})
 
 	n.orders = newOrderWatch(state.Now)
 	n.logins = loginlimit.New()
-	n.batches, n.forwards = newBatches(n.done, inFlight, n.proposeBatch), newBatches(n.done, calling, n.forward)
+	n.proposals, n.forwards = newBatches(n.done, maxUncommitted, n.proposeBatch), newBatches(n.done, maxForwardCalls, n.forward)
 	n.reads = newReads(n.readIndex)
 	n.verifications = newVerifications()
 
-	n.followers = newFollowers(n.termOf)
+	n.followers = newFollowers(n.followerTerm)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -142,12 +142,12 @@ func (n *Node) open() (err error) {
 		Network:       n.cfg.Network,
 		Admits:        n.admits,
 		AwaitsRemoval: n.awaitsRemoval,
-		Removed:       func(id string) bool { return removed(n.state.Now(), id) },
+		Removed:       func(id string) bool { return wasRemoved(n.state.Now(), id) },
 		Addresses:     n.addresses,
 		Reached:       n.addressBook.SetReached,
 	}, ln, n.log.Named("port"))
 
-	n.calls = newCalls(n.port)
+	n.calls = newCallClients(n.port)
 	n.gossip, err = gossip.New(
 		gossip.Config{
 			ID:        n.cfg.ID,
@@ -158,7 +158,7 @@ func (n *Node) open() (err error) {
 			Seeds:     n.cfg.Seeds,
 			Network:   n.cfg.Network,
 			Now:       n.state.Now,
-			Changed:   n.poke,
+			Changed:   n.wakeReconciler,
 		},
 		gossip.Metadata{
 			Manager: true,
@@ -187,7 +187,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.serveCalls(work) })
 
 	for _, part := range []func(context.Context){
-		n.batches.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.soft.Run,
+		n.proposals.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.heartbeats.Run,
 		n.orders.run, n.exchangeAddresses, n.auditRefusedLogins, n.compactLog,
 	} {
 		group.Go(func() error {
@@ -203,7 +203,7 @@ func (n *Node) Run(ctx context.Context) error {
 		})
 	}
 
-	group.Go(func() error { return n.watch(work) })
+	group.Go(func() error { return n.supervise(work) })
 	group.Go(func() error { return n.serveMembership(work) })
 	group.Go(func() error { return n.watchMembership(work) })
 	group.Go(func() error {
@@ -221,8 +221,8 @@ func (n *Node) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// watch returns an error when the member must stop.
-func (n *Node) watch(ctx context.Context) error {
+// supervise returns an error when the member must stop.
+func (n *Node) supervise(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 
@@ -249,8 +249,8 @@ func (n *Node) watch(ctx context.Context) error {
 				return err
 			}
 
-			n.noteApplied()
-			if removed(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
+			n.saveAppliedIndex()
+			if wasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
 				return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 			}
 		case <-ctx.Done():
@@ -263,10 +263,10 @@ func (n *Node) watch(ctx context.Context) error {
 // in an orderly way, cancel the context of [Node.Run].
 func (n *Node) Close() error {
 	if !n.closing.CompareAndSwap(false, true) {
-		<-n.gone
+		<-n.stopped
 		return nil
 	}
-	defer close(n.gone)
+	defer close(n.stopped)
 
 	close(n.done)
 	n.verifications.close()
@@ -277,8 +277,8 @@ func (n *Node) Close() error {
 		errs = append(errs, down.Error())
 	}
 
-	if n.trans != nil {
-		errs = append(errs, n.trans.Close())
+	if n.raftTransport != nil {
+		errs = append(errs, n.raftTransport.Close())
 	}
 	if n.calls != nil {
 		n.calls.close()
@@ -292,7 +292,7 @@ func (n *Node) Close() error {
 
 	n.replayed.work.Wait()
 	if n.store != nil {
-		n.noteApplied()
+		n.saveAppliedIndex()
 		errs = append(errs, n.store.Close())
 	}
 
@@ -327,16 +327,16 @@ func (n *Node) closed() bool {
 	}
 }
 
-// poke wakes the reconciler.
-func (n *Node) poke() {
+// wakeReconciler wakes the reconciler.
+func (n *Node) wakeReconciler() {
 	select {
-	case n.poked <- struct{}{}:
+	case n.reconcileNow <- struct{}{}:
 	default: // a signal is pending already
 	}
 }
 
-// bounded returns ctx with the default timeout, unless it has a deadline.
-func (n *Node) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+// withDefaultTimeout returns ctx with the default timeout, unless it has a deadline.
+func (n *Node) withDefaultTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if _, ok := ctx.Deadline(); ok {
 		return context.WithCancel(ctx)
 	}
@@ -376,7 +376,7 @@ func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) erro
 		return fsm.Errorf(fsm.Conflict, "this member already belongs to a cluster")
 	}
 
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
 	_, err = n.Apply(ctx, "system:bootstrap", &first)

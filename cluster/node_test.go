@@ -97,7 +97,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an entry that is too large: %v", err)
 	}
-	if err := n.acceptable(fsm.Entry{Kind: "from.the.future"}); fsm.CodeOf(err) != fsm.Invalid {
+	if err := n.checkEntry(fsm.Entry{Kind: "from.the.future"}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an unknown kind: %v", err)
 	}
 	if n.state.Now().Setting("large") != nil {
@@ -105,7 +105,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	}
 
 	wrong := fsm.Entry{Kind: "setting.put", By: "system:test", Body: []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07}}
-	if err := n.acceptable(wrong); fsm.CodeOf(err) != fsm.Invalid {
+	if err := n.checkEntry(wrong); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body of another kind: %v", err)
 	}
 
@@ -114,7 +114,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 		body = append([]byte{0x81}, body...)
 	}
 
-	err = n.acceptable(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body})
+	err = n.checkEntry(fsm.Entry{Kind: "setting.put", By: "system:test", Body: body})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a body that is nested too deeply: %v", err)
 	}
@@ -157,7 +157,7 @@ func TestReadsShareOneCall(t *testing.T) {
 
 	got := make(chan uint64, 100)
 	read := func() {
-		index, err := r.index(context.Background())
+		index, err := r.get(context.Background())
 		if err != nil {
 			t.Error(err)
 		}
@@ -168,7 +168,7 @@ func TestReadsShareOneCall(t *testing.T) {
 	<-begin // the first call is in progress: it is too late to join it
 
 	for range 50 {
-		mine := r.enter()
+		mine := r.joinNextRound()
 		go func() {
 			<-mine.done
 			got <- mine.index
@@ -257,11 +257,11 @@ func TestNewLeaderRefusesNobodyForGood(t *testing.T) {
 	n, _ := w.startSingle(t)
 	h, _ := w.holder(t, pki.Manager, "m2", grid.RoleManager) // has a certificate, but never joined
 	stranger := rpc.Peer{Identity: h.Identity(), Certificate: h.Certificate()}
-	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.leadsFor(stranger)) == fsm.Denied })
-	term := n.leader.ready.Swap(0)
-	defer n.leader.ready.Store(term)
+	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.requireLeader(stranger)) == fsm.Denied })
+	term := n.leader.readyTerm.Swap(0)
+	defer n.leader.readyTerm.Store(term)
 
-	if _, elsewhere := errors.AsType[*rpc.LeaderError](n.leadsFor(stranger)); !elsewhere {
-		t.Errorf("refused for good: %v", n.leadsFor(stranger))
+	if _, elsewhere := errors.AsType[*rpc.LeaderError](n.requireLeader(stranger)); !elsewhere {
+		t.Errorf("refused for good: %v", n.requireLeader(stranger))
 	}
 }

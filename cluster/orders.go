@@ -29,9 +29,9 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	var v *fsm.View
 	var o fsm.Orders
 	var version uint64 // without the requests of managers
-	for late := false; ; {
+	for timedOut := false; ; {
 		// this and the next are fetched before the state is read, so that no change is missed
-		wanted := n.soft.RequestsChanged()
+		requestsChanged := n.heartbeats.RequestsChanged()
 		examined, changed := n.orders.watch(node)
 		if changed != last {
 			v, last = n.state.Now(), changed
@@ -45,16 +45,16 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		n.askForTunnels(&o, v, node)
 		n.askForFolders(&o, node)
 
-		if o.Version != after || late || n.closed() {
+		if o.Version != after || timedOut || n.closed() {
 			return o, n.unseal(o)
 		}
 
 		select {
 		case <-changed:
-		case <-wanted:
+		case <-requestsChanged:
 		case <-n.done:
 		case <-end.C:
-			late = true
+			timedOut = true
 		case <-ctx.Done():
 			return fsm.Orders{}, fsm.Errorf(fsm.Unavailable, "waiting for orders: %v", ctx.Err())
 		}
@@ -129,7 +129,7 @@ func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
 
 	var all []fsm.Peer
 	var names []string
-	for _, id := range n.soft.TunnelsWanted(node) {
+	for _, id := range n.heartbeats.TunnelsWanted(node) {
 		m, ok := v.Nodes.Get(id)
 		if ok && m.Addresses.Member != "" {
 			all = append(all, fsm.Peer{ID: id, Address: m.Addresses.Member})
@@ -143,7 +143,7 @@ func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
 
 // askForFolders adds the folders that managers want to list to a node's orders.
 func (n *Node) askForFolders(o *fsm.Orders, node string) {
-	o.Folders = n.soft.FolderRequests(node)
+	o.Folders = n.heartbeats.FolderRequests(node)
 	var ids []string
 	for _, r := range o.Folders {
 		ids = append(ids, r.ID)
@@ -160,40 +160,40 @@ func versionWith(version uint64, added []string) uint64 {
 
 	sum := fnv.New64a()
 	_ = binary.Write(sum, binary.BigEndian, version)
-	for _, text := range added {
-		_, _ = sum.Write([]byte(text + "\n"))
+	for _, value := range added {
+		_, _ = sum.Write([]byte(value + "\n"))
 	}
 
 	return sum.Sum64() | 1 // never zero, with which a node asks for an answer at once
 }
 
 // Seen records that a node has just been in contact.
-func (n *Node) Seen(node string) { n.soft.Seen(node) }
+func (n *Node) Seen(node string) { n.heartbeats.Seen(node) }
 
 // SetProgress records the progress of runs, as reported by their node. Reports about an
 // attempt before the latest known one are ignored.
-func (n *Node) SetProgress(all []fsm.Progress) { n.soft.SetProgress(all) }
+func (n *Node) SetProgress(all []fsm.Progress) { n.heartbeats.SetProgress(all) }
 
 // Progress returns the progress of a run, if its node has reported it within the last minute.
-func (n *Node) Progress(run string) (fsm.Progress, bool) { return n.soft.Progress(run) }
+func (n *Node) Progress(run string) (fsm.Progress, bool) { return n.heartbeats.Progress(run) }
 
 // Progresses returns the known progress of all runs, in no order.
-func (n *Node) Progresses() []fsm.Progress { return n.soft.Progresses() }
+func (n *Node) Progresses() []fsm.Progress { return n.heartbeats.Progresses() }
 
 // ProgressChanged returns a channel that is closed at the next change of any progress.
-func (n *Node) ProgressChanged() <-chan struct{} { return n.soft.ProgressChanged() }
+func (n *Node) ProgressChanged() <-chan struct{} { return n.heartbeats.ProgressChanged() }
 
 // SetTunnels replaces the set of tunnels that this manager wants; the values say which are
 // open. The nodes learn of it from whichever manager they ask for orders.
-func (n *Node) SetTunnels(all map[string]bool) { n.soft.SetTunnels(all) }
+func (n *Node) SetTunnels(all map[string]bool) { n.heartbeats.SetTunnels(all) }
 
 // Tunnels returns the ids of the managers that have an open tunnel to a node.
-func (n *Node) Tunnels(node string) []string { return n.soft.Tunnels(node) }
+func (n *Node) Tunnels(node string) []string { return n.heartbeats.Tunnels(node) }
 
 func (n *Node) sendHeartbeat(ctx context.Context, id string, m heartbeat.Message) error {
 	return n.calls.heartbeats.Post(ctx, id, pathHeartbeat, m, &nothing{})
 }
 
 func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (nothing, error) {
-	return nothing{}, n.soft.Receive(from.ID, m)
+	return nothing{}, n.heartbeats.Receive(from.ID, m)
 }

@@ -51,8 +51,8 @@ func (w *orderWatch) watch(node string) (examined *fsm.View, changed <-chan stru
 func (w *orderWatch) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		w.examine(w.now())
-		pause(ctx, nil, time.Now().Add(ordersPause))
-		pause(ctx, w.examined.Stale(), time.Time{})
+		waitUntil(ctx, nil, time.Now().Add(ordersPause))
+		waitUntil(ctx, w.examined.Stale(), time.Time{})
 	}
 }
 

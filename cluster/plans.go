@@ -24,34 +24,34 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 	backoff := firstBackoff
 	for term.Err() == nil {
 		v := n.state.Now()
-		do, next := plan(v, time.Now())
-		if err := n.do(term, by, do); err != nil {
+		cmds, next := plan(v, time.Now())
+		if err := n.applyCommands(term, by, cmds); err != nil {
 			if term.Err() != nil {
 				return
 			}
 
 			log.Warn("commands of a plan refused; trying again later", "error", err, "after", backoff)
-			pause(term, nil, time.Now().Add(backoff))
+			waitUntil(term, nil, time.Now().Add(backoff))
 			backoff = min(2*backoff, maxBackoff)
 			continue
 		}
 
 		backoff = firstBackoff
-		pause(term, v.Stale(), next)
-		pause(term, nil, time.Now().Add(planPause))
+		waitUntil(term, v.Stale(), next)
+		waitUntil(term, nil, time.Now().Add(planPause))
 	}
 }
 
-// do applies commands in their order, as the leader, and waits for all of them.
-func (n *Node) do(ctx context.Context, by string, cmds []fsm.Command) error {
-	var asked []*proposal
+// applyCommands applies commands in their order, as the leader, and waits for all of them.
+func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command) error {
+	var pending []*proposal
 	var errs []error
 	for _, cmd := range cmds {
 		e, err := machine.NewEntry(ctx, by, cmd)
 		if err == nil {
 			var p *proposal
 			if p, err = n.enqueue(ctx, e); err == nil {
-				asked = append(asked, p)
+				pending = append(pending, p)
 			}
 		}
 
@@ -60,8 +60,8 @@ func (n *Node) do(ctx context.Context, by string, cmds []fsm.Command) error {
 		}
 	}
 
-	for _, p := range asked {
-		if _, err := n.batches.wait(ctx, p); err != nil {
+	for _, p := range pending {
+		if _, err := n.proposals.wait(ctx, p); err != nil {
 			errs = append(errs, err)
 		}
 	}
@@ -69,8 +69,8 @@ func (n *Node) do(ctx context.Context, by string, cmds []fsm.Command) error {
 	return errors.Join(errs...)
 }
 
-// pause waits for wake, until a time unless that is zero, or until ctx ends.
-func pause(ctx context.Context, wake <-chan struct{}, until time.Time) {
+// waitUntil waits for wake, until a time unless that is zero, or until ctx ends.
+func waitUntil(ctx context.Context, wake <-chan struct{}, until time.Time) {
 	var alarm <-chan time.Time
 	if !until.IsZero() {
 		t := time.NewTimer(time.Until(until))
@@ -85,8 +85,8 @@ func pause(ctx context.Context, wake <-chan struct{}, until time.Time) {
 	}
 }
 
-// pauseStale is like pause, but also returns when there is a newer state than v.
-func pauseStale(ctx context.Context, v *fsm.View, wake <-chan struct{}, until time.Time) {
+// waitUntilStale is like pause, but also returns when there is a newer state than v.
+func waitUntilStale(ctx context.Context, v *fsm.View, wake <-chan struct{}, until time.Time) {
 	t := time.NewTimer(time.Until(until))
 	defer t.Stop()
 	select {

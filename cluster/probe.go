@@ -19,7 +19,7 @@ func (n *Node) Probe(ctx context.Context, manager string, body []byte) error {
 }
 
 func (n *Node) handleProbe(ctx context.Context, from rpc.Peer, in probeRequest) (nothing, error) {
-	if err := n.known(from.Identity, from.Certificate); err != nil {
+	if err := n.requireKnownManager(from.Identity, from.Certificate); err != nil {
 		return nothing{}, err
 	}
 	if n.cfg.Probe == nil {

@@ -8,13 +8,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// verify confirms with a majority of the voters that this node still leads a term.
+// verifyLeadership confirms with a majority of the voters that this node still leads a term.
 //
 // Raft's own check also counts the answers of non-voters, so it is only used while there
 // are none.
-func (n *Node) verify(ctx context.Context, term uint64) error {
+func (n *Node) verifyLeadership(ctx context.Context, term uint64) error {
 	before := n.servers()
-	if !slices.ContainsFunc(before, withoutVote) {
+	if !slices.ContainsFunc(before, isNonvoter) {
 		if err := n.verifyAll(ctx); err != nil {
 			return err
 		}
@@ -26,8 +26,8 @@ func (n *Node) verify(ctx context.Context, term uint64) error {
 	return n.verifyVoters(ctx, term, n.servers())
 }
 
-// withoutVote reports whether a server is a non-voter.
-func withoutVote(s raft.Server) bool { return s.Suffrage != raft.Voter }
+// isNonvoter reports whether a server is a non-voter.
+func isNonvoter(s raft.Server) bool { return s.Suffrage != raft.Voter }
 
 // servers returns the members of the raft group, as far as this node knows.
 func (n *Node) servers() []raft.Server {
@@ -41,9 +41,9 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 	defer cancel()
 
 	answers := make(chan bool, len(servers))
-	voters, follow := 0, 0
+	voters, confirmed := 0, 0
 	for _, s := range servers {
-		if withoutVote(s) {
+		if isNonvoter(s) {
 			continue
 		}
 
@@ -52,7 +52,7 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 			answers <- n.leads(term)
 		} else {
 			go func() {
-				at, err := n.followers.of(id).index(ctx)
+				at, err := n.followers.rounds(id).get(ctx)
 				answers <- err == nil && at == term
 			}()
 		}
@@ -62,13 +62,13 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 		select {
 		case ok := <-answers:
 			if ok {
-				follow++
+				confirmed++
 			}
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 
-		if follow > voters/2 {
+		if confirmed > voters/2 {
 			return nil
 		}
 	}
@@ -79,30 +79,30 @@ func (n *Node) verifyVoters(ctx context.Context, term uint64, servers []raft.Ser
 // followers combines concurrent heartbeats of [Node.verifyVoters], so that a slow manager gets
 // only one at a time.
 type followers struct {
-	ask   func(id string) (term uint64, err error)
-	mu    sync.Mutex
-	reads map[string]*reads
+	fetchTerm func(id string) (term uint64, err error)
+	mu        sync.Mutex
+	byID      map[string]*reads
 }
 
 func newFollowers(ask func(id string) (uint64, error)) *followers {
-	return &followers{ask: ask, reads: make(map[string]*reads)}
+	return &followers{fetchTerm: ask, byID: make(map[string]*reads)}
 }
 
-func (f *followers) of(id string) *reads {
+func (f *followers) rounds(id string) *reads {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	r, ok := f.reads[id]
+	r, ok := f.byID[id]
 	if !ok {
-		r = newReads(func(context.Context) (uint64, error) { return f.ask(id) })
-		f.reads[id] = r
+		r = newReads(func(context.Context) (uint64, error) { return f.fetchTerm(id) })
+		f.byID[id] = r
 	}
 
 	return r
 }
 
-// termOf asks a member for its current term, as the leader.
-func (n *Node) termOf(id string) (uint64, error) {
+// followerTerm asks a member for its current term, as the leader.
+func (n *Node) followerTerm(id string) (uint64, error) {
 	answer, err := n.raftHeartbeat(id, n.raft.CurrentTerm())
 	return answer.Term, err
 }

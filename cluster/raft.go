@@ -33,7 +33,7 @@ func (n *Node) openRaft() (err error) {
 	defer raftstore.RecoverAsDamage(&err, n.cfg.DataDir) // raft panics on logs with gaps
 
 	log := logdedup.NewLogger(n.log.Named("raft"), repeatAfter, "peer", "target", "server-id", "command", "from")
-	n.trans = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
+	n.raftTransport = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.ID)
 	c.HeartbeatTimeout = n.cfg.Heartbeat
@@ -49,12 +49,12 @@ func (n *Node) openRaft() (err error) {
 	c.NoLegacyTelemetry = true
 
 	c.Logger = log
-	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(), n.trans); err != nil {
+	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(), n.raftTransport); err != nil {
 		return fmt.Errorf("%w: %w", raftstore.ErrDamaged, err)
 	}
 
 	n.store.RaftStarted()
-	n.replayed.work.Go(n.resume)
+	n.replayed.work.Go(n.replayApplied)
 	return nil
 }
 
@@ -74,17 +74,17 @@ func applyError(err error) error {
 }
 
 const (
-	growthEvery = time.Second // how often the size of the log is checked
-	// mostEntries limits the interval between snapshots when they are large, as a multiple of
+	logSizeCheckEvery = time.Second // how often the size of the log is checked
+	// maxThresholdFactor limits the interval between snapshots when they are large, as a multiple of
 	// [Config.SnapshotThreshold]. A restart applies all of these entries again.
-	mostEntries = 4
+	maxThresholdFactor = 4
 )
 
 // compactLog takes a snapshot when the log has grown by [Config.SnapshotBytes]. Raft itself takes
 // snapshots after a number of entries, however large they are.
 func (n *Node) compactLog(ctx context.Context) {
 	for ctx.Err() == nil {
-		pause(ctx, nil, time.Now().Add(growthEvery))
+		waitUntil(ctx, nil, time.Now().Add(logSizeCheckEvery))
 
 		// One reading decides both whether to take a snapshot and how much of the log it may keep.
 		entries, bytes := n.store.Growth()
@@ -101,7 +101,7 @@ func (n *Node) compactLog(ctx context.Context) {
 		err := n.raft.Snapshot().Error()
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			n.log.Warn("cannot take a snapshot to compact the log; trying again later", "error", err)
-			pause(ctx, nil, time.Now().Add(n.cfg.SnapshotInterval))
+			waitUntil(ctx, nil, time.Now().Add(n.cfg.SnapshotInterval))
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (n *Node) compactLog(ctx context.Context) {
 // also limited to [Config.SnapshotBytes], if the log has grown by more than that.
 func (n *Node) snapshotRules(entries, bytes int64) raft.ReloadableConfig {
 	rules := n.raft.ReloadableConfig()
-	times := min(max(n.store.SnapshotSize()/n.cfg.SnapshotBytes, 1), mostEntries)
+	times := min(max(n.store.SnapshotSize()/n.cfg.SnapshotBytes, 1), maxThresholdFactor)
 	rules.SnapshotThreshold = uint64(times) * n.cfg.SnapshotThreshold
 	rules.TrailingLogs = n.cfg.TrailingLogs
 	if bytes >= n.cfg.SnapshotBytes {

@@ -20,11 +20,11 @@ func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 		return n.state.Now(), nil
 	}
 
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
 	if f.IsLinearizable() {
-		confirmed, err := n.reads.index(ctx)
+		confirmed, err := n.reads.get(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -39,8 +39,8 @@ func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	return v, nil
 }
 
-// readAt is the leader's answer to a request for a read index.
-type readAt struct {
+// indexResponse is the leader's answer to a request for a read index.
+type indexResponse struct {
 	Index  uint64 `cbor:"index"`
 	Commit commit `cbor:"commit"`
 }
@@ -48,10 +48,10 @@ type readAt struct {
 // reads combines concurrent requests for a read index into one call. A request that arrives
 // during a call waits for the next one, since the current one may return an older index.
 type reads struct {
-	ask  func(ctx context.Context) (uint64, error)
-	mu   sync.Mutex
-	next *round // not started yet; nil if nobody waits
-	busy bool
+	fetch   func(ctx context.Context) (uint64, error)
+	mu      sync.Mutex
+	next    *round // not started yet; nil if nobody waits
+	running bool
 }
 
 type round struct {
@@ -60,19 +60,19 @@ type round struct {
 	err   error
 }
 
-func newReads(ask func(ctx context.Context) (uint64, error)) *reads { return &reads{ask: ask} }
+func newReads(ask func(ctx context.Context) (uint64, error)) *reads { return &reads{fetch: ask} }
 
-func (r *reads) index(ctx context.Context) (uint64, error) {
-	mine := r.enter()
+func (r *reads) get(ctx context.Context) (uint64, error) {
+	joined := r.joinNextRound()
 	select {
-	case <-mine.done:
-		return mine.index, mine.err
+	case <-joined.done:
+		return joined.index, joined.err
 	case <-ctx.Done():
 		return 0, fsm.Errorf(fsm.Unavailable, "no majority of managers confirmed the state in time")
 	}
 }
 
-func (r *reads) enter() *round {
+func (r *reads) joinNextRound() *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -80,8 +80,8 @@ func (r *reads) enter() *round {
 		r.next = &round{done: make(chan struct{})}
 	}
 
-	if !r.busy {
-		r.busy = true
+	if !r.running {
+		r.running = true
 		go r.run()
 	}
 
@@ -93,45 +93,45 @@ func (r *reads) run() {
 	for {
 		r.mu.Lock()
 		current := r.next
-		r.next, r.busy = nil, current != nil
+		r.next, r.running = nil, current != nil
 		r.mu.Unlock()
 
 		if current == nil {
 			return
 		}
 
-		current.index, current.err = r.ask(context.Background())
+		current.index, current.err = r.fetch(context.Background())
 		close(current.done)
 	}
 }
 
 // readIndex returns an index to read at. It asks the leader, and retries when that changes.
 func (n *Node) readIndex(ctx context.Context) (uint64, error) {
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 	retry := firstRetry
 	for {
 		changed := n.leader.changed()
-		index, err := n.tryIndex(ctx)
-		var m *rpc.LeaderError
-		if !errors.As(err, &m) {
+		index, err := n.requestReadIndex(ctx)
+		var leaderErr *rpc.LeaderError
+		if !errors.As(err, &leaderErr) {
 			return index, err
 		}
-		if lost := n.noMajority(); lost != nil {
-			return 0, lost
+		if noMajority := n.noMajority(); noMajority != nil {
+			return 0, noMajority
 		}
 
-		pause(ctx, changed, time.Now().Add(retry))
+		waitUntil(ctx, changed, time.Now().Add(retry))
 		retry = min(2*retry, maxRetry)
 		if ctx.Err() != nil || n.closed() {
-			return 0, fsm.Errorf(fsm.Unavailable, "the managers have no leader at the moment (%v)", m)
+			return 0, fsm.Errorf(fsm.Unavailable, "the managers have no leader at the moment (%v)", leaderErr)
 		}
 	}
 }
 
-func (n *Node) tryIndex(ctx context.Context) (uint64, error) {
+func (n *Node) requestReadIndex(ctx context.Context) (uint64, error) {
 	if n.raft.State() == raft.Leader {
-		return n.confirm(ctx)
+		return n.confirmedIndex(ctx)
 	}
 
 	leader := n.leaderID()
@@ -139,11 +139,11 @@ func (n *Node) tryIndex(ctx context.Context) (uint64, error) {
 		return 0, &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
-	asking, cancel := n.whileLeads(ctx, leader)
+	callCtx, cancel := n.whileLeaderIs(ctx, leader)
 	defer cancel()
 
-	var at readAt
-	if err := n.calls.changes.Post(asking, leader, pathIndex, nothing{}, &at); err != nil {
+	var at indexResponse
+	if err := n.calls.changes.Post(callCtx, leader, pathIndex, nothing{}, &at); err != nil {
 		return 0, err
 	}
 
@@ -151,28 +151,28 @@ func (n *Node) tryIndex(ctx context.Context) (uint64, error) {
 	return at.Index, nil
 }
 
-// confirm returns an index that covers every write acknowledged before the call. The state
+// confirmedIndex returns an index that covers every write acknowledged before the call. The state
 // of the leader has such an index once the barrier of its term has passed, provided that it
 // still leads. A majority must confirm that, and the term must not change meanwhile.
-func (n *Node) confirm(ctx context.Context) (uint64, error) {
+func (n *Node) confirmedIndex(ctx context.Context) (uint64, error) {
 	term := n.raft.CurrentTerm()
-	for n.leader.ready.Load() != term {
+	for n.leader.readyTerm.Load() != term {
 		changed := n.leader.changed()
 		if !n.leads(term) {
 			return 0, &rpc.LeaderError{Cause: raft.ErrNotLeader}
 		}
-		if n.leader.ready.Load() == term {
+		if n.leader.readyTerm.Load() == term {
 			break
 		}
 
-		pause(ctx, changed, time.Time{})
+		waitUntil(ctx, changed, time.Time{})
 		if ctx.Err() != nil {
 			return 0, fsm.Errorf(fsm.Unavailable, "the leader was just elected and is not ready yet; try again")
 		}
 	}
 
 	index := n.state.Now().Index
-	if err := n.verify(ctx, term); err != nil {
+	if err := n.verifyLeadership(ctx, term); err != nil {
 		return 0, &rpc.LeaderError{Cause: err}
 	}
 	if !n.leads(term) {
@@ -199,7 +199,7 @@ func (n *Node) verifyAll(ctx context.Context) error {
 	select {
 	case err := <-answer:
 		return err
-	case <-n.gone:
+	case <-n.stopped:
 		return raft.ErrRaftShutdown
 	case <-ctx.Done():
 		return ctx.Err()
@@ -248,7 +248,7 @@ func (a *verifications) close() {
 	}
 
 	a.mu.Unlock()
-	pause(context.Background(), a.idle, time.Now().Add(verifyGrace))
+	waitUntil(context.Background(), a.idle, time.Now().Add(verifyGrace))
 }
 
 const verifyGrace = 2 * time.Second
@@ -283,10 +283,10 @@ func (n *Node) committed() commit {
 func (n *Node) learnCommit(ctx context.Context, leader string, c commit) {
 	for retry := firstRetry / 2; c.Term > 0 && n.state.Now().Index < c.Index && ctx.Err() == nil; retry *= 2 {
 		if n.raft.LastIndex() >= c.Index {
-			n.trans.InjectCommit(ctx, leader, c.Index, c.Term)
+			n.raftTransport.InjectCommit(ctx, leader, c.Index, c.Term)
 			return
 		}
-		pause(ctx, n.state.Now().Stale(), time.Now().Add(retry))
+		waitUntil(ctx, n.state.Now().Stale(), time.Now().Add(retry))
 	}
 }
 

@@ -16,11 +16,11 @@ import (
 // raft reaches them.
 type replayFSM struct {
 	*machine.FSM
-	mu      sync.Mutex
-	ahead   uint64 // last entry that was replayed before raft reached it
-	reached uint64 // last entry that raft has reached
+	mu          sync.Mutex
+	replayedTo  uint64 // last entry that was replayed before raft reached it
+	raftReached uint64 // last entry that raft has reached
 
-	noted atomic.Uint64 // see [Node.noteApplied]
+	noted atomic.Uint64 // see [Node.saveAppliedIndex]
 	work  sync.WaitGroup
 }
 
@@ -32,9 +32,9 @@ func (r *replayFSM) ApplyBatch(records []*raft.Log) []any {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.reached = records[len(records)-1].Index
+	r.raftReached = records[len(records)-1].Index
 	known := 0
-	for known < len(records) && records[known].Index <= r.ahead {
+	for known < len(records) && records[known].Index <= r.replayedTo {
 		known++
 	}
 
@@ -51,7 +51,7 @@ func (r *replayFSM) ApplyBatch(records []*raft.Log) []any {
 func (r *replayFSM) Snapshot() (raft.FSMSnapshot, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.reached < r.ahead {
+	if r.raftReached < r.replayedTo {
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 
@@ -62,7 +62,7 @@ func (r *replayFSM) Snapshot() (raft.FSMSnapshot, error) {
 func (r *replayFSM) Restore(from io.ReadCloser) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.ahead = 0
+	r.replayedTo = 0
 	return r.FSM.Restore(from)
 }
 
@@ -75,17 +75,17 @@ func (r *replayFSM) replay(records []*raft.Log) bool {
 	if len(records) == 0 {
 		return true
 	}
-	if r.reached > r.ahead || records[0].Index <= r.Now().Index {
+	if r.raftReached > r.replayedTo || records[0].Index <= r.Now().Index {
 		return false
 	}
 
 	r.FSM.ApplyBatch(records)
-	r.ahead = records[len(records)-1].Index
+	r.replayedTo = records[len(records)-1].Index
 	return true
 }
 
-// resume replays the entries that this member had applied before its last start.
-func (n *Node) resume() {
+// replayApplied replays the entries that this member had applied before its last start.
+func (n *Node) replayApplied() {
 	last, err := n.store.Applied()
 	if err != nil {
 		return // the member is about to stop
@@ -112,8 +112,8 @@ func (n *Node) resume() {
 	}
 }
 
-// noteApplied stores the index of the state, if it has changed.
-func (n *Node) noteApplied() {
+// saveAppliedIndex stores the index of the state, if it has changed.
+func (n *Node) saveAppliedIndex() {
 	index := n.state.Now().Index
 	if index > n.replayed.noted.Load() && n.store.SetApplied(index) == nil {
 		n.replayed.noted.Store(index)

@@ -173,13 +173,13 @@ func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 		return nil, err
 	}
 
-	aside := machine.New(hclog.NewNullLogger())
-	if err := aside.Restore(io.NopCloser(bytes.NewReader(data))); err != nil {
+	scratch := machine.New(hclog.NewNullLogger())
+	if err := scratch.Restore(io.NopCloser(bytes.NewReader(data))); err != nil {
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 
 	index := max(n.raft.LastIndex(), v.Index) + 1
-	answer := aside.Apply(&raft.Log{
+	answer := scratch.Apply(&raft.Log{
 		Index: index,
 		Type:  raft.LogCommand,
 		Data:  record,
@@ -193,14 +193,14 @@ func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 		return nil, err
 	}
 
-	return aside.Now(), nil
+	return scratch.Now(), nil
 }
 
 // handleRestore restores a snapshot that another manager forwards, as the leader.
 func (n *Node) handleRestore(w http.ResponseWriter, r *http.Request) {
 	from, err := rpc.PeerOf(r)
 	if err == nil {
-		err = n.leadsFor(from)
+		err = n.requireLeader(from)
 	}
 	if err == nil {
 		err = n.restore(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshot))
@@ -221,14 +221,14 @@ const (
 // replaceState restores a snapshot through the log. A new leader can complete it, and all
 // managers switch to the new state at the same index.
 func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
-	data, err := n.pack(from)
+	data, err := n.compressSnapshot(from)
 	if err != nil {
 		return err
 	}
 
 	upload := pki.NewID()
 	sum := sha256.Sum256(data)
-	if err := n.stage(ctx, upload, data); err != nil {
+	if err := n.stagePieces(ctx, upload, data); err != nil {
 		n.dropPieces(ctx, upload)
 		return err
 	}
@@ -248,19 +248,19 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 	return nil
 }
 
-// pack compresses a snapshot, and refuses one that cannot be restored here. It never holds the
+// compressSnapshot compresses a snapshot, and refuses one that cannot be restored here. It never holds the
 // uncompressed snapshot in memory.
-func (n *Node) pack(from io.Reader) ([]byte, error) {
+func (n *Node) compressSnapshot(from io.Reader) ([]byte, error) {
 	var packed bytes.Buffer
 	w, err := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
 	if err != nil {
 		return nil, err
 	}
 
-	most := &io.LimitedReader{R: from, N: maxSnapshot + 1}
-	cluster, version, err := fsm.InspectSnapshot(io.TeeReader(most, w))
+	limited := &io.LimitedReader{R: from, N: maxSnapshot + 1}
+	cluster, version, err := fsm.InspectSnapshot(io.TeeReader(limited, w))
 	switch active := n.state.Now().Version(); {
-	case most.N == 0:
+	case limited.N == 0:
 		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshot))
 	case err != nil:
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
@@ -279,8 +279,8 @@ func (n *Node) pack(from io.Reader) ([]byte, error) {
 	return packed.Bytes(), nil
 }
 
-// stage writes the pieces of a snapshot to the log.
-func (n *Node) stage(ctx context.Context, upload string, data []byte) error {
+// stagePieces writes the pieces of a snapshot to the log.
+func (n *Node) stagePieces(ctx context.Context, upload string, data []byte) error {
 	for i := 0; len(data) > 0; i++ {
 		part := data[:min(len(data), fsm.MaxPiece)]
 		data = data[len(part):]

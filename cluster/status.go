@@ -111,11 +111,11 @@ func (n *Node) members(v *fsm.View) []Member {
 	damaged := n.damaged(f.Configuration().Servers)
 	var all []Member
 	for _, s := range f.Configuration().Servers {
-		peer, alive := n.soft.Alive(string(s.ID), now)
+		peer, alive := n.heartbeats.Alive(string(s.ID), now)
 		p := Member{
 			ID:        string(s.ID),
 			Voter:     s.Suffrage == raft.Voter,
-			Healthy:   alive && !peer.Unreachable && n.soft.KeepsUp(peer.At, peer.Applied),
+			Healthy:   alive && !peer.Unreachable && n.heartbeats.KeepsUp(peer.At, peer.Applied),
 			LastIndex: peer.Applied,
 			Differs:   peer.Diverged,
 		}
@@ -129,7 +129,7 @@ func (n *Node) members(v *fsm.View) []Member {
 
 		disk := peer.Disk
 		if p.ID == n.cfg.ID {
-			p.Healthy = n.soft.KeepsUp(now, v.Index)
+			p.Healthy = n.heartbeats.KeepsUp(now, v.Index)
 			p.LastIndex = v.Index
 			disk = n.store.DiskState()
 		}
@@ -149,20 +149,20 @@ func (n *Node) members(v *fsm.View) []Member {
 // Stats returns raft's internal figures, for troubleshooting.
 func (n *Node) Stats() map[string]string { return n.raft.Stats() }
 
-// electionFor is how long a call waits for a leader while no majority can be reached.
-const electionFor = 3 * time.Second
+// electionGrace is how long a call waits for a leader while no majority can be reached.
+const electionGrace = 3 * time.Second
 
 // noMajority returns an error that explains why there will be no leader soon. It returns nil
 // while there is a leader, or while one may still be elected.
 func (n *Node) noMajority() *fsm.Error {
 	since := n.leader.missingSince()
-	if since.IsZero() || time.Since(since) < electionFor {
+	if since.IsZero() || time.Since(since) < electionGrace {
 		return nil
 	}
 
-	reached, away := n.voters()
-	all := len(reached) + len(away)
-	if len(away) == 0 || len(reached) > all/2 {
+	reached, missing := n.voters()
+	all := len(reached) + len(missing)
+	if len(missing) == 0 || len(reached) > all/2 {
 		return nil
 	}
 
@@ -170,13 +170,13 @@ func (n *Node) noMajority() *fsm.Error {
 		"no majority of the managers is running, so nothing can be changed: %d of %d cannot be reached (%s). "+
 			"Start them again; if they are gone for good, "+
 			"see bcm manager recover --help on the host of one that is left",
-		len(away), all, strings.Join(away, ", "))
+		len(missing), all, strings.Join(missing, ", "))
 
 	for _, name := range reached {
 		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "running"})
 	}
 
-	for _, name := range away {
+	for _, name := range missing {
 		e.Fields = append(e.Fields, fsm.FieldError{Field: name, Message: "not reached"})
 	}
 
@@ -184,10 +184,10 @@ func (n *Node) noMajority() *fsm.Error {
 }
 
 // voters returns the names of the voting managers: those with a recent heartbeat, and the others.
-func (n *Node) voters() (reached, away []string) {
+func (n *Node) voters() (reached, missing []string) {
 	v, now := n.state.Now(), time.Now()
 	for _, s := range n.servers() {
-		if withoutVote(s) {
+		if isNonvoter(s) {
 			continue
 		}
 
@@ -197,15 +197,15 @@ func (n *Node) voters() (reached, away []string) {
 			name = m.Name
 		}
 
-		peer, alive := n.soft.Alive(id, now)
+		peer, alive := n.heartbeats.Alive(id, now)
 		if id == n.cfg.ID || alive && !peer.Unreachable {
 			reached = append(reached, name)
 		} else {
-			away = append(away, name)
+			missing = append(missing, name)
 		}
 	}
 
-	return reached, away
+	return reached, missing
 }
 
 // remindEvery is how often the log repeats that there is still no leader.
@@ -231,7 +231,7 @@ func (o *outage) check(n *Node, now time.Time) {
 		return
 	}
 
-	if now.Sub(since) < electionFor || now.Sub(o.logged) < remindEvery {
+	if now.Sub(since) < electionGrace || now.Sub(o.logged) < remindEvery {
 		return
 	}
 

@@ -33,7 +33,7 @@ func (n *Node) runTask(term context.Context, name string, task Task) {
 		}
 
 		log.Warn("a task of the leader failed; starting it again later", "error", err, "after", backoff)
-		pause(term, nil, time.Now().Add(backoff))
+		waitUntil(term, nil, time.Now().Add(backoff))
 		backoff = min(2*backoff, maxBackoff)
 	}
 }

@@ -11,21 +11,21 @@ import (
 
 // leadership tracks changes of the leader and notifies waiting goroutines.
 type leadership struct {
-	mu    sync.Mutex
-	next  chan struct{}
-	since time.Time     // see missingSince
-	ready atomic.Uint64 // the term whose barrier has passed here
+	mu              sync.Mutex
+	changedCh       chan struct{}
+	leaderlessSince time.Time     // see missingSince
+	readyTerm       atomic.Uint64 // the term whose barrier has passed here
 }
 
 func newLeadership() *leadership {
-	return &leadership{next: make(chan struct{}), since: time.Now()}
+	return &leadership{changedCh: make(chan struct{}), leaderlessSince: time.Now()}
 }
 
 // missingSince returns since when this node has known no leader, or zero while it knows one.
 func (l *leadership) missingSince() time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.since
+	return l.leaderlessSince
 }
 
 // changed returns a channel that is closed when the leader may have changed or a term has
@@ -33,7 +33,7 @@ func (l *leadership) missingSince() time.Time {
 func (l *leadership) changed() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.next
+	return l.changedCh
 }
 
 // wake notifies all waiting goroutines. leader is "" while there is none.
@@ -43,13 +43,13 @@ func (l *leadership) wake(leader string) {
 
 	switch {
 	case leader != "":
-		l.since = time.Time{}
-	case l.since.IsZero():
-		l.since = time.Now()
+		l.leaderlessSince = time.Time{}
+	case l.leaderlessSince.IsZero():
+		l.leaderlessSince = time.Now()
 	}
 
-	close(l.next)
-	l.next = make(chan struct{})
+	close(l.changedCh)
+	l.changedCh = make(chan struct{})
 }
 
 // follow returns a function that calls wake for each change that raft reports.
@@ -80,12 +80,12 @@ func (l *leadership) follow(r *raft.Raft) func(context.Context) {
 	}
 }
 
-// lookEvery limits for how long a missed notification goes unnoticed.
-const lookEvery = 500 * time.Millisecond
+// leaderPollInterval limits for how long a missed notification goes unnoticed.
+const leaderPollInterval = 500 * time.Millisecond
 
 // lead runs the leader's work in each term in which this node leads.
 func (n *Node) lead(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(leaderPollInterval)
 	defer tick.Stop()
 	for {
 		changed := n.leader.changed()
@@ -111,7 +111,7 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	defer work.Wait()
 	defer end()
 
-	work.Go(func() { n.untilEnd(term, number, end) })
+	work.Go(func() { n.cancelAtTermEnd(term, number, end) })
 	if err := n.raft.Barrier(n.cfg.Timeout).Error(); err != nil {
 		n.log.Info("leadership lost before the term began", "term", number, "reason", err)
 		return
@@ -121,7 +121,7 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 		return
 	}
 
-	n.leader.ready.Store(number)
+	n.leader.readyTerm.Store(number)
 	n.leader.wake(n.cfg.ID)
 	n.log.Info("leading", "term", number)
 	work.Go(func() { n.reconcileMembers(term) })
@@ -140,9 +140,9 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	n.log.Info("no longer leading", "term", number)
 }
 
-// untilEnd calls end once the term is over.
-func (n *Node) untilEnd(term context.Context, number uint64, end context.CancelFunc) {
-	tick := time.NewTicker(lookEvery)
+// cancelAtTermEnd calls end once the term is over.
+func (n *Node) cancelAtTermEnd(term context.Context, number uint64, end context.CancelFunc) {
+	tick := time.NewTicker(leaderPollInterval)
 	defer tick.Stop()
 	for {
 		changed := n.leader.changed()

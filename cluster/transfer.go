@@ -19,7 +19,7 @@ import (
 // empty, the most suitable one. It returns once the old leader has stepped down. Changes
 // continue a moment later.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
-	return n.atLeader(ctx, pathTransfer, target{to}, &nothing{}, func(ctx context.Context) error {
+	return n.atLeader(ctx, pathTransfer, memberRequest{to}, &nothing{}, func(ctx context.Context) error {
 		return n.transfer(ctx, to)
 	})
 }
@@ -28,13 +28,13 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // rejoins without a vote if it comes back. A manager that is alive would rejoin at once, so
 // it is refused: remove its node from the grid instead, and the group follows.
 func (n *Node) RemoveMember(ctx context.Context, id string) error {
-	return n.atLeader(ctx, pathRemove, target{id}, &nothing{}, func(context.Context) error { return n.removeDead(id) })
+	return n.atLeader(ctx, pathRemove, memberRequest{id}, &nothing{}, func(context.Context) error { return n.removeDead(id) })
 }
 
 // atLeader calls do if this node leads, and otherwise sends a request to the leader. Without a
 // leader it waits for one.
-func (n *Node) atLeader(ctx context.Context, path string, in, out any, do func(context.Context) error) error {
-	ctx, cancel := n.bounded(ctx)
+func (n *Node) atLeader(ctx context.Context, path string, in, out any, local func(context.Context) error) error {
+	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 	retry := firstRetry
 	for {
@@ -42,7 +42,7 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, do func(c
 		var err error
 		switch leader := n.leaderID(); {
 		case n.raft.State() == raft.Leader:
-			err = do(ctx)
+			err = local(ctx)
 		case leader == "" || leader == n.cfg.ID:
 			err = &rpc.LeaderError{Cause: raft.ErrNotLeader}
 		default:
@@ -54,12 +54,12 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, do func(c
 			return err
 		}
 
-		lost := n.noMajority()
-		if lost != nil && !m.Unknown {
-			return lost
+		noMajority := n.noMajority()
+		if noMajority != nil && !m.Unknown {
+			return noMajority
 		}
 
-		pause(ctx, changed, time.Now().Add(retry))
+		waitUntil(ctx, changed, time.Now().Add(retry))
 		retry = min(2*retry, maxRetry)
 		if m.Unknown || ctx.Err() != nil || n.closed() {
 			return m.Final()
@@ -92,7 +92,7 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	if !voter {
 		return fsm.Errorf(fsm.Invalid, "%s is not a voting manager", to)
 	}
-	if err := n.mayLead(to, servers); err != nil {
+	if err := n.checkCanLead(to, servers); err != nil {
 		return err
 	}
 
@@ -114,7 +114,7 @@ func (n *Node) removeDead(id string) error {
 		return fsm.Errorf(fsm.NotFound, "no member %q in the raft group", id)
 	}
 
-	_, alive := n.soft.Alive(id, time.Now())
+	_, alive := n.heartbeats.Alive(id, time.Now())
 	if alive || id == n.cfg.ID {
 		return fsm.Errorf(fsm.Conflict, "member %s is alive; stop it first, or remove its node from the grid", id)
 	}
@@ -125,36 +125,36 @@ func (n *Node) removeDead(id string) error {
 	return nil
 }
 
-func (n *Node) handleTransfer(ctx context.Context, from rpc.Peer, t target) (nothing, error) {
-	if err := n.leadsFor(from); err != nil {
+func (n *Node) handleTransfer(ctx context.Context, from rpc.Peer, t memberRequest) (nothing, error) {
+	if err := n.requireLeader(from); err != nil {
 		return nothing{}, err
 	}
 	return nothing{}, n.transfer(ctx, t.ID)
 }
 
-func (n *Node) handleRemove(_ context.Context, from rpc.Peer, t target) (nothing, error) {
-	if err := n.leadsFor(from); err != nil {
+func (n *Node) handleRemove(_ context.Context, from rpc.Peer, t memberRequest) (nothing, error) {
+	if err := n.requireLeader(from); err != nil {
 		return nothing{}, err
 	}
 	return nothing{}, n.removeDead(t.ID)
 }
 
 const (
-	leaveWithin    = 3 * time.Second
-	transferWithin = 2 * time.Second // part of it that may be spent on handing over the leadership
+	leaveTimeout         = 3 * time.Second
+	leaveHandOverTimeout = 2 * time.Second // part of it that may be spent on handing over the leadership
 )
 
 // leave hands over the leadership and tells the others that this member leaves, if that is
 // possible within a short time. It only saves them from having to notice it themselves.
 func (n *Node) leave() {
-	ctx, cancel := context.WithTimeout(context.Background(), leaveWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
 
 	go n.cancelWithoutMajority(ctx, cancel)
 	n.recordRefused(ctx)
 	if n.raft.State() == raft.Leader {
-		handing, cancel := context.WithTimeout(ctx, transferWithin)
-		if err := n.transfer(handing, ""); err != nil {
+		handOverCtx, cancel := context.WithTimeout(ctx, leaveHandOverTimeout)
+		if err := n.transfer(handOverCtx, ""); err != nil {
 			n.log.Info("leaving without handing over the leadership", "reason", err)
 		}
 		cancel()
@@ -173,31 +173,31 @@ func (n *Node) leave() {
 
 // cancelWithoutMajority cancels leaving when no majority is left to commit anything, e.g.
 // because the whole grid is being stopped.
-func (n *Node) cancelWithoutMajority(farewell context.Context, cancel context.CancelFunc) {
-	for farewell.Err() == nil {
-		voters, there := 0, 0
+func (n *Node) cancelWithoutMajority(leaving context.Context, cancel context.CancelFunc) {
+	for leaving.Err() == nil {
+		voters, reachable := 0, 0
 		for _, m := range n.members(n.state.Now()) {
 			if !m.Voter {
 				continue
 			}
 
 			voters++
-			peer, alive := n.soft.Alive(m.ID, time.Now())
+			peer, alive := n.heartbeats.Alive(m.ID, time.Now())
 			if m.ID == n.cfg.ID || alive && !peer.Unreachable {
-				there++
+				reachable++
 			}
 		}
 
-		if there <= voters/2 {
+		if reachable <= voters/2 {
 			cancel()
 		}
 
-		pause(farewell, nil, time.Now().Add(heartbeat.Every/4))
+		waitUntil(leaving, nil, time.Now().Add(heartbeat.Every/4))
 	}
 }
 
-// handOverFor limits a hand-over, since changes wait until it ends.
-const handOverFor = time.Second
+// handOverTimeout limits a hand-over, since changes wait until it ends.
+const handOverTimeout = time.Second
 
 var errHandingOver = errors.New("another hand-over is in progress")
 
@@ -213,11 +213,11 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	}
 	defer n.handOverMu.Unlock()
 
-	ctx, cancel := context.WithTimeout(ctx, handOverFor)
+	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 	defer cancel()
 
 	term := n.raft.CurrentTerm()
-	release, err := n.batches.hold(ctx)
+	release, err := n.proposals.hold(ctx)
 	if err != nil {
 		return errors.New("the changes in progress were not committed in time")
 	}
@@ -226,7 +226,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	if err := n.awaitLog(ctx, to, term); err != nil {
 		return err
 	}
-	if err := within(ctx, func() error { return n.trans.StartElection(to, n.cfg.ID) }); err != nil {
+	if err := callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) }); err != nil {
 		return fmt.Errorf("manager %s did not answer: %w", to, err)
 	}
 
@@ -239,7 +239,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 			return fmt.Errorf("manager %s was not elected in time", to)
 		}
 
-		pause(ctx, changed, time.Now().Add(maxRetry))
+		waitUntil(ctx, changed, time.Now().Add(maxRetry))
 	}
 }
 
@@ -248,7 +248,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
 		var answer transport.FollowerReply
-		err := within(ctx, func() (err error) {
+		err := callWithContext(ctx, func() (err error) {
 			answer, err = n.raftHeartbeat(id, term)
 			return err
 		})
@@ -261,15 +261,15 @@ func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 			return nil
 		}
 
-		pause(ctx, nil, time.Now().Add(retry))
+		waitUntil(ctx, nil, time.Now().Add(retry))
 		if ctx.Err() != nil {
 			return fmt.Errorf("manager %s is too far behind, at entry %d of %d", id, answer.Last, n.raft.LastIndex())
 		}
 	}
 }
 
-// within runs a call that takes no context, and waits for it at most until ctx ends.
-func within(ctx context.Context, call func() error) error {
+// callWithContext runs a call that takes no context, and waits for it at most until ctx ends.
+func callWithContext(ctx context.Context, call func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
 
@@ -287,7 +287,7 @@ func (n *Node) raftHeartbeat(id string, term uint64) (transport.FollowerReply, e
 	if !n.leads(term) {
 		return transport.FollowerReply{}, raft.ErrNotLeader
 	}
-	return n.trans.Heartbeat(id, n.cfg.ID, term)
+	return n.raftTransport.Heartbeat(id, n.cfg.ID, term)
 }
 
 // handOverError returns the error of [Node.TransferLeadership].

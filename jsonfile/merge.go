@@ -22,15 +22,15 @@ func merge(v any, old []byte, format int) ([]byte, error) {
 	}
 
 	if len(old) > 0 {
-		was, err := decode(old)
+		previous, err := decode(old)
 		if err != nil {
 			return nil, err
 		}
-		keepUnknown(reflect.TypeOf(v), fresh, was)
+		keepUnknown(reflect.TypeOf(v), fresh, previous)
 	}
 
 	content, ok := fresh.(map[string]any)
-	if ok && !knows(reflect.TypeOf(v), formatKey) {
+	if ok && !hasField(reflect.TypeOf(v), formatKey) {
 		content[formatKey] = format
 	}
 
@@ -52,37 +52,37 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 		t = t.Elem()
 	}
 
-	switch is := fresh.(type) {
+	switch current := fresh.(type) {
 	case map[string]any:
-		was, ok := old.(map[string]any)
+		previous, ok := old.(map[string]any)
 		if !ok || t.Kind() != reflect.Struct {
 			return
 		}
 
-		for key, value := range was {
+		for key, value := range previous {
 			if f, known := fieldOf(t, key); known {
-				keepUnknown(f.Type, is[key], value)
+				keepUnknown(f.Type, current[key], value)
 			} else {
-				is[key] = value
+				current[key] = value
 			}
 		}
 	case []any:
-		was, ok := old.([]any)
+		previous, ok := old.([]any)
 		if !ok || t.Elem().Kind() != reflect.Struct && t.Elem().Kind() != reflect.Pointer {
 			return
 		}
 
-		for _, element := range is {
-			same := func(other any) bool { return sameFirst(t.Elem(), element, other) }
-			if i := slices.IndexFunc(was, same); i >= 0 {
-				keepUnknown(t.Elem(), element, was[i])
+		for _, element := range current {
+			same := func(other any) bool { return sameFirstField(t.Elem(), element, other) }
+			if i := slices.IndexFunc(previous, same); i >= 0 {
+				keepUnknown(t.Elem(), element, previous[i])
 			}
 		}
 	}
 }
 
-// sameFirst reports whether two objects have the same value in the first field of t.
-func sameFirst(t reflect.Type, a, b any) bool {
+// sameFirstField reports whether two objects have the same value in the first field of t.
+func sameFirstField(t reflect.Type, a, b any) bool {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -97,7 +97,7 @@ func sameFirst(t reflect.Type, a, b any) bool {
 	return one[key] != nil && reflect.DeepEqual(one[key], two[key])
 }
 
-func knows(t reflect.Type, key string) bool {
+func hasField(t reflect.Type, key string) bool {
 	_, ok := fieldOf(t, key)
 	return ok
 }

@@ -92,7 +92,7 @@ func (l Lock) Check() error {
 	}
 
 	// An attempt with another kind of key only reads the header.
-	none := &otherKind{}
+	none := &headerProbe{}
 	_, err := age.Decrypt(bytes.NewReader(l.Identity), none)
 	if err == nil || !none.scrypt {
 		return fmt.Errorf("%w: the private key is not encrypted with a passphrase", ErrKey)
@@ -101,11 +101,11 @@ func (l Lock) Check() error {
 	return nil
 }
 
-// otherKind is an identity that decrypts nothing and records how a file is encrypted.
-type otherKind struct{ scrypt bool }
+// headerProbe is an identity that decrypts nothing and records how a file is encrypted.
+type headerProbe struct{ scrypt bool }
 
 // Unwrap implements [age.Identity].
-func (o *otherKind) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
+func (o *headerProbe) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 	o.scrypt = len(stanzas) == 1 && stanzas[0].Type == "scrypt"
 	return nil, age.ErrIncorrectIdentity
 }

@@ -20,9 +20,9 @@ import (
 const Version = 1
 
 const (
-	magic   = "bcm recovery kit "
-	maxHead = 64 << 10 // maximum bytes of an unencrypted line
-	maxInfo = 64 << 20 // maximum bytes of the contents without the state
+	magic       = "bcm recovery kit "
+	maxHead     = 64 << 10 // maximum bytes of an unencrypted line
+	maxContents = 64 << 20 // maximum bytes of the contents without the state
 )
 
 var (
@@ -121,7 +121,7 @@ func Read(from io.Reader) (*File, error) {
 		return nil, ErrNoKit
 	}
 
-	first, err := lineOf(r)
+	first, err := readLine(r)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func Read(from io.Reader) (*File, error) {
 			ErrNewer, version, Version)
 	}
 
-	head, err := lineOf(r)
+	head, err := readLine(r)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func Read(from io.Reader) (*File, error) {
 	return f, nil
 }
 
-func lineOf(r *bufio.Reader) ([]byte, error) {
+func readLine(r *bufio.Reader) ([]byte, error) {
 	line, err := r.ReadSlice('\n')
 	if err != nil {
 		return nil, fmt.Errorf("%w: it ends within its first lines", ErrDamaged)
@@ -173,8 +173,8 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 	}
 
 	r := bufio.NewReaderSize(compressed, 1<<16)
-	state := &state{from: r, close: compressed.Close}
-	info, err := io.ReadAll(io.LimitReader(&untilLine{r}, maxInfo))
+	state := &stateReader{from: r, close: compressed.Close}
+	info, err := io.ReadAll(io.LimitReader(&firstLineReader{r}, maxContents))
 	if err == nil {
 		err = json.Unmarshal(info, &c)
 	}
@@ -194,11 +194,11 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 	return Contents{}, nil, err
 }
 
-// untilLine reads up to the end of the first line.
-type untilLine struct{ r *bufio.Reader }
+// firstLineReader reads up to the end of the first line.
+type firstLineReader struct{ r *bufio.Reader }
 
 // Read implements [io.Reader].
-func (u *untilLine) Read(p []byte) (int, error) {
+func (u *firstLineReader) Read(p []byte) (int, error) {
 	if u.r == nil {
 		return 0, io.EOF
 	}
@@ -218,14 +218,14 @@ func (u *untilLine) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// state is the snapshot at the end of a kit.
-type state struct {
+// stateReader is the snapshot at the end of a kit.
+type stateReader struct {
 	from  io.Reader
 	close func()
 }
 
 // Read implements [io.Reader].
-func (s *state) Read(p []byte) (int, error) {
+func (s *stateReader) Read(p []byte) (int, error) {
 	n, err := s.from.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -234,7 +234,7 @@ func (s *state) Read(p []byte) (int, error) {
 }
 
 // Close implements [io.Closer].
-func (s *state) Close() error {
+func (s *stateReader) Close() error {
 	s.close()
 	return nil
 }

@@ -29,11 +29,11 @@ type Holder struct {
 	// handshake.
 	Verify func(Identity, *x509.Certificate) error
 
-	held atomic.Pointer[held]
+	current atomic.Pointer[credentials]
 }
 
-// held is the current identity of a Holder. It is never modified.
-type held struct {
+// credentials is the current identity of a Holder. It is never modified.
+type credentials struct {
 	id     Identity
 	cert   tls.Certificate
 	bundle []*x509.Certificate
@@ -45,26 +45,26 @@ type held struct {
 // accepts an expired certificate, since a node that returns after a long time has to start with
 // it in order to renew it. On an error, which wraps [ErrKey] or [ErrIdentity], nothing changes.
 func (h *Holder) Set(certPEM, keyPEM, bundlePEM []byte) error {
-	next, err := newHeld(certPEM, keyPEM, bundlePEM)
+	next, err := parseCredentials(certPEM, keyPEM, bundlePEM)
 	if err != nil {
 		return err
 	}
 
 	for {
-		now := h.held.Load()
-		if now != nil && (now.id.Cluster != next.id.Cluster || now.id.Kind != next.id.Kind || now.id.ID != next.id.ID) {
+		current := h.current.Load()
+		if current != nil && (current.id.Cluster != next.id.Cluster || current.id.Kind != next.id.Kind || current.id.ID != next.id.ID) {
 			return fmt.Errorf("%w: the certificate of %s %s in cluster %s cannot replace that of %s %s in cluster %s",
 				ErrIdentity,
-				next.id.Kind, next.id.ID, next.id.Cluster, now.id.Kind, now.id.ID, now.id.Cluster)
+				next.id.Kind, next.id.ID, next.id.Cluster, current.id.Kind, current.id.ID, current.id.Cluster)
 		}
 
-		if h.held.CompareAndSwap(now, next) {
+		if h.current.CompareAndSwap(current, next) {
 			return nil
 		}
 	}
 }
 
-func newHeld(certPEM, keyPEM, bundlePEM []byte) (*held, error) {
+func parseCredentials(certPEM, keyPEM, bundlePEM []byte) (*credentials, error) {
 	der, err := onePEM(certPEM, pemCert)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func newHeld(certPEM, keyPEM, bundlePEM []byte) (*held, error) {
 		Leaf:        leaf,
 	}
 
-	return &held{
+	return &credentials{
 		id:     id,
 		cert:   cert,
 		bundle: bundle,
@@ -114,8 +114,8 @@ func newHeld(certPEM, keyPEM, bundlePEM []byte) (*held, error) {
 
 // Certificate returns the current certificate, or nil if there is none. It must not be modified.
 func (h *Holder) Certificate() *x509.Certificate {
-	if now := h.held.Load(); now != nil {
-		return now.cert.Leaf
+	if current := h.current.Load(); current != nil {
+		return current.cert.Leaf
 	}
 	return nil
 }
@@ -128,20 +128,20 @@ func (h *Holder) Valid(at time.Time) bool {
 
 // Identity returns the node's identity, which is empty without a certificate.
 func (h *Holder) Identity() Identity {
-	now := h.held.Load()
-	if now == nil {
+	current := h.current.Load()
+	if current == nil {
 		return Identity{}
 	}
 
-	id := now.id
+	id := current.id
 	id.Roles = slices.Clone(id.Roles)
 	return id
 }
 
 // Bundle returns the certificates that verify peers, in PEM, or nil if there are none.
 func (h *Holder) Bundle() []byte {
-	if now := h.held.Load(); now != nil {
-		return encodeBundle(now.bundle)
+	if current := h.current.Load(); current != nil {
+		return encodeBundle(current.bundle)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 		// a resumed session would skip the verification with the current bundle
 		SessionTicketsDisabled: true,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return h.shown()
+			return h.tlsCertificate()
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if _, err := h.verify(state, x509.ExtKeyUsageClientAuth); err != nil {
@@ -176,7 +176,7 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 func (h *Holder) RenewalTLS(alpn string) *tls.Config {
 	cfg := h.ServerTLS(alpn)
 	cfg.VerifyConnection = func(state tls.ConnectionState) error {
-		if _, err := h.identify(state, x509.ExtKeyUsageClientAuth, nearestMoment); err != nil {
+		if _, err := h.identify(state, x509.ExtKeyUsageClientAuth, nearestValidTime); err != nil {
 			return err
 		}
 		return checkProtocol(state, true)
@@ -185,8 +185,8 @@ func (h *Holder) RenewalTLS(alpn string) *tls.Config {
 	return cfg
 }
 
-// nearestMoment returns the time nearest to now at which a certificate is valid.
-func nearestMoment(leaf *x509.Certificate) time.Time {
+// nearestValidTime returns the time nearest to now at which a certificate is valid.
+func nearestValidTime(leaf *x509.Certificate) time.Time {
 	now := time.Now()
 	switch {
 	case now.Before(leaf.NotBefore):
@@ -209,7 +209,7 @@ func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 		// The identity is the URI, not the host name; VerifyConnection verifies.
 		InsecureSkipVerify: true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return h.shown()
+			return h.tlsCertificate()
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
 			id, err := h.verify(state, x509.ExtKeyUsageServerAuth)
@@ -252,14 +252,14 @@ func (h *Holder) HTTPSTLS(other func(*tls.ClientHelloInfo) *tls.Certificate) *tl
 				}
 			}
 
-			now := h.held.Load()
-			if now == nil {
+			current := h.current.Load()
+			if current == nil {
 				return nil, ErrNoIdentity
 			}
 
-			cert := now.cert
+			cert := current.cert
 			cert.Certificate = slices.Clone(cert.Certificate)
-			for _, ca := range now.bundle {
+			for _, ca := range current.bundle {
 				cert.Certificate = append(cert.Certificate, ca.Raw)
 			}
 
@@ -268,12 +268,12 @@ func (h *Holder) HTTPSTLS(other func(*tls.ClientHelloInfo) *tls.Certificate) *tl
 	}
 }
 
-func (h *Holder) shown() (*tls.Certificate, error) {
-	now := h.held.Load()
-	if now == nil {
+func (h *Holder) tlsCertificate() (*tls.Certificate, error) {
+	current := h.current.Load()
+	if current == nil {
 		return nil, ErrNoIdentity
 	}
-	return &now.cert, nil
+	return &current.cert, nil
 }
 
 // verify returns an error unless the peer is a node of this cluster that may connect.
@@ -299,8 +299,8 @@ func (h *Holder) identify(
 	usage x509.ExtKeyUsage,
 	at func(*x509.Certificate) time.Time,
 ) (Identity, error) {
-	now := h.held.Load()
-	if now == nil {
+	current := h.current.Load()
+	if current == nil {
 		return Identity{}, ErrNoIdentity
 	}
 
@@ -310,11 +310,11 @@ func (h *Holder) identify(
 	}
 
 	leaf := state.PeerCertificates[0]
-	if err := verifyLeaf(leaf, now.roots, usage, at(leaf)); err != nil {
+	if err := verifyLeaf(leaf, current.roots, usage, at(leaf)); err != nil {
 		return Identity{}, err
 	}
-	if id.Cluster != now.id.Cluster {
-		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s", ErrPeer, id.Cluster, now.id.Cluster)
+	if id.Cluster != current.id.Cluster {
+		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s", ErrPeer, id.Cluster, current.id.Cluster)
 	}
 
 	return id, nil

@@ -5,9 +5,9 @@ import (
 	"encoding/base32"
 )
 
-// text is the encoding for everything that people copy: lower case, no padding, and no 0 or 1,
+// base32Lower is the encoding for everything that people copy: lower case, no padding, and no 0 or 1,
 // which look like letters.
-var text = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+var base32Lower = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 const (
 	idBytes     = 16
@@ -18,7 +18,7 @@ const (
 func NewID() string {
 	var b [idBytes]byte
 	mustRead(b[:])
-	return text.EncodeToString(b[:])
+	return base32Lower.EncodeToString(b[:])
 }
 
 // NewSecret returns 256 random bits, e.g. for a [Key] or a gossip key.

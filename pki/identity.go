@@ -134,11 +134,11 @@ func identityURI(cluster, what, name string) *url.URL {
 // splitURI splits a URI of the form bcm://cluster/what/name. The parts are names, which never
 // need escaping. So it refuses URIs with a user, a port, a query or escaped characters.
 func splitURI(uri *url.URL) (cluster, what, name string, err error) {
-	whole := uri.String()
-	rest, ok := strings.CutPrefix(whole, uriScheme+"://")
+	raw := uri.String()
+	rest, ok := strings.CutPrefix(raw, uriScheme+"://")
 	parts := strings.Split(rest, "/")
 	if !ok || len(parts) != 3 || !validName(parts[0]) || !validName(parts[1]) || !validName(parts[2]) {
-		return "", "", "", fmt.Errorf("%w: invalid URI %q", ErrIdentity, whole)
+		return "", "", "", fmt.Errorf("%w: invalid URI %q", ErrIdentity, raw)
 	}
 
 	return parts[0], parts[1], parts[2], nil

@@ -185,7 +185,7 @@ func checkLeaf(chain []*x509.Certificate, host string, now time.Time) error {
 	}
 	if err := leaf.VerifyHostname(host); err != nil {
 		return fmt.Errorf("%w: it is valid for %s, but the server is reached as %s",
-			ErrChain, orNothing(strings.Join(hostsIn(leaf), ", ")), host)
+			ErrChain, namesOrNone(strings.Join(hostsIn(leaf), ", ")), host)
 	}
 
 	serves := func(u x509.ExtKeyUsage) bool { return u == x509.ExtKeyUsageServerAuth || u == x509.ExtKeyUsageAny }
@@ -196,7 +196,7 @@ func checkLeaf(chain []*x509.Certificate, host string, now time.Time) error {
 	return nil
 }
 
-func orNothing(s string) string {
+func namesOrNone(s string) string {
 	if s == "" {
 		return "no name at all (subject alternative names)"
 	}

@@ -155,10 +155,10 @@ func parseCost(s string) (phc, error) {
 	return h, nil
 }
 
-func parseBytes(what, s string, least int) ([]byte, error) {
+func parseBytes(what, s string, minBytes int) ([]byte, error) {
 	b, err := base64.RawStdEncoding.Strict().DecodeString(s)
-	if err != nil || len(b) < least || len(b) > maxBytes {
-		return nil, fmt.Errorf("%w: its %s must be %d to %d bytes in base64", ErrHash, what, least, maxBytes)
+	if err != nil || len(b) < minBytes || len(b) > maxBytes {
+		return nil, fmt.Errorf("%w: its %s must be %d to %d bytes in base64", ErrHash, what, minBytes, maxBytes)
 	}
 	return b, nil
 }

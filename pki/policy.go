@@ -15,12 +15,12 @@ const (
 	MinPassword = 12
 	// maxPassword is the maximum length of a password, in bytes. It limits the cost of hashing.
 	maxPassword = 1024
-	// minRest is how many characters must remain without the user name.
-	minRest = 8
-	// minOwn is how many characters must remain without common words and sequences.
-	minOwn = 6
-	// minRun is the minimum length of a sequence.
-	minRun = 4
+	// minWithoutName is how many characters must remain without the user name.
+	minWithoutName = 8
+	// minUncommon is how many characters must remain without common words and sequences.
+	minUncommon = 6
+	// minSequence is the minimum length of a sequence.
+	minSequence = 4
 	// minDistinct is the minimum number of different characters.
 	minDistinct = 5
 )
@@ -43,20 +43,20 @@ func CheckPolicy(password, username string) error {
 	lower := strings.ToLower(password)
 	name := strings.ToLower(strings.TrimSpace(username))
 	if name != "" && strings.Contains(lower, name) &&
-		utf8.RuneCountInString(strings.ReplaceAll(lower, name, "")) < minRest {
+		utf8.RuneCountInString(strings.ReplaceAll(lower, name, "")) < minWithoutName {
 		return fmt.Errorf("%w: it consists mostly of the user name", ErrWeak)
 	}
-	if distinct(lower) < minDistinct {
+	if countDistinct(lower) < minDistinct {
 		return fmt.Errorf("%w: it repeats too few characters", ErrWeak)
 	}
-	if wellKnown(lower) {
+	if isGuessable(lower) {
 		return fmt.Errorf("%w: it is one of the first that attackers try", ErrWeak)
 	}
 
 	return nil
 }
 
-func distinct(s string) int {
+func countDistinct(s string) int {
 	seen := make(map[rune]bool)
 	for _, r := range s {
 		seen[r] = true
@@ -64,8 +64,8 @@ func distinct(s string) int {
 	return len(seen)
 }
 
-// runs returns sequences that are easy to type.
-func runs() []string {
+// keySequences returns sequences that are easy to type.
+func keySequences() []string {
 	return []string{
 		"abcdefghijklmnopqrstuvwxyz",
 		"01234567890",
@@ -82,9 +82,9 @@ func runs() []string {
 	}
 }
 
-// words returns common parts of passwords for products like this one. Longer words come before
+// commonWords returns common parts of passwords for products like this one. Longer words come before
 // those that they contain.
-func words() []string {
+func commonWords() []string {
 	return []string{
 		"administrator", "superuser", "password", "passwort", "kennwort", "willkommen", "welcome", "changeme",
 		"letmein", "iloveyou", "operator", "sunshine", "princess", "football", "default", "restore",
@@ -93,21 +93,21 @@ func words() []string {
 	}
 }
 
-// wellKnown reports whether too little of a password, given in lower case, remains without
+// isGuessable reports whether too little of a password, given in lower case, remains without
 // common words and sequences.
-func wellKnown(password string) bool {
+func isGuessable(password string) bool {
 	plain := strings.NewReplacer("@", "a", "$", "s", "0", "o").Replace(password)
-	return min(leftOver(password), leftOver(plain)) < minOwn
+	return min(uncommonLength(password), uncommonLength(plain)) < minUncommon
 }
 
-// leftOver returns the number of characters in s outside of common words and sequences.
-func leftOver(s string) int {
-	for _, word := range words() {
+// uncommonLength returns the number of characters in s outside of common words and sequences.
+func uncommonLength(s string) int {
+	for _, word := range commonWords() {
 		s = strings.ReplaceAll(s, word, "")
 	}
 
-	for _, run := range runs() {
-		for size := len(run); size >= minRun; size-- {
+	for _, run := range keySequences() {
+		for size := len(run); size >= minSequence; size-- {
 			for at := 0; at+size <= len(run); at++ {
 				s = strings.ReplaceAll(s, run[at:at+size], "")
 			}

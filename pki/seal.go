@@ -26,7 +26,7 @@ const sealV1 = 1
 // with the same key and context, which reveals values that were moved to another row. Use a key
 // for at most 2^32 values.
 func Seal(key Key, aad string, plain []byte) []byte {
-	return sealer(key).Seal([]byte{sealV1}, nil, plain, place(aad))
+	return newAEAD(key).Seal([]byte{sealV1}, nil, plain, additionalData(aad))
 }
 
 // Open decrypts a value that was sealed for the context aad. The error wraps [ErrSealed].
@@ -38,7 +38,7 @@ func Open(key Key, aad string, sealed []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: version %d is unknown", ErrSealed, sealed[0])
 	}
 
-	plain, err := sealer(key).Open(nil, nil, sealed[1:], place(aad))
+	plain, err := newAEAD(key).Open(nil, nil, sealed[1:], additionalData(aad))
 	if err != nil {
 		return nil, fmt.Errorf("%w: wrong key, wrong context or damaged", ErrSealed)
 	}
@@ -46,11 +46,11 @@ func Open(key Key, aad string, sealed []byte) ([]byte, error) {
 	return plain, nil
 }
 
-func place(aad string) []byte { return append([]byte{sealV1}, aad...) }
+func additionalData(aad string) []byte { return append([]byte{sealV1}, aad...) }
 
-// sealer returns the cipher for a key. It cannot fail, since the sizes of key and block are
+// newAEAD returns the cipher for a key. It cannot fail, since the sizes of key and block are
 // correct.
-func sealer(key Key) cipher.AEAD {
+func newAEAD(key Key) cipher.AEAD {
 	block, err := aes.NewCipher(key[:])
 	if err != nil {
 		panic(err)

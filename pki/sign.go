@@ -18,19 +18,19 @@ var ErrSignature = errors.New("invalid signature")
 // in DER. Anybody with the cluster's bundle can verify both, also after the certificate has
 // expired.
 func (h *Holder) Sign(text []byte) (signature, certificate []byte, err error) {
-	now := h.held.Load()
-	if now == nil {
+	current := h.current.Load()
+	if current == nil {
 		return nil, nil, ErrNoIdentity
 	}
 
-	key, ok := now.cert.PrivateKey.(crypto.Signer)
+	key, ok := current.cert.PrivateKey.(crypto.Signer)
 	if !ok {
 		return nil, nil, fmt.Errorf("%w: it cannot sign", ErrKey)
 	}
 
 	sum := sha256.Sum256(text)
 	signature, err = key.Sign(rand.Reader, sum[:], crypto.SHA256)
-	return signature, now.cert.Leaf.Raw, err
+	return signature, current.cert.Leaf.Raw, err
 }
 
 // Signer returns the identity that signed a text. The authority in bundlePEM must have issued the

@@ -38,7 +38,7 @@ func NewToken(manager bool, pin string) Token {
 	return Token{
 		Manager: manager,
 		ID:      NewID(),
-		Secret:  text.EncodeToString(secret[:]),
+		Secret:  base32Lower.EncodeToString(secret[:]),
 		Pin:     pin,
 	}
 }
@@ -67,10 +67,10 @@ func ParseToken(s string) (Token, error) {
 	if parts[0] != "m" && parts[0] != "a" {
 		return Token{}, fmt.Errorf("%w: its second part is neither a (agent) nor m (manager)", ErrToken)
 	}
-	if !isText(t.ID, idBytes) {
+	if !isBase32(t.ID, idBytes) {
 		return Token{}, fmt.Errorf("%w: its id is damaged; was it copied whole, in lower case?", ErrToken)
 	}
-	if !isText(t.Secret, secretBytes) {
+	if !isBase32(t.Secret, secretBytes) {
 		return Token{}, fmt.Errorf("%w: its secret is damaged; was it copied whole, in lower case?", ErrToken)
 	}
 
@@ -82,10 +82,10 @@ func ParseToken(s string) (Token, error) {
 	return t, nil
 }
 
-// isText reports whether s is the exact encoding of n bytes.
-func isText(s string, n int) bool {
-	b, err := text.DecodeString(s)
-	return err == nil && len(b) == n && text.EncodeToString(b) == s
+// isBase32 reports whether s is the exact encoding of n bytes.
+func isBase32(s string, n int) bool {
+	b, err := base32Lower.DecodeString(s)
+	return err == nil && len(b) == n && base32Lower.EncodeToString(b) == s
 }
 
 // String returns the text of the token, including its secret.
@@ -104,7 +104,7 @@ func (t Token) Hash() []byte { return HashSecret(t.Secret) }
 // lets people and secret scanners recognise it.
 func NewBearer(prefix string) string {
 	secret := NewSecret()
-	return prefix + text.EncodeToString(secret[:])
+	return prefix + base32Lower.EncodeToString(secret[:])
 }
 
 // HashSecret returns the SHA-256 that the state stores instead of a token's secret. This is

@@ -57,7 +57,7 @@ func (c *Cluster) Check() {
 	c.Heal()
 
 	for _, m := range c.Members {
-		if !m.Up() && !m.gone() {
+		if !m.Up() && !m.wasRemoved() {
 			m.Fail(nil)
 			m.Free(1 << 40)
 			m.FreeFiles(1 << 20)
@@ -78,22 +78,22 @@ func (c *Cluster) Check() {
 		return
 	}
 
-	c.equal()
-	c.complete()
-	term, most := c.Leader().Status().Term, c.term+uint64(3*c.faults+2)
-	if c.term > 0 && term > most {
+	c.checkEqualStates()
+	c.checkNoLostWrites()
+	term, maxTerm := c.Leader().Status().Term, c.term+uint64(3*c.faults+2)
+	if c.term > 0 && term > maxTerm {
 		c.t.Errorf("the term went from %d to %d over %d faults", c.term, term, c.faults)
 	}
 }
 
-// gone reports whether the member was removed from the grid.
-func (m *Member) gone() bool {
+// wasRemoved reports whether the member was removed from the grid.
+func (m *Member) wasRemoved() bool {
 	_, ok := m.c.Any().State.Now().Nodes.Get(m.ID)
 	return !ok
 }
 
-// equal fails the test unless all members have the same state at the same index.
-func (c *Cluster) equal() {
+// checkEqualStates fails the test unless all members have the same state at the same index.
+func (c *Cluster) checkEqualStates() {
 	c.t.Helper()
 	digests := func() (map[string]bool, bool) {
 		all := make(map[string]bool)
@@ -140,8 +140,8 @@ func differing(m *Member) (ids []string) {
 	return ids
 }
 
-// complete fails the test unless every state contains all acknowledged writes.
-func (c *Cluster) complete() {
+// checkNoLostWrites fails the test unless every state contains all acknowledged writes.
+func (c *Cluster) checkNoLostWrites() {
 	c.t.Helper()
 	c.writes.mu.Lock()
 	defer c.writes.mu.Unlock()

@@ -125,14 +125,14 @@ func (c *Cluster) Add() *Member {
 
 	m.Start()
 	if len(c.Members) == 1 {
-		c.begin(m)
+		c.bootstrap(m)
 	}
 
 	return m
 }
 
-// begin creates the cluster and the token with which others join.
-func (c *Cluster) begin(m *Member) {
+// bootstrap creates the cluster and the token with which others join.
+func (c *Cluster) bootstrap(m *Member) {
 	c.t.Helper()
 	ctx := context.Background()
 	first := clustercmd.InitCluster{

@@ -194,7 +194,7 @@ func (m *Member) TryStart() error {
 // Kill stops the member like kill -9. Nothing that it sends from now on arrives.
 func (m *Member) Kill() {
 	m.c.t.Helper()
-	if !m.down() {
+	if !m.markStopped() {
 		return
 	}
 
@@ -221,18 +221,18 @@ func (m *Member) Wait() error {
 
 // Leave stops the member in an orderly way, and returns the result of its Run.
 func (m *Member) Leave() error {
-	m.down()
+	m.markStopped()
 	m.leave()
 	return <-m.stopped
 }
 
-// down marks the member as stopped, and reports whether it was running.
-func (m *Member) down() bool {
+// markStopped marks the member as stopped, and reports whether it was running.
+func (m *Member) markStopped() bool {
 	m.c.lifeMu.Lock()
 	defer m.c.lifeMu.Unlock()
-	was := m.up
+	wasUp := m.up
 	m.up = false
-	return was
+	return wasUp
 }
 
 // Restart kills the member if it is running, and starts it again with the files on its disk.

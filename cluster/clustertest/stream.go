@@ -22,7 +22,7 @@ type stream struct {
 }
 
 func newPair(n *Net, from, to *net.TCPAddr) (near, far *stream) {
-	there := newDirection(n, from.IP.String(), to.IP.String())
+	forward := newDirection(n, from.IP.String(), to.IP.String())
 	back := newDirection(n, to.IP.String(), from.IP.String())
 	near = &stream{
 		net:    n,
@@ -31,7 +31,7 @@ func newPair(n *Net, from, to *net.TCPAddr) (near, far *stream) {
 		from:   from,
 		to:     to,
 		in:     back,
-		out:    there,
+		out:    forward,
 	}
 
 	far = &stream{
@@ -40,7 +40,7 @@ func newPair(n *Net, from, to *net.TCPAddr) (near, far *stream) {
 		remote: from.IP.String(),
 		from:   to,
 		to:     from,
-		in:     there,
+		in:     forward,
 		out:    back,
 	}
 
@@ -99,7 +99,7 @@ type direction struct {
 	cond    *sync.Cond
 	chunks  []chunk
 	size    int
-	free    time.Time // when everything written before has been transferred
+	idleAt  time.Time // when everything written before has been transferred
 	ended   error     // error for the reader after the last chunk, and for the writer at once
 	readBy  deadline
 	writeBy deadline
@@ -144,7 +144,7 @@ func (l *direction) read(b []byte) (int, error) {
 	for {
 		linked := l.net.linked(l.from, l.to)
 		switch {
-		case l.readBy.over():
+		case l.readBy.expired():
 			return 0, os.ErrDeadlineExceeded // unwrapped, since callers expect a net.Error
 		case len(l.chunks) > 0 && linked:
 			if wait := time.Until(l.chunks[0].ready); wait > 0 {
@@ -154,7 +154,7 @@ func (l *direction) read(b []byte) (int, error) {
 				continue
 			}
 
-			return l.take(b), nil
+			return l.consume(b), nil
 		case l.ended != nil && len(l.chunks) == 0 && (linked || l.ended != io.EOF):
 			return 0, l.ended
 		}
@@ -163,7 +163,7 @@ func (l *direction) read(b []byte) (int, error) {
 	}
 }
 
-func (l *direction) take(b []byte) int {
+func (l *direction) consume(b []byte) int {
 	c := &l.chunks[0]
 	n := copy(b, c.data)
 	if c.data = c.data[n:]; len(c.data) == 0 {
@@ -184,15 +184,15 @@ func (l *direction) write(b []byte) (int, error) {
 			return 0, fmt.Errorf("write: %w", syscall.EPIPE)
 		case l.ended != nil:
 			return 0, l.ended
-		case l.writeBy.over():
+		case l.writeBy.expired():
 			return 0, os.ErrDeadlineExceeded
 		case l.size < window:
-			if now := time.Now(); l.free.Before(now) {
-				l.free = now
+			if now := time.Now(); l.idleAt.Before(now) {
+				l.idleAt = now
 			}
 
-			l.free = l.free.Add(l.net.transferTime(l.from, l.to, len(b)))
-			l.chunks = append(l.chunks, chunk{append([]byte(nil), b...), l.free.Add(latency)})
+			l.idleAt = l.idleAt.Add(l.net.transferTime(l.from, l.to, len(b)))
+			l.chunks = append(l.chunks, chunk{append([]byte(nil), b...), l.idleAt.Add(latency)})
 			l.size += len(b)
 			l.cond.Broadcast()
 
@@ -212,8 +212,8 @@ type deadline struct {
 	timer *time.Timer
 }
 
-// over reports whether the deadline has passed. The caller must hold the lock.
-func (d *deadline) over() bool { return !d.at.IsZero() && !time.Now().Before(d.at) }
+// expired reports whether the deadline has passed. The caller must hold the lock.
+func (d *deadline) expired() bool { return !d.at.IsZero() && !time.Now().Before(d.at) }
 
 func (d *deadline) set(l *direction, at time.Time) {
 	l.mu.Lock()
@@ -221,14 +221,14 @@ func (d *deadline) set(l *direction, at time.Time) {
 
 	d.at = at
 	d.arm(l)
-	if d.over() {
+	if d.expired() {
 		l.cond.Broadcast()
 	}
 }
 
 // arm starts the timer if necessary. The caller must hold the lock.
 func (d *deadline) arm(l *direction) {
-	if d.at.IsZero() || d.over() || !d.alarm.IsZero() && !d.at.Before(d.alarm) {
+	if d.at.IsZero() || d.expired() || !d.alarm.IsZero() && !d.at.Before(d.alarm) {
 		return
 	}
 
@@ -246,7 +246,7 @@ func (d *deadline) expire(l *direction) {
 	defer l.mu.Unlock()
 
 	d.alarm = time.Time{}
-	if d.over() {
+	if d.expired() {
 		l.cond.Broadcast()
 	}
 	if l.ended == nil {

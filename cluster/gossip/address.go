@@ -84,8 +84,8 @@ func newPeerAddresses(now func() *fsm.View) *peerAddresses {
 	}
 }
 
-// of returns the address at which this member reaches another one.
-func (p *peerAddresses) of(peer memberlist.Address) string {
+// dialAddress returns the address at which this member reaches another one.
+func (p *peerAddresses) dialAddress(peer memberlist.Address) string {
 	announced, err := netip.ParseAddrPort(peer.Addr)
 	if err != nil || !announced.Addr().IsLoopback() || p.now == nil {
 		return peer.Addr

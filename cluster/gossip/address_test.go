@@ -72,7 +72,7 @@ func TestPeerWithLoopbackAddress(t *testing.T) {
 			time.Sleep(step.after)
 			answer = step.dns
 
-			if got := peers.of(memberlist.Address{Name: step.peer, Addr: step.announced}); got != step.want {
+			if got := peers.dialAddress(memberlist.Address{Name: step.peer, Addr: step.announced}); got != step.want {
 				t.Errorf("%+v: got %s, want %s", step, got, step.want)
 			}
 		}

@@ -56,22 +56,22 @@ func discover(
 	c.TCPTimeout = 3 * time.Second
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	c.LogOutput = nil
-	said := newNodeMetas(func() {})
-	c.Events = said
+	metas := newNodeMetas(func() {})
+	c.Events = metas
 
 	ring, err := memberlist.Create(c)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 
-	found, err := listen(ctx, ring, said, address, seeds, log)
+	found, err := joinUntilFound(ctx, ring, metas, address, seeds, log)
 	return found, errors.Join(err, ring.Shutdown())
 }
 
-func listen(
+func joinUntilFound(
 	ctx context.Context,
 	ring *memberlist.Memberlist,
-	said *nodeMetas,
+	metas *nodeMetas,
 	address func(Metadata) string,
 	seeds []string,
 	log hclog.Logger,
@@ -80,7 +80,7 @@ func listen(
 	defer tick.Stop()
 	for {
 		_, err := ring.Join(seeds)
-		if found := managersIn(said, address); len(found) > 0 {
+		if found := managersIn(metas, address); len(found) > 0 {
 			return found, nil
 		}
 
@@ -98,9 +98,9 @@ func listen(
 }
 
 // managersIn returns one address of each manager that publishes one.
-func managersIn(said *nodeMetas, address func(Metadata) string) []string {
+func managersIn(metas *nodeMetas, address func(Metadata) string) []string {
 	var found []string
-	for _, m := range said.every() {
+	for _, m := range metas.list() {
 		a := address(m)
 		if m.Manager && a != "" {
 			found = append(found, a)

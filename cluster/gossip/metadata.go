@@ -74,15 +74,15 @@ func newNodeMetas(changed func()) *nodeMetas {
 	return &nodeMetas{changed: changed, all: make(map[string]Metadata)}
 }
 
-// of returns what a node publishes, or an empty value if there is no such node.
-func (m *nodeMetas) of(name string) Metadata {
+// get returns what a node publishes, or an empty value if there is no such node.
+func (m *nodeMetas) get(name string) Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.all[name]
 }
 
-// every returns what all nodes publish, in no particular order.
-func (m *nodeMetas) every() []Metadata {
+// list returns what all nodes publish, in no particular order.
+func (m *nodeMetas) list() []Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Collect(maps.Values(m.all))
@@ -90,13 +90,13 @@ func (m *nodeMetas) every() []Metadata {
 
 // NotifyJoin implements [memberlist.EventDelegate].
 func (m *nodeMetas) NotifyJoin(n *memberlist.Node) {
-	said, err := decodeMeta(n.Meta)
+	meta, err := decodeMeta(n.Meta)
 	if err != nil {
-		said = Metadata{} // members keep nodes with invalid metadata out of their ring
+		meta = Metadata{} // members keep nodes with invalid metadata out of their ring
 	}
 
 	m.mu.Lock()
-	m.all[n.Name] = said
+	m.all[n.Name] = meta
 	m.mu.Unlock()
 	m.changed()
 }

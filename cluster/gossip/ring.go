@@ -36,12 +36,12 @@ type Config struct {
 
 // Ring is the ring in which members find each other.
 type Ring struct {
-	ring  *memberlist.Memberlist
-	keys  *memberlist.Keyring
-	own   *delegate
-	metas *nodeMetas
-	seeds []string
-	log   hclog.Logger
+	ring     *memberlist.Memberlist
+	keys     *memberlist.Keyring
+	delegate *delegate
+	metas    *nodeMetas
+	seeds    []string
+	log      hclog.Logger
 }
 
 // delegate describes this member to memberlist, and decides who may be in the ring.
@@ -77,11 +77,11 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	}
 
 	g := &Ring{
-		own:   own,
-		keys:  keys,
-		metas: newNodeMetas(cfg.Changed),
-		seeds: cfg.Seeds,
-		log:   log,
+		delegate: own,
+		keys:     keys,
+		metas:    newNodeMetas(cfg.Changed),
+		seeds:    cfg.Seeds,
+		log:      log,
 	}
 
 	net.peers.member = g.Member
@@ -132,19 +132,19 @@ func (g *Ring) Run(ctx context.Context) {
 // missing returns the gossip addresses of managers that are not in the ring, and the seeds
 // while the ring has no other member.
 func (g *Ring) missing() []string {
-	here := make(map[string]bool)
+	inRing := make(map[string]bool)
 	for _, m := range g.ring.Members() {
-		here[m.Name] = true
+		inRing[m.Name] = true
 	}
 
 	var addrs []string
-	for n := range g.own.now().Nodes.By("role", grid.RoleManager) {
-		if n.ID != g.own.id && !here[n.ID] && n.Addresses.Gossip != "" {
+	for n := range g.delegate.now().Nodes.By("role", grid.RoleManager) {
+		if n.ID != g.delegate.id && !inRing[n.ID] && n.Addresses.Gossip != "" {
 			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
 		}
 	}
 
-	if len(here) == 1 {
+	if len(inRing) == 1 {
 		addrs = append(addrs, g.seeds...)
 	}
 
@@ -152,7 +152,7 @@ func (g *Ring) missing() []string {
 }
 
 // Member returns the address of the members' port that a manager has published, or "".
-func (g *Ring) Member(id string) string { return g.metas.of(id).Member }
+func (g *Ring) Member(id string) string { return g.metas.get(id).Member }
 
 // Address returns the address at which others reach this member by gossip.
 func (g *Ring) Address() string {

@@ -107,7 +107,7 @@ func (g *transport) readPackets() {
 		buf := make([]byte, maxPacket)
 		n, from, err := g.udp.ReadFrom(buf)
 		if err != nil {
-			if g.over(err) {
+			if g.shouldStop(err) {
 				return
 			}
 			continue
@@ -132,7 +132,7 @@ func (g *transport) acceptStreams() {
 	for {
 		conn, err := g.ln.Accept()
 		if err != nil {
-			if g.over(err) {
+			if g.shouldStop(err) {
 				return
 			}
 			continue
@@ -147,8 +147,8 @@ func (g *transport) acceptStreams() {
 	}
 }
 
-// over reports whether the listener was closed. After other errors it waits a little first.
-func (g *transport) over(err error) bool {
+// shouldStop reports whether the listener was closed. After other errors it waits a little first.
+func (g *transport) shouldStop(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return true
 	}
@@ -178,7 +178,7 @@ func (g *transport) WriteTo(b []byte, addr string) (time.Time, error) {
 
 // WriteToAddress implements [memberlist.NodeAwareTransport].
 func (g *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
-	return g.WriteTo(b, g.peers.of(addr))
+	return g.WriteTo(b, g.peers.dialAddress(addr))
 }
 
 // PacketCh implements [memberlist.Transport].
@@ -193,7 +193,7 @@ func (g *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 
 // DialAddressTimeout implements [memberlist.NodeAwareTransport].
 func (g *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Duration) (net.Conn, error) {
-	return g.DialTimeout(g.peers.of(addr), timeout)
+	return g.DialTimeout(g.peers.dialAddress(addr), timeout)
 }
 
 // StreamCh implements [memberlist.Transport].

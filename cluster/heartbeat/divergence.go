@@ -18,20 +18,20 @@ const digestVersion = 2
 // Programs before [digestVersion] compute other digests. After a downgrade to such a program, the
 // state still lists the newer version until the manager's first report, but its heartbeats no
 // longer describe its disk.
-func (s *State) diverges(v *fsm.View, id string, w Message) bool {
-	if v.Index != w.Applied {
+func (s *State) diverges(v *fsm.View, id string, msg Message) bool {
+	if v.Index != msg.Applied {
 		return s.diverged(id)
 	}
 
-	here, ok := v.Nodes.Get(s.cfg.ID)
-	there, known := v.Nodes.Get(id)
+	local, ok := v.Nodes.Get(s.cfg.ID)
+	remote, known := v.Nodes.Get(id)
 	differs := ok &&
 		known &&
-		min(here.Understands, there.Understands) >= digestVersion &&
-		w.Disk != nil &&
-		w.Digest != v.Digest()
+		min(local.Understands, remote.Understands) >= digestVersion &&
+		msg.Disk != nil &&
+		msg.Digest != v.Digest()
 
-	s.replicas.note(id, replica{w.Applied, w.Digest, differs})
+	s.replicas.record(id, replica{msg.Applied, msg.Digest, differs})
 	return differs
 }
 
@@ -39,20 +39,20 @@ func (s *State) diverges(v *fsm.View, id string, w Message) bool {
 // refuse the state of the disk and requests for folders. They compare digests if both managers are
 // listed with the same version, and after an upgrade this manager is listed with the old one until
 // its first report. Until then they get no index, so that they compare nothing.
-func (w Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftstore.DiskState) Message {
-	here, ok := v.Nodes.Get(self)
+func (msg Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftstore.DiskState) Message {
+	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
-		w.Folders = nil
+		msg.Folders = nil
 	}
 
 	switch {
 	case to.Understands >= digestVersion:
-		w.Disk = &disk
-	case ok && here.Version == to.Version:
-		w.Applied = 0
+		msg.Disk = &disk
+	case ok && local.Version == to.Version:
+		msg.Applied = 0
 	}
 
-	return w
+	return msg
 }
 
 func (s *State) diverged(id string) bool {
@@ -74,14 +74,14 @@ type replica struct {
 	diverged bool // from the state here
 }
 
-func (r *replicas) note(id string, is replica) {
+func (r *replicas) record(id string, result replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.all == nil {
 		r.all = make(map[string]replica)
 	}
 
-	r.all[id] = is
+	r.all[id] = result
 }
 
 // damaged returns the ids of the members whose state differs from that of the majority. If
@@ -91,24 +91,24 @@ func (r *replicas) damaged(self string, members []string) map[string]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	odd := make(map[string]bool)
+	diverged := make(map[string]bool)
 	states := make(map[replica]bool)
 	for _, id := range members {
-		is := r.all[id]
-		if id != self && is.diverged {
-			odd[id], states[is] = true, true
+		result := r.all[id]
+		if id != self && result.diverged {
+			diverged[id], states[result] = true, true
 		}
 	}
 
-	if 2*len(odd) <= len(members) {
-		return odd
+	if 2*len(diverged) <= len(members) {
+		return diverged
 	}
 	if len(states) == 1 {
 		return map[string]bool{self: true}
 	}
 
-	odd[self] = true
-	return odd
+	diverged[self] = true
+	return diverged
 }
 
 // Damaged returns the ids of the managers that must not lead, since their state differs from

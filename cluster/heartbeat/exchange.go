@@ -59,19 +59,19 @@ func (s *State) Run(ctx context.Context) {
 		}
 
 		v, now := s.cfg.Now(), time.Now()
-		s.lag.note(now, max(v.Index, s.maxApplied()))
-		w := s.message(now)
+		s.lag.record(now, max(v.Index, s.maxApplied()))
+		msg := s.message(now)
 		disk := s.cfg.Disk()
-		w.Applied = v.Index
-		w.Digest = v.Digest()
+		msg.Applied = v.Index
+		msg.Digest = v.Digest()
 
-		w.Full = disk.Full != ""
+		msg.Full = disk.Full != ""
 		for m := range v.Nodes.By("role", grid.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
 			}
 
-			w := w.forPeer(v, s.cfg.ID, m, disk)
+			msg := msg.forPeer(v, s.cfg.ID, m, disk)
 			slot := busy[m.ID]
 			if slot == nil {
 				slot = make(chan struct{}, 1)
@@ -81,7 +81,7 @@ func (s *State) Run(ctx context.Context) {
 			select {
 			case slot <- struct{}{}:
 				calls.Go(func() {
-					s.send(ctx, m.ID, w)
+					s.send(ctx, m.ID, msg)
 					<-slot
 				})
 			default:
@@ -90,10 +90,10 @@ func (s *State) Run(ctx context.Context) {
 	}
 }
 
-func (s *State) send(ctx context.Context, id string, w Message) {
+func (s *State) send(ctx context.Context, id string, msg Message) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
-	if err := s.cfg.Send(ctx, id, w); err != nil {
+	if err := s.cfg.Send(ctx, id, msg); err != nil {
 		s.cfg.Log.Debug("heartbeat not delivered", "id", id, "error", err)
 		if ctx.Err() == nil && rpc.Unreachable(err) {
 			s.markUnreachable(id)
@@ -102,30 +102,30 @@ func (s *State) send(ctx context.Context, id string, w Message) {
 }
 
 // Receive records what another manager reports.
-func (s *State) Receive(from string, w Message) error {
-	if n := max(len(w.Seen), len(w.Tunnels), len(w.Folders)); n > maxContacts {
+func (s *State) Receive(from string, msg Message) error {
+	if n := max(len(msg.Seen), len(msg.Tunnels), len(msg.Folders)); n > maxContacts {
 		return fsm.Errorf(fsm.Invalid, "a heartbeat has %d contacts, tunnels or folders, which is too many", n)
 	}
 
 	now := time.Now()
 	s.SetPeer(from, Peer{
 		At:       now,
-		Applied:  w.Applied,
-		Full:     w.Full,
-		Disk:     w.disk(),
-		tunnels:  w.Tunnels,
-		folders:  w.Folders,
-		Diverged: s.diverges(s.cfg.Now(), from, w),
+		Applied:  msg.Applied,
+		Full:     msg.Full,
+		Disk:     msg.disk(),
+		tunnels:  msg.Tunnels,
+		folders:  msg.Folders,
+		Diverged: s.diverges(s.cfg.Now(), from, msg),
 	})
 
-	news := s.noteContact(from, now, false)
-	for _, c := range w.Seen {
-		if c.Ago >= 0 && s.noteContact(c.ID, now.Add(-time.Duration(c.Ago)*time.Millisecond), false) {
+	news := s.recordContact(from, now, false)
+	for _, c := range msg.Seen {
+		if c.Ago >= 0 && s.recordContact(c.ID, now.Add(-time.Duration(c.Ago)*time.Millisecond), false) {
 			news = true
 		}
 	}
 
-	s.setProgress(w.Progress, false)
+	s.setProgress(msg.Progress, false)
 	if news {
 		s.cfg.News()
 	}
@@ -138,14 +138,14 @@ func (s *State) message(now time.Time) Message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	w := Message{Tunnels: s.tunnels}
+	msg := Message{Tunnels: s.tunnels}
 	for _, r := range s.folders {
-		w.Folders = append(w.Folders, r.FolderRequest)
+		msg.Folders = append(msg.Folders, r.FolderRequest)
 	}
 
-	for id, at := range s.here {
+	for id, at := range s.seenLocally {
 		if now.Sub(at) <= repeatFor {
-			w.Seen = append(w.Seen, Contact{id, now.Sub(at).Milliseconds()})
+			msg.Seen = append(msg.Seen, Contact{id, now.Sub(at).Milliseconds()})
 		}
 	}
 
@@ -153,27 +153,27 @@ func (s *State) message(now time.Time) Message {
 		switch {
 		case now.Sub(p.at) > keepProgress:
 			delete(s.progress, run)
-		case p.here && now.Sub(p.at) <= repeatFor:
-			w.Progress = append(w.Progress, p.Progress)
+		case p.local && now.Sub(p.at) <= repeatFor:
+			msg.Progress = append(msg.Progress, p.Progress)
 		}
 	}
 
 	for id, at := range s.seen {
 		if now.Sub(at) > keepSeen {
 			delete(s.seen, id)
-			delete(s.here, id)
+			delete(s.seenLocally, id)
 		}
 	}
 
-	return w
+	return msg
 }
 
 // disk returns the state of the sender's disk.
-func (w Message) disk() raftstore.DiskState {
+func (msg Message) disk() raftstore.DiskState {
 	switch {
-	case w.Disk != nil:
-		return *w.Disk
-	case w.Full:
+	case msg.Disk != nil:
+		return *msg.Disk
+	case msg.Full:
 		return raftstore.DiskState{Full: "its disk is almost full"}
 	}
 

@@ -28,12 +28,12 @@ func (s *State) RequestFolder(r fsm.FolderRequest) (answer <-chan fsm.FolderList
 			maxFolders)
 	}
 
-	one := folderRequest{r, make(chan fsm.FolderListing, 1)}
-	s.folders[r.ID] = one
+	request := folderRequest{r, make(chan fsm.FolderListing, 1)}
+	s.folders[r.ID] = request
 	s.wakeNodes()
-	s.hurry()
+	s.sendSoon()
 
-	return one.answer, func() {
+	return request.answer, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.folders, r.ID)
@@ -65,7 +65,7 @@ func (s *State) FolderRequests(node string) (all []fsm.FolderRequest) {
 	}
 
 	for _, p := range s.peers {
-		if now.Sub(p.At) > wantedFor {
+		if now.Sub(p.At) > requestsValidFor {
 			continue
 		}
 

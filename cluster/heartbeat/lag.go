@@ -22,8 +22,8 @@ type sample struct {
 	index uint64
 }
 
-// note records the highest known index. Heartbeats to compare are at most aliveFor old.
-func (p *lagTracker) note(now time.Time, index uint64) {
+// record records the highest known index. Heartbeats to compare are at most aliveFor old.
+func (p *lagTracker) record(now time.Time, index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 

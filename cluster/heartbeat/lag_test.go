@@ -14,7 +14,7 @@ func TestKeepsUp(t *testing.T) {
 		t.Error("a manager lags although nothing is known")
 	}
 
-	p.note(at(0), 5000)
+	p.record(at(0), 5000)
 	for _, c := range []struct {
 		applied uint64
 		kept    bool
@@ -25,7 +25,7 @@ func TestKeepsUp(t *testing.T) {
 	}
 
 	for ms := 250; ms <= 60_000; ms += 250 { // 4000 entries a second
-		p.note(at(ms), 5000+uint64(ms)*4)
+		p.record(at(ms), 5000+uint64(ms)*4)
 	}
 
 	now := 5000 + uint64(60_000)*4
@@ -50,7 +50,7 @@ func TestKeepsUp(t *testing.T) {
 		t.Errorf("%d samples are kept", n)
 	}
 
-	p.note(at(60_250), 7)
+	p.record(at(60_250), 7)
 	if p.keepsUp(at(70_000), 7) {
 		t.Error("a lower index replaced a higher one")
 	}

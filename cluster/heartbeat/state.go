@@ -35,16 +35,16 @@ type Config struct {
 type State struct {
 	cfg Config
 
-	mu       sync.Mutex
-	seen     map[string]time.Time // last contact with each node, at any manager
-	here     map[string]time.Time // last contact with each node, at this manager
-	peers    map[string]Peer
-	progress map[string]heldProgress
-	changed  chan struct{}
-	tunnels  tunnels                  // of this manager
-	folders  map[string]folderRequest // requests of this manager that wait for an answer, by id
-	wanted   chan struct{}            // closed when managers want something else from nodes than before
-	urgent   chan struct{}            // requests an immediate heartbeat; has room for one signal
+	mu              sync.Mutex
+	seen            map[string]time.Time // last contact with each node, at any manager
+	seenLocally     map[string]time.Time // last contact with each node, at this manager
+	peers           map[string]Peer
+	progress        map[string]progressEntry
+	progressChanged chan struct{}
+	tunnels         tunnels                  // of this manager
+	folders         map[string]folderRequest // requests of this manager that wait for an answer, by id
+	requestsChanged chan struct{}            // closed when managers want something else from nodes than before
+	urgent          chan struct{}            // requests an immediate heartbeat; has room for one signal
 
 	lag      lagTracker
 	replicas replicas
@@ -63,36 +63,36 @@ type Peer struct {
 	folders []fsm.FolderRequest
 }
 
-type heldProgress struct {
+type progressEntry struct {
 	fsm.Progress
-	at   time.Time
-	here bool // reported to this manager by the node itself
+	at    time.Time
+	local bool // reported to this manager by the node itself
 }
 
 // New returns the state of a manager that has heard nothing yet.
 func New(cfg Config) *State {
 	return &State{
-		cfg:      cfg,
-		seen:     map[string]time.Time{},
-		here:     map[string]time.Time{},
-		peers:    map[string]Peer{},
-		progress: map[string]heldProgress{},
-		folders:  map[string]folderRequest{},
-		changed:  make(chan struct{}),
-		wanted:   make(chan struct{}),
-		urgent:   make(chan struct{}, 1),
+		cfg:             cfg,
+		seen:            map[string]time.Time{},
+		seenLocally:     map[string]time.Time{},
+		peers:           map[string]Peer{},
+		progress:        map[string]progressEntry{},
+		folders:         map[string]folderRequest{},
+		progressChanged: make(chan struct{}),
+		requestsChanged: make(chan struct{}),
+		urgent:          make(chan struct{}, 1),
 	}
 }
 
 // Seen records that a node has just been in contact with this manager.
 func (s *State) Seen(node string) {
-	if s.noteContact(node, time.Now(), true) {
+	if s.recordContact(node, time.Now(), true) {
 		s.cfg.News()
 	}
 }
 
-// noteContact reports whether the node was new or had been silent for a while.
-func (s *State) noteContact(node string, at time.Time, here bool) (news bool) {
+// recordContact reports whether the node was new or had been silent for a while.
+func (s *State) recordContact(node string, at time.Time, local bool) (news bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -100,8 +100,8 @@ func (s *State) noteContact(node string, at time.Time, here bool) (news bool) {
 	if at.After(last) {
 		s.seen[node] = at
 	}
-	if here {
-		s.here[node] = at
+	if local {
+		s.seenLocally[node] = at
 	}
 
 	return !ok || at.Sub(last) > longSilence
@@ -148,19 +148,19 @@ func (s *State) SetPeer(id string, p Peer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	was := s.peers[id]
+	previous := s.peers[id]
 	s.peers[id] = p
-	s.notifyTunnels(was.tunnels, p.tunnels)
+	s.notifyTunnels(previous.tunnels, p.tunnels)
 
-	if slices.ContainsFunc(p.folders, func(r fsm.FolderRequest) bool { return !slices.Contains(was.folders, r) }) {
+	if slices.ContainsFunc(p.folders, func(r fsm.FolderRequest) bool { return !slices.Contains(previous.folders, r) }) {
 		s.wakeNodes()
 	}
 }
 
 // wakeNodes wakes the nodes that wait for orders. The caller holds the lock.
 func (s *State) wakeNodes() {
-	close(s.wanted)
-	s.wanted = make(chan struct{})
+	close(s.requestsChanged)
+	s.requestsChanged = make(chan struct{})
 }
 
 // RequestsChanged returns a channel that is closed when managers want other tunnels than before, or
@@ -168,11 +168,11 @@ func (s *State) wakeNodes() {
 func (s *State) RequestsChanged() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.wanted
+	return s.requestsChanged
 }
 
-// hurry requests an immediate heartbeat.
-func (s *State) hurry() {
+// sendSoon requests an immediate heartbeat.
+func (s *State) sendSoon() {
 	select {
 	case s.urgent <- struct{}{}:
 	default: // one is requested already
@@ -183,7 +183,7 @@ func (s *State) hurry() {
 // attempt before the latest known one are ignored.
 func (s *State) SetProgress(all []fsm.Progress) { s.setProgress(all, true) }
 
-func (s *State) setProgress(all []fsm.Progress, here bool) {
+func (s *State) setProgress(all []fsm.Progress, local bool) {
 	if len(all) == 0 {
 		return
 	}
@@ -194,17 +194,17 @@ func (s *State) setProgress(all []fsm.Progress, here bool) {
 	changed := false
 	for _, p := range all {
 		old, ok := s.progress[p.Run]
-		if ok && (old.Attempt > p.Attempt || old.Progress == p && !here) {
+		if ok && (old.Attempt > p.Attempt || old.Progress == p && !local) {
 			continue
 		}
 
-		s.progress[p.Run] = heldProgress{p, time.Now(), here}
+		s.progress[p.Run] = progressEntry{p, time.Now(), local}
 		changed = changed || old.Progress != p
 	}
 
 	if changed {
-		close(s.changed)
-		s.changed = make(chan struct{})
+		close(s.progressChanged)
+		s.progressChanged = make(chan struct{})
 	}
 }
 
@@ -233,5 +233,5 @@ func (s *State) Progresses() []fsm.Progress {
 func (s *State) ProgressChanged() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.changed
+	return s.progressChanged
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// wantedFor is how long the requests of a manager remain valid after its last heartbeat.
-const wantedFor = 10 * time.Second
+// requestsValidFor is how long the requests of a manager remain valid after its last heartbeat.
+const requestsValidFor = 10 * time.Second
 
 // tunnels contains the ids of the nodes to which a manager wants a tunnel, and whether it is
 // open. This is no part of the state: a manager wants a tunnel only while requests need it.
@@ -19,10 +19,10 @@ func (s *State) SetTunnels(all map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	was := s.tunnels
+	previous := s.tunnels
 	s.tunnels = maps.Clone(all)
-	s.notifyTunnels(was, s.tunnels)
-	s.hurry()
+	s.notifyTunnels(previous, s.tunnels)
+	s.sendSoon()
 }
 
 // Tunnels returns the ids of the managers that have an open tunnel to a node.
@@ -39,17 +39,17 @@ func (s *State) TunnelsWanted(node string) []string {
 }
 
 // tunnelManagers returns the ids of the managers whose tunnels satisfy a condition.
-func (s *State) tunnelManagers(like func(tunnels) bool) (ids []string) {
+func (s *State) tunnelManagers(matches func(tunnels) bool) (ids []string) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if like(s.tunnels) {
+	if matches(s.tunnels) {
 		ids = append(ids, s.cfg.ID)
 	}
 
 	for id, t := range s.peers {
-		if now.Sub(t.At) <= wantedFor && like(t.tunnels) {
+		if now.Sub(t.At) <= requestsValidFor && matches(t.tunnels) {
 			ids = append(ids, id)
 		}
 	}
@@ -59,10 +59,10 @@ func (s *State) tunnelManagers(like func(tunnels) bool) (ids []string) {
 }
 
 // notifyTunnels wakes the nodes that wait for orders if the set of wanted tunnels has changed.
-func (s *State) notifyTunnels(was, are tunnels) {
-	same := len(was) == len(are)
-	for id := range are {
-		_, before := was[id]
+func (s *State) notifyTunnels(previous, current tunnels) {
+	same := len(previous) == len(current)
+	for id := range current {
+		_, before := previous[id]
 		same = same && before
 	}
 

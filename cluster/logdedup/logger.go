@@ -12,14 +12,14 @@ import (
 type logger struct {
 	hclog.Logger
 	repeats *Repeats
-	about   []string
+	keyArgs []string
 }
 
 // NewLogger returns a logger that writes a recurring message to log once, and then once per period.
 // At level debug it writes everything. about lists the arguments that distinguish two messages with
 // the same text.
-func NewLogger(log hclog.Logger, period time.Duration, about ...string) hclog.Logger {
-	return &logger{log, NewRepeats(period), about}
+func NewLogger(log hclog.Logger, period time.Duration, keyArgs ...string) hclog.Logger {
+	return &logger{log, NewRepeats(period), keyArgs}
 }
 
 // due reports whether a message should be logged, and returns the arguments to log.
@@ -31,7 +31,7 @@ func (l *logger) due(msg string, args []any, now time.Time) ([]any, bool) {
 	key := msg
 	for i := 0; i+1 < len(args); i += 2 {
 		name, ok := args[i].(string)
-		if ok && slices.Contains(l.about, name) {
+		if ok && slices.Contains(l.keyArgs, name) {
 			key += fmt.Sprintf(" %v", args[i+1])
 		}
 	}

@@ -41,7 +41,7 @@ func TestRecurringMessages(t *testing.T) {
 			t.Errorf("written within an hour:\n%s", got)
 		}
 
-		time.Sleep(freshAfter)
+		time.Sleep(forgetAfter)
 		log.Warn("no answer", "peer", "m2")
 		got = written()
 		if strings.Count(got, "\n") != 1 || strings.Contains(got, "repeated") {

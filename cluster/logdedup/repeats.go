@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// freshAfter is the time without a message after which it counts as new again.
-const freshAfter = time.Minute
+// forgetAfter is the time without a message after which it counts as new again.
+const forgetAfter = time.Minute
 
 // Repeats limits recurring log messages: each is written when it first occurs, and then once per
 // period.
 type Repeats struct {
-	period time.Duration
-	mu     sync.Mutex
-	said   map[string]*repetition
+	period   time.Duration
+	mu       sync.Mutex
+	messages map[string]*repetition
 }
 
 type repetition struct {
@@ -23,7 +23,7 @@ type repetition struct {
 
 // NewRepeats returns a Repeats for a period.
 func NewRepeats(period time.Duration) *Repeats {
-	return &Repeats{period: period, said: make(map[string]*repetition)}
+	return &Repeats{period: period, messages: make(map[string]*repetition)}
 }
 
 // Due reports whether a message should be written now, and how often it was omitted since the
@@ -32,24 +32,24 @@ func (r *Repeats) Due(message string, now time.Time) (omitted int, due bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	for other, was := range r.said {
-		if now.Sub(was.last) >= freshAfter {
-			delete(r.said, other)
+	for other, entry := range r.messages {
+		if now.Sub(entry.last) >= forgetAfter {
+			delete(r.messages, other)
 		}
 	}
 
-	was, known := r.said[message]
+	entry, known := r.messages[message]
 	if !known {
-		r.said[message] = &repetition{written: now, last: now}
+		r.messages[message] = &repetition{written: now, last: now}
 		return 0, true
 	}
 
-	was.last = now
-	if now.Sub(was.written) < r.period {
-		was.omitted++
+	entry.last = now
+	if now.Sub(entry.written) < r.period {
+		entry.omitted++
 		return 0, false
 	}
 
-	omitted, was.omitted, was.written = was.omitted, 0, now
+	omitted, entry.omitted, entry.written = entry.omitted, 0, now
 	return omitted, true
 }

@@ -26,10 +26,10 @@ type Login struct {
 }
 
 type loginTries struct {
-	failures int
-	until    time.Time // attempts before this time are refused
-	known    bool      // a login has succeeded
-	last     time.Time
+	failures     int
+	blockedUntil time.Time // attempts before this time are refused
+	succeeded    bool      // a login has succeeded
+	last         time.Time
 }
 
 // refused counts logins that were refused.
@@ -38,7 +38,7 @@ type refused struct{ wrong, limited int }
 // Limits of the login limiter.
 const (
 	freeFailures = 5                // before delays begin
-	longestWait  = time.Minute      // the delay doubles up to this
+	maxDelay     = time.Minute      // the delay doubles up to this
 	forgetTries  = 30 * time.Minute // after the last attempt
 	maxTracked   = 20_000           // for networks, accounts and tries each
 	maxRefused   = 50               // rows in a report of refused logins
@@ -55,11 +55,11 @@ func New() *Limiter {
 }
 
 // Try returns how long to wait before a login may be tried, or zero if it may be tried now.
-func (l *Limiter) Try(who Login, now time.Time) (wait time.Duration) {
+func (l *Limiter) Try(login Login, now time.Time) (wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if wait = l.wait(who, now); wait > 0 {
-		if r := l.tally(who); r != nil {
+	if wait = l.wait(login, now); wait > 0 {
+		if r := l.refusalCounter(login); r != nil {
 			r.limited++
 		}
 	}
@@ -67,16 +67,16 @@ func (l *Limiter) Try(who Login, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-func (l *Limiter) wait(who Login, now time.Time) time.Duration {
-	if !bucket(l.networks, who.From, 2, 30).AllowN(now, 1) {
+func (l *Limiter) wait(login Login, now time.Time) time.Duration {
+	if !bucket(l.networks, login.From, 2, 30).AllowN(now, 1) {
 		return time.Second
 	}
 
-	t := l.tries[who]
-	if t != nil && now.Before(t.until) {
-		return t.until.Sub(now)
+	t := l.tries[login]
+	if t != nil && now.Before(t.blockedUntil) {
+		return t.blockedUntil.Sub(now)
 	}
-	if t != nil && t.known || bucket(l.accounts, who.Account, 5, 50).AllowN(now, 1) {
+	if t != nil && t.succeeded || bucket(l.accounts, login.Account, 5, 50).AllowN(now, 1) {
 		return 0
 	}
 
@@ -85,35 +85,35 @@ func (l *Limiter) wait(who Login, now time.Time) time.Duration {
 
 // Record records the result of a login. Each further failure from the same network doubles
 // the delay.
-func (l *Limiter) Record(who Login, ok bool, now time.Time) {
+func (l *Limiter) Record(login Login, ok bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	l.forget(now)
-	t := l.tries[who]
+	l.dropOldTries(now)
+	t := l.tries[login]
 	if t == nil {
 		t = &loginTries{}
-		l.tries[who] = t
+		l.tries[login] = t
 	}
 
 	t.last = now
 	if ok {
 		t.failures = 0
-		t.until = time.Time{}
-		t.known = true
+		t.blockedUntil = time.Time{}
+		t.succeeded = true
 		return
 	}
 
-	if r := l.tally(who); r != nil {
+	if r := l.refusalCounter(login); r != nil {
 		r.wrong++
 	}
 
 	if t.failures++; t.failures >= freeFailures {
-		wait := longestWait
+		wait := maxDelay
 		if doubled := t.failures - freeFailures; doubled < 6 {
 			wait = min(wait, time.Second<<doubled)
 		}
-		t.until = now.Add(wait)
+		t.blockedUntil = now.Add(wait)
 	}
 }
 
@@ -124,17 +124,17 @@ func (l *Limiter) Unlock(account string) {
 
 	delete(l.accounts, account)
 
-	for who, t := range l.tries {
-		if who.Account == account {
-			t.failures, t.until = 0, time.Time{}
+	for login, t := range l.tries {
+		if login.Account == account {
+			t.failures, t.blockedUntil = 0, time.Time{}
 		}
 	}
 }
 
-// tally returns the counter for refused logins of who. It returns nil if there is no room for
+// refusalCounter returns the counter for refused logins of who. It returns nil if there is no room for
 // another one, and then counts the login in unlisted.
-func (l *Limiter) tally(who Login) *refused {
-	r := l.refused[who]
+func (l *Limiter) refusalCounter(login Login) *refused {
+	r := l.refused[login]
 	if r == nil {
 		if len(l.refused) >= maxRefused {
 			l.unlisted++
@@ -142,7 +142,7 @@ func (l *Limiter) tally(who Login) *refused {
 		}
 
 		r = &refused{}
-		l.refused[who] = r
+		l.refused[login] = r
 	}
 
 	return r
@@ -157,16 +157,16 @@ func (l *Limiter) takeRefused() (all map[Login]*refused, more int) {
 	return all, more
 }
 
-// forget deletes old entries, or all entries if there are too many.
-func (l *Limiter) forget(now time.Time) {
+// dropOldTries deletes old entries, or all entries if there are too many.
+func (l *Limiter) dropOldTries(now time.Time) {
 	n := len(l.tries)
 	if n < maxTracked && n%256 != 0 {
 		return
 	}
 
-	for who, t := range l.tries {
+	for login, t := range l.tries {
 		if now.Sub(t.last) > forgetTries {
-			delete(l.tries, who)
+			delete(l.tries, login)
 		}
 	}
 

@@ -96,7 +96,7 @@ func TestUnlock(t *testing.T) {
 	delays := map[Login]time.Duration{
 		{"ada", "10.0.0.1"}: 0,
 		{"ada", "10.0.0.2"}: 0,
-		{"bob", "10.0.0.1"}: longestWait,
+		{"bob", "10.0.0.1"}: maxDelay,
 	}
 
 	for who := range delays {

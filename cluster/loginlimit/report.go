@@ -19,9 +19,9 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 	}
 
 	sums := make(map[Login]refused)
-	for who, r := range all {
-		key := Login{From: who.From}
-		for u := range v.Users.By(table.NameIndex, who.Account) {
+	for login, r := range all {
+		key := Login{From: login.From}
+		for u := range v.Users.By(table.NameIndex, login.Account) {
 			key.Account = u.ID
 		}
 

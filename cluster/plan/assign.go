@@ -12,21 +12,21 @@ import (
 
 // Assign assigns backup managers and storages to each client that has data or will have some;
 // [placement.Chooser] describes how they are chosen.
-func Assign(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Assign(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	a := newAssignPass(v, now)
 	for c := range v.Clients.All() {
 		if cmd := a.assign(c); cmd != nil {
-			do = append(do, cmd)
+			cmds = append(cmds, cmd)
 		}
 	}
 
-	return do, a.choosing.Next()
+	return cmds, a.chooser.Next()
 }
 
 // assignPass decides about the clients of one view.
 type assignPass struct {
 	v        *fsm.View
-	choosing *placement.Chooser
+	chooser  *placement.Chooser
 	promoted map[string]bool // repositories that get another primary storage
 }
 
@@ -48,7 +48,7 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		return nil
 	}
 
-	successor := a.choosing.Replacement(r)
+	successor := a.chooser.Replacement(r)
 	if successor != "" && !a.v.Changing(r) {
 		if a.promoted[r.ID] {
 			return nil
@@ -62,8 +62,8 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		}
 	}
 
-	managers := a.choosing.Managers(c)
-	storages := a.choosing.Storages(r)
+	managers := a.chooser.Managers(c)
+	storages := a.chooser.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
 		return nil
 	}

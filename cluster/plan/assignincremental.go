@@ -19,13 +19,13 @@ import (
 func incrementalAssign() Func {
 	var mu sync.Mutex // members in the same process may share their plans
 	var last *assignState
-	return func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+	return func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
 
 		this := newAssignState(v)
-		clients, some := last.changed(v)
-		same := some && this.nodes == last.nodes && (last.next.IsZero() || now.Before(last.next))
+		clients, known := last.changed(v)
+		same := known && this.nodes == last.nodes && (last.next.IsZero() || now.Before(last.next))
 		if same && len(clients) == 0 {
 			this.grid, this.next = last.grid, last.next
 			last = this
@@ -33,26 +33,26 @@ func incrementalAssign() Func {
 		}
 
 		a := newAssignPass(v, now)
-		if this.next = a.choosing.Next(); same {
+		if this.next = a.chooser.Next(); same {
 			this.grid = last.grid
 		} else {
-			this.grid = a.choosing.Grid()
+			this.grid = a.chooser.Grid()
 		}
 
 		all := v.Clients.All()
-		if some && this.grid == last.grid {
+		if known && this.grid == last.grid {
 			all = rows(v.Clients, clients)
 		}
 
 		for c := range all {
 			if cmd := a.assign(c); cmd != nil {
-				do = append(do, cmd)
+				cmds = append(cmds, cmd)
 				this.open[c.ID] = true
 			}
 		}
 
 		last = this
-		return do, this.next
+		return cmds, this.next
 	}
 }
 
@@ -81,26 +81,26 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 	}
 
 	ids, shared := l.open, make(map[string]bool)
-	ok := eachChange(l.view.Clients, v.Clients, func(was, is *catalog.Client) {
-		for c := range versions(was, is) { // its constraints apply to all clients with the same repository
+	ok := eachChange(l.view.Clients, v.Clients, func(before, after *catalog.Client) {
+		for c := range versions(before, after) { // its constraints apply to all clients with the same repository
 			shared[c.Repository] = true
 		}
 	}) &&
-		eachChange(l.view.Repositories, v.Repositories, func(was, is *catalog.Repository) {
-			shared[cmp.Or(is, was).ID] = true
+		eachChange(l.view.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+			shared[cmp.Or(after, before).ID] = true
 		}) &&
-		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
-			shared[cmp.Or(is, was).Repository] = true
+		eachChange(l.view.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+			shared[cmp.Or(after, before).Repository] = true
 		}) &&
-		eachChange(l.view.Usages, v.Usages, func(was, is *catalog.Usage) {
-			shared[cmp.Or(is, was).Repository] = true
+		eachChange(l.view.Usages, v.Usages, func(before, after *catalog.Usage) {
+			shared[cmp.Or(after, before).Repository] = true
 		}) &&
-		eachChange(l.view.Assignments, v.Assignments, func(was, is *catalog.Assignment) {
-			ids[cmp.Or(is, was).ID] = true
+		eachChange(l.view.Assignments, v.Assignments, func(before, after *catalog.Assignment) {
+			ids[cmp.Or(after, before).ID] = true
 		}) &&
-		eachChange(l.view.Tasks, v.Tasks, func(was, is *catalog.Task) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(l.view.Backups, v.Backups, func(was, is *catalog.Backup) { ids[cmp.Or(is, was).Client] = true }) &&
-		eachChange(l.view.Jobs, v.Jobs, func(was, is *catalog.Job) { shared[cmp.Or(is, was).Repository] = true })
+		eachChange(l.view.Tasks, v.Tasks, func(before, after *catalog.Task) { ids[cmp.Or(after, before).Client] = true }) &&
+		eachChange(l.view.Backups, v.Backups, func(before, after *catalog.Backup) { ids[cmp.Or(after, before).Client] = true }) &&
+		eachChange(l.view.Jobs, v.Jobs, func(before, after *catalog.Job) { shared[cmp.Or(after, before).Repository] = true })
 
 	for repository := range shared {
 		for c := range v.Clients.By("repository", repository) {

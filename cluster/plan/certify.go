@@ -23,23 +23,23 @@ import (
 //
 // A plan cannot generate keys, so its renewals are incomplete: the leader adds the signed
 // certificate.
-func Certify(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Certify(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	for _, wave := range []string{grid.RoleSesam, grid.RoleManager} {
-		some, later := certifyWave(v, now, wave)
-		do, next = append(do, some...), earlier(next, later)
+		waveCmds, later := certifyWave(v, now, wave)
+		cmds, next = append(cmds, waveCmds...), earlier(next, later)
 	}
-	return do, next
+	return cmds, next
 }
 
-func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, next time.Time) {
+func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, next time.Time) {
 	room := v.RenewRoom(wave) - v.Certifying(wave)
 	wait, next := pendingInstalls(v, now, wave)
 	for _, j := range wait {
 		if room--; room < 0 {
-			return do, next // the end of another installation changes the state
+			return cmds, next // the end of another installation changes the state
 		}
 
-		do = append(do, &jobcmd.AssignJob{
+		cmds = append(cmds, &jobcmd.AssignJob{
 			ID:      j.job.ID,
 			From:    j.job.Status,
 			Attempt: j.job.Attempt,
@@ -48,42 +48,42 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (do []fsm.Command, nex
 	}
 
 	due, later := dueForRenewal(v, now, wave)
-	for _, h := range due[:min(len(due), max(0, room))] {
-		do = append(do, installation(h))
+	for _, target := range due[:min(len(due), max(0, room))] {
+		cmds = append(cmds, installCommand(target))
 	}
 
-	return do, earlier(next, later)
+	return cmds, earlier(next, later)
 }
 
-// installation returns the command that gives a holder a new certificate, which the leader still
+// installCommand returns the command that gives a holder a new certificate, which the leader still
 // has to add. of distinguishes alternative certificates for the same holder.
-func installation(h sesamstate.CertificateTarget, of ...string) *certcmd.InstallKeyPair {
-	is := h.Pair()
-	stamp := append([]string{h.Node.ID, is.Certificate, strconv.Itoa(is.Failures)}, of...)
+func installCommand(target sesamstate.CertificateTarget, variant ...string) *certcmd.InstallKeyPair {
+	installed := target.Pair()
+	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
 	return &certcmd.InstallKeyPair{
 		Job:         idOf(append(stamp, "job")...),
-		Renews:      is.Certificate,
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: h.Node.ID},
+		Renews:      installed.Certificate,
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: target.Node.ID},
 	}
 }
 
 // Share distributes the certificate that an external authority has issued for all managers, in
 // waves like [Certify]. The caller still has to add the certificate to the commands.
-func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	shared := v.ACME().Certificate
 	if shared == nil || !shared.NotAfter.Time().After(now) {
 		return nil, time.Time{}
 	}
 
 	room := v.RenewRoom(grid.RoleManager) - v.Certifying(grid.RoleManager)
-	for h := range v.CertificateTargets(grid.RoleManager) {
-		is := h.Pair()
-		c, ok := v.Certificates.Get(is.Certificate)
-		if ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, h) {
+	for target := range v.CertificateTargets(grid.RoleManager) {
+		installed := target.Pair()
+		c, ok := v.Certificates.Get(installed.Certificate)
+		if ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, target) {
 			continue
 		}
 
-		if at := is.RetryAt.Time(); at.After(now) {
+		if at := installed.RetryAt.Time(); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
@@ -92,12 +92,12 @@ func Share(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 			break
 		}
 
-		cmd := installation(h, shared.Fingerprint)
+		cmd := installCommand(target, shared.Fingerprint)
 		cmd.Certificate.Directory = shared.Directory
-		do = append(do, cmd)
+		cmds = append(cmds, cmd)
 	}
 
-	return do, next
+	return cmds, next
 }
 
 // pendingInstall is a waiting job to install a certificate, and the node that can do it.
@@ -110,22 +110,22 @@ type pendingInstall struct {
 // when the next one becomes ready.
 func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingInstall, next time.Time) {
 	for _, j := range v.Jobs.Walk("certify", false, nil) {
-		h, err := v.CertificateTarget(j.Server)
-		if err != nil || h.InstallerRole() != wave || !j.Status.Waits() || installer(v, h) == "" {
+		target, err := v.CertificateTarget(j.Server)
+		if err != nil || target.InstallerRole() != wave || !j.Status.Waits() || installer(v, target) == "" {
 			continue
 		}
 
-		if at := (waiting{
+		if at := (waitingRun{
 			run:    &j.Run,
 			meta:   &j.Meta,
 			backup: nil,
 			job:    j,
-		}).retryAt(lastRetry); at.After(now) {
+		}).retryAt(maxRetry); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
 
-		wait = append(wait, pendingInstall{j, h.Via()})
+		wait = append(wait, pendingInstall{j, target.Via()})
 	}
 
 	slices.SortFunc(wait, func(a, b pendingInstall) int {
@@ -139,20 +139,20 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 // expiry, and when the next one becomes due.
 func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
 	ends := make(map[string]fsm.Time)
-	for h := range v.CertificateTargets(wave) {
-		is := h.Pair()
-		c, ok := v.Certificates.Get(is.Certificate)
-		if !ok || c.RenewAt() == 0 || c.Directory != "" || !certifiable(v, h) {
+	for target := range v.CertificateTargets(wave) {
+		installed := target.Pair()
+		c, ok := v.Certificates.Get(installed.Certificate)
+		if !ok || c.RenewAt() == 0 || c.Directory != "" || !certifiable(v, target) {
 			continue
 		}
 
-		if at := max(c.RenewAt(), is.RetryAt).Time(); at.After(now) {
+		if at := max(c.RenewAt(), installed.RetryAt).Time(); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
 
-		ends[h.Node.ID] = c.NotAfter
-		due = append(due, h)
+		ends[target.Node.ID] = c.NotAfter
+		due = append(due, target)
 	}
 
 	slices.SortFunc(due, func(a, b sesamstate.CertificateTarget) int {
@@ -163,18 +163,18 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 }
 
 // certifiable reports whether a holder could get a new certificate now.
-func certifiable(v *fsm.View, h sesamstate.CertificateTarget) bool {
-	if h.Server != nil && !h.Server.Reachable() {
+func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
+	if target.Server != nil && !target.Server.Reachable() {
 		return false
 	}
-	return h.Uncertifiable() == "" && installer(v, h) != "" && v.Jobs.Count("certify", h.Node.ID) == 0
+	return target.Uncertifiable() == "" && installer(v, target) != "" && v.Jobs.Count("certify", target.Node.ID) == 0
 }
 
 // installer returns the node that could install a certificate now. It returns "" if there is none,
 // or if the holder is in maintenance.
-func installer(v *fsm.View, h sesamstate.CertificateTarget) string {
-	if h.Node.Mode == grid.Maintenance {
+func installer(v *fsm.View, target sesamstate.CertificateTarget) string {
+	if target.Node.Mode == grid.Maintenance {
 		return ""
 	}
-	return readyMonitor(v, h.Via())
+	return readyMonitor(v, target.Via())
 }

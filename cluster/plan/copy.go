@@ -22,31 +22,31 @@ const promoteAfter = 20 * time.Minute
 // after prunes, and when a storage is new to the repository. A storage that has lost data gets it
 // back from another one. If the primary storage is removed, draining or offline for long, a
 // complete copy replaces it.
-func Copy(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
-	return copyPlan(lastRepeat).decideAll(v, now)
+func Copy(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	return copyPlan(maxRepeat).decideAll(v, now)
 }
 
 // copyPlan considers each repository that is stored on several storages.
-func copyPlan(maxPause time.Duration) *objects {
-	return &objects{
-		all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
+func copyPlan(maxPause time.Duration) *objectPlan {
+	return &objectPlan{
+		all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 		touched: func(old, v *fsm.View, touch func(string)) bool {
-			return eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) {
-				touch(cmp.Or(is, was).ID)
+			return eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+				touch(cmp.Or(after, before).ID)
 			}) &&
-				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
-					touch(cmp.Or(is, was).Repository)
+				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+					touch(cmp.Or(after, before).Repository)
 				}) &&
-				eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(cmp.Or(is, was).Repository) }) &&
-				eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) {
-					touch(cmp.Or(is, was).Repository)
+				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) }) &&
+				eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+					touch(cmp.Or(after, before).Repository)
 				}) &&
-				eachChange(old.Nodes, v.Nodes, func(was, is *grid.Node) {
-					if was != nil && is != nil && was.Up() && is.Up() && was.Mode == is.Mode {
+				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
+					if before != nil && after != nil && before.Up() && after.Up() && before.Mode == after.Mode {
 						return // only a regular status report
 					}
 
-					for r := range v.Repositories.By("storage", cmp.Or(is, was).ID) {
+					for r := range v.Repositories.By("storage", cmp.Or(after, before).ID) {
 						touch(r.ID)
 					}
 				})
@@ -64,7 +64,7 @@ func copyPlan(maxPause time.Duration) *objects {
 					c.decide(r)
 				}
 
-				return c.do, c.next
+				return c.cmds, c.next
 			}
 		},
 	}
@@ -75,36 +75,36 @@ type copyPass struct {
 	v        *fsm.View
 	now      time.Time
 	maxPause time.Duration // after a failed job
-	do       []fsm.Command
+	cmds     []fsm.Command
 	next     time.Time
 }
 
 func (c *copyPass) decide(r *catalog.Repository) {
 	if promote := c.promote(r); promote != nil {
-		c.do = append(c.do, promote)
+		c.cmds = append(c.cmds, promote)
 		return
 	}
 
 	first := r.Storages[0]
-	main, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, first))
-	if !ok || main.ChangedAt == 0 || !usable(c.v, first) {
+	primary, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, first))
+	if !ok || primary.ChangedAt == 0 || !storageUsable(c.v, first) {
 		return
 	}
 
-	if main.Heal != "" && slices.Contains(r.Storages, main.Heal) {
+	if primary.Heal != "" && slices.Contains(r.Storages, primary.Heal) {
 		// Restore the primary's missing data first. Until then, the other copies must not be
 		// compared with it: they would count as complete, or lose data that it lacks.
-		c.create(r, main, jobcmd.CreateJob{Node: first, Storage: main.Heal}, main)
+		c.createJob(r, primary, jobcmd.CreateJob{Node: first, Storage: primary.Heal}, primary)
 		return
 	}
 
-	source := c.healthy(r, main)
-	if main.Lost > 0 && source != "" {
-		c.create(r, main, jobcmd.CreateJob{
+	source := c.repairSource(r, primary)
+	if primary.Lost > 0 && source != "" {
+		c.createJob(r, primary, jobcmd.CreateJob{
 			Node:    first,
 			Storage: source,
 			Repair:  true,
-		}, main)
+		}, primary)
 	}
 
 	for _, id := range r.Storages[1:] {
@@ -114,8 +114,8 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		}
 
 		// Data that the source has lost must not be trimmed as pruned.
-		trim := main.PrunedAt >= have.TrimmedAt && main.PrunedAt != 0 && main.Lost == 0
-		if have.AsOf > main.ChangedAt && have.Lost == 0 && !trim {
+		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0
+		if have.AsOf > primary.ChangedAt && have.Lost == 0 && !trim {
 			continue
 		}
 
@@ -124,19 +124,19 @@ func (c *copyPass) decide(r *catalog.Repository) {
 			job.Trim = catalog.TrimBounded
 		}
 
-		c.create(r, have, job, main)
+		c.createJob(r, have, job, primary)
 	}
 }
 
-// create creates a job that gives a storage the missing data, unless such a job is unfinished
+// createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.
-func (c *copyPass) create(
+func (c *copyPass) createJob(
 	r *catalog.Repository,
 	have *catalog.RepositoryCopy,
 	job jobcmd.CreateJob,
-	main *catalog.RepositoryCopy,
+	primary *catalog.RepositoryCopy,
 ) {
-	if c.busy(r.ID, job.Node) || !usable(c.v, job.Node) {
+	if c.hasOpenCopyJob(r.ID, job.Node) || !storageUsable(c.v, job.Node) {
 		return
 	}
 
@@ -145,18 +145,18 @@ func (c *copyPass) create(
 		return
 	}
 
-	job.ID = idOf("copy", have.ID, fmt.Sprint(r.Index, have.Index, main.ChangedAt, main.PrunedAt))
+	job.ID = idOf("copy", have.ID, fmt.Sprint(r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
 	job.Kind, job.Repository = catalog.CopyJob, r.ID
-	c.do = append(c.do, &job)
+	c.cmds = append(c.cmds, &job)
 }
 
-// healthy returns another storage that may have the data that the primary one has lost, or "" if
+// repairSource returns another storage that may have the data that the primary one has lost, or "" if
 // there is none. After each failure it returns the next one.
-func (c *copyPass) healthy(r *catalog.Repository, main *catalog.RepositoryCopy) string {
+func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
 	var all []string
 	for _, id := range r.Storages[1:] {
 		h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if ok && h.AsOf != 0 && usable(c.v, id) {
+		if ok && h.AsOf != 0 && storageUsable(c.v, id) {
 			all = append(all, id)
 		}
 	}
@@ -165,7 +165,7 @@ func (c *copyPass) healthy(r *catalog.Repository, main *catalog.RepositoryCopy) 
 		return ""
 	}
 
-	return all[int(main.Failures)%len(all)]
+	return all[int(primary.Failures)%len(all)]
 }
 
 // promote replaces a primary storage that is lost or draining by the best copy. It returns nil
@@ -190,7 +190,7 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 		if ok &&
 			h.AsOf != 0 &&
 			(!known || c.v.Complete(r, id)) &&
-			usable(c.v, id) &&
+			storageUsable(c.v, id) &&
 			(best == nil || h.AsOf > best.AsOf) {
 			best = h
 		}
@@ -207,15 +207,15 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 	}
 }
 
-// usable reports whether jobs can use a storage. Draining storages get no new repositories, but
+// storageUsable reports whether jobs can use a storage. Draining storages get no new repositories, but
 // still serve those that they have.
-func usable(v *fsm.View, id string) bool {
+func storageUsable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
 	return ok && n.Up() && n.Mode != grid.Maintenance
 }
 
-// busy reports whether there is an unfinished copy job to a storage.
-func (c *copyPass) busy(repository, storage string) bool {
+// hasOpenCopyJob reports whether there is an unfinished copy job to a storage.
+func (c *copyPass) hasOpenCopyJob(repository, storage string) bool {
 	for j := range c.v.Jobs.By("open", repository) {
 		if j.Kind == catalog.CopyJob && j.Wish == storage {
 			return true

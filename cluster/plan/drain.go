@@ -10,12 +10,12 @@ import (
 
 // Drain marks draining nodes as drained once they have nothing left. [Assign] moves their data
 // away, and their running work is completed.
-func Drain(v *fsm.View, _ time.Time) (do []fsm.Command, next time.Time) {
+func Drain(v *fsm.View, _ time.Time) (cmds []fsm.Command, next time.Time) {
 	for n := range v.Nodes.All() {
 		if n.Mode == grid.Draining && !n.Drained && v.Drained(n) {
-			do = append(do, &gridcmd.DrainNode{ID: n.ID})
+			cmds = append(cmds, &gridcmd.DrainNode{ID: n.ID})
 		}
 	}
 
-	return do, time.Time{}
+	return cmds, time.Time{}
 }

@@ -25,7 +25,7 @@ const (
 // attempt that continues unnoticed stores nothing. [Place] tries the run again later. Fail also
 // ends backups that could not start within their window, and those that exceed the maximum
 // runtime of their task.
-func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	due := func(at time.Time) bool { // reports whether a time has come
 		if at.After(now) {
 			next = earlier(next, at)
@@ -37,7 +37,7 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	for _, b := range v.Backups.Walk("active", false, nil) {
 		reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages))
 		if reason != "" {
-			do = append(do, &catalogcmd.InterruptBackup{
+			cmds = append(cmds, &catalogcmd.InterruptBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
 				Reason:  reason,
@@ -48,7 +48,7 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 
 		t, ok := v.Tasks.Get(b.Task)
 		if ok && t.MaxRuntime > 0 && b.Status == fsm.Running && !b.Cancel && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
-			do = append(do, &catalogcmd.StopBackup{
+			cmds = append(cmds, &catalogcmd.StopBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,
 				Reason:  fmt.Sprintf("stopped: it took longer than %s, the most that its task allows", t.MaxRuntime),
@@ -59,7 +59,7 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j)))
 		if reason != "" {
-			do = append(do, &jobcmd.InterruptJob{
+			cmds = append(cmds, &jobcmd.InterruptJob{
 				ID:      j.ID,
 				Attempt: j.Attempt,
 				Reason:  reason,
@@ -72,18 +72,18 @@ func Fail(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 			break
 		}
 
-		do = append(do, &catalogcmd.StopBackup{
+		cmds = append(cmds, &catalogcmd.StopBackup{
 			ID:      b.ID,
 			Attempt: b.Attempt,
-			Reason:  expired(b),
+			Reason:  windowError(b),
 		})
 	}
 
-	return do, next
+	return cmds, next
 }
 
-// expired returns the error of a backup whose window has passed.
-func expired(b *catalog.Backup) string {
+// windowError returns the error of a backup whose window has passed.
+func windowError(b *catalog.Backup) string {
 	window := fmt.Sprintf("the window of its schedule ended at %s", b.Until)
 	if b.Attempt == 0 {
 		return "not started: " + window
@@ -142,7 +142,7 @@ func storageRemoved(v *fsm.View, storages []string) string {
 // writeTargets returns the storage to which a job of another node writes, if any.
 func writeTargets(v *fsm.View, j *catalog.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
-	if ok && changes(j.Kind) && len(r.Storages) > 0 {
+	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
 		return r.Storages[:1]
 	}
 	return nil

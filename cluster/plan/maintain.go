@@ -10,38 +10,38 @@ import (
 	"bcm/fsm/command/jobcmd"
 )
 
-// pruneOn is how long a repository is still pruned after the last snapshot was forgotten. The
+// pruneAfterForgetFor is how long a repository is still pruned after the last snapshot was forgotten. The
 // engine first marks unused data, and deletes it in a later prune, once it is so old that no
 // running backup can refer to it.
-const pruneOn = 7 * 24 * time.Hour
+const pruneAfterForgetFor = 7 * 24 * time.Hour
 
-// compactAfter is the factor by which prunes are less frequent if no snapshot was forgotten.
+// compactIntervalFactor is the factor by which prunes are less frequent if no snapshot was forgotten.
 // Backups still add indexes, which a prune compacts, and interrupted ones leave unused data.
-const compactAfter = 7
+const compactIntervalFactor = 7
 
 // Maintain creates maintenance jobs: prunes of changed repositories, verifications of
 // repositories, and restore drills with the newest backup of each task. Each object has its own
 // times, spread over the interval, and gets one job each time, whatever its result. While a job
 // is unfinished, no further one is created.
-func Maintain(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Maintain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return combine(maintainPlan.decideAll, drillPlan.decideAll)(v, now)
 }
 
 // maintainPlan handles each repository.
-var maintainPlan = objects{
-	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filled(v) },
+var maintainPlan = objectPlan{
+	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) {
-				touch(cmp.Or(is, was).ID)
+			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+				touch(cmp.Or(after, before).ID)
 			}) &&
-			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
-				touch(cmp.Or(is, was).Repository)
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+				touch(cmp.Or(after, before).Repository)
 			}) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(cmp.Or(is, was).Repository) })
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
-		upkeep := v.Maintenance()
+		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
 			if !ok || !r.Filled {
@@ -49,20 +49,20 @@ var maintainPlan = objects{
 			}
 
 			m := maintainPass{
-				v:      v,
-				now:    now,
-				upkeep: upkeep,
+				v:        v,
+				now:      now,
+				settings: settings,
 			}
 
 			m.prune(r)
 			m.verify(r)
-			return m.do, m.next
+			return m.cmds, m.next
 		}
 	},
 }
 
-// filled returns the ids of the repositories that contain data.
-func filled(v *fsm.View) iter.Seq[string] {
+// filledRepositories returns the ids of the repositories that contain data.
+func filledRepositories(v *fsm.View) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for r := range v.Repositories.All() {
 			if r.Filled && !yield(r.ID) {
@@ -73,7 +73,7 @@ func filled(v *fsm.View) iter.Seq[string] {
 }
 
 // drillPlan creates the restore drills of each task.
-var drillPlan = objects{
+var drillPlan = objectPlan{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {
 			for t := range v.Tasks.All() {
@@ -85,12 +85,12 @@ var drillPlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
-			eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(taskOf(old, v, cmp.Or(is, was))) })
+			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(taskOf(old, v, cmp.Or(after, before))) })
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
-		upkeep := v.Maintenance()
+		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			t, ok := v.Tasks.Get(id)
 			if !ok {
@@ -98,13 +98,13 @@ var drillPlan = objects{
 			}
 
 			m := maintainPass{
-				v:      v,
-				now:    now,
-				upkeep: upkeep,
+				v:        v,
+				now:      now,
+				settings: settings,
 			}
 
 			m.drill(t)
-			return m.do, m.next
+			return m.cmds, m.next
 		}
 	},
 }
@@ -123,16 +123,16 @@ func taskOf(old, v *fsm.View, j *catalog.Job) string {
 
 // maintainPass decides about one object.
 type maintainPass struct {
-	v      *fsm.View
-	now    time.Time
-	upkeep fsm.MaintenanceSettings
-	do     []fsm.Command
-	next   time.Time
+	v        *fsm.View
+	now      time.Time
+	settings fsm.MaintenanceSettings
+	cmds     []fsm.Command
+	next     time.Time
 }
 
-// turn returns the id of the job that is due, unless it was due before since or exists already.
+// dueJob returns the id of the job that is due, unless it was due before since or exists already.
 // An interval of zero means never.
-func (m *maintainPass) turn(
+func (m *maintainPass) dueJob(
 	kind catalog.JobKind,
 	object string,
 	every time.Duration,
@@ -151,24 +151,24 @@ func (m *maintainPass) turn(
 	}
 
 	id = idOf(string(kind), object, fsm.At(last).String())
-	_, made := m.v.Jobs.Get(id)
-	return id, !made
+	_, exists := m.v.Jobs.Get(id)
+	return id, !exists
 }
 
 func (m *maintainPass) prune(r *catalog.Repository) {
-	every := m.upkeep.PruneEvery
+	every := m.settings.PruneEvery
 	since := max(r.ForgottenAt, r.PrunedAt)
-	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneOn, 4*every)) {
-		if !m.changed(r) {
+	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneAfterForgetFor, 4*every)) {
+		if !m.changedSincePrune(r) {
 			return
 		}
-		every = compactAfter * every
+		every = compactIntervalFactor * every
 		since = max(r.CreatedAt, r.PrunedAt)
 	}
 
-	id, due := m.turn(catalog.PruneJob, r.ID, every, since)
-	if due && !m.open(r, catalog.PruneJob) {
-		m.do = append(m.do, &jobcmd.CreateJob{
+	id, due := m.dueJob(catalog.PruneJob, r.ID, every, since)
+	if due && !m.hasOpenJob(r, catalog.PruneJob) {
+		m.cmds = append(m.cmds, &jobcmd.CreateJob{
 			ID:         id,
 			Kind:       catalog.PruneJob,
 			Repository: r.ID,
@@ -176,8 +176,8 @@ func (m *maintainPass) prune(r *catalog.Repository) {
 	}
 }
 
-// changed reports whether data was stored in the repository since the last prune.
-func (m *maintainPass) changed(r *catalog.Repository) bool {
+// changedSincePrune reports whether data was stored in the repository since the last prune.
+func (m *maintainPass) changedSincePrune(r *catalog.Repository) bool {
 	if len(r.Storages) == 0 {
 		return false
 	}
@@ -186,13 +186,13 @@ func (m *maintainPass) changed(r *catalog.Repository) bool {
 }
 
 func (m *maintainPass) verify(r *catalog.Repository) {
-	id, due := m.turn(catalog.VerifyJob, r.ID, m.upkeep.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
-	if due && !m.open(r, catalog.VerifyJob) {
-		m.do = append(m.do, &jobcmd.CreateJob{
+	id, due := m.dueJob(catalog.VerifyJob, r.ID, m.settings.VerifyEvery, max(r.CreatedAt, r.VerifiedAt))
+	if due && !m.hasOpenJob(r, catalog.VerifyJob) {
+		m.cmds = append(m.cmds, &jobcmd.CreateJob{
 			ID:         id,
 			Kind:       catalog.VerifyJob,
 			Repository: r.ID,
-			Percent:    m.upkeep.VerifyPercent,
+			Percent:    m.settings.VerifyPercent,
 		})
 	}
 }
@@ -203,7 +203,7 @@ func (m *maintainPass) drill(t *catalog.Task) {
 		return
 	}
 
-	id, due := m.turn(catalog.DrillJob, t.ID, m.upkeep.DrillEvery, t.CreatedAt)
+	id, due := m.dueJob(catalog.DrillJob, t.ID, m.settings.DrillEvery, t.CreatedAt)
 	if !due {
 		return
 	}
@@ -220,16 +220,16 @@ func (m *maintainPass) drill(t *catalog.Task) {
 		}
 	}
 
-	m.do = append(m.do, &jobcmd.CreateJob{
+	m.cmds = append(m.cmds, &jobcmd.CreateJob{
 		ID:     id,
 		Kind:   catalog.DrillJob,
 		Backup: newest.ID,
-		Files:  m.upkeep.DrillFiles,
+		Files:  m.settings.DrillFiles,
 	})
 }
 
-// open reports whether there is an unfinished job of a kind for the whole repository.
-func (m *maintainPass) open(r *catalog.Repository, kind catalog.JobKind) bool {
+// hasOpenJob reports whether there is an unfinished job of a kind for the whole repository.
+func (m *maintainPass) hasOpenJob(r *catalog.Repository, kind catalog.JobKind) bool {
 	for j := range m.v.Jobs.By("open", r.ID) {
 		if j.Kind == kind && j.Backup == "" {
 			return true

@@ -12,10 +12,10 @@ import (
 	"bcm/fsm"
 )
 
-// objects is a plan that decides about each object separately. [objects.decideAll] considers all
-// objects. [objects.incremental] only considers those that have changed or whose time has come,
+// objectPlan is a plan that decides about each object separately. [objectPlan.decideAll] considers all
+// objects. [objectPlan.incremental] only considers those that have changed or whose time has come,
 // and makes the same decisions.
-type objects struct {
+type objectPlan struct {
 	// all returns the ids of the objects that the plan may have to consider.
 	all func(v *fsm.View, now time.Time) iter.Seq[string]
 	// touched reports the objects that have changed between two views. It returns false if any
@@ -26,21 +26,21 @@ type objects struct {
 	decider func(v *fsm.View, now time.Time) decision
 }
 
-type decision = func(id string) (do []fsm.Command, next time.Time)
+type decision = func(id string) (cmds []fsm.Command, next time.Time)
 
 // decideAll decides about all objects.
-func (o *objects) decideAll(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func (o *objectPlan) decideAll(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	decide := o.decider(v, now)
 	for _, id := range slices.Sorted(o.all(v, now)) {
-		some, again := decide(id)
-		do, next = append(do, some...), earlier(next, again)
+		objectCmds, again := decide(id)
+		cmds, next = append(cmds, objectCmds...), earlier(next, again)
 	}
 
-	return do, next
+	return cmds, next
 }
 
 // incremental returns a plan that remembers its decisions. It begins with all objects.
-func (o *objects) incremental() Func {
+func (o *objectPlan) incremental() Func {
 	var mu sync.Mutex // two terms of one manager may overlap
 	memory := &passState{}
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
@@ -58,14 +58,14 @@ type passState struct {
 	open  map[string]bool // objects for which there were commands
 }
 
-func (d *passState) decide(o *objects, v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func (d *passState) decide(o *objectPlan, v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	ids := d.open
 	known := d.view != nil && v.Index >= d.view.Index && !now.Before(d.now) &&
 		o.touched(d.view, v, func(id string) { ids[id] = true })
 	if known {
-		d.again.due(now, func(id string) { ids[id] = true })
+		d.again.popDue(now, func(id string) { ids[id] = true })
 	} else {
-		ids = maps.Collect(each(o.all(v, now)))
+		ids = maps.Collect(asSet(o.all(v, now)))
 		d.again = dueTimes{}
 	}
 
@@ -78,17 +78,17 @@ func (d *passState) decide(o *objects, v *fsm.View, now time.Time) (do []fsm.Com
 
 	decide := o.decider(v, now)
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		some, at := decide(id)
-		if len(some) > 0 {
-			do, d.open[id] = append(do, some...), true
+		objectCmds, at := decide(id)
+		if len(objectCmds) > 0 {
+			cmds, d.open[id] = append(cmds, objectCmds...), true
 		}
 		d.again.set(id, at)
 	}
 
-	return do, d.again.first()
+	return cmds, d.again.first()
 }
 
-func each(ids iter.Seq[string]) iter.Seq2[string, bool] {
+func asSet(ids iter.Seq[string]) iter.Seq2[string, bool] {
 	return func(yield func(string, bool) bool) {
 		for id := range ids {
 			if !yield(id, true) {
@@ -100,7 +100,7 @@ func each(ids iter.Seq[string]) iter.Seq2[string, bool] {
 
 // dueTimes stores at most one time per object, and finds the earliest one quickly.
 type dueTimes struct {
-	of    map[string]time.Time
+	byID  map[string]time.Time
 	queue dueQueue // also contains outdated times, which are skipped when they come up
 }
 
@@ -112,35 +112,35 @@ type dueTime struct {
 // set replaces the time of an object, or deletes it if at is zero.
 func (a *dueTimes) set(id string, at time.Time) {
 	if at.IsZero() {
-		delete(a.of, id)
+		delete(a.byID, id)
 		return
 	}
 
-	if a.of == nil {
-		a.of = make(map[string]time.Time)
+	if a.byID == nil {
+		a.byID = make(map[string]time.Time)
 	}
 
-	was, ok := a.of[id]
-	if ok && was.Equal(at) {
+	before, ok := a.byID[id]
+	if ok && before.Equal(at) {
 		return
 	}
 
-	a.of[id] = at
+	a.byID[id] = at
 	heap.Push(&a.queue, dueTime{at, id})
-	if len(a.queue) > 2*len(a.of)+64 {
-		a.queue = slices.DeleteFunc(a.queue, func(x dueTime) bool { return !a.holds(x) })
+	if len(a.queue) > 2*len(a.byID)+64 {
+		a.queue = slices.DeleteFunc(a.queue, func(x dueTime) bool { return !a.isCurrent(x) })
 		heap.Init(&a.queue)
 	}
 }
 
-func (a *dueTimes) holds(x dueTime) bool {
-	at, ok := a.of[x.id]
+func (a *dueTimes) isCurrent(x dueTime) bool {
+	at, ok := a.byID[x.id]
 	return ok && at.Equal(x.at)
 }
 
 // first returns the earliest time, or zero if there is none.
 func (a *dueTimes) first() time.Time {
-	for len(a.queue) > 0 && !a.holds(a.queue[0]) {
+	for len(a.queue) > 0 && !a.isCurrent(a.queue[0]) {
 		heap.Pop(&a.queue)
 	}
 
@@ -151,11 +151,11 @@ func (a *dueTimes) first() time.Time {
 	return a.queue[0].at
 }
 
-// due removes the objects whose time has come, and reports them.
-func (a *dueTimes) due(now time.Time, found func(id string)) {
+// popDue removes the objects whose time has come, and reports them.
+func (a *dueTimes) popDue(now time.Time, found func(id string)) {
 	for at := a.first(); !at.IsZero() && !at.After(now); at = a.first() {
 		x := heap.Pop(&a.queue).(dueTime)
-		delete(a.of, x.id)
+		delete(a.byID, x.id)
 		found(x.id)
 	}
 }
@@ -181,11 +181,11 @@ func (q *dueQueue) Pop() any {
 
 // eachChange calls tell for each row that differs between two tables, with its old and its new
 // version; see [fsm.Table.Changes]. It returns false if the changes are unknown.
-func eachChange[T any](old, t fsm.Table[T], tell func(was, is *T)) bool {
+func eachChange[T any](old, t fsm.Table[T], visit func(before, after *T)) bool {
 	all, ok := t.Changes(old)
 	if ok {
-		for was, is := range all {
-			tell(was, is)
+		for before, after := range all {
+			visit(before, after)
 		}
 	}
 
@@ -193,20 +193,20 @@ func eachChange[T any](old, t fsm.Table[T], tell func(was, is *T)) bool {
 }
 
 // versions returns the old and the new version of a row, as far as they exist.
-func versions[T any](was, is *T) iter.Seq[*T] {
+func versions[T any](before, after *T) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		if was != nil && !yield(was) || is == nil {
+		if before != nil && !yield(before) || after == nil {
 			return
 		}
-		yield(is)
+		yield(after)
 	}
 }
 
 // combine returns a plan that runs two plans.
 func combine(a, b Func) Func {
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
-		do, next := a(v, now)
+		cmds, next := a(v, now)
 		more, later := b(v, now)
-		return append(do, more...), earlier(next, later)
+		return append(cmds, more...), earlier(next, later)
 	}
 }

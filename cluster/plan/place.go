@@ -23,11 +23,11 @@ import (
 //
 // If nothing waits, Place reads nothing else. It reads other parts of the state only as far as a
 // waiting run needs them, and keeps the least busy nodes in a heap.
-func Place(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
-	return placeWaiting(v, now, lastRetry)
+func Place(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	return placeWaiting(v, now, maxRetry)
 }
 
-func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (do []fsm.Command, next time.Time) {
+func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fsm.Command, next time.Time) {
 	p := newPlacePass(v)
 	for w := range p.waiting() {
 		if at := w.retryAt(maxPause); at.After(now) {
@@ -35,15 +35,15 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (do []fsm.
 			continue
 		}
 
-		if w.late(now) {
+		if w.windowPassed(now) {
 			continue // [Fail] ends it
 		}
 		if cmd := p.place(w); cmd != nil {
-			do = append(do, cmd)
+			cmds = append(cmds, cmd)
 		}
 	}
 
-	return do, next
+	return cmds, next
 }
 
 // incrementalPlace returns [Place] as a plan that only runs again if something relevant has
@@ -53,7 +53,7 @@ func incrementalPlace(maxPause time.Duration) Func {
 	var last *fsm.View
 	var next time.Time
 
-	return func(v *fsm.View, now time.Time) (do []fsm.Command, _ time.Time) {
+	return func(v *fsm.View, now time.Time) (cmds []fsm.Command, _ time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
 
@@ -69,73 +69,73 @@ func incrementalPlace(maxPause time.Duration) Func {
 			return nil, next
 		}
 
-		if do, next = placeWaiting(v, now, maxPause); len(do) == 0 {
+		if cmds, next = placeWaiting(v, now, maxPause); len(cmds) == 0 {
 			last = v
 		} else {
 			last = nil
 		}
 
-		return do, next
+		return cmds, next
 	}
 }
 
 // onlyAdded reports whether t contains all rows of an older version of the table unchanged.
 func onlyAdded[T any](old, t fsm.Table[T]) bool {
 	same := true
-	return eachChange(old, t, func(was, _ *T) { same = same && was == nil }) && same
+	return eachChange(old, t, func(before, _ *T) { same = same && before == nil }) && same
 }
 
-// waiting is a run that no node works on: either a backup or a job.
-type waiting struct {
+// waitingRun is a run that no node works on: either a backup or a job.
+type waitingRun struct {
 	run    *fsm.Run
 	meta   *fsm.Meta
 	backup *catalog.Backup
 	job    *catalog.Job
 }
 
-// late reports whether the window of a backup has passed.
-func (w waiting) late(now time.Time) bool {
+// windowPassed reports whether the window of a backup has passed.
+func (w waitingRun) windowPassed(now time.Time) bool {
 	return w.backup != nil && w.backup.Until != 0 && fsm.At(now) > w.backup.Until
 }
 
 // placePass is the state of the grid during one run of [Place]. It counts each decision at once,
 // and caches what it has read.
 type placePass struct {
-	v       *fsm.View
-	workers map[string]*worker  // by node; nil for nodes that accept no work
-	idle    *queue              // backup managers by load; nil until it is needed
-	full    bool                // no backup manager has a free slot
-	agents  bool                // there are clients with an agent of their own, which don't need a backup manager
-	tasks   map[string]bool     // whether a backup of the task is running
-	leased  map[string]bool     // whether a maintenance job of the repository is running
-	clients map[string]int      // running backups by client
-	fitting map[string][]string // backup managers that may process the data, by client with a placement constraint
-	writers map[string]int      // running backups by the storage they write to
+	v               *fsm.View
+	workers         map[string]*worker  // by node; nil for nodes that accept no work
+	idle            *workerHeap         // backup managers by load; nil until it is needed
+	full            bool                // no backup manager has a free slot
+	hasClientAgents bool                // there are clients with an agent of their own, which don't need a backup manager
+	tasks           map[string]bool     // whether a backup of the task is running
+	leased          map[string]bool     // whether a maintenance job of the repository is running
+	clients         map[string]int      // running backups by client
+	fitting         map[string][]string // backup managers that may process the data, by client with a placement constraint
+	writers         map[string]int      // running backups by the storage they write to
 }
 
 func newPlacePass(v *fsm.View) *placePass {
 	return &placePass{
-		v:       v,
-		agents:  v.Nodes.Count("role", grid.RoleClient) > 0,
-		workers: make(map[string]*worker),
-		tasks:   make(map[string]bool),
-		leased:  make(map[string]bool),
-		clients: make(map[string]int),
-		fitting: make(map[string][]string),
-		writers: make(map[string]int),
+		v:               v,
+		hasClientAgents: v.Nodes.Count("role", grid.RoleClient) > 0,
+		workers:         make(map[string]*worker),
+		tasks:           make(map[string]bool),
+		leased:          make(map[string]bool),
+		clients:         make(map[string]int),
+		fitting:         make(map[string][]string),
+		writers:         make(map[string]int),
 	}
 }
 
 // waiting returns the runs to place, the most urgent first.
-func (p *placePass) waiting() iter.Seq[waiting] {
-	return func(yield func(waiting) bool) {
+func (p *placePass) waiting() iter.Seq[waitingRun] {
+	return func(yield func(waitingRun) bool) {
 		var last *table.Position // last restore; they come first
 		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
 			if j.Kind != catalog.RestoreJob {
 				break
 			}
 
-			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waiting{
+			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waitingRun{
 				run:    &j.Run,
 				meta:   &j.Meta,
 				backup: nil,
@@ -146,11 +146,11 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 		}
 
 		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
-			if p.full && !p.agents {
+			if p.full && !p.hasClientAgents {
 				break // a free slot changes the state, and so starts a new pass
 			}
 
-			if !yield(waiting{
+			if !yield(waitingRun{
 				run:    &b.Run,
 				meta:   &b.Meta,
 				backup: b,
@@ -161,7 +161,7 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 		}
 
 		for _, j := range p.v.Jobs.Walk("waiting", false, last) {
-			if !yield(waiting{
+			if !yield(waitingRun{
 				run:    &j.Run,
 				meta:   &j.Meta,
 				backup: nil,
@@ -174,7 +174,7 @@ func (p *placePass) waiting() iter.Seq[waiting] {
 }
 
 // place returns the command that assigns a run to a node, or nil if the run must wait.
-func (p *placePass) place(w waiting) fsm.Command {
+func (p *placePass) place(w waitingRun) fsm.Command {
 	if w.job != nil {
 		return p.placeJob(w.job)
 	}
@@ -183,16 +183,16 @@ func (p *placePass) place(w waiting) fsm.Command {
 
 func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	a, ok := p.v.Assignments.Get(b.Client)
-	if !ok || len(a.Storages) == 0 || p.busy(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
+	if !ok || len(a.Storages) == 0 || p.taskRunning(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
 		return nil
 	}
 
-	w := p.forBackup(b, a)
+	w := p.workerForBackup(b, a)
 	if w == nil {
 		return nil
 	}
 
-	p.take(w)
+	p.occupySlot(w)
 	p.tasks[b.Task] = true
 	p.clients[b.Client]++
 	p.writers[a.Storages[0]]++
@@ -206,8 +206,8 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	}
 }
 
-// busy reports whether a backup of the task is running.
-func (p *placePass) busy(task string) bool {
+// taskRunning reports whether a backup of the task is running.
+func (p *placePass) taskRunning(task string) bool {
 	return task != "" && cached(p.tasks, task, func() bool {
 		for b := range p.v.Backups.By("open", task) {
 			if b.Status.Live() {
@@ -230,7 +230,7 @@ func (p *placePass) mayRead(client string) bool {
 func (p *placePass) mayWrite(storage string) bool {
 	n := cached(p.writers, storage, func() int { return p.v.Backups.Count("writing", storage) })
 	s, ok := p.v.Nodes.Get(storage)
-	return ok && usable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
+	return ok && storageUsable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
 }
 
 // cached returns the value of a key, and computes it first if it is missing.
@@ -249,12 +249,12 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 		return nil
 	}
 
-	w := p.forJob(j)
+	w := p.workerForJob(j)
 	if w == nil {
 		return nil
 	}
 
-	p.take(w)
+	p.occupySlot(w)
 	if j.Kind.Maintains() {
 		p.leased[j.Repository] = true
 	}
@@ -271,8 +271,8 @@ func (p *placePass) leaseTaken(repository string) bool {
 	return cached(p.leased, repository, func() bool { return p.v.Jobs.Count("lease", repository) > 0 })
 }
 
-// forJob returns the node that the job requests or, without a request, the least busy one.
-func (p *placePass) forJob(j *catalog.Job) *worker {
+// workerForJob returns the node that the job requests or, without a request, the least busy one.
+func (p *placePass) workerForJob(j *catalog.Job) *worker {
 	if j.Wish == "" {
 		return p.leastBusy(nil)
 	}
@@ -285,11 +285,11 @@ func (p *placePass) forJob(j *catalog.Job) *worker {
 	return nil
 }
 
-// forBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise,
+// workerForBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise,
 // it is one of the managers assigned to the client, the preferred one first. If they are full, it
 // is the least busy of the other managers on which the task may run and that may process the
 // client's data.
-func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
+func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
 	c, ok := p.v.Clients.Get(b.Client)
 	if !ok {
 		return nil
@@ -317,7 +317,7 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 		if w != nil &&
 			w.node.Ready(grid.RoleBackupManager) &&
 			!w.full() &&
-			allowed(only, id) &&
+			nodeAllowed(only, id) &&
 			w.node.WhyUnfit(&c.Placement.Managers) == "" {
 			return w
 		}
@@ -327,7 +327,7 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 		return p.leastBusy(only)
 	}
 
-	fit := cached(p.fitting, c.ID, func() []string { return p.fit(&c.Placement.Managers) })
+	fit := cached(p.fitting, c.ID, func() []string { return p.matchingManagers(&c.Placement.Managers) })
 	if len(only) > 0 {
 		fit = slices.DeleteFunc(slices.Clone(fit), func(id string) bool { return !slices.Contains(only, id) })
 	}
@@ -338,8 +338,8 @@ func (p *placePass) forBackup(b *catalog.Backup, a *catalog.Assignment) *worker 
 	return p.leastBusy(fit)
 }
 
-// fit returns the backup managers that meet a constraint.
-func (p *placePass) fit(c *fsm.Constraint) (ids []string) {
+// matchingManagers returns the backup managers that meet a constraint.
+func (p *placePass) matchingManagers(c *fsm.Constraint) (ids []string) {
 	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
 		if n.WhyUnfit(c) == "" {
 			ids = append(ids, n.ID)
@@ -349,7 +349,7 @@ func (p *placePass) fit(c *fsm.Constraint) (ids []string) {
 	return ids
 }
 
-func allowed(only []string, id string) bool { return len(only) == 0 || slices.Contains(only, id) }
+func nodeAllowed(only []string, id string) bool { return len(only) == 0 || slices.Contains(only, id) }
 
 // reachable reports whether a storage with the data for a job is available. Jobs that change a
 // repository need its primary storage.
@@ -359,13 +359,15 @@ func (p *placePass) reachable(j *catalog.Job) bool {
 	case !ok || len(r.Storages) == 0:
 		return false
 	case j.Storage != "":
-		return usable(p.v, j.Storage)
-	case changes(j.Kind):
-		return usable(p.v, r.Storages[0])
+		return storageUsable(p.v, j.Storage)
+	case changesPrimary(j.Kind):
+		return storageUsable(p.v, r.Storages[0])
 	}
 
-	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool { return usable(p.v, id) })
+	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool { return storageUsable(p.v, id) })
 }
 
-// changes reports whether jobs of a kind change the primary copy of a repository.
-func changes(kind catalog.JobKind) bool { return kind == catalog.ForgetJob || kind == catalog.PruneJob }
+// changesPrimary reports whether jobs of a kind change the primary copy of a repository.
+func changesPrimary(kind catalog.JobKind) bool {
+	return kind == catalog.ForgetJob || kind == catalog.PruneJob
+}

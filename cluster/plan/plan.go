@@ -12,11 +12,11 @@ import (
 
 // Func is a plan. It returns the commands that are needed now, and when to call it again if the
 // state does not change earlier. The zero time means that only a change can require commands.
-type Func = func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time)
+type Func = func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time)
 
 // All returns new plans by name. The log names the plan of each command. Call it once per term,
 // since some plans remember what they have seen.
-func All() map[string]Func { return AllRetryingWithin(lastRepeat) }
+func All() map[string]Func { return AllRetryingWithin(maxRepeat) }
 
 // AllRetryingWithin is like [All], but repeats interrupted runs and failed copies after at most
 // maxPause.

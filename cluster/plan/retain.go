@@ -13,36 +13,36 @@ import (
 	"bcm/fsm/table"
 )
 
-// recently is how long Retain considers a task after a change of the task or of one of its
+// retainWindow is how long Retain considers a task after a change of the task or of one of its
 // backups. Only such a change can make a backup superfluous. A superfluous backup that is in use
 // at that time is deleted after the next backup.
-const recently = 2 * time.Minute
+const retainWindow = 2 * time.Minute
 
 // Retain deletes successful backups that the retention of their task does not keep, unless
 // something protects them. The oldest ones come first.
-func Retain(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Retain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return retainPlan.decideAll(v, now)
 }
 
 // retainPlan considers each task for a while after a change.
-var retainPlan = objects{
+var retainPlan = objectPlan{
 	all: func(v *fsm.View, now time.Time) iter.Seq[string] {
-		return slices.Values(changedTasks(v, fsm.At(now.Add(-recently))))
+		return slices.Values(changedTasks(v, fsm.At(now.Add(-retainWindow))))
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
-		return eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(was, is *catalog.Job) { touch(taskOf(old, v, cmp.Or(is, was))) }) &&
-			eachChange(old.Schedules, v.Schedules, func(was, is *catalog.Schedule) { // their time zones matter
-				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
+		return eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(taskOf(old, v, cmp.Or(after, before))) }) &&
+			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) { // their time zones matter
+				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
 				}
 			})
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
-		return func(id string) (do []fsm.Command, next time.Time) {
+		return func(id string) (cmds []fsm.Command, next time.Time) {
 			t, ok := v.Tasks.Get(id)
-			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-recently))) {
+			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-retainWindow))) {
 				return nil, time.Time{}
 			}
 
@@ -50,7 +50,7 @@ var retainPlan = objects{
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
 				if !k.Keep && !inUse(v, b) {
-					do = append(do, &catalogcmd.DeleteBackup{
+					cmds = append(cmds, &catalogcmd.DeleteBackup{
 						ID:      b.ID,
 						IfIndex: b.Index,
 						Job:     idOf("forget", b.ID),
@@ -62,7 +62,7 @@ var retainPlan = objects{
 				}
 			}
 
-			return do, next
+			return cmds, next
 		}
 	},
 }

@@ -11,24 +11,24 @@ import (
 // is long enough for storages to learn that the interrupted attempt must not write any more.
 const (
 	firstRetry = 5 * time.Second
-	lastRetry  = 5 * time.Minute
+	maxRetry   = 5 * time.Minute
 )
 
 // The pause between a failed job on a storage and the next one doubles with each failure.
 const (
 	firstRepeat = time.Minute
-	lastRepeat  = 6 * time.Hour
+	maxRepeat   = 6 * time.Hour
 )
 
 // retryAt returns when a run may be assigned. The pause after an interruption is at most maxPause.
-func (w waiting) retryAt(maxPause time.Duration) time.Time {
+func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
 	if w.run.Status != fsm.Interrupted || w.run.RetryAt != 0 {
 		return w.run.RetryAt.Time()
 	}
 
 	pause := firstRetry << min(max(w.run.Counted()-1, 0), 16)
 
-	return w.meta.UpdatedAt.Add(min(pause, lastRetry, maxPause)).Time()
+	return w.meta.UpdatedAt.Add(min(pause, maxRetry, maxPause)).Time()
 }
 
 // repeatAt returns when the next job on a storage may be created.

@@ -11,7 +11,7 @@ import (
 func TestPausesEndAtTheirLimit(t *testing.T) {
 	failed := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	stored := &catalog.RepositoryCopy{Failures: 4, TriedAt: fsm.At(failed)}
-	interrupted := waiting{
+	interrupted := waitingRun{
 		run:  &fsm.Run{Status: fsm.Interrupted, Attempt: 4},
 		meta: &fsm.Meta{UpdatedAt: fsm.At(failed)},
 	}

@@ -13,8 +13,8 @@ import (
 	"bcm/fsm/command/catalogcmd"
 )
 
-// onTime is how late a backup may start if its schedule skips missed slots.
-const onTime = 5 * time.Minute
+// maxStartDelay is how late a backup may start if its schedule skips missed slots.
+const maxStartDelay = 5 * time.Minute
 
 // Schedule creates the backups whose slots have come. If several slots have been missed, it creates
 // one backup for the last of them, or none if the schedule skips missed slots or the window has
@@ -25,12 +25,12 @@ const onTime = 5 * time.Minute
 // The backup's id is derived from the cluster, the task and the slot, so two leaders create the
 // same one. Schedule never uses a future slot, and fsm refuses a slot that was used before. So no
 // backup is created twice, even if the clock jumps.
-func Schedule(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Schedule(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return schedulePlan.decideAll(v, now)
 }
 
 // schedulePlan considers each task that has a schedule.
-var schedulePlan = objects{
+var schedulePlan = objectPlan{
 	all: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {
 			for _, t := range v.Tasks.Walk("schedule", false, nil) {
@@ -42,10 +42,10 @@ var schedulePlan = objects{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
-			eachChange(old.Tasks, v.Tasks, func(was, is *catalog.Task) { touch(cmp.Or(is, was).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(was, is *catalog.Backup) { touch(cmp.Or(is, was).Task) }) &&
-			eachChange(old.Schedules, v.Schedules, func(was, is *catalog.Schedule) {
-				for t := range v.Tasks.By("schedule", cmp.Or(is, was).ID) {
+			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
+			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) {
+				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
 				}
 			})
@@ -68,7 +68,7 @@ var schedulePlan = objects{
 			}
 
 			slot, next := c.due(t)
-			if slot.IsZero() || unfinished(v, t) || covered(v, t, c.begin(t, slot), now) {
+			if slot.IsZero() || hasUnfinishedBackup(v, t) || coveredByLateBackup(v, t, c.startTime(t, slot), now) {
 				return nil, next
 			}
 
@@ -98,20 +98,20 @@ func newSchedulePass(v *fsm.View, id string, now time.Time) *schedulePass {
 		schedule: s,
 		slots:    slots,
 		now:      now,
-		answers:  make(map[slotQuery]time.Time),
+		cache:    make(map[slotQuery]time.Time),
 	}
 }
 
-func unfinished(v *fsm.View, t *catalog.Task) bool {
+func hasUnfinishedBackup(v *fsm.View, t *catalog.Task) bool {
 	for range v.Backups.By("open", t.ID) {
 		return true
 	}
 	return false
 }
 
-// covered reports whether a good backup of the task has waited beyond the time at which another one
+// coveredByLateBackup reports whether a good backup of the task has waited beyond the time at which another one
 // was due, as it does while its machine is off. The other one would read the same data again.
-func covered(v *fsm.View, t *catalog.Task, due, now time.Time) bool {
+func coveredByLateBackup(v *fsm.View, t *catalog.Task, due, now time.Time) bool {
 	from, to := fsm.At(due), fsm.At(now)
 	for b := range v.Backups.By("good", t.ID) {
 		if b.CreatedAt < from && from < b.StartedAt && b.StartedAt <= to {
@@ -128,7 +128,7 @@ type schedulePass struct {
 	schedule *catalog.Schedule
 	slots    *calendar.Slots
 	now      time.Time
-	answers  map[slotQuery]time.Time
+	cache    map[slotQuery]time.Time
 }
 
 // slotQuery asks for the next slot after a time, or for the last one up to it.
@@ -138,10 +138,10 @@ type slotQuery struct {
 }
 
 func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.Time {
-	answer, ok := c.answers[q]
+	answer, ok := c.cache[q]
 	if !ok {
 		answer = work(q.at.Time())
-		c.answers[q] = answer
+		c.cache[q] = answer
 	}
 
 	return answer
@@ -163,11 +163,11 @@ func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
 	used := max(t.LastSlot, c.schedule.PausedUntil-1)
 	first := c.after(used.Time())
 	if first.IsZero() || first.After(c.now) {
-		return time.Time{}, c.begin(t, first)
+		return time.Time{}, c.startTime(t, first)
 	}
 
 	last := c.before(c.now, used.Time())
-	next = c.begin(t, c.after(last))
+	next = c.startTime(t, c.after(last))
 	tries := []time.Time{last}
 	if c.schedule.Jitter > 0 { // the last slot may not have come for this task yet, unlike the one before
 		tries = append(tries, c.before(last.Add(-1), used.Time()), c.before(c.now.Add(-c.schedule.Jitter), used.Time()))
@@ -178,7 +178,7 @@ func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
 			continue
 		}
 
-		begin := c.begin(t, slot)
+		begin := c.startTime(t, slot)
 		if begin.After(c.now) {
 			next = earlier(next, begin)
 			continue
@@ -194,8 +194,8 @@ func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
 	return time.Time{}, next
 }
 
-// begin returns when a task starts for a slot, or zero without a slot.
-func (c *schedulePass) begin(t *catalog.Task, slot time.Time) time.Time {
+// startTime returns when a task starts for a slot, or zero without a slot.
+func (c *schedulePass) startTime(t *catalog.Task, slot time.Time) time.Time {
 	if slot.IsZero() {
 		return slot
 	}
@@ -204,6 +204,6 @@ func (c *schedulePass) begin(t *catalog.Task, slot time.Time) time.Time {
 
 // missed reports whether it is too late for a slot.
 func (c *schedulePass) missed(slot, begin time.Time) bool {
-	return c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > onTime ||
+	return c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > maxStartDelay ||
 		c.schedule.Window > 0 && c.now.Sub(slot) > c.schedule.Window
 }

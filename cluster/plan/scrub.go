@@ -14,13 +14,13 @@ import (
 	"bcm/fsm/grid"
 )
 
-// scrubSoon is the minimum time between two scrubs when damage is suspected.
-const scrubSoon = time.Hour
+// suspectScrubPause is the minimum time between two scrubs when damage is suspected.
+const suspectScrubPause = time.Hour
 
 // Scrub makes each storage verify its copies of repositories regularly. The settings define how
 // often, and the scrubs are spread evenly. A repository is scrubbed soon after damage was found. A
 // storage scrubs one repository at a time.
-func Scrub(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Scrub(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return new(scrubs).decide(v, now)
 }
 
@@ -38,38 +38,38 @@ func incrementalScrub() Func {
 
 // scrubs stores when each storage has to scrub each of its repositories.
 type scrubs struct {
-	view    *fsm.View
-	every   time.Duration
-	turns   map[string]*dueTimes // due times of repositories, by storage
-	suspect map[string]bool      // storages that have lost more data than their scrubs explain
+	view         *fsm.View
+	every        time.Duration
+	dueByStorage map[string]*dueTimes // due times of repositories, by storage
+	suspect      map[string]bool      // storages that have lost more data than their scrubs explain
 }
 
-func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func (s *scrubs) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	old, every := s.view, v.Maintenance().ScrubEvery
 	s.view = v
 	if old == nil || every != s.every || v.Index < old.Index || !s.update(old, v) {
 		s.every = every
-		s.turns = make(map[string]*dueTimes)
+		s.dueByStorage = make(map[string]*dueTimes)
 		s.suspect = make(map[string]bool)
-		for id := range filled(v) {
+		for id := range filledRepositories(v) {
 			r, _ := v.Repositories.Get(id)
-			s.put(r)
+			s.scheduleAll(r)
 		}
 	}
 
-	for _, storage := range slices.Sorted(maps.Keys(s.turns)) {
-		if v.Jobs.Count("scrub", storage) > 0 || !usable(v, storage) {
+	for _, storage := range slices.Sorted(maps.Keys(s.dueByStorage)) {
+		if v.Jobs.Count("scrub", storage) > 0 || !storageUsable(v, storage) {
 			continue
 		}
 
-		at := s.turns[storage].first()
+		at := s.dueByStorage[storage].first()
 		if at.IsZero() || at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
 
-		repository := s.turns[storage].queue[0].id
-		do = append(do, &jobcmd.CreateJob{
+		repository := s.dueByStorage[storage].queue[0].id
+		cmds = append(cmds, &jobcmd.CreateJob{
 			Kind:       catalog.ScrubJob,
 			Repository: repository,
 			Node:       storage,
@@ -77,48 +77,48 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (do []fsm.Command, next time
 		})
 	}
 
-	return do, next
+	return cmds, next
 }
 
 // update applies the changes since the last run. It returns false if they are unknown.
 func (s *scrubs) update(old, v *fsm.View) bool {
 	lost := make(map[string]bool) // storages whose number of lost blobs has changed
-	ok := eachChange(old.Repositories, v.Repositories, func(was, is *catalog.Repository) {
-		for r := range versions(was, is) {
+	ok := eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+		for r := range versions(before, after) {
 			for _, storage := range r.Storages {
-				s.set(r.ID, storage, time.Time{})
+				s.schedule(r.ID, storage, time.Time{})
 			}
 		}
 
-		if is != nil && is.Filled {
-			s.put(is)
+		if after != nil && after.Filled {
+			s.scheduleAll(after)
 		}
-	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(was, is *catalog.RepositoryCopy) {
-		h := cmp.Or(is, was)
-		if was == nil || is == nil || was.Lost != is.Lost {
+	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+		h := cmp.Or(after, before)
+		if before == nil || after == nil || before.Lost != after.Lost {
 			lost[h.Storage] = true
 		}
 
 		r, ok := v.Repositories.Get(h.Repository)
 		if ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
-			s.set(r.ID, h.Storage, s.turn(r, h.Storage))
+			s.schedule(r.ID, h.Storage, s.nextScrub(r, h.Storage))
 		}
-	}) && eachChange(old.Nodes, v.Nodes, func(was, is *grid.Node) {
-		if was == nil || is == nil || was.Capacity.Lost != is.Capacity.Lost {
-			lost[cmp.Or(is, was).ID] = true
+	}) && eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
+		if before == nil || after == nil || before.Capacity.Lost != after.Capacity.Lost {
+			lost[cmp.Or(after, before).ID] = true
 		}
 	})
 
 	for storage := range lost {
-		was, known := s.suspect[storage]
-		if !known || was == unexplained(v, storage) {
+		before, known := s.suspect[storage]
+		if !known || before == hasUnexplainedLoss(v, storage) {
 			continue
 		}
 
 		delete(s.suspect, storage)
 		for r := range v.Repositories.By("storage", storage) {
 			if r.Filled {
-				s.set(r.ID, storage, s.turn(r, storage))
+				s.schedule(r.ID, storage, s.nextScrub(r, storage))
 			}
 		}
 	}
@@ -126,19 +126,19 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 	return ok
 }
 
-// put calculates when a repository is due on each of its storages.
-func (s *scrubs) put(r *catalog.Repository) {
+// scheduleAll calculates when a repository is due on each of its storages.
+func (s *scrubs) scheduleAll(r *catalog.Repository) {
 	for _, storage := range r.Storages {
-		s.set(r.ID, storage, s.turn(r, storage))
+		s.schedule(r.ID, storage, s.nextScrub(r, storage))
 	}
 }
 
-func (s *scrubs) set(repository, storage string, at time.Time) {
-	cached(s.turns, storage, func() *dueTimes { return new(dueTimes) }).set(repository, at)
+func (s *scrubs) schedule(repository, storage string, at time.Time) {
+	cached(s.dueByStorage, storage, func() *dueTimes { return new(dueTimes) }).set(repository, at)
 }
 
-// turn returns when a storage should scrub a repository again, or zero for never.
-func (s *scrubs) turn(r *catalog.Repository, storage string) (at time.Time) {
+// nextScrub returns when a storage should scrub a repository again, or zero for never.
+func (s *scrubs) nextScrub(r *catalog.Repository, storage string) (at time.Time) {
 	h := copyOf(s.view, r.ID, storage)
 	switch {
 	case s.every <= 0:
@@ -148,14 +148,14 @@ func (s *scrubs) turn(r *catalog.Repository, storage string) (at time.Time) {
 		at = r.CreatedAt.Add(time.Duration(hash(idOf("scrub", h.ID)) % uint64(s.every))).Time()
 	}
 
-	if h.Suspect || cached(s.suspect, storage, func() bool { return unexplained(s.view, storage) }) {
-		soon := max(h.ScrubbedAt, h.TriedAt).Add(scrubSoon).Time()
+	if h.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
+		soon := max(h.ScrubbedAt, h.TriedAt).Add(suspectScrubPause).Time()
 		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}
 	}
 
-	again := repeatAt(h, lastRepeat)
+	again := repeatAt(h, maxRepeat)
 	if !at.IsZero() && again.After(at) {
 		at = again
 	}
@@ -176,8 +176,8 @@ func copyOf(v *fsm.View, repository, storage string) *catalog.RepositoryCopy {
 // scrubState distinguishes a new scrub from the last one in the job's id.
 func scrubState(h *catalog.RepositoryCopy) string { return fmt.Sprint(h.ScrubbedAt, h.TriedAt) }
 
-// unexplained reports whether a storage has lost more data than its scrubs explain.
-func unexplained(v *fsm.View, storage string) bool {
+// hasUnexplainedLoss reports whether a storage has lost more data than its scrubs explain.
+func hasUnexplainedLoss(v *fsm.View, storage string) bool {
 	n, ok := v.Nodes.Get(storage)
 	if !ok || n.Capacity.Lost == 0 {
 		return false

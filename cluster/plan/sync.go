@@ -19,7 +19,7 @@ import (
 // managed servers to the state that the cluster wants. Each server gets one order at a time, with
 // the differences that were observed. A difference is drift if the cluster has changed nothing
 // there; the server's policy says how to handle it.
-func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
+func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	s := syncPass{v: v, now: now}
 	if v.Servers.Len() == 0 {
 		return nil, time.Time{}
@@ -37,14 +37,14 @@ func Sync(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
 		s.compare(server)
 	}
 
-	return s.do, s.next
+	return s.cmds, s.next
 }
 
 // syncPass decides about all servers of one view.
 type syncPass struct {
 	v    *fsm.View
 	now  time.Time
-	do   []fsm.Command
+	cmds []fsm.Command
 	next time.Time
 }
 
@@ -63,7 +63,7 @@ func (s *syncPass) expire() {
 		if !s.due(p.Expires) {
 			return
 		}
-		s.do = append(s.do, &sesamcmd.ExpirePassword{ID: p.ID})
+		s.cmds = append(s.cmds, &sesamcmd.ExpirePassword{ID: p.ID})
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *syncPass) expire() {
 func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 	to := s.monitorFor(server)
 	if to != server.Carrier {
-		s.do = append(s.do, &sesamcmd.CarryServer{
+		s.cmds = append(s.cmds, &sesamcmd.CarryServer{
 			ID:   server.ID,
 			From: server.Carrier,
 			To:   to,
@@ -126,13 +126,13 @@ func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 			continue
 		}
 
-		if w := (waiting{
+		if w := (waitingRun{
 			run:    &j.Run,
 			meta:   &j.Meta,
 			backup: nil,
 			job:    j,
-		}); s.due(fsm.At(w.retryAt(lastRetry))) {
-			s.do = append(s.do, &jobcmd.AssignJob{
+		}); s.due(fsm.At(w.retryAt(maxRetry))) {
+			s.cmds = append(s.cmds, &jobcmd.AssignJob{
 				ID:      j.ID,
 				From:    j.Status,
 				Attempt: j.Attempt,
@@ -158,7 +158,7 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 	switch {
 	case len(steps) == 0:
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
-			s.do = append(s.do, &sesamcmd.SettleServer{ID: server.ID, Revision: revision})
+			s.cmds = append(s.cmds, &sesamcmd.SettleServer{ID: server.ID, Revision: revision})
 		}
 	case server.Policy != sesamstate.Repair &&
 		len(fresh) == 0 &&
@@ -174,7 +174,7 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 // order creates an order to carry out steps on a server, if there are any.
 func (s *syncPass) order(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
-		s.do = append(s.do, &sesamcmd.CreateSync{
+		s.cmds = append(s.cmds, &sesamcmd.CreateSync{
 			ID:       idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
 			Server:   server.ID,
 			Revision: revision,
@@ -202,13 +202,13 @@ func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed 
 	case server.Sync.Compared(revision) && remote.SameDrift(drift, server.Sync.Drift):
 		return false
 	case server.Policy == sesamstate.Adopt && slices.ContainsFunc(steps, adoptable):
-		s.do = append(s.do, &sesamcmd.AdoptDrift{
+		s.cmds = append(s.cmds, &sesamcmd.AdoptDrift{
 			ID:       server.ID,
 			Revision: revision,
 			From:     server.Index,
 		})
 	default:
-		s.do = append(s.do, &sesamcmd.NoteDrift{
+		s.cmds = append(s.cmds, &sesamcmd.NoteDrift{
 			ID:       server.ID,
 			Drift:    drift,
 			Owed:     owed,

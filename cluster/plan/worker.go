@@ -9,9 +9,9 @@ import (
 
 // worker is a node that accepts work.
 type worker struct {
-	node *grid.Node
-	busy int
-	at   int // index in the heap of idle nodes, or -1
+	node      *grid.Node
+	busy      int
+	heapIndex int // index in the heap of idle nodes, or -1
 }
 
 func (w *worker) full() bool { return w.busy >= w.node.Slots }
@@ -26,18 +26,18 @@ func (p *placePass) worker(id string) *worker {
 		}
 
 		return &worker{
-			node: n,
-			busy: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
-			at:   -1,
+			node:      n,
+			busy:      p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
+			heapIndex: -1,
 		}
 	})
 }
 
-// take counts another run of a worker.
-func (p *placePass) take(w *worker) {
+// occupySlot counts another run of a worker.
+func (p *placePass) occupySlot(w *worker) {
 	w.busy++
-	if p.idle != nil && w.at >= 0 {
-		heap.Fix(p.idle, w.at)
+	if p.idle != nil && w.heapIndex >= 0 {
+		heap.Fix(p.idle, w.heapIndex)
 	}
 }
 
@@ -48,7 +48,7 @@ func (p *placePass) leastBusy(only []string) *worker {
 		var best *worker
 		for _, id := range only {
 			w := p.worker(id)
-			if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && (best == nil || less(w, best)) {
+			if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && (best == nil || lessBusy(w, best)) {
 				best = w
 			}
 		}
@@ -81,7 +81,7 @@ func (p *placePass) fillQueue() {
 		busy[j.Node]++
 	}
 
-	p.idle = &queue{}
+	p.idle = &workerHeap{}
 	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
 		if !n.Ready(grid.RoleBackupManager) {
 			continue
@@ -93,37 +93,37 @@ func (p *placePass) fillQueue() {
 			p.workers[n.ID] = w
 		}
 
-		if w.at = len(*p.idle); !w.full() {
+		if w.heapIndex = len(*p.idle); !w.full() {
 			*p.idle = append(*p.idle, w)
 		} else {
-			w.at = -1
+			w.heapIndex = -1
 		}
 	}
 
 	heap.Init(p.idle)
 }
 
-// queue is a heap of workers, the least busy first. Full workers sink to the bottom.
-type queue []*worker
+// workerHeap is a heap of workers, the least busy first. Full workers sink to the bottom.
+type workerHeap []*worker
 
-// less reports whether a has a smaller share of its slots in use than b.
-func less(a, b *worker) bool {
+// lessBusy reports whether a has a smaller share of its slots in use than b.
+func lessBusy(a, b *worker) bool {
 	return cmp.Or(cmp.Compare(a.busy*b.node.Slots, b.busy*a.node.Slots), cmp.Compare(a.node.ID, b.node.ID)) < 0
 }
 
-func (q queue) Len() int           { return len(q) }
-func (q queue) Less(i, j int) bool { return less(q[i], q[j]) }
+func (q workerHeap) Len() int           { return len(q) }
+func (q workerHeap) Less(i, j int) bool { return lessBusy(q[i], q[j]) }
 
-func (q queue) Swap(i, j int) {
+func (q workerHeap) Swap(i, j int) {
 	q[i], q[j] = q[j], q[i]
-	q[i].at, q[j].at = i, j
+	q[i].heapIndex, q[j].heapIndex = i, j
 }
 
 // Push implements [heap.Interface]. It is never called.
-func (q *queue) Push(x any) { *q = append(*q, x.(*worker)) }
+func (q *workerHeap) Push(x any) { *q = append(*q, x.(*worker)) }
 
 // Pop implements [heap.Interface]. It is never called.
-func (q *queue) Pop() any {
+func (q *workerHeap) Pop() any {
 	last := (*q)[len(*q)-1]
 	*q = (*q)[:len(*q)-1]
 	return last

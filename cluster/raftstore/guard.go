@@ -27,21 +27,21 @@ type guard struct {
 	vote    raft.StableStore
 	dir     string
 	fault   func(op string) error
-	free    func(dir string) (Space, error)
+	measure func(dir string) (Space, error)
 	reserve int64
 	log     hclog.Logger
 
-	highWater highWater
-	running   atomic.Bool // raft is using the guard; until then, only the goroutine that opens the files does
-	closed    atomic.Bool
-	broken    atomic.Pointer[error]
-	failed    chan error // receives the reason why the member must stop
-	measured  atomic.Int64
-	space     atomic.Pointer[Space]
+	highWater  highWater
+	running    atomic.Bool // raft is using the guard; until then, only the goroutine that opens the files does
+	closed     atomic.Bool
+	broken     atomic.Pointer[error]
+	failed     chan error // receives the reason why the member must stop
+	measuredAt atomic.Int64
+	space      atomic.Pointer[Space]
 
-	snapshot atomic.Uint64 // index of the newest snapshot
-	replaces atomic.Bool   // the end of the log was deleted and its replacement is not written yet
-	grown    growth
+	snapshotIndex atomic.Uint64 // index of the newest snapshot
+	replacingTail atomic.Bool   // the end of the log was deleted and its replacement is not written yet
+	growth        growth
 }
 
 func newGuard(cfg Config, logs raft.LogStore, vote raft.StableStore, log hclog.Logger) *guard {
@@ -50,16 +50,16 @@ func newGuard(cfg Config, logs raft.LogStore, vote raft.StableStore, log hclog.L
 		vote:    vote,
 		dir:     cfg.Dir,
 		fault:   cfg.Fault,
-		free:    cfg.Free,
+		measure: cfg.Free,
 		reserve: cfg.Reserve,
 		log:     log,
 		failed:  make(chan error, 1),
 	}
 }
 
-// do performs an access, unless an earlier one has failed. A panic of a library counts as a
+// access performs an access, unless an earlier one has failed. A panic of a library counts as a
 // storage error.
-func (g *guard) do(op string, access func() error) error {
+func (g *guard) access(op string, access func() error) error {
 	if err := g.broken.Load(); err != nil {
 		return *err
 	}
@@ -93,10 +93,10 @@ func (g *guard) fail(op string, err error) error {
 	return err
 }
 
-// doOrExit is like do, for accesses after whose failure raft would panic. It ends raft's
+// accessOrExit is like do, for accesses after whose failure raft would panic. It ends raft's
 // goroutine instead, which still runs its deferred calls. The member is about to stop anyway.
-func (g *guard) doOrExit(op string, access func() error) error {
-	err := g.do(op, access)
+func (g *guard) accessOrExit(op string, access func() error) error {
+	err := g.access(op, access)
 	if errors.Is(err, ErrStorage) && g.running.Load() {
 		runtime.Goexit()
 	}
@@ -105,7 +105,7 @@ func (g *guard) doOrExit(op string, access func() error) error {
 
 // FirstIndex implements [raft.LogStore].
 func (g *guard) FirstIndex() (index uint64, err error) {
-	err = g.do("first index", func() error {
+	err = g.access("first index", func() error {
 		index, err = g.logs.FirstIndex()
 		return err
 	})
@@ -114,7 +114,7 @@ func (g *guard) FirstIndex() (index uint64, err error) {
 
 // LastIndex implements [raft.LogStore].
 func (g *guard) LastIndex() (index uint64, err error) {
-	err = g.do("last index", func() error {
+	err = g.access("last index", func() error {
 		index, err = g.logs.LastIndex()
 		return err
 	})
@@ -125,19 +125,19 @@ func (g *guard) LastIndex() (index uint64, err error) {
 // the log, is a storage error. If the newest snapshot covers it, GetLog reports it as not
 // found, and raft sends the snapshot instead.
 func (g *guard) GetLog(index uint64, log *raft.Log) error {
-	return g.doOrExit("read log", func() error {
+	return g.accessOrExit("read log", func() error {
 		err := g.read(index, log)
 		switch {
 		case err == nil:
 			return nil
-		case errors.Is(err, ErrDamaged) && index <= g.snapshot.Load():
+		case errors.Is(err, ErrDamaged) && index <= g.snapshotIndex.Load():
 			g.log.Error(
 				"an old entry of the log is damaged; followers that need it get a snapshot. Check the disk",
 				"error", err)
 			return raft.ErrLogNotFound
 		case errors.Is(err, ErrDamaged):
 			return fmt.Errorf("%w; %s", err, JoinAgain)
-		case !errors.Is(err, raft.ErrLogNotFound) || index <= g.snapshot.Load():
+		case !errors.Is(err, raft.ErrLogNotFound) || index <= g.snapshotIndex.Load():
 			return err
 		}
 
@@ -176,13 +176,13 @@ func (g *guard) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{l
 // that there is a leader even while disks are full. Entries that replace deleted ones may use
 // it too, because raft would assume that the deleted ones still exist.
 func (g *guard) StoreLogs(logs []*raft.Log) error {
-	if !g.replaces.Load() {
-		if err := g.accepts(logs); err != nil {
+	if !g.replacingTail.Load() {
+		if err := g.checkEntries(logs); err != nil {
 			return err
 		}
 	}
 
-	return g.do("write log", func() error {
+	return g.access("write log", func() error {
 		for _, l := range logs {
 			addChecksum(l)
 		}
@@ -191,14 +191,14 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 			return err
 		}
 
-		g.replaces.Store(false)
-		g.grown.written(logs)
+		g.replacingTail.Store(false)
+		g.growth.addEntries(logs)
 		return g.raiseHighWater(logs)
 	})
 }
 
-// accepts refuses damaged entries, and commands while the disk is almost full.
-func (g *guard) accepts(logs []*raft.Log) error {
+// checkEntries refuses damaged entries, and commands while the disk is almost full.
+func (g *guard) checkEntries(logs []*raft.Log) error {
 	if slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogCommand }) {
 		if err := g.Room(); err != nil {
 			return err
@@ -216,7 +216,7 @@ func (g *guard) accepts(logs []*raft.Log) error {
 
 // DeleteRange implements [raft.LogStore].
 func (g *guard) DeleteRange(from, to uint64) error {
-	return g.do("shorten log", func() error {
+	return g.access("shorten log", func() error {
 		if err := g.lowerHighWater(from, to); err != nil {
 			return err
 		}
@@ -231,12 +231,12 @@ func (g *guard) IsMonotonic() bool { return true }
 
 // Set implements [raft.StableStore].
 func (g *guard) Set(key, value []byte) error {
-	return g.doOrExit("write vote", func() error { return g.vote.Set(key, value) })
+	return g.accessOrExit("write vote", func() error { return g.vote.Set(key, value) })
 }
 
 // Get implements [raft.StableStore].
 func (g *guard) Get(key []byte) (value []byte, err error) {
-	err = g.doOrExit("read vote", func() error {
+	err = g.accessOrExit("read vote", func() error {
 		value, err = g.vote.Get(key)
 		return err
 	})
@@ -245,12 +245,12 @@ func (g *guard) Get(key []byte) (value []byte, err error) {
 
 // SetUint64 implements [raft.StableStore].
 func (g *guard) SetUint64(key []byte, value uint64) error {
-	return g.doOrExit("write term", func() error { return g.vote.SetUint64(key, value) })
+	return g.accessOrExit("write term", func() error { return g.vote.SetUint64(key, value) })
 }
 
 // GetUint64 implements [raft.StableStore].
 func (g *guard) GetUint64(key []byte) (value uint64, err error) {
-	err = g.doOrExit("read term", func() error {
+	err = g.accessOrExit("read term", func() error {
 		value, err = g.vote.GetUint64(key)
 		return err
 	})
@@ -263,7 +263,7 @@ const appliedKey = "bcm.applied"
 
 // Applied returns the index of the last entry that this member had applied, or 0.
 func (g *guard) Applied() (index uint64, err error) {
-	err = g.do("read applied", func() error {
+	err = g.access("read applied", func() error {
 		index, err = g.vote.GetUint64([]byte(appliedKey))
 		return err
 	})
@@ -276,5 +276,5 @@ func (g *guard) Applied() (index uint64, err error) {
 
 // SetApplied stores the index of the last applied entry.
 func (g *guard) SetApplied(index uint64) error {
-	return g.do("write applied", func() error { return g.vote.SetUint64([]byte(appliedKey), index) })
+	return g.access("write applied", func() error { return g.vote.SetUint64([]byte(appliedKey), index) })
 }

@@ -22,10 +22,10 @@ const highWaterEvery = time.Second
 // highWater tracks the stored mark and the log. Raft writes the log in one goroutine and deletes
 // from it in two.
 type highWater struct {
-	mu    sync.Mutex
-	saved uint64 // the stored mark; the log has reached at least this index
-	last  uint64 // actual end of the log
-	at    time.Time
+	mu      sync.Mutex
+	saved   uint64 // the stored mark; the log has reached at least this index
+	last    uint64 // actual end of the log
+	savedAt time.Time
 }
 
 // raiseHighWater stores the mark after entries were written, at most once per highWaterEvery.
@@ -34,7 +34,7 @@ func (g *guard) raiseHighWater(logs []*raft.Log) error {
 	defer g.highWater.mu.Unlock()
 
 	g.highWater.last = logs[len(logs)-1].Index
-	if g.highWater.saved > 0 && time.Since(g.highWater.at) < highWaterEvery {
+	if g.highWater.saved > 0 && time.Since(g.highWater.savedAt) < highWaterEvery {
 		return nil
 	}
 
@@ -50,7 +50,7 @@ func (g *guard) lowerHighWater(from, to uint64) error {
 		return nil
 	}
 
-	g.replaces.Store(true)
+	g.replacingTail.Store(true)
 	g.highWater.last = min(g.highWater.last, from-1)
 	if g.highWater.saved <= g.highWater.last {
 		return nil
@@ -64,7 +64,7 @@ func (g *guard) saveHighWater(index uint64) error {
 	if err := g.vote.SetUint64([]byte(highWaterKey), index); err != nil {
 		return err
 	}
-	g.highWater.saved, g.highWater.at = index, time.Now()
+	g.highWater.saved, g.highWater.savedAt = index, time.Now()
 	return nil
 }
 

@@ -22,14 +22,14 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 			return false
 		}
 
-		err := s.accepts(sent.Entries)
+		err := s.checkEntries(sent.Entries)
 		if err != nil {
 			rpc.Respond(nil, err)
 			return true
 		}
 
 		s.skipCovered(sent)
-		if len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshot.Load() {
+		if len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshotIndex.Load() {
 			return false // entries of a former leader too: raft refuses them
 		}
 
@@ -43,7 +43,7 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 		return true
 	case *raft.InstallSnapshotRequest:
 		var at raft.Log
-		if sent.LastLogIndex > s.snapshot.Load() &&
+		if sent.LastLogIndex > s.snapshotIndex.Load() &&
 			(s.cache.GetLog(sent.LastLogIndex, &at) != nil || at.Term != sent.LastLogTerm) {
 			return false
 		}
@@ -68,11 +68,11 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 // this member's snapshot contains that entry, and all members agree on the entries in a snapshot.
 func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	var at raft.Log
-	covered := s.snapshot.Load()
+	covered := s.snapshotIndex.Load()
 	if sent.PrevLogEntry > covered ||
 		covered == 0 ||
 		s.cache.GetLog(max(1, sent.PrevLogEntry), &at) == nil ||
-		s.knowsNewer(sent.Term) {
+		s.knowsNewerTerm(sent.Term) {
 		return
 	}
 
@@ -90,9 +90,9 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	}
 }
 
-// knowsNewer reports whether this member has seen a newer term than that of a message. Only a
+// knowsNewerTerm reports whether this member has seen a newer term than that of a message. Only a
 // leader of the newest term is certain to have everything that snapshots cover.
-func (s *Store) knowsNewer(term uint64) bool {
+func (s *Store) knowsNewerTerm(term uint64) bool {
 	current, err := s.guard.vote.GetUint64([]byte("CurrentTerm"))
 	return err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) || current > term
 }

@@ -29,7 +29,7 @@ func (c *logCache) GetLog(index uint64, log *raft.Log) error {
 		return nil
 	}
 
-	clears := c.sent.cleared()
+	clears := c.sent.clearCount()
 	if err := c.guard.GetLog(index, log); err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (c *logCache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Lo
 
 // StoreLogs implements [raft.LogStore].
 func (c *logCache) StoreLogs(logs []*raft.Log) error {
-	clears := c.written.cleared()
+	clears := c.written.clearCount()
 	if err := c.guard.StoreLogs(logs); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ type entryRun struct {
 	clears  int // number of calls of clear
 }
 
-func (r *entryRun) cleared() int {
+func (r *entryRun) clearCount() int {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.clears

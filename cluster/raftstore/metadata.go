@@ -83,8 +83,8 @@ func Load(dir string) (Metadata, error) {
 	return m, nil
 }
 
-// belongs returns an error if the directory is not that of the configured member.
-func (m Metadata) belongs(cfg Config) error {
+// checkOwner returns an error if the directory is not that of the configured member.
+func (m Metadata) checkOwner(cfg Config) error {
 	if m.Cluster != cfg.Cluster {
 		return fmt.Errorf("%w: %s belongs to cluster %s, not %s; use another directory",
 			ErrForeign, cfg.Dir, m.Cluster, cfg.Cluster)

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	unfinished   = ".tmp"  // suffix of a snapshot's directory until it is complete
-	measureBytes = 4 << 20 // the free space is checked each time after writing so many bytes
+	incompleteSuffix = ".tmp"  // suffix of a snapshot's directory until it is complete
+	measureBytes     = 4 << 20 // the free space is checked each time after writing so many bytes
 )
 
 // snapStore is a [raft.FileSnapshotStore] that refuses snapshots for which the disk has no room,
@@ -38,7 +38,7 @@ func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
 		dir:     filepath.Join(dir, snapshotDir),
 		writing: map[string]bool{},
 	}
-	if err := s.clean(); err != nil {
+	if err := s.deleteIncomplete(); err != nil {
 		return nil, err
 	}
 
@@ -53,7 +53,7 @@ func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
 	}
 
 	if len(all) > 0 {
-		g.snapshot.Store(all[0].Index)
+		g.snapshotIndex.Store(all[0].Index)
 		s.size.Store(all[0].Size)
 	}
 
@@ -69,7 +69,7 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	if err == nil && len(all) > 0 {
 		size = all[0].Size
 	}
-	if err := s.room(size); err != nil {
+	if err := s.checkRoom(size); err != nil {
 		return nil, err
 	}
 
@@ -78,7 +78,7 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 
 	sink, err := s.FileSnapshotStore.Create(version, index, term, members, at, trans)
 	if err != nil {
-		return nil, errors.Join(err, s.clean())
+		return nil, errors.Join(err, s.deleteIncomplete())
 	}
 
 	s.writing[sink.ID()] = true
@@ -86,28 +86,28 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 		SnapshotSink: sink,
 		store:        s,
 		index:        index,
-		entries:      s.guard.grown.entries.Load(),
-		bytes:        s.guard.grown.bytes.Load(),
+		entries:      s.guard.growth.entries.Load(),
+		bytes:        s.guard.growth.bytes.Load(),
 	}, nil
 }
 
-func (s *snapStore) room(bytes int64) error {
-	if err := s.guard.roomFor(bytes, s.guard.reserve/lastReserve); err != nil {
+func (s *snapStore) checkRoom(bytes int64) error {
+	if err := s.guard.roomFor(bytes, s.guard.reserve/snapshotReserveDivisor); err != nil {
 		return fmt.Errorf("no room for a snapshot of %d MiB: %w", bytes>>20, err)
 	}
 	return nil
 }
 
-// clean deletes incomplete snapshots that are not being written.
-func (s *snapStore) clean() error {
-	all, err := filepath.Glob(filepath.Join(s.dir, "*"+unfinished))
+// deleteIncomplete deletes incomplete snapshots that are not being written.
+func (s *snapStore) deleteIncomplete() error {
+	all, err := filepath.Glob(filepath.Join(s.dir, "*"+incompleteSuffix))
 	if err != nil {
 		return err
 	}
 
 	var errs []error
 	for _, path := range all {
-		if !s.writing[strings.TrimSuffix(filepath.Base(path), unfinished)] {
+		if !s.writing[strings.TrimSuffix(filepath.Base(path), incompleteSuffix)] {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}
@@ -115,12 +115,12 @@ func (s *snapStore) clean() error {
 	return errors.Join(errs...)
 }
 
-// ended must be called when a snapshot is finished or cancelled. It deletes incomplete ones.
-func (s *snapStore) ended(id string) error {
+// finish must be called when a snapshot is finished or cancelled. It deletes incomplete ones.
+func (s *snapStore) finish(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.writing, id)
-	return s.clean()
+	return s.deleteIncomplete()
 }
 
 // snapSink is a snapshot that is being written.
@@ -140,7 +140,7 @@ func (s *snapSink) Write(b []byte) (int, error) {
 	s.size += int64(len(b))
 	if s.written += len(b); s.written >= measureBytes {
 		s.written = 0
-		if err := s.store.room(int64(len(b))); err != nil {
+		if err := s.store.checkRoom(int64(len(b))); err != nil {
 			return 0, err
 		}
 	}
@@ -154,18 +154,18 @@ func (s *snapSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if err == nil && !s.counted {
 		s.counted = true
-		s.store.guard.snapshot.Store(s.index)
-		s.store.guard.grown.add(-s.entries, -s.bytes)
+		s.store.guard.snapshotIndex.Store(s.index)
+		s.store.guard.growth.add(-s.entries, -s.bytes)
 		s.store.size.Store(s.size)
 	}
 
-	return errors.Join(err, s.store.ended(s.ID()))
+	return errors.Join(err, s.store.finish(s.ID()))
 }
 
 // Cancel implements [raft.SnapshotSink]. The method of raft's own sink deletes nothing while the
 // disk is full.
 func (s *snapSink) Cancel() error {
-	return errors.Join(s.SnapshotSink.Cancel(), s.store.ended(s.ID()))
+	return errors.Join(s.SnapshotSink.Cancel(), s.store.finish(s.ID()))
 }
 
 // growth is how much the log has grown since the newest snapshot.
@@ -176,7 +176,7 @@ func (g *growth) add(entries, bytes int64) {
 	g.bytes.Add(bytes)
 }
 
-func (g *growth) written(logs []*raft.Log) {
+func (g *growth) addEntries(logs []*raft.Log) {
 	var bytes int64
 	for _, l := range logs {
 		bytes += int64(len(l.Data) + entryOverhead)

@@ -17,10 +17,10 @@ type Space struct {
 }
 
 const (
-	measureEvery = 200 * time.Millisecond // limits how often the file system is queried
-	leastFiles   = 64                     // with fewer free inodes, changes are refused
-	lastReserve  = 8                      // snapshots leave this fraction of the reserve free: an eighth
-	lowFactor    = 4                      // a warning appears below four times the required free space
+	measureEvery           = 200 * time.Millisecond // limits how often the file system is queried
+	minFreeInodes          = 64                     // with fewer free inodes, changes are refused
+	snapshotReserveDivisor = 8                      // snapshots leave this fraction of the reserve free: an eighth
+	lowFactor              = 4                      // a warning appears below four times the required free space
 )
 
 // MeasureSpace measures the file system of a directory. The error wraps [fs.ErrNotExist]
@@ -39,12 +39,12 @@ func MeasureSpace(dir string) (Space, error) {
 	}, nil
 }
 
-// lacks describes a shortage because of which changes are refused, or returns "".
-func (s Space) lacks(dir string, least int64) string {
+// shortage describes a shortage because of which changes are refused, or returns "".
+func (s Space) shortage(dir string, minFree int64) string {
 	switch {
-	case s.Free < least:
-		return fmt.Sprintf("the disk of %s has less than %d MiB free", dir, least>>20)
-	case s.Files > 0 && s.FreeFiles < leastFiles:
+	case s.Free < minFree:
+		return fmt.Sprintf("the disk of %s has less than %d MiB free", dir, minFree>>20)
+	case s.Files > 0 && s.FreeFiles < minFreeInodes:
 		return fmt.Sprintf("the file system of %s has %d free inodes left of %d (see df -i), though it has %d MiB free",
 			dir, s.FreeFiles, s.Files, s.Free>>20)
 	}
@@ -52,16 +52,16 @@ func (s Space) lacks(dir string, least int64) string {
 	return ""
 }
 
-// low describes a shortage that is near, or returns "".
-func (s Space) low(dir string, least int64) string {
+// shortageWarning describes a shortage that is near, or returns "".
+func (s Space) shortageWarning(dir string, minFree int64) string {
 	switch {
-	case s.Free < lowFactor*least:
+	case s.Free < lowFactor*minFree:
 		return fmt.Sprintf("the disk of %s has %d MiB free; changes are refused below %d MiB",
-			dir, s.Free>>20, least>>20)
-	case s.Files > 0 && s.FreeFiles < max(lowFactor*leastFiles, s.Files/20):
+			dir, s.Free>>20, minFree>>20)
+	case s.Files > 0 && s.FreeFiles < max(lowFactor*minFreeInodes, s.Files/20):
 		return fmt.Sprintf(
 			"the file system of %s has %d free inodes left of %d (see df -i); changes are refused below %d",
-			dir, s.FreeFiles, s.Files, leastFiles)
+			dir, s.FreeFiles, s.Files, minFreeInodes)
 	}
 
 	return ""
@@ -75,27 +75,27 @@ type DiskState struct {
 }
 
 // DiskState returns the state of the disk, as last measured.
-func (g *guard) DiskState() (is DiskState) {
+func (g *guard) DiskState() (disk DiskState) {
 	_ = g.Room() // updates the measurement
 	if s := g.space.Load(); s != nil {
-		is.Space, is.Full = *s, s.lacks(g.dir, g.reserve)
-		if is.Full == "" {
-			is.Low = s.low(g.dir, g.reserve)
+		disk.Space, disk.Full = *s, s.shortage(g.dir, g.reserve)
+		if disk.Full == "" {
+			disk.Low = s.shortageWarning(g.dir, g.reserve)
 		}
 	}
 
-	return is
+	return disk
 }
 
 // Room returns an error if less than the reserve is free.
 func (g *guard) Room() error { return g.roomFor(0, g.reserve) }
 
 // roomFor returns an error if writing that many bytes would leave less than least free.
-func (g *guard) roomFor(bytes, least int64) error {
+func (g *guard) roomFor(bytes, minFree int64) error {
 	now := time.Now().UnixNano()
-	last := g.measured.Load()
-	if now-last > int64(measureEvery) && g.measured.CompareAndSwap(last, now) {
-		space, err := g.free(g.dir)
+	last := g.measuredAt.Load()
+	if now-last > int64(measureEvery) && g.measuredAt.CompareAndSwap(last, now) {
+		space, err := g.measure(g.dir)
 		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "%v", err)
 		}
@@ -107,10 +107,10 @@ func (g *guard) roomFor(bytes, least int64) error {
 		return nil // another goroutine is measuring for the first time
 	}
 
-	is := *space
-	is.Free -= bytes
-	if lacks := is.lacks(g.dir, least); lacks != "" {
-		return fsm.Errorf(fsm.NoRoom, "%s: changes are refused until there is more", lacks)
+	remaining := *space
+	remaining.Free -= bytes
+	if shortage := remaining.shortage(g.dir, minFree); shortage != "" {
+		return fsm.Errorf(fsm.NoRoom, "%s: changes are refused until there is more", shortage)
 	}
 
 	return nil

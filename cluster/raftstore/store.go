@@ -55,11 +55,11 @@ type Config struct {
 // [raft.LogStore] without a cache; see also [Store.Log].
 type Store struct {
 	*guard
-	cache  *logCache
-	snaps  *snapStore
-	format int    // of the directory, as last read; see [Store.RaiseFormat]
-	gap    uint64 // see [lastGap]
-	parts  []io.Closer
+	cache   *logCache
+	snaps   *snapStore
+	format  int    // of the directory, as last read; see [Store.RaiseFormat]
+	gap     uint64 // see [lastGap]
+	closers []io.Closer
 }
 
 // Open opens the files of a member, and creates them at its first start. It returns an error if the
@@ -69,10 +69,10 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.belongs(cfg); err != nil {
+	if err := m.checkOwner(cfg); err != nil {
 		return nil, err
 	}
-	if err := m.hasLog(cfg.Dir); err != nil {
+	if err := m.checkLogExists(cfg.Dir); err != nil {
 		return nil, err
 	}
 
@@ -89,7 +89,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 		return nil, err
 	}
 
-	s.parts = append(s.parts, vote)
+	s.closers = append(s.closers, vote)
 	var logs raft.LogStore = vote
 	if cfg.Log == WAL {
 		w, err := openWAL(filepath.Join(cfg.Dir, walDir), log)
@@ -97,7 +97,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 			return nil, errors.Join(err, s.Close())
 		}
 
-		s.parts = append([]io.Closer{w}, s.parts...)
+		s.closers = append([]io.Closer{w}, s.closers...)
 		logs = w
 	}
 
@@ -123,10 +123,12 @@ func (s *Store) Snapshots() raft.SnapshotStore { return s.snaps }
 func (s *Store) SnapshotSize() int64 { return s.snaps.size.Load() }
 
 // Growth returns by how many entries and bytes the log has grown since the newest snapshot.
-func (s *Store) Growth() (entries, bytes int64) { return s.grown.entries.Load(), s.grown.bytes.Load() }
+func (s *Store) Growth() (entries, bytes int64) {
+	return s.growth.entries.Load(), s.growth.bytes.Load()
+}
 
 // CountReplayed adds entries to [Store.Growth] that were written before the last start.
-func (s *Store) CountReplayed(logs []*raft.Log) { s.grown.written(logs) }
+func (s *Store) CountReplayed(logs []*raft.Log) { s.growth.addEntries(logs) }
 
 // Failed returns a channel that receives the reason why the member must stop.
 func (s *Store) Failed() <-chan error { return s.failed }
@@ -134,8 +136,8 @@ func (s *Store) Failed() <-chan error { return s.failed }
 // RaftStarted must be called when raft begins to use the store.
 func (s *Store) RaftStarted() { s.running.Store(true) }
 
-// hasLog returns an error if the directory once had a log and has lost it.
-func (m Metadata) hasLog(dir string) error {
+// checkLogExists returns an error if the directory once had a log and has lost it.
+func (m Metadata) checkLogExists(dir string) error {
 	if m.Log == "" {
 		return nil
 	}
@@ -263,7 +265,7 @@ func (s *Store) Close() error {
 		}
 	}
 
-	for _, p := range s.parts {
+	for _, p := range s.closers {
 		errs = append(errs, p.Close())
 	}
 

@@ -135,12 +135,12 @@ func TestDamagedEntries(t *testing.T) {
 			t.Errorf("an undamaged entry: %v", err)
 		}
 
-		d.snapshot.Store(10) // as after a snapshot that covers the entry
+		d.snapshotIndex.Store(10) // as after a snapshot that covers the entry
 		if err := d.GetLog(10, new(raft.Log)); err != raft.ErrLogNotFound {
 			t.Errorf("a damaged entry that a snapshot covers: %v", err)
 		}
 
-		d.snapshot.Store(9)
+		d.snapshotIndex.Store(9)
 		err := d.GetLog(10, new(raft.Log))
 		if !errors.Is(err, ErrStorage) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "entry 10") {
 			t.Errorf("a damaged entry: %v", err)
@@ -195,7 +195,7 @@ func TestEntriesWithoutChecksum(t *testing.T) {
 		addChecksum(bad[0])
 
 		bad[0].Data = []byte("other")
-		if err := d.accepts(bad); !errors.Is(err, ErrDamaged) {
+		if err := d.checkEntries(bad); !errors.Is(err, ErrDamaged) {
 			t.Errorf("an entry that was damaged in transit: %v", err)
 		}
 	})
@@ -210,12 +210,12 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 		d := openTestStore(t, cfg)
 		measure := func(s Space) {
 			space = s
-			d.measured.Store(0)
+			d.measuredAt.Store(0)
 		}
 
 		storeEntries(t, d, entries(1, 10))
 		measure(Space{})
-		if err := d.accepts(entries(8, 9)); fsm.CodeOf(err) != fsm.NoRoom {
+		if err := d.checkEntries(entries(8, 9)); fsm.CodeOf(err) != fsm.NoRoom {
 			t.Errorf("entries from the leader: %v", err)
 		}
 		if err := d.cache.DeleteRange(8, 10); err != nil {
@@ -242,14 +242,14 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	cfg := newConfig(t)
 	free := int64(1 << 40)
 	cfg.Reserve, cfg.Free = 256<<20, func(string) (Space, error) { return Space{Free: free}, nil }
-	stale := filepath.Join(cfg.Dir, snapshotDir, "1-5-17000000"+unfinished)
+	stale := filepath.Join(cfg.Dir, snapshotDir, "1-5-17000000"+incompleteSuffix)
 	if err := os.MkdirAll(stale, 0o700); err != nil {
 		t.Fatal(err)
 	}
 
 	d := openTestStore(t, cfg)
 	left := func() []string {
-		all, err := filepath.Glob(filepath.Join(cfg.Dir, snapshotDir, "*"+unfinished))
+		all, err := filepath.Glob(filepath.Join(cfg.Dir, snapshotDir, "*"+incompleteSuffix))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -261,7 +261,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 
 	_, trans := raft.NewInmemTransport("")
 	create := func(index uint64) (raft.SnapshotSink, error) {
-		d.measured.Store(0)
+		d.measuredAt.Store(0)
 		return d.snaps.Create(raft.SnapshotVersionMax, index, 1, raft.Configuration{}, 1, trans)
 	}
 
@@ -277,7 +277,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 	}
 
 	free = 1 << 20
-	d.measured.Store(0)
+	d.measuredAt.Store(0)
 	if _, err := sink.Write(make([]byte, measureBytes)); fsm.CodeOf(err) != fsm.NoRoom {
 		t.Errorf("a disk that is full in the middle of a snapshot: %v", err)
 	}
@@ -293,8 +293,8 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 		t.Fatalf("a snapshot that uses the reserve: %v", err)
 	}
 	err = sink.Close()
-	if err != nil || d.snapshot.Load() != 8 {
-		t.Errorf("the newest snapshot is at %d, %v", d.snapshot.Load(), err)
+	if err != nil || d.snapshotIndex.Load() != 8 {
+		t.Errorf("the newest snapshot is at %d, %v", d.snapshotIndex.Load(), err)
 	}
 }
 
@@ -337,7 +337,7 @@ func TestReadErrorsAreNoDamage(t *testing.T) {
 	d := openTestStore(t, cfg)
 	storeEntries(t, d, entries(1, 3))
 	d.fault = func(string) error { return syscall.EIO }
-	d.snapshot.Store(3)
+	d.snapshotIndex.Store(3)
 
 	err := d.GetLog(1, new(raft.Log))
 	if !errors.Is(err, syscall.EIO) || !errors.Is(err, ErrStorage) {

@@ -105,11 +105,11 @@ func (c *Client) Send(ctx context.Context, id, path string, body io.Reader, out 
 		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), Unknown: true}
 	}
 
-	return answered(id, resp.StatusCode, data, out)
+	return decodeResponse(id, resp.StatusCode, data, out)
 }
 
-// answered decodes the answer of a member.
-func answered(id string, status int, data []byte, out any) error {
+// decodeResponse decodes the answer of a member.
+func decodeResponse(id string, status int, data []byte, out any) error {
 	switch status {
 	case http.StatusNoContent:
 		return nil

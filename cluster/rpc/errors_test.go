@@ -31,7 +31,7 @@ func TestReplyRoundTrip(t *testing.T) {
 		w := httptest.NewRecorder()
 		Reply(w, hclog.NewNullLogger(), fsm.Result{Index: 7, ID: "x"}, tt.err)
 		var out fsm.Result
-		err := answered("m", w.Code, w.Body.Bytes(), &out)
+		err := decodeResponse("m", w.Code, w.Body.Bytes(), &out)
 		var m *LeaderError
 
 		isMoved := errors.As(err, &m)
@@ -48,14 +48,14 @@ func TestReplyRoundTrip(t *testing.T) {
 
 	for _, status := range []int{http.StatusOK, StatusRefused, StatusMoved, http.StatusInternalServerError} {
 		var m *LeaderError
-		err := answered("m", status, []byte("\xff"), new(fsm.Result))
+		err := decodeResponse("m", status, []byte("\xff"), new(fsm.Result))
 		if !errors.As(err, &m) || !m.Unknown {
 			t.Errorf("garbage with status %d: %v", status, err)
 		}
 	}
 
 	var m *LeaderError
-	err := answered("m", http.StatusNotFound, []byte("404 page not found"), nil)
+	err := decodeResponse("m", http.StatusNotFound, []byte("404 page not found"), nil)
 	if !errors.As(err, &m) || m.Unknown {
 		t.Errorf("a call that an older manager does not know: %v", err)
 	}

@@ -24,7 +24,7 @@ type AddressExchange struct {
 // which they have answered.
 type AddressBook struct {
 	self string
-	here MemberAddress
+	own  MemberAddress
 
 	mu       sync.Mutex
 	reported map[string]MemberAddress
@@ -34,48 +34,48 @@ type AddressBook struct {
 // NewAddressBook returns the book of the member with an id and an address. known are the addresses
 // of the other managers when the member last stopped.
 func NewAddressBook(id, address string, known []fsm.Peer) *AddressBook {
-	w := &AddressBook{
+	b := &AddressBook{
 		self:     id,
-		here:     MemberAddress{address, time.Now().UnixMilli()},
+		own:      MemberAddress{address, time.Now().UnixMilli()},
 		reported: map[string]MemberAddress{},
 		reached:  map[string]string{},
 	}
 
 	for _, m := range known {
-		w.reported[m.ID] = MemberAddress{Member: m.Address}
+		b.reported[m.ID] = MemberAddress{Member: m.Address}
 	}
 
-	return w
+	return b
 }
 
 // SetReached records the address at which a manager has answered.
-func (w *AddressBook) SetReached(id, address string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.reached[id] = address
+func (b *AddressBook) SetReached(id, address string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reached[id] = address
 }
 
 // Merge adds the addresses from another manager's message. A manager's own address always
 // replaces the one that is known.
-func (w *AddressBook) Merge(from string, m AddressExchange) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (b *AddressBook) Merge(from string, m AddressExchange) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	for id, p := range m.Known {
-		if id != w.self && p.Since > w.reported[id].Since {
-			w.reported[id] = p
+		if id != b.self && p.Since > b.reported[id].Since {
+			b.reported[id] = p
 		}
 	}
 
-	w.reported[from] = m.Here
+	b.reported[from] = m.Here
 }
 
 // Message returns the known addresses, to send them to another manager.
-func (w *AddressBook) Message() AddressExchange {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (b *AddressBook) Message() AddressExchange {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 
-	m := AddressExchange{Here: w.here, Known: make(map[string]MemberAddress, len(w.reported))}
-	for id, p := range w.reported {
+	m := AddressExchange{Here: b.own, Known: make(map[string]MemberAddress, len(b.reported))}
+	for id, p := range b.reported {
 		m.Known[id] = p
 	}
 
@@ -83,17 +83,17 @@ func (w *AddressBook) Message() AddressExchange {
 }
 
 // Of returns the possible addresses of a manager, the most likely one first. They may be "".
-func (w *AddressBook) Of(id string) []string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return []string{w.reached[id], w.reported[id].Member}
+func (b *AddressBook) Of(id string) []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return []string{b.reached[id], b.reported[id].Member}
 }
 
 // Others returns the ids of the other managers: those in the state or, while that is empty,
 // those with a reported address.
-func (w *AddressBook) Others(v *fsm.View) map[string]bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (b *AddressBook) Others(v *fsm.View) map[string]bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 
 	ids := make(map[string]bool)
 	for m := range v.Nodes.By("role", grid.RoleManager) {
@@ -101,11 +101,11 @@ func (w *AddressBook) Others(v *fsm.View) map[string]bool {
 	}
 
 	if len(ids) == 0 { // no state yet
-		for id := range w.reported {
+		for id := range b.reported {
 			ids[id] = true
 		}
 	}
 
-	delete(ids, w.self)
+	delete(ids, b.self)
 	return ids
 }

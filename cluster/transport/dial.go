@@ -11,9 +11,9 @@ import (
 	"bcm/pki"
 )
 
-// dialNext is the delay after which [Port.Dial] also tries the next address of a manager, since an
+// nextAddressDelay is the delay after which [Port.Dial] also tries the next address of a manager, since an
 // address that is no longer in use may never answer.
-const dialNext = 300 * time.Millisecond
+const nextAddressDelay = 300 * time.Millisecond
 
 var errNoAddress = errors.New("its address is not known yet")
 
@@ -51,7 +51,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 					attempts <- attempt{conn, addr, err}
 				}()
 
-				next.Reset(dialNext)
+				next.Reset(nextAddressDelay)
 			}
 		case a := <-attempts:
 			ended++

@@ -60,23 +60,23 @@ type Port struct {
 	log            hclog.Logger
 	queues         map[string]*queue
 
-	mu    sync.Mutex
-	conns map[*tracked]struct{}
-	busy  map[string]int // handshakes in progress by address; "" counts all of them
-	done  chan struct{}
-	tasks sync.WaitGroup
+	mu         sync.Mutex
+	conns      map[*trackedConn]struct{}
+	handshakes map[string]int // handshakes in progress by address; "" counts all of them
+	done       chan struct{}
+	tasks      sync.WaitGroup
 }
 
 // NewPort returns a port that accepts connections from ln once [Port.Serve] is called.
 func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 	p := &Port{
-		cfg:    cfg,
-		ln:     ln,
-		log:    log,
-		queues: map[string]*queue{},
-		conns:  map[*tracked]struct{}{},
-		busy:   map[string]int{},
-		done:   make(chan struct{}),
+		cfg:        cfg,
+		ln:         ln,
+		log:        log,
+		queues:     map[string]*queue{},
+		conns:      map[*trackedConn]struct{}{},
+		handshakes: map[string]int{},
+		done:       make(chan struct{}),
 	}
 
 	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNStanding} {
@@ -180,7 +180,7 @@ func (p *Port) handshake(ctx context.Context, conn *tls.Conn) (alpn string, err 
 		return "", err
 	}
 
-	raw, ok := conn.NetConn().(*tracked)
+	raw, ok := conn.NetConn().(*trackedConn)
 	if !ok {
 		return "", fmt.Errorf("connection of type %T", conn.NetConn())
 	}
@@ -195,7 +195,7 @@ func (p *Port) handshake(ctx context.Context, conn *tls.Conn) (alpn string, err 
 }
 
 // check returns an error if a connection is not allowed, or no longer allowed.
-func (p *Port) check(c *tracked) error {
+func (p *Port) check(c *trackedConn) error {
 	if c.dialled && c.alpn == ALPNRaft && p.cfg.AwaitsRemoval(c.peer.ID) {
 		return nil
 	}
@@ -254,27 +254,27 @@ func (p *Port) beginHandshake(ip string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.busy[""] >= maxHandshakes || p.busy[ip] >= maxHandshakesIP {
+	if p.handshakes[""] >= maxHandshakes || p.handshakes[ip] >= maxHandshakesIP {
 		return false
 	}
 
-	p.busy[""]++
-	p.busy[ip]++
+	p.handshakes[""]++
+	p.handshakes[ip]++
 	return true
 }
 
 func (p *Port) endHandshake(ip string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.busy[""]--
+	p.handshakes[""]--
 
-	if p.busy[ip]--; p.busy[ip] == 0 {
-		delete(p.busy, ip)
+	if p.handshakes[ip]--; p.handshakes[ip] == 0 {
+		delete(p.handshakes, ip)
 	}
 }
 
-// tracked is a connection that the port can still close later.
-type tracked struct {
+// trackedConn is a connection that the port can still close later.
+type trackedConn struct {
 	net.Conn
 	port    *Port
 	dialled bool // by this member
@@ -283,8 +283,8 @@ type tracked struct {
 	alpn    string
 }
 
-func (p *Port) track(raw net.Conn, dialled bool) *tracked {
-	c := &tracked{
+func (p *Port) track(raw net.Conn, dialled bool) *trackedConn {
+	c := &trackedConn{
 		Conn:    raw,
 		port:    p,
 		dialled: dialled,
@@ -303,7 +303,7 @@ func (p *Port) track(raw net.Conn, dialled bool) *tracked {
 	return c
 }
 
-func (c *tracked) Close() error {
+func (c *trackedConn) Close() error {
 	c.port.mu.Lock()
 	delete(c.port.conns, c)
 	c.port.mu.Unlock()

@@ -14,10 +14,10 @@ const (
 	raftTimeout = 5 * time.Second
 	raftConns   = 3 // connections kept open to each member
 
-	// oneAtATime disables raft's pipelining. In raft 1.7.3, a leader can deadlock when it
+	// noPipelining disables raft's pipelining. In raft 1.7.3, a leader can deadlock when it
 	// learns of a newer term from one answer while it sends the next message. The goroutine
 	// then never ends, and neither does shutting down raft.
-	oneAtATime = 1
+	noPipelining = 1
 )
 
 // Raft limits the number of entries in a message to a follower, and gives each message the
@@ -45,7 +45,7 @@ func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger
 	under := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:                  raftStream{p.queues[ALPNRaft], p, id},
 		MaxPool:                 raftConns,
-		MaxRPCsInFlight:         oneAtATime,
+		MaxRPCsInFlight:         noPipelining,
 		Timeout:                 raftTimeout,
 		Logger:                  log,
 		MsgpackUseNewTimeFormat: true,

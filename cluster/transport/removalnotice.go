@@ -14,7 +14,7 @@ var removalNotice = []byte("bcm: this manager was removed from the cluster\n")
 
 // sendRemovalNotice writes the notice if the peer was removed.
 func (p *Port) sendRemovalNotice(conn *tls.Conn, alpn string) {
-	raw, ok := conn.NetConn().(*tracked)
+	raw, ok := conn.NetConn().(*trackedConn)
 	if alpn != ALPNRPC || !ok || !p.cfg.Removed(raw.peer.ID) {
 		return
 	}
@@ -29,14 +29,14 @@ func (p *Port) sendRemovalNotice(conn *tls.Conn, alpn string) {
 // noticeConn is a connection for calls to another manager that detects the notice.
 type noticeConn struct {
 	net.Conn
-	port *Port
-	read bool // some data has arrived already
+	port    *Port
+	hasRead bool // some data has arrived already
 }
 
 func (c *noticeConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if n > 0 && !c.read {
-		c.read = true
+	if n > 0 && !c.hasRead {
+		c.hasRead = true
 		if bytes.HasPrefix(b[:n], removalNotice) {
 			now := time.Now()
 			c.port.removalNoticed.Store(&now)
