@@ -16,9 +16,9 @@ import (
 
 const (
 	exchangeEvery       = time.Second      // how often a manager checks whether an exchange is due
-	exchangeRepeatEvery = 15 * time.Second // how often it repeats an answered exchange, and searches for missing managers
+	exchangeRepeatEvery = 15 * time.Second // for answered exchanges, and for the search for missing managers
 	exchangeTimeout     = 5 * time.Second
-	missingAfter        = 5 * time.Second // after the start
+	missingAfter        = 5 * time.Second // time after the start from which a silent manager counts as missing
 )
 
 // addresses returns where a member may be reached: the address at which it answered last,
@@ -59,11 +59,16 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 			if times.tryBegin(id) {
 				calls.Go(func() { times.end(id, n.exchangeWith(ctx, id)) })
 			}
+
 			_, alive := n.heartbeats.Alive(id, time.Now())
-			anyMissing = anyMissing || !alive && time.Since(began) > missingAfter
+			if !alive && time.Since(began) > missingAfter {
+				anyMissing = true
+			}
 		}
 
-		if (anyMissing || len(others) == 0 && n.leaderID() == "") && n.cfg.Find != nil && times.tryBegin("") {
+		alone := len(others) == 0 && n.leaderID() == ""
+		shouldSearch := n.cfg.Find != nil && (anyMissing || alone)
+		if shouldSearch && times.tryBegin("") {
 			calls.Go(func() {
 				n.searchManagers(ctx, n.cfg.Find(ctx))
 				times.end("", true)
@@ -127,9 +132,9 @@ func (n *Node) searchManagers(ctx context.Context, addresses []string) {
 // exchangeTimes stores when each manager last answered. The id "" stands for the search for
 // missing managers.
 type exchangeTimes struct {
-	mu       sync.Mutex
+	mu       sync.Mutex // guards both maps; each exchange ends in a goroutine of its own
 	answered map[string]time.Time
-	busy     map[string]bool
+	busy     map[string]bool // an exchange is in progress
 }
 
 // tryBegin reports whether an exchange should begin now, and marks it as begun.

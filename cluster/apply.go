@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/backoff"
+	"bcm/cluster/batching"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/machine"
@@ -18,6 +20,10 @@ import (
 const (
 	firstRetry = 2 * time.Millisecond
 	maxRetry   = 100 * time.Millisecond
+
+	maxEntry        = 2 << 20 // bytes of one entry
+	maxUncommitted  = 2       // records that wait to be committed
+	maxForwardCalls = 1       // calls that wait for the leader; more calls would carry fewer entries each and cost more
 )
 
 // Apply changes the state. It returns when a view of this node shows the change, whichever
@@ -60,9 +66,11 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		return fsm.Result{}, err // another member could apply it, but this one would never see the change
 	}
 
-	retry, unknown := firstRetry, false
+	retry := backoff.New(firstRetry, maxRetry)
+	unknown := false
+
 	for {
-		changed := n.leader.changed()
+		changed := n.leader.Changed()
 		result, err := n.sendOnce(ctx, &e)
 		var leaderErr *rpc.LeaderError
 		if !errors.As(err, &leaderErr) {
@@ -80,12 +88,12 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 			return result, noMajority
 		}
 
-		if ctx.Err() == nil && (!unknown || e.ID != "") {
-			waitUntil(ctx, changed, time.Now().Add(retry))
-			retry = min(2*retry, maxRetry)
+		repeatable := !unknown || e.ID != "" // without a request id, the change could be applied twice
+		if ctx.Err() == nil && repeatable {
+			waitUntil(ctx, changed, time.Now().Add(retry.Next()))
 		}
 
-		if ctx.Err() != nil || n.closed() || unknown && e.ID == "" {
+		if ctx.Err() != nil || n.closed() || !repeatable {
 			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, Unknown: unknown}).Final()
 		}
 	}
@@ -106,7 +114,7 @@ func (n *Node) sendOnce(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	}
 
 	addRequestID(e)
-	return n.forwards.submit(ctx, *e)
+	return n.forwards.Submit(ctx, *e)
 }
 
 // whileLeaderIs returns a context that also ends when another leader becomes known. A leader
@@ -115,7 +123,7 @@ func (n *Node) whileLeaderIs(ctx context.Context, leader string) (context.Contex
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		for ctx.Err() == nil {
-			changed := n.leader.changed()
+			changed := n.leader.Changed()
 			now := n.leaderID()
 			if now != "" && now != leader {
 				cancel()
@@ -134,52 +142,51 @@ func (n *Node) propose(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	return n.proposals.wait(ctx, p)
+	return n.proposals.Wait(ctx, p)
 }
 
 // enqueue queues an entry for the log, as the leader.
-func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*proposal, error) {
+func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*batching.Proposal, error) {
 	if err := n.checkEntry(e); err != nil {
 		return nil, err
 	}
-	return n.proposals.put(ctx, e)
+	return n.proposals.Put(ctx, e)
 }
 
 // proposeBatch writes a batch as one record of the log and delivers the results.
-func (n *Node) proposeBatch(_ context.Context, batch []*proposal) {
+func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 	n.lastStamp = max(n.lastStamp, n.state.Now().At, fsm.At(time.Now()))
 	entries := make([]fsm.Entry, len(batch))
 	for i, p := range batch {
-		entries[i] = p.entry
+		entries[i] = p.Entry
 		entries[i].At = n.lastStamp
 	}
 
 	data, err := fsm.EncodeBatch(entries)
 	if err != nil {
-		n.proposals.releaseSlot()
-		failAll(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
+		n.proposals.ReleaseSlot()
+		batching.FailAll(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
 		return
 	}
 
 	future := n.raft.Apply(data, n.cfg.Timeout)
 	go func() {
 		err := future.Error()
-		n.proposals.releaseSlot()
+		n.proposals.ReleaseSlot()
 		if err != nil {
-			failAll(batch, applyError(err))
+			batching.FailAll(batch, applyError(err))
 			return
 		}
 
 		switch r := future.Response().(type) {
 		case machine.Outcomes:
 			for i, p := range batch {
-				result, err := r.At(i)
-				p.answer <- answer{result, err}
+				p.Resolve(r.At(i))
 			}
 		case error:
-			failAll(batch, fsm.Errorf(fsm.Internal, "%v", r))
+			batching.FailAll(batch, fsm.Errorf(fsm.Internal, "%v", r))
 		default:
-			failAll(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
+			batching.FailAll(batch, fsm.Errorf(fsm.Internal, "the state answered with a %T", r))
 		}
 	}()
 }

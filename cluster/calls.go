@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"bcm/backoff"
+	"bcm/cluster/admission"
 	"bcm/cluster/passwordreset"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
@@ -17,15 +19,16 @@ import (
 // Paths of the calls between managers. All use POST, since net/http may repeat a GET by
 // itself.
 const (
-	pathApply       = "/v1/apply"    // fsm.Entry -> applied
+	pathApply = "/v1/apply" // fsm.Entry -> applyResponse
+
 	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
 	pathIndex       = "/v1/index"    // nothing -> indexResponse
 	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> nothing
 	pathAddresses   = "/v1/meet"     // transport.AddressExchange -> transport.AddressExchange
-	pathTryLogin    = "/v1/try"      // loginlimit.Login -> permit
+	pathTryLogin    = "/v1/try"      // loginlimit.Login -> loginPermit
 	pathLoginResult = "/v1/told"     // loginResult -> nothing
-	pathTransfer    = "/v1/transfer" // target -> nothing
-	pathRemove      = "/v1/remove"   // target -> nothing
+	pathTransfer    = "/v1/transfer" // memberRequest -> nothing
+	pathRemove      = "/v1/remove"   // memberRequest -> nothing
 	pathRestore     = "/v1/restore"  // a snapshot -> nothing
 	pathFolder      = "/v1/folder"   // folderResponse -> nothing
 	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> nothing
@@ -52,7 +55,7 @@ type memberRequest struct {
 
 // callClients has the clients for calls to other managers.
 type callClients struct {
-	changes    *rpc.Client // and reads
+	changes    *rpc.Client // forwarded changes and requests for a read index
 	heartbeats *rpc.Client
 	short      *rpc.Client // calls that are answered without using the log
 	probes     *rpc.Client // calls that wait for servers outside the grid
@@ -68,8 +71,8 @@ func newCallClients(p *transport.Port) *callClients {
 }
 
 func (c *callClients) close() {
-	for _, one := range []*rpc.Client{c.changes, c.heartbeats, c.short, c.probes} {
-		one.Close()
+	for _, client := range []*rpc.Client{c.changes, c.heartbeats, c.short, c.probes} {
+		client.Close()
 	}
 }
 
@@ -125,8 +128,8 @@ func (n *Node) requireLeader(from rpc.Peer) error {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
-	err := n.requireKnownManager(from.Identity, from.Certificate)
-	if err != nil && n.leader.readyTerm.Load() != n.raft.CurrentTerm() {
+	err := admission.CheckKnownManager(n.state.Now(), from.Identity, from.Certificate)
+	if err != nil && n.leader.ReadyTerm.Load() != n.raft.CurrentTerm() {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader} // the state here may not contain the peer yet
 	}
 
@@ -142,4 +145,40 @@ func (n *Node) handleIndex(ctx context.Context, _ rpc.Peer, _ nothing) (indexRes
 	defer cancel()
 	index, err := n.confirmedIndex(ctx)
 	return indexResponse{index, n.committed()}, err
+}
+
+// atLeader calls local if this node leads, and otherwise sends a request to the leader. Without a
+// leader it waits for one.
+func (n *Node) atLeader(ctx context.Context, path string, in, out any, local func(context.Context) error) error {
+	ctx, cancel := n.withDefaultTimeout(ctx)
+	defer cancel()
+
+	retry := backoff.New(firstRetry, maxRetry)
+	for {
+		changed := n.leader.Changed()
+		var err error
+		switch leader := n.leaderID(); {
+		case n.raft.State() == raft.Leader:
+			err = local(ctx)
+		case leader == "" || leader == n.cfg.ID:
+			err = &rpc.LeaderError{Cause: raft.ErrNotLeader}
+		default:
+			err = n.calls.short.Post(ctx, leader, path, in, out)
+		}
+
+		var m *rpc.LeaderError
+		if !errors.As(err, &m) {
+			return err
+		}
+
+		noMajority := n.noMajority()
+		if noMajority != nil && !m.Unknown {
+			return noMajority
+		}
+
+		waitUntil(ctx, changed, time.Now().Add(retry.Next()))
+		if m.Unknown || ctx.Err() != nil || n.closed() {
+			return m.Final()
+		}
+	}
 }

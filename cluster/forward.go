@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/cluster/batching"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 )
@@ -35,12 +36,12 @@ type entryOutcome struct {
 
 // forward sends the entries of this member's callers to the leader in one call. Each caller is
 // answered once the state here contains the change.
-func (n *Node) forward(ctx context.Context, batch []*proposal) {
+func (n *Node) forward(ctx context.Context, batch []*batching.Proposal) {
 	go func() {
-		defer n.forwards.releaseSlot()
+		defer n.forwards.ReleaseSlot()
 		leader := n.leaderID()
 		if leader == "" || leader == n.cfg.ID {
-			failAll(batch, &rpc.LeaderError{Cause: raft.ErrNotLeader})
+			batching.FailAll(batch, &rpc.LeaderError{Cause: raft.ErrNotLeader})
 			return
 		}
 
@@ -50,7 +51,7 @@ func (n *Node) forward(ctx context.Context, batch []*proposal) {
 
 // forwardTo sends a batch to the leader and delivers its answers. A change that the leader has
 // applied also reaches this manager, even if another manager leads by then.
-func (n *Node) forwardTo(ctx context.Context, leader string, batch []*proposal) {
+func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.Proposal) {
 	callCtx, stop := n.withDefaultTimeout(ctx)
 	defer stop()
 
@@ -63,17 +64,21 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*proposal) 
 	case isLeaderErr && errors.Is(leaderErr.Cause, rpc.ErrUnknownCall):
 		n.sendEach(ctx, callCtx, leader, batch)
 	case err != nil:
-		failAll(batch, err)
+		batching.FailAll(batch, err)
 	default:
 		n.answerWhenVisible(ctx, leader, batch, response)
 	}
 }
 
 // sendAll sends the entries in one call.
-func (n *Node) sendAll(ctx context.Context, leader string, batch []*proposal) (response entriesResponse, err error) {
+func (n *Node) sendAll(
+	ctx context.Context,
+	leader string,
+	batch []*batching.Proposal,
+) (response entriesResponse, err error) {
 	entries := make([][]byte, len(batch))
 	for i, p := range batch {
-		if entries[i], err = fsm.Encode(p.entry); err != nil {
+		if entries[i], err = fsm.Encode(p.Entry); err != nil {
 			return response, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err)
 		}
 	}
@@ -90,18 +95,20 @@ func (n *Node) sendAll(ctx context.Context, leader string, batch []*proposal) (r
 }
 
 // sendEach sends each entry in a separate call, for a leader of an older version. The calls
-// end with asking; ctx also covers the wait until the changes are visible here.
-func (n *Node) sendEach(ctx, callCtx context.Context, leader string, batch []*proposal) {
+// end with callCtx; ctx also covers the wait until the changes are visible here.
+func (n *Node) sendEach(ctx, callCtx context.Context, leader string, batch []*batching.Proposal) {
 	var wg sync.WaitGroup
 	for _, p := range batch {
 		wg.Go(func() {
 			var response applyResponse
-			if err := n.calls.changes.Post(callCtx, leader, pathApply, p.entry, &response); err != nil {
-				p.answer <- answer{err: err}
+			if err := n.calls.changes.Post(callCtx, leader, pathApply, p.Entry, &response); err != nil {
+				p.Resolve(fsm.Result{}, err)
 				return
 			}
 
-			n.answerWhenVisible(ctx, leader, []*proposal{p}, entriesResponse{[]entryOutcome{{http.StatusOK, response.Result, nil}}, response.Commit})
+			outcome := entryOutcome{Status: http.StatusOK, Result: response.Result}
+			single := entriesResponse{Each: []entryOutcome{outcome}, Commit: response.Commit}
+			n.answerWhenVisible(ctx, leader, []*batching.Proposal{p}, single)
 		})
 	}
 
@@ -109,7 +116,12 @@ func (n *Node) sendEach(ctx, callCtx context.Context, leader string, batch []*pr
 }
 
 // answerWhenVisible delivers the leader's answers once the state here contains all applied entries.
-func (n *Node) answerWhenVisible(ctx context.Context, leader string, batch []*proposal, response entriesResponse) {
+func (n *Node) answerWhenVisible(
+	ctx context.Context,
+	leader string,
+	batch []*batching.Proposal,
+	response entriesResponse,
+) {
 	var newest uint64
 	for _, o := range response.Each {
 		if o.Status == http.StatusOK {
@@ -137,8 +149,8 @@ func (n *Node) answerWhenVisible(ctx context.Context, leader string, batch []*pr
 // them give up earlier.
 const visibilityTimeout = time.Minute
 
-// answerAll delivers the leader's answers. late says why the changes are not visible here.
-func answerAll(leader string, batch []*proposal, response entriesResponse, waitErr error) {
+// answerAll delivers the leader's answers. waitErr says why the changes are not visible here.
+func answerAll(leader string, batch []*batching.Proposal, response entriesResponse, waitErr error) {
 	for i, p := range batch {
 		o := response.Each[i]
 		err := rpc.ErrorOf(leader, o.Status, o.Refusal)
@@ -147,7 +159,7 @@ func answerAll(leader string, batch []*proposal, response entriesResponse, waitE
 				"ask again with the same request id", o.Result.Index)
 		}
 
-		p.answer <- answer{o.Result, err}
+		p.Resolve(o.Result, err)
 	}
 }
 
@@ -174,7 +186,7 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
-	proposals := make([]*proposal, len(entries))
+	proposals := make([]*batching.Proposal, len(entries))
 	errs := make([]error, len(entries))
 	for i, data := range entries {
 		var e fsm.Entry
@@ -190,7 +202,7 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 	for i, p := range proposals {
 		var result fsm.Result
 		if errs[i] == nil {
-			result, errs[i] = n.proposals.wait(ctx, p)
+			result, errs[i] = n.proposals.Wait(ctx, p)
 		}
 
 		status, refusal := rpc.StatusOf(errs[i])

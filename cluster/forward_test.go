@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"bcm/cluster/batching"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/machine"
@@ -54,16 +55,16 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 			poison.Body = []byte{0xa1, 0x64, 'n', 'a', 'm', 'e', 0x07} // {"name": 7}
 			want := []fsm.Code{"", fsm.Invalid, "", fsm.Invalid, ""}
 
-			var batch []*proposal
+			var batch []*batching.Proposal
 			for _, e := range []fsm.Entry{entry("a"), newer, entry("b"), poison, entry("c")} {
-				batch = append(batch, &proposal{entry: e, answer: make(chan answer, 1)})
+				batch = append(batch, batching.NewProposal(e))
 			}
 
 			n.forwardTo(t.Context(), n.cfg.ID, batch)
 			for i, p := range batch {
-				a := <-p.answer
-				if fsm.CodeOf(a.err) != want[i] || (a.result.Index > 0) != (want[i] == "") {
-					t.Errorf("entry %d: %+v, %v", i, a.result, a.err)
+				result, err := n.forwards.Wait(t.Context(), p)
+				if fsm.CodeOf(err) != want[i] || (result.Index > 0) != (want[i] == "") {
+					t.Errorf("entry %d: got %+v, %v; want code %q", i, result, err, want[i])
 				}
 			}
 
@@ -79,9 +80,9 @@ func TestForwardedEntriesAreAnsweredSeparately(t *testing.T) {
 // A full batch fits into one call.
 func TestForwardedEntriesFit(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
-	var batch []*proposal
+	var batch []*batching.Proposal
 	size := 0
-	for i := 0; size < maxBytes+maxEntry-4096; i++ { // the maximum size of a batch from [batches.fill]
+	for i := 0; size < batching.MaxBytes+maxEntry-4096; i++ { // the maximum size of a batch
 		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
 			Name:  fmt.Sprint("k", i),
 			Value: make([]byte, 60<<10),
@@ -90,14 +91,14 @@ func TestForwardedEntriesFit(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		p := &proposal{entry: e, answer: make(chan answer, 1)}
-		batch, size = append(batch, p), size+p.size()
+		p := batching.NewProposal(e)
+		batch, size = append(batch, p), size+p.Size()
 	}
 
 	n.forwardTo(t.Context(), n.cfg.ID, batch)
 	for i, p := range batch {
-		if a := <-p.answer; a.err != nil {
-			t.Fatalf("entry %d: %v", i, a.err)
+		if _, err := n.forwards.Wait(t.Context(), p); err != nil {
+			t.Fatalf("entry %d: %v", i, err)
 		}
 	}
 }

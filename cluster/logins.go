@@ -52,7 +52,7 @@ func (n *Node) RecordLogin(ctx context.Context, account, from string, ok bool) {
 	}
 }
 
-// atLoginCounter calls here if this node leads, and otherwise sends a request to the leader.
+// atLoginCounter calls local if this node leads, and otherwise sends a request to the leader.
 func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, local func()) error {
 	ctx, cancel := context.WithTimeout(ctx, loginCallTimeout)
 	defer cancel()

@@ -10,10 +10,11 @@ import (
 	"net"
 	"time"
 
+	"bcm/cluster/admission"
+	"bcm/cluster/members"
 	"bcm/cluster/transport"
 	"bcm/fsm"
 	"bcm/fsm/grid"
-	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
 
@@ -75,7 +76,7 @@ func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 
-	answer, err := fsm.Encode(membership{isMember(v, peer.ID, key), v.Generation()})
+	answer, err := fsm.Encode(membership{admission.IsMember(v, peer.ID, key), v.Generation()})
 	if err != nil {
 		return err
 	}
@@ -98,18 +99,6 @@ func peerKey(conn net.Conn) (pki.Identity, []byte, error) {
 	}
 
 	return peer, pki.KeyDigest(state.PeerCertificates[0].RawSubjectPublicKeyInfo), nil
-}
-
-// isMember reports whether a manager with that id and key is a member. A rebuilt manager has
-// the id of the lost one, but another key.
-func isMember(v *fsm.View, id string, key []byte) bool {
-	m, ok := v.Nodes.Get(id)
-	if !ok || !m.Has(grid.RoleManager) {
-		return false
-	}
-
-	cert, ok := v.Certificates.Get(m.Certificate)
-	return !ok || len(cert.Key) == 0 || string(cert.Key) == string(key)
 }
 
 // watchMembership checks this manager's own membership until ctx ends. It returns an error
@@ -187,88 +176,14 @@ func (n *Node) checkMembership(answer membership) error {
 	}
 }
 
-// admits returns an error if a peer may not use a protocol of the members' port. The certificate
-// is verified already; admits checks what a certificate cannot say.
-//
-// A member that lags or has just joined does not know all others yet, but must still listen to a
-// new leader. So an unknown manager with a valid certificate is admitted, while a removed one is
-// refused.
+// admits returns an error if a peer may not use a protocol of the members' port now.
 func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) error {
-	switch alpn {
-	case transport.ALPNTunnel:
-		return n.mayTunnel(peer.ID, serial(cert))
-	case transport.ALPNRenew:
-		return nil // the HTTP handler decides, and can tell the node why it was refused
-	}
-
-	if alpn != transport.ALPNAgent && !isManager(peer) {
-		return fsm.Errorf(fsm.Denied, "%s %s is not a manager and may not use %s", peer.Kind, peer.ID, alpn)
-	}
-	if alpn == transport.ALPNStanding {
-		return nil // removed managers may ask, too
-	}
-
-	v := n.state.Now()
-	if wasRemoved(v, peer.ID) {
-		return fsm.Errorf(fsm.Denied, "node %s was removed from the grid", peer.ID)
-	}
-
-	c, ok := v.Certificates.Get(serial(cert))
-	if ok && c.RevokedAt != 0 {
-		return fsm.Errorf(fsm.Denied, "certificate %s of node %s was revoked", serial(cert), peer.ID)
-	}
-
-	member, ok := v.Nodes.Get(peer.ID)
-	if ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
-		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
-	}
-
-	return nil
-}
-
-// mayTunnel refuses nodes that provide no access to any SEP sesam server.
-func (n *Node) mayTunnel(id, serial string) error {
-	v := n.state.Now()
-	if err := v.Admits(id, serial); err != nil {
-		return err
-	}
-
-	member, _ := v.Nodes.Get(id)
-	if !member.Does(grid.RoleSesam) || !sesamsync.Reaches(v, id) {
-		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
-	}
-
-	return nil
-}
-
-// requireKnownManager refuses managers that are missing from the state. It is for calls that change the state:
-// the leader serves them, and its state is up to date.
-func (n *Node) requireKnownManager(peer pki.Identity, cert *x509.Certificate) error {
-	if err := n.admits(peer, cert, transport.ALPNRPC); err != nil {
-		return err
-	}
-	return n.state.Now().Admits(peer.ID, serial(cert))
-}
-
-// wasRemoved reports whether a node has been removed. Its certificates remain in the state, as
-// revoked.
-func wasRemoved(v *fsm.View, id string) bool {
-	if _, ok := v.Nodes.Get(id); ok {
-		return false
-	}
-
-	for c := range v.Certificates.By("node", id) {
-		if c.RevokedAt != 0 {
-			return true
-		}
-	}
-
-	return false
+	return admission.Check(n.state.Now(), peer, cert, alpn)
 }
 
 // awaitsRemoval reports whether raft still calls a removed manager. That manager cannot call
 // others any more, and stays in the group until it knows of its removal (see
-// [reconciler.removalDelivered]). Only the leader can tell it.
+// [members.RemovalLimit]). Only the leader can tell it.
 func (n *Node) awaitsRemoval(id string) bool {
 	v := n.state.Now()
 	if _, ok := v.Nodes.Get(id); ok {
@@ -276,7 +191,7 @@ func (n *Node) awaitsRemoval(id string) bool {
 	}
 
 	for c := range v.Certificates.By("node", id) {
-		if c.RevokedAt != 0 && time.Since(c.RevokedAt.Time()) < removalLimit {
+		if c.RevokedAt != 0 && time.Since(c.RevokedAt.Time()) < members.RemovalLimit {
 			return true
 		}
 	}
@@ -284,14 +199,11 @@ func (n *Node) awaitsRemoval(id string) bool {
 	return false
 }
 
-// serial returns the id that a certificate has in the state.
-func serial(cert *x509.Certificate) string { return cert.SerialNumber.Text(16) }
-
 // removalReported reports whether another manager has said that this one was removed. It must
 // also have had no leader for a while: if it has just rejoined, managers that lag do not know
 // it yet.
 func (n *Node) removalReported(now time.Time) bool {
-	since := n.leader.missingSince()
+	since := n.leader.MissingSince()
 	noticed := n.port.RemovalNoticed()
-	return !since.IsZero() && now.Sub(since) >= removalLimit && now.Sub(noticed) < removalLimit
+	return !since.IsZero() && now.Sub(since) >= members.RemovalLimit && now.Sub(noticed) < members.RemovalLimit
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,23 +14,22 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/errgroup"
 
+	"bcm/cluster/admission"
+	"bcm/cluster/batching"
 	"bcm/cluster/gossip"
 	"bcm/cluster/heartbeat"
+	"bcm/cluster/leadership"
 	"bcm/cluster/loginlimit"
+	"bcm/cluster/members"
 	"bcm/cluster/network"
+	"bcm/cluster/orders"
 	"bcm/cluster/raftstore"
+	"bcm/cluster/readindex"
+	"bcm/cluster/replay"
 	"bcm/cluster/transport"
 	"bcm/fsm"
-	"bcm/fsm/command/clustercmd"
-	"bcm/fsm/grid"
 	"bcm/fsm/machine"
-	"bcm/pki"
 )
-
-// Plan returns the commands that a state needs at a point in time. It has no side effects:
-// the same state and time produce the same commands. It is called again when the state
-// changes, at next (never, if that is zero), and when a term begins.
-type Plan func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time)
 
 // ErrRemoved is wrapped by the error of a member that stopped because it was removed from
 // the cluster. Restarting it does not help.
@@ -37,12 +37,12 @@ var ErrRemoved = errors.New("this member was removed from the cluster")
 
 // Node is one member of the cluster. Its methods are safe for concurrent use.
 type Node struct {
-	cfg      Config
-	state    *machine.FSM
-	replayed *replayFSM             // state as raft uses it
-	plans    func() map[string]Plan // called for each term
-	log      hclog.Logger
-
+	// Open sets these fields, and they never change afterwards. Each part has its own locks.
+	cfg           Config
+	state         *machine.FSM
+	replayed      *replay.FSM            // state as raft uses it
+	plans         func() map[string]Plan // called for each term
+	log           hclog.Logger
 	store         *raftstore.Store
 	port          *transport.Port
 	raftTransport *transport.Raft
@@ -50,22 +50,39 @@ type Node struct {
 	gossip        *gossip.Ring
 	addressBook   *transport.AddressBook
 	calls         *callClients
-	leader        *leadership
-	proposals     *batches // proposals for the log
-	forwards      *batches // proposals for the leader
-	lastStamp     fsm.Time // time of the last record; only for [Node.proposeBatch]
-	reads         *reads
-	verifications *verifications
-	followers     *followers
+	leader        *leadership.Tracker
+	proposals     *batching.Queue // for the log, while this node leads
+	forwards      *batching.Queue // for the leader, while this node follows
+	reads         *readindex.Rounds
+	verifications *readindex.Verifications
+	followers     *readindex.Followers
 	heartbeats    *heartbeat.State
-	orders        *orderWatch
+	orders        *orders.Watcher
 	logins        *loginlimit.Limiter
-	handOverMu    sync.Mutex    // held during a hand-over of the leadership
-	reconcileNow  chan struct{} // wakes the reconciler; has room for one signal
 
+	// lastStamp is the time of the last proposed record; it keeps times in the log from going
+	// backwards. It needs no lock: only the goroutine that runs proposals uses it.
+	lastStamp fsm.Time
+
+	// replaying counts the goroutine that replays the log after a start. Close waits for it before
+	// it saves the applied index and closes the store.
+	replaying  sync.WaitGroup
+	savedIndex atomic.Uint64 // applied index that was last written to the store
+
+	// handOverMu is held during a hand-over of the leadership, and is taken before the slots of
+	// proposals. Two hand-overs could otherwise each take some slots and wait for the rest. Nobody
+	// waits for the lock: a second hand-over is refused.
+	handOverMu sync.Mutex
+
+	// reconcileNow wakes the reconciler. It has room for one signal, so senders never block, and a
+	// signal during a pass causes another pass.
+	reconcileNow chan struct{}
+
+	// The first call of Close sets closing, closes done to release waiting callers, stops raft and
+	// the other parts, and finally closes stopped. Further calls only wait for stopped.
 	closing atomic.Bool
-	done    chan struct{} // closed when Close begins
-	stopped chan struct{} // closed when Close has finished
+	done    chan struct{}
+	stopped chan struct{}
 }
 
 // Open opens the files and ports of a member and starts raft. It refuses a data directory
@@ -83,13 +100,13 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		state:        state,
 		plans:        plans,
 		log:          log,
-		leader:       newLeadership(),
+		leader:       leadership.NewTracker(),
 		reconcileNow: make(chan struct{}, 1),
 		done:         make(chan struct{}),
 		stopped:      make(chan struct{}),
 	}
 
-	n.replayed = &replayFSM{FSM: state}
+	n.replayed = &replay.FSM{FSM: state}
 	n.heartbeats = heartbeat.New(heartbeat.Config{
 		ID:   cfg.ID,
 		Now:  state.Now,
@@ -99,13 +116,15 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		Disk: func() raftstore.DiskState { return n.store.DiskState() },
 	})
 
-	n.orders = newOrderWatch(state.Now)
+	n.orders = orders.NewWatcher(state.Now)
 	n.logins = loginlimit.New()
-	n.proposals, n.forwards = newBatches(n.done, maxUncommitted, n.proposeBatch), newBatches(n.done, maxForwardCalls, n.forward)
-	n.reads = newReads(n.readIndex)
-	n.verifications = newVerifications()
+	n.proposals = batching.New(n.done, maxUncommitted, n.proposeBatch)
+	n.forwards = batching.New(n.done, maxForwardCalls, n.forward)
+	n.reads = readindex.NewRounds(n.readIndex)
+	n.verifications = readindex.NewVerifications()
 
-	n.followers = newFollowers(n.followerTerm)
+	n.followers = readindex.NewFollowers(n.followerTerm)
+
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -142,7 +161,7 @@ func (n *Node) open() (err error) {
 		Network:       n.cfg.Network,
 		Admits:        n.admits,
 		AwaitsRemoval: n.awaitsRemoval,
-		Removed:       func(id string) bool { return wasRemoved(n.state.Now(), id) },
+		Removed:       func(id string) bool { return admission.WasRemoved(n.state.Now(), id) },
 		Addresses:     n.addresses,
 		Reached:       n.addressBook.SetReached,
 	}, ln, n.log.Named("port"))
@@ -186,17 +205,20 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(n.port.Serve)
 	group.Go(func() error { return n.serveCalls(work) })
 
-	for _, part := range []func(context.Context){
-		n.proposals.run, n.forwards.run, n.leader.follow(n.raft), n.lead, n.gossip.Run, n.heartbeats.Run,
-		n.orders.run, n.exchangeAddresses, n.auditRefusedLogins, n.compactLog,
-	} {
-		group.Go(func() error {
-			part(work)
-			return nil
-		})
+	loops := []func(context.Context){
+		n.proposals.Run,
+		n.forwards.Run,
+		n.leader.Follow(n.raft),
+		n.lead,
+		n.gossip.Run,
+		n.heartbeats.Run,
+		n.orders.Run,
+		n.exchangeAddresses,
+		n.auditRefusedLogins,
+		n.compactLog,
 	}
 
-	for _, run := range n.cfg.Background {
+	for _, run := range slices.Concat(loops, n.cfg.Background) {
 		group.Go(func() error {
 			run(work)
 			return nil
@@ -239,7 +261,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			// Which connections are allowed depends on the state, and for removed managers on the
 			// time.
 			v := n.state.Now()
-			if v != swept || time.Since(sweptAt) > removalLimit {
+			if v != swept || time.Since(sweptAt) > members.RemovalLimit {
 				n.port.Sweep()
 				swept, sweptAt = v, time.Now()
 			}
@@ -250,7 +272,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			}
 
 			n.saveAppliedIndex()
-			if wasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
+			if admission.WasRemoved(n.state.Now(), n.cfg.ID) || n.removalReported(time.Now()) {
 				return fmt.Errorf("%w; remove %s to join again", ErrRemoved, n.cfg.DataDir)
 			}
 		case <-ctx.Done():
@@ -269,7 +291,7 @@ func (n *Node) Close() error {
 	defer close(n.stopped)
 
 	close(n.done)
-	n.verifications.close()
+	n.verifications.Close()
 	var errs []error
 	if n.raft != nil {
 		down := n.raft.Shutdown()
@@ -290,7 +312,7 @@ func (n *Node) Close() error {
 		errs = append(errs, n.gossip.Close())
 	}
 
-	n.replayed.work.Wait()
+	n.replaying.Wait()
 	if n.store != nil {
 		n.saveAppliedIndex()
 		errs = append(errs, n.store.Close())
@@ -346,39 +368,4 @@ func (n *Node) withDefaultTimeout(ctx context.Context) (context.Context, context
 // leads reports whether this node is the leader of a term.
 func (n *Node) leads(term uint64) bool {
 	return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
-}
-
-// isManager reports whether an identity may be a member of the raft group.
-func isManager(id pki.Identity) bool { return id.Kind == pki.Manager && id.HasRole(grid.RoleManager) }
-
-// Bootstrap creates the cluster, with this member as the only one. Call it once in the life of a
-// cluster, and only on request: a member with an empty log may have lost it. The error has code
-// Conflict if there is a log already. A log without the cluster's identity does not count, since
-// the first attempt may have been interrupted. The node must be running.
-func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) error {
-	if first.Cluster != n.cfg.Cluster || first.Manager.ID != n.cfg.ID {
-		return fsm.Errorf(fsm.Invalid,
-			"cannot create cluster %s with manager %s here: this is manager %s of cluster %s",
-			first.Cluster, first.Manager.ID, n.cfg.ID, n.cfg.Cluster)
-	}
-
-	self := raft.Server{
-		Suffrage: raft.Voter,
-		ID:       raft.ServerID(n.cfg.ID),
-		Address:  raft.ServerAddress(n.cfg.ID),
-	}
-
-	err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
-	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-		return err
-	}
-	if n.state.Now().Setting(fsm.ClusterID) != nil {
-		return fsm.Errorf(fsm.Conflict, "this member already belongs to a cluster")
-	}
-
-	ctx, cancel := n.withDefaultTimeout(ctx)
-	defer cancel()
-
-	_, err = n.Apply(ctx, "system:bootstrap", &first)
-	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/cluster/orders"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
@@ -144,56 +145,6 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	}
 }
 
-// Concurrent reads share one call, but never one that was sent before.
-func TestReadsShareOneCall(t *testing.T) {
-	var asked atomic.Int64
-	begin, answer := make(chan struct{}), make(chan struct{})
-	r := newReads(func(context.Context) (uint64, error) {
-		n := asked.Add(1)
-		begin <- struct{}{}
-		<-answer
-		return uint64(n), nil
-	})
-
-	got := make(chan uint64, 100)
-	read := func() {
-		index, err := r.get(context.Background())
-		if err != nil {
-			t.Error(err)
-		}
-		got <- index
-	}
-
-	go read()
-	<-begin // the first call is in progress: it is too late to join it
-
-	for range 50 {
-		mine := r.joinNextRound()
-		go func() {
-			<-mine.done
-			got <- mine.index
-		}()
-	}
-
-	answer <- struct{}{}
-	if first := <-got; first != 1 {
-		t.Errorf("the first reader got the answer of call %d", first)
-	}
-
-	<-begin
-	answer <- struct{}{}
-
-	for range 50 {
-		if index := <-got; index != 2 {
-			t.Errorf("a later reader got the answer of call %d", index)
-		}
-	}
-
-	if asked.Load() != 2 {
-		t.Errorf("%d calls", asked.Load())
-	}
-}
-
 func TestOrdersOpenPasswords(t *testing.T) {
 	w := newTestCluster(t)
 	n, _ := w.startSingle(t)
@@ -201,7 +152,7 @@ func TestOrdersOpenPasswords(t *testing.T) {
 	o := fsm.Orders{
 		Items: []fsm.Order{{ID: "a"}, {ID: "b", Repository: &fsm.RepositoryAccess{Namespace: "r1", Sealed: sealed}}},
 	}
-	if err := n.unseal(o); err != nil {
+	if err := orders.Unseal(n.cfg.Key, o); err != nil {
 		t.Fatal(err)
 	}
 
@@ -212,13 +163,13 @@ func TestOrdersOpenPasswords(t *testing.T) {
 
 	secret := fsm.OpenSecret{Name: "PGPASSWORD", ID: "s1", Sealed: pki.Seal(w.key, "command/s1", []byte("word"))}
 	o.Items[0].Commands = &fsm.CommandAccess{Secrets: []fsm.OpenSecret{secret}}
-	err := n.unseal(o)
+	err := orders.Unseal(n.cfg.Key, o)
 	if err != nil || o.Items[0].Commands.Secrets[0].Value != "word" {
 		t.Errorf("%+v, %v", o.Items[0].Commands, err)
 	}
 
 	o.Items[1].Repository = &fsm.RepositoryAccess{Namespace: "r2", Sealed: sealed}
-	if err := n.unseal(o); !errors.Is(err, pki.ErrSealed) {
+	if err := orders.Unseal(n.cfg.Key, o); !errors.Is(err, pki.ErrSealed) {
 		t.Errorf("a password of another repository: %v", err)
 	}
 }
@@ -258,8 +209,8 @@ func TestNewLeaderRefusesNobodyForGood(t *testing.T) {
 	h, _ := w.holder(t, pki.Manager, "m2", grid.RoleManager) // has a certificate, but never joined
 	stranger := rpc.Peer{Identity: h.Identity(), Certificate: h.Certificate()}
 	eventually(t, "it has read its log", func() bool { return fsm.CodeOf(n.requireLeader(stranger)) == fsm.Denied })
-	term := n.leader.readyTerm.Swap(0)
-	defer n.leader.readyTerm.Store(term)
+	term := n.leader.ReadyTerm.Swap(0)
+	defer n.leader.ReadyTerm.Store(term)
 
 	if _, elsewhere := errors.AsType[*rpc.LeaderError](n.requireLeader(stranger)); !elsewhere {
 		t.Errorf("refused for good: %v", n.requireLeader(stranger))

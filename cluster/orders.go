@@ -2,17 +2,13 @@ package cluster
 
 import (
 	"context"
-	"encoding/binary"
-	"fmt"
-	"hash/fnv"
-	"slices"
 	"time"
 
 	"bcm/cluster/heartbeat"
+	"bcm/cluster/orders"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
-	"bcm/pki"
 )
 
 // Orders returns the current orders of a node as soon as their version differs from after, and at
@@ -30,9 +26,9 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	var o fsm.Orders
 	var version uint64 // without the requests of managers
 	for timedOut := false; ; {
-		// this and the next are fetched before the state is read, so that no change is missed
+		// Get both channels before reading the state, so that no change is missed.
 		requestsChanged := n.heartbeats.RequestsChanged()
-		examined, changed := n.orders.watch(node)
+		examined, changed := n.orders.Watch(node)
 		if changed != last {
 			v, last = n.state.Now(), changed
 			o = dispatch.Orders(v, node)
@@ -42,11 +38,11 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		}
 
 		o.Version = version
-		n.askForTunnels(&o, v, node)
-		n.askForFolders(&o, node)
+		orders.AddTunnels(&o, v, n.heartbeats.TunnelsWanted(node))
+		orders.AddFolders(&o, n.heartbeats.FolderRequests(node))
 
 		if o.Version != after || timedOut || n.closed() {
-			return o, n.unseal(o)
+			return o, orders.Unseal(n.cfg.Key, o)
 		}
 
 		select {
@@ -59,112 +55,6 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 			return fsm.Orders{}, fsm.Errorf(fsm.Unavailable, "waiting for orders: %v", ctx.Err())
 		}
 	}
-}
-
-// unseal decrypts the passwords and keys of orders before they are sent.
-func (n *Node) unseal(o fsm.Orders) error {
-	for i := range o.Items {
-		if r := o.Items[i].Repository; r != nil {
-			if err := n.openSecret("repository/"+r.Namespace, &r.Sealed, &r.Password); err != nil {
-				return err
-			}
-		}
-
-		for j := range o.Items[i].Servers {
-			s := &o.Items[i].Servers[j]
-			if err := n.openSecret("server/"+s.ID, &s.Sealed, &s.Password); err != nil {
-				return err
-			}
-		}
-
-		if c := o.Items[i].Commands; c != nil {
-			for j := range c.Secrets {
-				s := &c.Secrets[j]
-				if err := n.openSecret("command/"+s.ID, &s.Sealed, &s.Value); err != nil {
-					return err
-				}
-			}
-		}
-
-		if p := o.Items[i].Pair; p != nil {
-			if err := n.openSecret("pair/"+p.ID, &p.Sealed, &p.Key); err != nil {
-				return err
-			}
-		}
-
-		steps := slices.Clone(o.Items[i].Steps) // the original belongs to the state
-		for j := range steps {
-			if err := n.openSecret(steps[j].Place(), &steps[j].Sealed, &steps[j].Secret); err != nil {
-				return err
-			}
-		}
-
-		o.Items[i].Steps = steps
-	}
-
-	return nil
-}
-
-// openSecret decrypts a secret, if there is one. place is the context for which it was sealed.
-func (n *Node) openSecret(place string, sealed *[]byte, open *string) error {
-	if len(*sealed) == 0 {
-		return nil
-	}
-
-	plain, err := pki.Open(n.cfg.Key, place, *sealed)
-	if err != nil {
-		return fmt.Errorf("%s: %w", place, err)
-	}
-
-	*open, *sealed = string(plain), nil
-	return nil
-}
-
-// askForTunnels adds the managers that want a tunnel to a node's orders.
-func (n *Node) askForTunnels(o *fsm.Orders, v *fsm.View, node string) {
-	at := slices.IndexFunc(o.Items, func(i fsm.Order) bool { return i.Kind == fsm.WatchOrder })
-	if at < 0 {
-		return
-	}
-
-	var all []fsm.Peer
-	var names []string
-	for _, id := range n.heartbeats.TunnelsWanted(node) {
-		m, ok := v.Nodes.Get(id)
-		if ok && m.Addresses.Member != "" {
-			all = append(all, fsm.Peer{ID: id, Address: m.Addresses.Member})
-			names = append(names, id, m.Addresses.Member)
-		}
-	}
-
-	o.Items[at].Tunnels = all
-	o.Version = versionWith(o.Version, names)
-}
-
-// askForFolders adds the folders that managers want to list to a node's orders.
-func (n *Node) askForFolders(o *fsm.Orders, node string) {
-	o.Folders = n.heartbeats.FolderRequests(node)
-	var ids []string
-	for _, r := range o.Folders {
-		ids = append(ids, r.ID)
-	}
-
-	o.Version = versionWith(o.Version, ids)
-}
-
-// versionWith returns the version of orders to which something was added that is not in the state.
-func versionWith(version uint64, added []string) uint64 {
-	if len(added) == 0 {
-		return version
-	}
-
-	sum := fnv.New64a()
-	_ = binary.Write(sum, binary.BigEndian, version)
-	for _, value := range added {
-		_, _ = sum.Write([]byte(value + "\n"))
-	}
-
-	return sum.Sum64() | 1 // never zero, with which a node asks for an answer at once
 }
 
 // Seen records that a node has just been in contact.

@@ -201,7 +201,11 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 	}
 
 	before := n.state.Now().Digest()
-	for path, in := range map[string]any{pathApply: e, pathTransfer: memberRequest{n.cfg.ID}, pathRemove: memberRequest{n.cfg.ID}} {
+	for path, in := range map[string]any{
+		pathApply:    e,
+		pathTransfer: memberRequest{n.cfg.ID},
+		pathRemove:   memberRequest{n.cfg.ID},
+	} {
 		if err := c.Post(context.Background(), "m", path, in, &nothing{}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", path, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"bcm/cluster/admission"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 )
@@ -19,7 +20,7 @@ func (n *Node) Probe(ctx context.Context, manager string, body []byte) error {
 }
 
 func (n *Node) handleProbe(ctx context.Context, from rpc.Peer, in probeRequest) (nothing, error) {
-	if err := n.requireKnownManager(from.Identity, from.Certificate); err != nil {
+	if err := admission.CheckKnownManager(n.state.Now(), from.Identity, from.Certificate); err != nil {
 		return nothing{}, err
 	}
 	if n.cfg.Probe == nil {

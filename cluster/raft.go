@@ -8,11 +8,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/backoff"
 	"bcm/cluster/logdedup"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
+	"bcm/fsm/command/clustercmd"
 )
 
 const (
@@ -49,12 +51,13 @@ func (n *Node) openRaft() (err error) {
 	c.NoLegacyTelemetry = true
 
 	c.Logger = log
-	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(), n.raftTransport); err != nil {
+	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(),
+		n.raftTransport); err != nil {
 		return fmt.Errorf("%w: %w", raftstore.ErrDamaged, err)
 	}
 
 	n.store.RaftStarted()
-	n.replayed.work.Go(n.replayApplied)
+	n.replaying.Go(n.replayApplied)
 	return nil
 }
 
@@ -75,8 +78,8 @@ func applyError(err error) error {
 
 const (
 	logSizeCheckEvery = time.Second // how often the size of the log is checked
-	// maxThresholdFactor limits the interval between snapshots when they are large, as a multiple of
-	// [Config.SnapshotThreshold]. A restart applies all of these entries again.
+	// maxThresholdFactor limits the interval between snapshots when they are large, as a multiple
+	// of [Config.SnapshotThreshold]. A restart applies all of these entries again.
 	maxThresholdFactor = 4
 )
 
@@ -84,7 +87,7 @@ const (
 // snapshots after a number of entries, however large they are.
 func (n *Node) compactLog(ctx context.Context) {
 	for ctx.Err() == nil {
-		waitUntil(ctx, nil, time.Now().Add(logSizeCheckEvery))
+		_ = backoff.Sleep(ctx, logSizeCheckEvery)
 
 		// One reading decides both whether to take a snapshot and how much of the log it may keep.
 		entries, bytes := n.store.Growth()
@@ -101,7 +104,7 @@ func (n *Node) compactLog(ctx context.Context) {
 		err := n.raft.Snapshot().Error()
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			n.log.Warn("cannot take a snapshot to compact the log; trying again later", "error", err)
-			waitUntil(ctx, nil, time.Now().Add(n.cfg.SnapshotInterval))
+			_ = backoff.Sleep(ctx, n.cfg.SnapshotInterval)
 		}
 	}
 }
@@ -115,10 +118,77 @@ func (n *Node) snapshotRules(entries, bytes int64) raft.ReloadableConfig {
 	rules.SnapshotThreshold = uint64(times) * n.cfg.SnapshotThreshold
 	rules.TrailingLogs = n.cfg.TrailingLogs
 	if bytes >= n.cfg.SnapshotBytes {
-		rules.TrailingLogs = min(rules.TrailingLogs, uint64(
-			float64(entries)*float64(n.cfg.SnapshotBytes)/float64(bytes),
-		))
+		fitting := float64(entries) * float64(n.cfg.SnapshotBytes) / float64(bytes)
+		rules.TrailingLogs = min(rules.TrailingLogs, uint64(fitting))
 	}
 
 	return rules
+}
+
+// replayApplied replays the entries that this member had applied before its last start.
+func (n *Node) replayApplied() {
+	last, err := n.store.Applied()
+	if err != nil {
+		return // the member is about to stop
+	}
+
+	for index := n.state.Now().Index + 1; index <= last && !n.closed(); {
+		var records []*raft.Log
+		for ; index <= last && len(records) < maxAppend; index++ {
+			var record raft.Log
+			if n.store.GetLog(index, &record) != nil {
+				last = index - 1 // replaced by a snapshot
+				break
+			}
+
+			if record.Type == raft.LogCommand || record.Type == raft.LogConfiguration { // raft passes on the same types
+				records = append(records, &record)
+			}
+		}
+
+		n.store.CountReplayed(records)
+		if !n.replayed.Replay(records) {
+			return
+		}
+	}
+}
+
+// saveAppliedIndex stores the index of the state, if it has changed.
+func (n *Node) saveAppliedIndex() {
+	index := n.state.Now().Index
+	if index > n.savedIndex.Load() && n.store.SetApplied(index) == nil {
+		n.savedIndex.Store(index)
+	}
+}
+
+// Bootstrap creates the cluster, with this member as the only one. Call it once in the life of a
+// cluster, and only on request: a member with an empty log may have lost it. The error has code
+// Conflict if there is a log already. A log without the cluster's identity does not count, since
+// the first attempt may have been interrupted. The node must be running.
+func (n *Node) Bootstrap(ctx context.Context, first clustercmd.InitCluster) error {
+	if first.Cluster != n.cfg.Cluster || first.Manager.ID != n.cfg.ID {
+		return fsm.Errorf(fsm.Invalid,
+			"cannot create cluster %s with manager %s here: this is manager %s of cluster %s",
+			first.Cluster, first.Manager.ID, n.cfg.ID, n.cfg.Cluster)
+	}
+
+	self := raft.Server{
+		Suffrage: raft.Voter,
+		ID:       raft.ServerID(n.cfg.ID),
+		Address:  raft.ServerAddress(n.cfg.ID),
+	}
+
+	err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
+	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+		return err
+	}
+	if n.state.Now().Setting(fsm.ClusterID) != nil {
+		return fsm.Errorf(fsm.Conflict, "this member already belongs to a cluster")
+	}
+
+	ctx, cancel := n.withDefaultTimeout(ctx)
+	defer cancel()
+
+	_, err = n.Apply(ctx, "system:bootstrap", &first)
+	return err
 }

@@ -248,8 +248,8 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 	return nil
 }
 
-// compressSnapshot compresses a snapshot, and refuses one that cannot be restored here. It never holds the
-// uncompressed snapshot in memory.
+// compressSnapshot compresses a snapshot, and refuses one that cannot be restored here. It never
+// holds the uncompressed snapshot in memory.
 func (n *Node) compressSnapshot(from io.Reader) ([]byte, error) {
 	var packed bytes.Buffer
 	w, err := gzip.NewWriterLevel(&packed, gzip.BestSpeed)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"bcm/cluster/members"
 	"bcm/fsm"
 )
 
@@ -71,7 +72,7 @@ func (n *Node) Status() Status {
 		LastIndex:    n.raft.LastIndex(),
 		CommitIndex:  n.raft.CommitIndex(),
 		AppliedIndex: v.Index,
-		Members:      n.members(v),
+		Members:      n.memberStatuses(v),
 	}
 
 	voters, healthy := 0, 0
@@ -101,14 +102,14 @@ func (n *Node) lastContact() time.Duration {
 	return time.Since(last)
 }
 
-func (n *Node) members(v *fsm.View) []Member {
+func (n *Node) memberStatuses(v *fsm.View) []Member {
 	f := n.raft.GetConfiguration()
 	if f.Error() != nil {
 		return nil // raft was shut down
 	}
 
 	now := time.Now()
-	damaged := n.damaged(f.Configuration().Servers)
+	damaged := members.Damaged(n.heartbeats, f.Configuration().Servers)
 	var all []Member
 	for _, s := range f.Configuration().Servers {
 		peer, alive := n.heartbeats.Alive(string(s.ID), now)
@@ -155,7 +156,7 @@ const electionGrace = 3 * time.Second
 // noMajority returns an error that explains why there will be no leader soon. It returns nil
 // while there is a leader, or while one may still be elected.
 func (n *Node) noMajority() *fsm.Error {
-	since := n.leader.missingSince()
+	since := n.leader.MissingSince()
 	if since.IsZero() || time.Since(since) < electionGrace {
 		return nil
 	}
@@ -197,8 +198,7 @@ func (n *Node) voters() (reached, missing []string) {
 			name = m.Name
 		}
 
-		peer, alive := n.heartbeats.Alive(id, now)
-		if id == n.cfg.ID || alive && !peer.Unreachable {
+		if n.reachable(id, now) {
 			reached = append(reached, name)
 		} else {
 			missing = append(missing, name)
@@ -206,6 +206,17 @@ func (n *Node) voters() (reached, missing []string) {
 	}
 
 	return reached, missing
+}
+
+// reachable reports whether a manager is this one, or has sent a heartbeat recently and has not
+// failed a call since.
+func (n *Node) reachable(id string, now time.Time) bool {
+	if id == n.cfg.ID {
+		return true
+	}
+
+	peer, alive := n.heartbeats.Alive(id, now)
+	return alive && !peer.Unreachable
 }
 
 // remindEvery is how often the log repeats that there is still no leader.
@@ -218,9 +229,9 @@ type outage struct {
 	logged time.Time
 }
 
-// check checks for a leader. It must be called every second.
+// check logs the beginning, continuation or end of an outage. It must be called every second.
 func (o *outage) check(n *Node, now time.Time) {
-	since := n.leader.missingSince()
+	since := n.leader.MissingSince()
 	if since.IsZero() {
 		if !o.since.IsZero() {
 			n.log.Info("the managers have a leader again", "leader", n.Leadership().LeaderName,

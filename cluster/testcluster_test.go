@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/cluster/admission"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -47,7 +48,7 @@ func (w *testCluster) holder(t testing.TB, kind pki.Kind, id string, roles ...st
 	cert := h.Certificate()
 
 	return h, grid.Certificate{
-		Meta:      fsm.Meta{ID: serial(cert)},
+		Meta:      fsm.Meta{ID: admission.CertificateID(cert)},
 		Node:      id,
 		Roles:     roles,
 		NotBefore: fsm.At(cert.NotBefore),

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"bcm/backoff"
 	"bcm/cluster/heartbeat"
+	"bcm/cluster/members"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
@@ -28,45 +31,12 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // rejoins without a vote if it comes back. A manager that is alive would rejoin at once, so
 // it is refused: remove its node from the grid instead, and the group follows.
 func (n *Node) RemoveMember(ctx context.Context, id string) error {
-	return n.atLeader(ctx, pathRemove, memberRequest{id}, &nothing{}, func(context.Context) error { return n.removeDead(id) })
+	return n.atLeader(ctx, pathRemove, memberRequest{id}, &nothing{}, func(context.Context) error {
+		return n.removeDead(id)
+	})
 }
 
-// atLeader calls do if this node leads, and otherwise sends a request to the leader. Without a
-// leader it waits for one.
-func (n *Node) atLeader(ctx context.Context, path string, in, out any, local func(context.Context) error) error {
-	ctx, cancel := n.withDefaultTimeout(ctx)
-	defer cancel()
-	retry := firstRetry
-	for {
-		changed := n.leader.changed()
-		var err error
-		switch leader := n.leaderID(); {
-		case n.raft.State() == raft.Leader:
-			err = local(ctx)
-		case leader == "" || leader == n.cfg.ID:
-			err = &rpc.LeaderError{Cause: raft.ErrNotLeader}
-		default:
-			err = n.calls.short.Post(ctx, leader, path, in, out)
-		}
-
-		var m *rpc.LeaderError
-		if !errors.As(err, &m) {
-			return err
-		}
-
-		noMajority := n.noMajority()
-		if noMajority != nil && !m.Unknown {
-			return noMajority
-		}
-
-		waitUntil(ctx, changed, time.Now().Add(retry))
-		retry = min(2*retry, maxRetry)
-		if m.Unknown || ctx.Err() != nil || n.closed() {
-			return m.Final()
-		}
-	}
-}
-
+// transfer hands the leadership to a voter or, if to is empty, to the most suitable one.
 func (n *Node) transfer(ctx context.Context, to string) error {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
@@ -79,17 +49,13 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	}
 
 	if to == "" {
-		if to = n.successor(servers, time.Now()); to == "" {
+		if to = members.Successor(n.heartbeats, n.cfg.ID, servers, time.Now()); to == "" {
 			return fsm.Errorf(fsm.Conflict, "no other manager can lead at the moment")
 		}
 	}
 
-	voter := false
-	for _, s := range servers {
-		voter = voter || string(s.ID) == to && s.Suffrage == raft.Voter
-	}
-
-	if !voter {
+	isVotingTarget := func(s raft.Server) bool { return string(s.ID) == to && s.Suffrage == raft.Voter }
+	if !slices.ContainsFunc(servers, isVotingTarget) {
 		return fsm.Errorf(fsm.Invalid, "%s is not a voting manager", to)
 	}
 	if err := n.checkCanLead(to, servers); err != nil {
@@ -99,18 +65,15 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	return handOverError(n.handOver(ctx, to))
 }
 
+// removeDead removes a member without heartbeats from the raft group, as the leader.
 func (n *Node) removeDead(id string) error {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return applyError(err)
 	}
 
-	member := false
-	for _, s := range f.Configuration().Servers {
-		member = member || string(s.ID) == id
-	}
-
-	if !member {
+	hasID := func(s raft.Server) bool { return string(s.ID) == id }
+	if !slices.ContainsFunc(f.Configuration().Servers, hasID) {
 		return fsm.Errorf(fsm.NotFound, "no member %q in the raft group", id)
 	}
 
@@ -176,14 +139,13 @@ func (n *Node) leave() {
 func (n *Node) cancelWithoutMajority(leaving context.Context, cancel context.CancelFunc) {
 	for leaving.Err() == nil {
 		voters, reachable := 0, 0
-		for _, m := range n.members(n.state.Now()) {
+		for _, m := range n.memberStatuses(n.state.Now()) {
 			if !m.Voter {
 				continue
 			}
 
 			voters++
-			peer, alive := n.heartbeats.Alive(m.ID, time.Now())
-			if m.ID == n.cfg.ID || alive && !peer.Unreachable {
+			if n.reachable(m.ID, time.Now()) {
 				reachable++
 			}
 		}
@@ -192,7 +154,7 @@ func (n *Node) cancelWithoutMajority(leaving context.Context, cancel context.Can
 			cancel()
 		}
 
-		waitUntil(leaving, nil, time.Now().Add(heartbeat.Every/4))
+		_ = backoff.Sleep(leaving, heartbeat.Every/4)
 	}
 }
 
@@ -201,8 +163,8 @@ const handOverTimeout = time.Second
 
 var errHandingOver = errors.New("another hand-over is in progress")
 
-// handOver makes another voter the leader. Changes that arrive meanwhile wait in [batches]
-// and then go to the new leader.
+// handOver makes another voter the leader. Changes that arrive meanwhile wait in the queue of
+// proposals and then go to the new leader.
 //
 // It does not use raft's own transfer. In raft 1.7.3, a transfer to a manager that stops
 // answering can leave a goroutine that waits forever. The member then refuses all changes
@@ -217,7 +179,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	defer cancel()
 
 	term := n.raft.CurrentTerm()
-	release, err := n.proposals.hold(ctx)
+	release, err := n.proposals.Hold(ctx)
 	if err != nil {
 		return errors.New("the changes in progress were not committed in time")
 	}
@@ -231,7 +193,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	}
 
 	for {
-		changed := n.leader.changed()
+		changed := n.leader.Changed()
 		if !n.leads(term) {
 			return nil
 		}
@@ -246,7 +208,8 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 // awaitLog returns once a manager has the whole log of the leader: without it, the
 // others would not vote for that manager.
 func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
-	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
+	retry := backoff.New(firstRetry, maxRetry)
+	for {
 		var answer transport.FollowerReply
 		err := callWithContext(ctx, func() (err error) {
 			answer, err = n.raftHeartbeat(id, term)
@@ -261,23 +224,10 @@ func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 			return nil
 		}
 
-		waitUntil(ctx, nil, time.Now().Add(retry))
+		_ = retry.Wait(ctx)
 		if ctx.Err() != nil {
 			return fmt.Errorf("manager %s is too far behind, at entry %d of %d", id, answer.Last, n.raft.LastIndex())
 		}
-	}
-}
-
-// callWithContext runs a call that takes no context, and waits for it at most until ctx ends.
-func callWithContext(ctx context.Context, call func() error) error {
-	done := make(chan error, 1)
-	go func() { done <- call() }()
-
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 

@@ -131,8 +131,8 @@ func (l *Limiter) Unlock(account string) {
 	}
 }
 
-// refusalCounter returns the counter for refused logins of who. It returns nil if there is no room for
-// another one, and then counts the login in unlisted.
+// refusalCounter returns the counter for refused logins of who. It returns nil if there is no room
+// for another one, and then counts the login in unlisted.
 func (l *Limiter) refusalCounter(login Login) *refused {
 	r := l.refused[login]
 	if r == nil {

@@ -98,9 +98,15 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 		eachChange(l.view.Assignments, v.Assignments, func(before, after *catalog.Assignment) {
 			ids[cmp.Or(after, before).ID] = true
 		}) &&
-		eachChange(l.view.Tasks, v.Tasks, func(before, after *catalog.Task) { ids[cmp.Or(after, before).Client] = true }) &&
-		eachChange(l.view.Backups, v.Backups, func(before, after *catalog.Backup) { ids[cmp.Or(after, before).Client] = true }) &&
-		eachChange(l.view.Jobs, v.Jobs, func(before, after *catalog.Job) { shared[cmp.Or(after, before).Repository] = true })
+		eachChange(l.view.Tasks, v.Tasks, func(before, after *catalog.Task) {
+			ids[cmp.Or(after, before).Client] = true
+		}) &&
+		eachChange(l.view.Backups, v.Backups, func(before, after *catalog.Backup) {
+			ids[cmp.Or(after, before).Client] = true
+		}) &&
+		eachChange(l.view.Jobs, v.Jobs, func(before, after *catalog.Job) {
+			shared[cmp.Or(after, before).Repository] = true
+		})
 
 	for repository := range shared {
 		for c := range v.Clients.By("repository", repository) {

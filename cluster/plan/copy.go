@@ -37,7 +37,9 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
-				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) }) &&
+				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+					touch(cmp.Or(after, before).Repository)
+				}) &&
 				eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
@@ -150,8 +152,8 @@ func (c *copyPass) createJob(
 	c.cmds = append(c.cmds, &job)
 }
 
-// repairSource returns another storage that may have the data that the primary one has lost, or "" if
-// there is none. After each failure it returns the next one.
+// repairSource returns another storage that may have the data that the primary one has lost, or ""
+// if there is none. After each failure it returns the next one.
 func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
 	var all []string
 	for _, id := range r.Storages[1:] {
@@ -207,8 +209,8 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 	}
 }
 
-// storageUsable reports whether jobs can use a storage. Draining storages get no new repositories, but
-// still serve those that they have.
+// storageUsable reports whether jobs can use a storage. Draining storages get no new repositories,
+// but still serve those that they have.
 func storageUsable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
 	return ok && n.Up() && n.Mode != grid.Maintenance

@@ -10,13 +10,14 @@ import (
 	"bcm/fsm/command/jobcmd"
 )
 
-// pruneAfterForgetFor is how long a repository is still pruned after the last snapshot was forgotten. The
-// engine first marks unused data, and deletes it in a later prune, once it is so old that no
-// running backup can refer to it.
+// pruneAfterForgetFor is how long a repository is still pruned after the last snapshot was
+// forgotten. The engine first marks unused data, and deletes it in a later prune, once it is so old
+// that no running backup can refer to it.
 const pruneAfterForgetFor = 7 * 24 * time.Hour
 
-// compactIntervalFactor is the factor by which prunes are less frequent if no snapshot was forgotten.
-// Backups still add indexes, which a prune compacts, and interrupted ones leave unused data.
+// compactIntervalFactor is the factor by which prunes are less frequent if no snapshot was
+// forgotten. Backups still add indexes, which a prune compacts, and interrupted ones leave unused
+// data.
 const compactIntervalFactor = 7
 
 // Maintain creates maintenance jobs: prunes of changed repositories, verifications of
@@ -86,8 +87,12 @@ var drillPlan = objectPlan{
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
 			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(taskOf(old, v, cmp.Or(after, before))) })
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				touch(cmp.Or(after, before).Task)
+			}) &&
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+				touch(taskOf(old, v, cmp.Or(after, before)))
+			})
 	},
 	decider: func(v *fsm.View, now time.Time) decision {
 		settings := v.Maintenance()

@@ -12,9 +12,9 @@ import (
 	"bcm/fsm"
 )
 
-// objectPlan is a plan that decides about each object separately. [objectPlan.decideAll] considers all
-// objects. [objectPlan.incremental] only considers those that have changed or whose time has come,
-// and makes the same decisions.
+// objectPlan is a plan that decides about each object separately. [objectPlan.decideAll] considers
+// all objects. [objectPlan.incremental] only considers those that have changed or whose time has
+// come, and makes the same decisions.
 type objectPlan struct {
 	// all returns the ids of the objects that the plan may have to consider.
 	all func(v *fsm.View, now time.Time) iter.Seq[string]

@@ -101,16 +101,18 @@ func (w waitingRun) windowPassed(now time.Time) bool {
 // placePass is the state of the grid during one run of [Place]. It counts each decision at once,
 // and caches what it has read.
 type placePass struct {
-	v               *fsm.View
-	workers         map[string]*worker  // by node; nil for nodes that accept no work
-	idle            *workerHeap         // backup managers by load; nil until it is needed
-	full            bool                // no backup manager has a free slot
-	hasClientAgents bool                // there are clients with an agent of their own, which don't need a backup manager
-	tasks           map[string]bool     // whether a backup of the task is running
-	leased          map[string]bool     // whether a maintenance job of the repository is running
-	clients         map[string]int      // running backups by client
-	fitting         map[string][]string // backup managers that may process the data, by client with a placement constraint
-	writers         map[string]int      // running backups by the storage they write to
+	v       *fsm.View
+	workers map[string]*worker // by node; nil for nodes that accept no work
+	idle    *workerHeap        // backup managers by load; nil until it is needed
+	full    bool               // no backup manager has a free slot
+	// there are clients with an agent of their own, which don't need a backup manager
+	hasClientAgents bool
+	tasks           map[string]bool // whether a backup of the task is running
+	leased          map[string]bool // whether a maintenance job of the repository is running
+	clients         map[string]int  // running backups by client
+	// backup managers that may process the data, by client with a placement constraint
+	fitting map[string][]string
+	writers map[string]int // running backups by the storage they write to
 }
 
 func newPlacePass(v *fsm.View) *placePass {
@@ -285,10 +287,10 @@ func (p *placePass) workerForJob(j *catalog.Job) *worker {
 	return nil
 }
 
-// workerForBackup returns a node for a backup. This is the client's own agent, if it has one. Otherwise,
-// it is one of the managers assigned to the client, the preferred one first. If they are full, it
-// is the least busy of the other managers on which the task may run and that may process the
-// client's data.
+// workerForBackup returns a node for a backup. This is the client's own agent, if it has one.
+// Otherwise, it is one of the managers assigned to the client, the preferred one first. If they are
+// full, it is the least busy of the other managers on which the task may run and that may process
+// the client's data.
 func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *worker {
 	c, ok := p.v.Clients.Get(b.Client)
 	if !ok {
@@ -364,7 +366,9 @@ func (p *placePass) reachable(j *catalog.Job) bool {
 		return storageUsable(p.v, r.Storages[0])
 	}
 
-	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool { return storageUsable(p.v, id) })
+	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool {
+		return storageUsable(p.v, id)
+	})
 }
 
 // changesPrimary reports whether jobs of a kind change the primary copy of a repository.

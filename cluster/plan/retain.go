@@ -31,8 +31,12 @@ var retainPlan = objectPlan{
 	},
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
-			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(taskOf(old, v, cmp.Or(after, before))) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				touch(cmp.Or(after, before).Task)
+			}) &&
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+				touch(taskOf(old, v, cmp.Or(after, before)))
+			}) &&
 			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) { // their time zones matter
 				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)

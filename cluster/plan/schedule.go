@@ -43,7 +43,9 @@ var schedulePlan = objectPlan{
 	touched: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
 			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
-			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) { touch(cmp.Or(after, before).Task) }) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				touch(cmp.Or(after, before).Task)
+			}) &&
 			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) {
 				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
@@ -109,8 +111,9 @@ func hasUnfinishedBackup(v *fsm.View, t *catalog.Task) bool {
 	return false
 }
 
-// coveredByLateBackup reports whether a good backup of the task has waited beyond the time at which another one
-// was due, as it does while its machine is off. The other one would read the same data again.
+// coveredByLateBackup reports whether a good backup of the task has waited beyond the time at which
+// another one was due, as it does while its machine is off. The other one would read the same data
+// again.
 func coveredByLateBackup(v *fsm.View, t *catalog.Task, due, now time.Time) bool {
 	from, to := fsm.At(due), fsm.At(now)
 	for b := range v.Backups.By("good", t.ID) {

@@ -11,8 +11,8 @@ import (
 	"bcm/pki"
 )
 
-// nextAddressDelay is the delay after which [Port.Dial] also tries the next address of a manager, since an
-// address that is no longer in use may never answer.
+// nextAddressDelay is the delay after which [Port.Dial] also tries the next address of a manager,
+// since an address that is no longer in use may never answer.
 const nextAddressDelay = 300 * time.Millisecond
 
 var errNoAddress = errors.New("its address is not known yet")

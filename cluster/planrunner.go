@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"bcm/backoff"
+	"bcm/cluster/batching"
 	"bcm/fsm"
 	"bcm/fsm/machine"
 )
@@ -15,13 +17,19 @@ const (
 	maxBackoff   = 30 * time.Second
 )
 
+// Plan returns the commands that a state needs at a point in time. It has no side effects:
+// the same state and time produce the same commands. It is called again when the state
+// changes, at next (never, if that is zero), and when a term begins.
+type Plan func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time)
+
 // runPlan applies the commands of a plan until the term ends. A refused command also changes
 // the state's index and would wake the plan at once, so runPlan waits after a refusal, longer
 // each time.
 func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 	by := "plan:" + name
 	log := n.log.Named("plan." + name)
-	backoff := firstBackoff
+	retry := backoff.New(firstBackoff, maxBackoff)
+
 	for term.Err() == nil {
 		v := n.state.Now()
 		cmds, next := plan(v, time.Now())
@@ -30,26 +38,26 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 				return
 			}
 
-			log.Warn("commands of a plan refused; trying again later", "error", err, "after", backoff)
-			waitUntil(term, nil, time.Now().Add(backoff))
-			backoff = min(2*backoff, maxBackoff)
+			delay := retry.Next()
+			log.Warn("commands of a plan refused; trying again later", "error", err, "after", delay)
+			_ = backoff.Sleep(term, delay)
 			continue
 		}
 
-		backoff = firstBackoff
+		retry.Reset()
 		waitUntil(term, v.Stale(), next)
-		waitUntil(term, nil, time.Now().Add(planPause))
+		_ = backoff.Sleep(term, planPause)
 	}
 }
 
 // applyCommands applies commands in their order, as the leader, and waits for all of them.
 func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command) error {
-	var pending []*proposal
+	var pending []*batching.Proposal
 	var errs []error
 	for _, cmd := range cmds {
 		e, err := machine.NewEntry(ctx, by, cmd)
 		if err == nil {
-			var p *proposal
+			var p *batching.Proposal
 			if p, err = n.enqueue(ctx, e); err == nil {
 				pending = append(pending, p)
 			}
@@ -61,38 +69,10 @@ func (n *Node) applyCommands(ctx context.Context, by string, cmds []fsm.Command)
 	}
 
 	for _, p := range pending {
-		if _, err := n.proposals.wait(ctx, p); err != nil {
+		if _, err := n.proposals.Wait(ctx, p); err != nil {
 			errs = append(errs, err)
 		}
 	}
 
 	return errors.Join(errs...)
-}
-
-// waitUntil waits for wake, until a time unless that is zero, or until ctx ends.
-func waitUntil(ctx context.Context, wake <-chan struct{}, until time.Time) {
-	var alarm <-chan time.Time
-	if !until.IsZero() {
-		t := time.NewTimer(time.Until(until))
-		defer t.Stop()
-		alarm = t.C
-	}
-
-	select {
-	case <-wake:
-	case <-alarm:
-	case <-ctx.Done():
-	}
-}
-
-// waitUntilStale is like pause, but also returns when there is a newer state than v.
-func waitUntilStale(ctx context.Context, v *fsm.View, wake <-chan struct{}, until time.Time) {
-	t := time.NewTimer(time.Until(until))
-	defer t.Stop()
-	select {
-	case <-v.Stale():
-	case <-wake:
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }

@@ -1,0 +1,106 @@
+package admission
+
+import (
+	"crypto/x509"
+
+	"bcm/cluster/transport"
+	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/fsm/sesamsync"
+	"bcm/pki"
+)
+
+// Check returns an error if a peer may not use a protocol of the members' port. The certificate
+// is verified already; Check compares it with the state.
+//
+// A member that lags or has just joined does not know all others yet, but must still listen to a
+// new leader. So an unknown manager with a valid certificate is admitted, while a removed one is
+// refused.
+func Check(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn string) error {
+	switch alpn {
+	case transport.ALPNTunnel:
+		return checkTunnel(v, peer.ID, CertificateID(cert))
+	case transport.ALPNRenew:
+		return nil // the HTTP handler decides, and can tell the node why it was refused
+	}
+
+	if alpn != transport.ALPNAgent && !isManager(peer) {
+		return fsm.Errorf(fsm.Denied, "%s %s is not a manager and may not use %s", peer.Kind, peer.ID, alpn)
+	}
+	if alpn == transport.ALPNStanding {
+		return nil // removed managers may ask, too
+	}
+
+	if WasRemoved(v, peer.ID) {
+		return fsm.Errorf(fsm.Denied, "node %s was removed from the grid", peer.ID)
+	}
+
+	c, ok := v.Certificates.Get(CertificateID(cert))
+	if ok && c.RevokedAt != 0 {
+		return fsm.Errorf(fsm.Denied, "certificate %s of node %s was revoked", CertificateID(cert), peer.ID)
+	}
+
+	member, ok := v.Nodes.Get(peer.ID)
+	if ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
+		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
+	}
+
+	return nil
+}
+
+// checkTunnel refuses nodes that provide no access to any SEP sesam server.
+func checkTunnel(v *fsm.View, id, certID string) error {
+	if err := v.Admits(id, certID); err != nil {
+		return err
+	}
+
+	member, _ := v.Nodes.Get(id)
+	if !member.Does(grid.RoleSesam) || !sesamsync.Reaches(v, id) {
+		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
+	}
+
+	return nil
+}
+
+// CheckKnownManager refuses managers that are missing from the state. It is for calls that change
+// the state: the leader serves them, and its state is up to date.
+func CheckKnownManager(v *fsm.View, peer pki.Identity, cert *x509.Certificate) error {
+	if err := Check(v, peer, cert, transport.ALPNRPC); err != nil {
+		return err
+	}
+	return v.Admits(peer.ID, CertificateID(cert))
+}
+
+// IsMember reports whether a manager with that id and key is a member. A rebuilt manager has
+// the id of the lost one, but another key.
+func IsMember(v *fsm.View, id string, key []byte) bool {
+	m, ok := v.Nodes.Get(id)
+	if !ok || !m.Has(grid.RoleManager) {
+		return false
+	}
+
+	cert, ok := v.Certificates.Get(m.Certificate)
+	return !ok || len(cert.Key) == 0 || string(cert.Key) == string(key)
+}
+
+// WasRemoved reports whether a node has been removed. Its certificates remain in the state, as
+// revoked.
+func WasRemoved(v *fsm.View, id string) bool {
+	if _, ok := v.Nodes.Get(id); ok {
+		return false
+	}
+
+	for c := range v.Certificates.By("node", id) {
+		if c.RevokedAt != 0 {
+			return true
+		}
+	}
+
+	return false
+}
+
+// CertificateID returns the id that a certificate has in the state.
+func CertificateID(cert *x509.Certificate) string { return cert.SerialNumber.Text(16) }
+
+// isManager reports whether an identity may be a member of the raft group.
+func isManager(id pki.Identity) bool { return id.Kind == pki.Manager && id.HasRole(grid.RoleManager) }

@@ -1,0 +1,2 @@
+// Package leadership tracks which manager leads, and wakes the goroutines that wait for a change.
+package leadership

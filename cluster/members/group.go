@@ -1,0 +1,136 @@
+package members
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"bcm/cluster/heartbeat"
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
+
+const (
+	// removalGrace is how long a removed member without heartbeats stays in the group, to learn of
+	// its removal.
+	removalGrace = 2 * time.Second
+
+	// RemovalLimit is how long a removed member with heartbeats stays in the group if it does not
+	// apply its removal.
+	RemovalLimit = 30 * time.Second
+)
+
+// Change is one change of raft's configuration, or a hand-over of the leadership.
+type Change struct {
+	Action string
+	ID     string // of the manager
+}
+
+// Actions of a [Change], as they appear in the log.
+const (
+	Remove      = "remove"
+	HandOver    = "hand over"
+	AddNonvoter = "add as non-voter"
+	AddVoter    = "promote to voter"
+)
+
+// removal is when a removed member was first noticed, and the index of the state then.
+type removal struct {
+	at    time.Time
+	index uint64
+}
+
+// NextChange returns the next change, or nil if there is nothing to change. Removed managers leave
+// first, then new ones join without a vote, then those that have kept up for long enough get one.
+func (r *Reconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Time) *Change {
+	suffrages := make(map[string]raft.ServerSuffrage)
+	voters := 0
+	for _, s := range servers {
+		suffrages[string(s.ID)] = s.Suffrage
+		if s.Suffrage == raft.Voter {
+			voters++
+		}
+	}
+
+	unfit := r.Disk.Room() != nil || Damaged(r.Heartbeats, servers)[r.ID]
+	if unfit && Successor(r.Heartbeats, r.ID, servers, now) != "" {
+		return &Change{HandOver, r.ID} // another manager has room on its disk, or an undamaged state
+	}
+
+	for _, s := range servers {
+		id := string(s.ID)
+		n, ok := v.Nodes.Get(id)
+		if ok && n.Has(grid.RoleManager) {
+			continue
+		}
+		if id == r.ID {
+			return &Change{HandOver, id}
+		}
+		if !r.removalDelivered(id, v.Index, now) {
+			return nil
+		}
+
+		return &Change{Remove, id}
+	}
+
+	var ready []string
+	for n := range v.Nodes.By("role", grid.RoleManager) {
+		suffrage, ok := suffrages[n.ID]
+		peer, alive := r.Heartbeats.Alive(n.ID, now)
+		joining := n.Status == grid.Joining && n.Addresses.Member != ""
+
+		switch {
+		case !ok && (alive || joining):
+			return &Change{AddNonvoter, n.ID}
+		case ok && suffrage != raft.Voter && r.isStable(n.ID, peer, alive, now):
+			ready = append(ready, n.ID)
+		}
+	}
+
+	return promote(voters, ready)
+}
+
+// removalDelivered reports whether a removed member knows of its removal, or has had enough
+// time to learn of it. Outside the group nobody would tell it, and it would wait for a
+// leader forever. A member without heartbeats is not necessarily dead: this leader may have
+// only just started, and a removed member may no longer call.
+func (r *Reconciler) removalDelivered(id string, index uint64, now time.Time) bool {
+	first, ok := r.removals[id]
+	if !ok {
+		first = removal{now, index}
+		r.removals[id] = first
+	}
+
+	peer, alive := r.Heartbeats.Alive(id, now)
+	if alive && now.Sub(first.at) < RemovalLimit {
+		return peer.Applied >= first.index
+	}
+
+	return now.Sub(first.at) >= removalGrace
+}
+
+// isStable reports whether a manager has kept up for long enough to get a vote.
+func (r *Reconciler) isStable(id string, peer heartbeat.Peer, alive bool, now time.Time) bool {
+	if !alive || peer.Full || peer.Diverged || !r.Heartbeats.KeepsUp(peer.At, peer.Applied) {
+		delete(r.keepingUpSince, id)
+		return false
+	}
+
+	if r.keepingUpSince[id].IsZero() {
+		r.keepingUpSince[id] = now
+	}
+
+	return now.Sub(r.keepingUpSince[id]) >= r.StableFor
+}
+
+// promote returns the change that gives a manager a vote, or nil. An even number of voters
+// tolerates no more failures than the odd number below it. So a single candidate stays a
+// non-voter until a second one is ready.
+func promote(voters int, ready []string) *Change {
+	wouldBeEven := voters%2 == 1 && len(ready) < 2
+	if len(ready) == 0 || wouldBeEven {
+		return nil
+	}
+	return &Change{AddVoter, slices.Min(ready)}
+}

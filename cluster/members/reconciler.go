@@ -1,0 +1,44 @@
+package members
+
+import (
+	"time"
+
+	"bcm/cluster/heartbeat"
+	"bcm/cluster/raftstore"
+)
+
+// Disk describes the disk of the leader. [raftstore.Store] implements it.
+type Disk interface {
+	Room() error
+	DiskState() raftstore.DiskState
+}
+
+// Config is what a [Reconciler] needs to know about the leader.
+type Config struct {
+	ID          string        // node id of the leader
+	NodeTimeout time.Duration // a node without contact for so long is offline
+	StableFor   time.Duration // a new manager must keep up for so long before it gets a vote
+	Heartbeats  *heartbeat.State
+	Disk        Disk
+}
+
+// Reconciler compares raft's configuration and the status of nodes with the state and the last
+// contacts. It keeps nothing that the next leader could not find out as well. It belongs to one
+// term and one goroutine, so it has no lock.
+type Reconciler struct {
+	Config
+
+	termStart      time.Time            // nodes without contact get the whole timeout from here
+	keepingUpSince map[string]time.Time // of non-voters, by id
+	removals       map[string]removal   // removed managers that are still in the group, by id
+}
+
+// NewReconciler returns the reconciler for a term that began at termStart.
+func NewReconciler(cfg Config, termStart time.Time) *Reconciler {
+	return &Reconciler{
+		Config:         cfg,
+		termStart:      termStart,
+		keepingUpSince: map[string]time.Time{},
+		removals:       map[string]removal{},
+	}
+}

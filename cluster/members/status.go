@@ -1,0 +1,121 @@
+package members
+
+import (
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+)
+
+// lateContactWindow is how long contacts from before a node left may still arrive.
+const lateContactWindow = 2 * time.Second
+
+// restartGrace is how long a node that was shut down may stay away before it is offline. It allows
+// for a reboot, and leaves time to notify people within three minutes.
+const restartGrace = 150 * time.Second
+
+// StatusChanges returns the commands that update the status of nodes.
+func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
+	var cmds []fsm.Command
+	for n := range v.Nodes.All() {
+		if n.Certificate == "" {
+			continue // it has no agent; the node that monitors it reports its status
+		}
+
+		seen := r.Heartbeats.LastSeen(n.ID)
+		if n.ID == r.ID {
+			seen = now
+		}
+
+		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.NodeTimeout))
+		to, reason := r.diskStatus(n, to, now)
+		if n.Status == grid.Left && to == grid.Offline {
+			seen = leftAt(n, seen)
+			reason = "it was shut down, and is not in maintenance"
+		}
+
+		if to != n.Status {
+			cmds = append(cmds, &gridcmd.MarkNode{
+				ID:       n.ID,
+				From:     n.Status,
+				To:       to,
+				Reason:   reason,
+				LastSeen: fsm.At(seen),
+			})
+		}
+	}
+
+	return cmds
+}
+
+// offlineAfter returns how long a node may be silent before it counts as offline. The agents of
+// clients call less often than others, for which timeout is meant.
+func offlineAfter(n *grid.Node, timeout time.Duration) time.Duration {
+	if n.Has(grid.RoleClient) {
+		return max(timeout, 3*grid.ClientWait)
+	}
+	return timeout
+}
+
+// observedStatus returns the status of a node, given when it was last seen.
+func observedStatus(n *grid.Node, seen, termStart, now time.Time, timeout time.Duration) grid.NodeStatus {
+	heard := !seen.IsZero() && now.Sub(seen) < timeout
+	switch n.Status {
+	case grid.Joining, grid.Offline:
+		if heard {
+			return grid.Online
+		}
+	case grid.Left:
+		if heard && seen.Sub(n.UpdatedAt.Time()) > lateContactWindow {
+			return grid.Online
+		}
+
+		overdue := n.Mode != grid.Maintenance && now.Sub(leftAt(n, seen)) >= restartGrace
+		if overdue && now.Sub(termStart) >= timeout {
+			return grid.Offline
+		}
+	case grid.Online, grid.Degraded:
+		if !heard && now.Sub(termStart) >= timeout {
+			return grid.Offline
+		}
+	}
+
+	return n.Status
+}
+
+// leftAt returns when a node has signed off. Editing the node moves its time of change, so the last
+// contact counts if it is known.
+func leftAt(n *grid.Node, seen time.Time) time.Time {
+	if seen.IsZero() {
+		return n.UpdatedAt.Time()
+	}
+
+	return seen
+}
+
+// diskStatus returns Degraded for a manager whose disk is too full for changes.
+func (r *Reconciler) diskStatus(
+	m *grid.Node,
+	status grid.NodeStatus,
+	now time.Time,
+) (to grid.NodeStatus, reason string) {
+	up := status == grid.Online || status == grid.Degraded
+	if !m.Has(grid.RoleManager) || !up {
+		return status, ""
+	}
+
+	peer, alive := r.Heartbeats.Alive(m.ID, now)
+	if m.ID == r.ID {
+		peer.Disk, alive = r.Disk.DiskState(), true
+	}
+
+	switch {
+	case !alive:
+		return status, ""
+	case peer.Disk.Full != "":
+		return grid.Degraded, peer.Disk.Full
+	}
+
+	return grid.Online, ""
+}

@@ -1,0 +1,75 @@
+package readindex
+
+import (
+	"context"
+	"sync"
+
+	"bcm/fsm"
+)
+
+// Rounds combines concurrent requests for a read index into one call. A request that arrives
+// during a call waits for the next one, since the current one may return an older index.
+type Rounds struct {
+	fetch func(ctx context.Context) (uint64, error)
+
+	// mu guards next and running. run removes a round from next before it calls fetch, so a caller
+	// only ever gets a value that was fetched after it arrived. Linearizability depends on that.
+	mu      sync.Mutex
+	next    *round // not started yet; nil if nobody waits
+	running bool   // a goroutine executes run
+}
+
+// round is one call of fetch.
+type round struct {
+	done  chan struct{} // closed after index and err are set
+	index uint64
+	err   error
+}
+
+// NewRounds returns rounds that call fetch, never twice at the same time.
+func NewRounds(fetch func(ctx context.Context) (uint64, error)) *Rounds { return &Rounds{fetch: fetch} }
+
+// Get returns the result of a call that begins after Get was called. If ctx ends first, the error
+// has code Unavailable.
+func (r *Rounds) Get(ctx context.Context) (uint64, error) {
+	joined := r.joinNextRound()
+	select {
+	case <-joined.done:
+		return joined.index, joined.err
+	case <-ctx.Done():
+		return 0, fsm.Errorf(fsm.Unavailable, "no majority of managers confirmed the state in time")
+	}
+}
+
+func (r *Rounds) joinNextRound() *round {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if r.next == nil {
+		r.next = &round{done: make(chan struct{})}
+	}
+
+	if !r.running {
+		r.running = true
+		go r.run()
+	}
+
+	return r.next
+}
+
+// run makes calls as long as somebody waits.
+func (r *Rounds) run() {
+	for {
+		r.mu.Lock()
+		current := r.next
+		r.next, r.running = nil, current != nil
+		r.mu.Unlock()
+
+		if current == nil {
+			return
+		}
+
+		current.index, current.err = r.fetch(context.Background())
+		close(current.done)
+	}
+}

@@ -1,0 +1,120 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"bcm/backoff"
+	"bcm/cluster/members"
+	"bcm/cluster/raftstore"
+	"bcm/fsm"
+)
+
+const (
+	reconcileEvery = time.Second
+	reconcilePause = 100 * time.Millisecond // minimum pause between two passes
+	changeTimeout  = 10 * time.Second       // of one change of raft's configuration
+	byMembers      = "plan:members"
+)
+
+// reconcileMembers updates the status of nodes and raft's configuration until the term ends. It
+// runs when it is woken, when the state changes, and every second.
+func (n *Node) reconcileMembers(term context.Context) {
+	r := members.NewReconciler(members.Config{
+		ID:          n.cfg.ID,
+		NodeTimeout: n.cfg.NodeTimeout,
+		StableFor:   n.cfg.StableFor,
+		Heartbeats:  n.heartbeats,
+		Disk:        n.store,
+	}, time.Now())
+
+	for term.Err() == nil {
+		v := n.state.Now()
+		cmds := slices.Concat(r.StatusChanges(v, time.Now()), raiseVersion(v), dropAbandoned(v, time.Now()))
+
+		err := n.applyCommands(term, byMembers, cmds)
+		if err != nil && term.Err() == nil {
+			n.log.Warn("cannot record the status of nodes or the new version", "error", err)
+			_ = backoff.Sleep(term, reconcileEvery)
+		}
+
+		changed, err := n.changeGroup(term, r, v)
+		if err != nil && term.Err() == nil {
+			n.log.Warn("cannot change the group of managers; trying again", "error", err)
+		}
+
+		_ = backoff.Sleep(term, reconcilePause)
+		if changed && err == nil {
+			continue
+		}
+
+		waitUntilStale(term, v, n.reconcileNow, time.Now().Add(reconcileEvery))
+	}
+}
+
+// changeGroup makes at most one change to raft's configuration.
+func (n *Node) changeGroup(term context.Context, r *members.Reconciler, v *fsm.View) (changed bool, err error) {
+	if v.Nodes.Len() == 0 {
+		return false, nil // a new cluster without nodes yet
+	}
+
+	f := n.raft.GetConfiguration()
+	if err := f.Error(); err != nil {
+		return false, err
+	}
+
+	servers := f.Configuration().Servers
+	if change := r.NextChange(v, servers, time.Now()); change != nil {
+		n.log.Info("changing the group of managers", "change", change.Action, "id", change.ID)
+		return true, n.executeChange(term, change)
+	}
+
+	return false, nil
+}
+
+// executeChange makes a change and waits until it is committed.
+func (n *Node) executeChange(term context.Context, c *members.Change) error {
+	id, addr := raft.ServerID(c.ID), raft.ServerAddress(c.ID)
+	switch c.Action {
+	case members.Remove:
+		return n.raft.RemoveServer(id, 0, changeTimeout).Error()
+	case members.AddNonvoter:
+		return n.raft.AddNonvoter(id, addr, 0, changeTimeout).Error()
+	case members.AddVoter:
+		return n.raft.AddVoter(id, addr, 0, changeTimeout).Error()
+	default: // this leader was removed, or cannot write any more
+		return n.transfer(term, "")
+	}
+}
+
+// checkCanLead refuses a manager that would have to hand over the leadership at once.
+func (n *Node) checkCanLead(id string, servers []raft.Server) error {
+	name := id
+	if m, ok := n.state.Now().Nodes.Get(id); ok {
+		name = m.Name
+	}
+	if members.Damaged(n.heartbeats, servers)[id] {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s",
+			name, raftstore.JoinAgain)
+	}
+
+	t, alive := n.heartbeats.Alive(id, time.Now())
+	if alive && t.Full {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, t.Disk.Full)
+	}
+
+	return nil
+}
+
+// raiseVersion proposes the next version of the stored formats once every manager supports it.
+// Managers that are offline count, too, since they could not read the log afterwards.
+func raiseVersion(v *fsm.View) []fsm.Command {
+	next := v.NextVersion()
+	if next != 0 && v.Nodes.Len() > 0 { // the first change of a new cluster must be its identity
+		return []fsm.Command{&fsm.RaiseVersion{To: next}}
+	}
+	return nil
+}

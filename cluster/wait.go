@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"bcm/fsm"
+)
+
+// waitUntil waits for wake, until a time unless that is zero, or until ctx ends.
+func waitUntil(ctx context.Context, wake <-chan struct{}, until time.Time) {
+	var alarm <-chan time.Time
+	if !until.IsZero() {
+		t := time.NewTimer(time.Until(until))
+		defer t.Stop()
+		alarm = t.C
+	}
+
+	select {
+	case <-wake:
+	case <-alarm:
+	case <-ctx.Done():
+	}
+}
+
+// waitUntilStale is like waitUntil, but also returns when there is a newer state than v.
+func waitUntilStale(ctx context.Context, v *fsm.View, wake <-chan struct{}, until time.Time) {
+	t := time.NewTimer(time.Until(until))
+	defer t.Stop()
+	select {
+	case <-v.Stale():
+	case <-wake:
+	case <-t.C:
+	case <-ctx.Done():
+	}
+}
+
+// callWithContext runs a call that takes no context, and waits for it at most until ctx ends.
+func callWithContext(ctx context.Context, call func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- call() }()
+
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
