@@ -19,8 +19,7 @@ import (
 // Paths of the calls between managers. All use POST, since net/http may repeat a GET by
 // itself.
 const (
-	pathApply = "/v1/apply" // fsm.Entry -> applyResponse
-
+	pathApply       = "/v1/apply"    // fsm.Entry -> applyResponse
 	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
 	pathIndex       = "/v1/index"    // nothing -> indexResponse
 	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> nothing
@@ -166,19 +165,19 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, local fun
 			err = n.calls.short.Post(ctx, leader, path, in, out)
 		}
 
-		var m *rpc.LeaderError
-		if !errors.As(err, &m) {
+		var leaderErr *rpc.LeaderError
+		if !errors.As(err, &leaderErr) {
 			return err
 		}
 
 		noMajority := n.noMajority()
-		if noMajority != nil && !m.Unknown {
+		if noMajority != nil && !leaderErr.Unknown {
 			return noMajority
 		}
 
 		waitUntil(ctx, changed, time.Now().Add(retry.Next()))
-		if m.Unknown || ctx.Err() != nil || n.closed() {
-			return m.Final()
+		if leaderErr.Unknown || ctx.Err() != nil || n.closed() {
+			return leaderErr.Final()
 		}
 	}
 }

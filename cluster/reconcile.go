@@ -101,9 +101,9 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 			name, raftstore.JoinAgain)
 	}
 
-	t, alive := n.heartbeats.Alive(id, time.Now())
-	if alive && t.Full {
-		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, t.Disk.Full)
+	peer, alive := n.heartbeats.Alive(id, time.Now())
+	if alive && peer.Full {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, peer.Disk.Full)
 	}
 
 	return nil

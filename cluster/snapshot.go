@@ -61,9 +61,9 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 		err = n.calls.changes.Send(ctx, leader, pathRestore, from, &nothing{})
 	}
 
-	var m *rpc.LeaderError
-	if errors.As(err, &m) {
-		return m.Final()
+	var leaderErr *rpc.LeaderError
+	if errors.As(err, &leaderErr) {
+		return leaderErr.Final()
 	}
 
 	return err

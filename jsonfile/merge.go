@@ -68,7 +68,12 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 		}
 	case []any:
 		previous, ok := old.([]any)
-		if !ok || t.Elem().Kind() != reflect.Struct && t.Elem().Kind() != reflect.Pointer {
+		if !ok {
+			return
+		}
+
+		kind := t.Elem().Kind()
+		if kind != reflect.Struct && kind != reflect.Pointer {
 			return
 		}
 

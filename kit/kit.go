@@ -209,7 +209,8 @@ func (u *firstLineReader) Read(p []byte) (int, error) {
 			return n, err
 		}
 
-		if p[n] = b; b == '\n' {
+		p[n] = b
+		if b == '\n' {
 			u.r = nil
 			return n + 1, nil
 		}

@@ -52,7 +52,7 @@ func (h *Holder) Set(certPEM, keyPEM, bundlePEM []byte) error {
 
 	for {
 		current := h.current.Load()
-		if current != nil && (current.id.Cluster != next.id.Cluster || current.id.Kind != next.id.Kind || current.id.ID != next.id.ID) {
+		if current != nil && !sameNode(current.id, next.id) {
 			return fmt.Errorf("%w: the certificate of %s %s in cluster %s cannot replace that of %s %s in cluster %s",
 				ErrIdentity,
 				next.id.Kind, next.id.ID, next.id.Cluster, current.id.Kind, current.id.ID, current.id.Cluster)
@@ -62,6 +62,11 @@ func (h *Holder) Set(certPEM, keyPEM, bundlePEM []byte) error {
 			return nil
 		}
 	}
+}
+
+// sameNode reports whether two identities are those of one node, whatever their roles.
+func sameNode(a, b Identity) bool {
+	return a.Cluster == b.Cluster && a.Kind == b.Kind && a.ID == b.ID
 }
 
 func parseCredentials(certPEM, keyPEM, bundlePEM []byte) (*credentials, error) {
@@ -314,7 +319,8 @@ func (h *Holder) identify(
 		return Identity{}, err
 	}
 	if id.Cluster != current.id.Cluster {
-		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s", ErrPeer, id.Cluster, current.id.Cluster)
+		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s",
+			ErrPeer, id.Cluster, current.id.Cluster)
 	}
 
 	return id, nil

@@ -5,8 +5,8 @@ import (
 	"encoding/base32"
 )
 
-// base32Lower is the encoding for everything that people copy: lower case, no padding, and no 0 or 1,
-// which look like letters.
+// base32Lower is the encoding for everything that people copy: lower case, no padding, and no 0 or
+// 1, which look like letters.
 var base32Lower = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 const (
@@ -41,7 +41,9 @@ func validName(s string) bool {
 
 	for i := range len(s) {
 		c := s[i]
-		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' {
+		letter := 'a' <= c && c <= 'z'
+		digit := '0' <= c && c <= '9'
+		if !letter && !digit && c != '-' {
 			return false
 		}
 	}

@@ -284,7 +284,8 @@ func (c *Cluster) Settle() {
 		}
 
 		up := c.Running()
-		if voters < len(c.Members)-(len(c.Members)+1)%2 && len(up) == len(c.Members) {
+		wantVoters := len(c.Members) - (len(c.Members)+1)%2 // the largest odd number
+		if voters < wantVoters && len(up) == len(c.Members) {
 			return false
 		}
 

@@ -30,8 +30,8 @@ const (
 type Member struct {
 	*cluster.Node              // of the current or last run
 	State         *machine.FSM // likewise
-	ID, Name      string       //
-	Host          string       // its IP address
+	ID, Name      string
+	Host          string // its IP address
 
 	known []fsm.Peer // addresses of the managers at its last stop, if it remembers them
 

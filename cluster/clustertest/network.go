@@ -96,28 +96,28 @@ func (n *Net) Heal() {
 // Crash resets all streams of a host and closes its ports, like the end of its process.
 func (n *Net) Crash(host string) {
 	n.mu.Lock()
-	var gone []func()
+	var closers []func()
 	for s := range n.streams {
 		if s.local == host || s.remote == host {
-			gone = append(gone, s.reset)
+			closers = append(closers, s.reset)
 		}
 	}
 
 	for _, l := range n.listeners {
 		if l.addr.IP.String() == host {
-			gone = append(gone, func() { l.Close() })
+			closers = append(closers, func() { l.Close() })
 		}
 	}
 
 	for _, p := range n.packets {
 		if p.addr.IP.String() == host {
-			gone = append(gone, func() { p.Close() })
+			closers = append(closers, func() { p.Close() })
 		}
 	}
 
 	n.mu.Unlock()
-	for _, do := range gone {
-		do()
+	for _, closeOne := range closers {
+		closeOne()
 	}
 }
 
@@ -132,7 +132,12 @@ func (n *Net) linked(from, to string) bool {
 func (n *Net) dropped(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cut[[2]string{from, to}] || n.loss > 0 && n.random.Float64() < n.loss
+
+	if n.cut[[2]string{from, to}] {
+		return true
+	}
+
+	return n.loss > 0 && n.random.Float64() < n.loss
 }
 
 // On returns the network for a host.

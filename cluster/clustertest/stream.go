@@ -228,7 +228,8 @@ func (d *deadline) set(l *direction, at time.Time) {
 
 // arm starts the timer if necessary. The caller must hold the lock.
 func (d *deadline) arm(l *direction) {
-	if d.at.IsZero() || d.expired() || !d.alarm.IsZero() && !d.at.Before(d.alarm) {
+	armedInTime := !d.alarm.IsZero() && !d.at.Before(d.alarm)
+	if d.at.IsZero() || d.expired() || armedInTime {
 		return
 	}
 

@@ -3,6 +3,4 @@
 //
 // Gossip is only a hint: whoever has the key can publish addresses. So no permission follows from
 // it, and the caller must verify the identity of a manager that it finds.
-//
-// Of this module, the package imports only fsm, cluster/network and pki.
 package gossip

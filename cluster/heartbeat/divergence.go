@@ -25,11 +25,8 @@ func (s *State) diverges(v *fsm.View, id string, msg Message) bool {
 
 	local, ok := v.Nodes.Get(s.cfg.ID)
 	remote, known := v.Nodes.Get(id)
-	differs := ok &&
-		known &&
-		min(local.Understands, remote.Understands) >= digestVersion &&
-		msg.Disk != nil &&
-		msg.Digest != v.Digest()
+	sameDigestFormat := ok && known && min(local.Understands, remote.Understands) >= digestVersion
+	differs := sameDigestFormat && msg.Disk != nil && msg.Digest != v.Digest()
 
 	s.replicas.record(id, replica{msg.Applied, msg.Digest, differs})
 	return differs

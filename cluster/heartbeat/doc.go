@@ -5,6 +5,4 @@
 //
 // Heartbeats also say how far a manager has applied the log, and with which result. So the others
 // know whether it is alive, keeps up, has room on its disk, and has the same state.
-//
-// Of this module, the package imports only fsm, cluster/raftstore and cluster/rpc.
 package heartbeat

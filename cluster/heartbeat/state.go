@@ -35,13 +35,16 @@ type Config struct {
 type State struct {
 	cfg Config
 
+	// mu guards the maps and tunnels. progressChanged and requestsChanged are closed and replaced
+	// under it, together with the change that they announce. The functions of cfg are never called
+	// while it is held. lag and replicas have locks of their own.
 	mu              sync.Mutex
 	seen            map[string]time.Time // last contact with each node, at any manager
 	seenLocally     map[string]time.Time // last contact with each node, at this manager
 	peers           map[string]Peer
 	progress        map[string]progressEntry
 	progressChanged chan struct{}
-	tunnels         tunnels                  // of this manager
+	tunnels         tunnels                  // of this manager; replaced, never modified
 	folders         map[string]folderRequest // requests of this manager that wait for an answer, by id
 	requestsChanged chan struct{}            // closed when managers want something else from nodes than before
 	urgent          chan struct{}            // requests an immediate heartbeat; has room for one signal
@@ -194,7 +197,9 @@ func (s *State) setProgress(all []fsm.Progress, local bool) {
 	changed := false
 	for _, p := range all {
 		old, ok := s.progress[p.Run]
-		if ok && (old.Attempt > p.Attempt || old.Progress == p && !local) {
+		outdated := old.Attempt > p.Attempt
+		repeated := old.Progress == p && !local
+		if ok && (outdated || repeated) {
 			continue
 		}
 

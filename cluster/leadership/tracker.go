@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Tracker tracks changes of the leader and notifies waiting goroutines.
+// Tracker notifies waiting goroutines when the leader changes. It is safe for concurrent use.
 type Tracker struct {
 	// ReadyTerm is the last term whose barrier has passed on this node. The leader stores it
 	// before it calls Wake, so that the woken goroutines see it.
@@ -57,7 +57,7 @@ func (t *Tracker) Wake(leader string) {
 	t.changedCh = make(chan struct{})
 }
 
-// Follow returns a function that calls wake for each change that raft reports.
+// Follow returns a function that calls Wake for each change that raft reports.
 func (t *Tracker) Follow(r *raft.Raft) func(context.Context) {
 	return func(ctx context.Context) {
 		seen := make(chan raft.Observation, 1) // one pending signal is enough

@@ -16,8 +16,8 @@ type logger struct {
 }
 
 // NewLogger returns a logger that writes a recurring message to log once, and then once per period.
-// At level debug it writes everything. about lists the arguments that distinguish two messages with
-// the same text.
+// At level debug it writes everything. keyArgs lists the arguments that distinguish two messages
+// with the same text.
 func NewLogger(log hclog.Logger, period time.Duration, keyArgs ...string) hclog.Logger {
 	return &logger{log, NewRepeats(period), keyArgs}
 }

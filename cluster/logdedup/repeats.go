@@ -18,7 +18,7 @@ type Repeats struct {
 
 type repetition struct {
 	written, last time.Time
-	omitted       int // occurrences since then
+	omitted       int // occurrences since it was written
 }
 
 // NewRepeats returns a Repeats for a period.
@@ -50,6 +50,9 @@ func (r *Repeats) Due(message string, now time.Time) (omitted int, due bool) {
 		return 0, false
 	}
 
-	omitted, entry.omitted, entry.written = entry.omitted, 0, now
+	omitted = entry.omitted
+	entry.omitted = 0
+	entry.written = now
+
 	return omitted, true
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"bcm/backoff"
 )
 
 // Limiter limits how often passwords can be tried. It never locks a user out for good:
@@ -76,7 +78,9 @@ func (l *Limiter) wait(login Login, now time.Time) time.Duration {
 	if t != nil && now.Before(t.blockedUntil) {
 		return t.blockedUntil.Sub(now)
 	}
-	if t != nil && t.succeeded || bucket(l.accounts, login.Account, 5, 50).AllowN(now, 1) {
+
+	knownNetwork := t != nil && t.succeeded
+	if knownNetwork || bucket(l.accounts, login.Account, 5, 50).AllowN(now, 1) {
 		return 0
 	}
 
@@ -108,12 +112,9 @@ func (l *Limiter) Record(login Login, ok bool, now time.Time) {
 		r.wrong++
 	}
 
-	if t.failures++; t.failures >= freeFailures {
-		wait := maxDelay
-		if doubled := t.failures - freeFailures; doubled < 6 {
-			wait = min(wait, time.Second<<doubled)
-		}
-		t.blockedUntil = now.Add(wait)
+	t.failures++
+	if t.failures >= freeFailures {
+		t.blockedUntil = now.Add(backoff.Delay(time.Second, maxDelay, t.failures-freeFailures+1))
 	}
 }
 
@@ -131,7 +132,7 @@ func (l *Limiter) Unlock(account string) {
 	}
 }
 
-// refusalCounter returns the counter for refused logins of who. It returns nil if there is no room
+// refusalCounter returns the counter for refused logins. It returns nil if there is no room
 // for another one, and then counts the login in unlisted.
 func (l *Limiter) refusalCounter(login Login) *refused {
 	r := l.refused[login]

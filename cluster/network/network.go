@@ -62,7 +62,8 @@ func Advertised(want string, listening net.Addr) (string, error) {
 	}
 
 	ip := net.ParseIP(host)
-	if host == "" || ip != nil && ip.IsUnspecified() {
+	unspecified := ip != nil && ip.IsUnspecified()
+	if host == "" || unspecified {
 		return "", fmt.Errorf("listening on all addresses (%s): set the address to advertise", listening)
 	}
 

@@ -3,6 +3,4 @@
 // The caller connects to the manager's members' port with that manager's own identity. Nobody has
 // to be logged in: a caller who can read the manager's key can read all secrets of the cluster
 // anyway.
-//
-// Of this module, the package imports only fsm, pki and cluster/rpc.
 package passwordreset

@@ -33,7 +33,8 @@ func incrementalAssign() Func {
 		}
 
 		a := newAssignPass(v, now)
-		if this.next = a.chooser.Next(); same {
+		this.next = a.chooser.Next()
+		if same {
 			this.grid = last.grid
 		} else {
 			this.grid = a.chooser.Grid()

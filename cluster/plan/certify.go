@@ -55,8 +55,8 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, n
 	return cmds, earlier(next, later)
 }
 
-// installCommand returns the command that gives a holder a new certificate, which the leader still
-// has to add. of distinguishes alternative certificates for the same holder.
+// installCommand returns the command that gives a target a new certificate, which the leader still
+// has to add. variant distinguishes alternative certificates for the same target.
 func installCommand(target sesamstate.CertificateTarget, variant ...string) *certcmd.InstallKeyPair {
 	installed := target.Pair()
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
@@ -79,7 +79,8 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	for target := range v.CertificateTargets(grid.RoleManager) {
 		installed := target.Pair()
 		c, ok := v.Certificates.Get(installed.Certificate)
-		if ok && c.Fingerprint == shared.Fingerprint || !certifiable(v, target) {
+		upToDate := ok && c.Fingerprint == shared.Fingerprint
+		if upToDate || !certifiable(v, target) {
 			continue
 		}
 
@@ -115,12 +116,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 			continue
 		}
 
-		if at := (waitingRun{
-			run:    &j.Run,
-			meta:   &j.Meta,
-			backup: nil,
-			job:    j,
-		}).retryAt(maxRetry); at.After(now) {
+		if at := waitingJob(j).retryAt(maxRetry); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
@@ -135,7 +131,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingIns
 	return wait, next
 }
 
-// dueForRenewal returns the holders of a wave whose certificates are due for renewal, in order of
+// dueForRenewal returns the targets of a wave whose certificates are due for renewal, in order of
 // expiry, and when the next one becomes due.
 func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
 	ends := make(map[string]fsm.Time)
@@ -162,7 +158,7 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 	return due, next
 }
 
-// certifiable reports whether a holder could get a new certificate now.
+// certifiable reports whether a target could get a new certificate now.
 func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
 	if target.Server != nil && !target.Server.Reachable() {
 		return false
@@ -171,7 +167,7 @@ func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
 }
 
 // installer returns the node that could install a certificate now. It returns "" if there is none,
-// or if the holder is in maintenance.
+// or if the target is in maintenance.
 func installer(v *fsm.View, target sesamstate.CertificateTarget) string {
 	if target.Node.Mode == grid.Maintenance {
 		return ""

@@ -44,7 +44,8 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
 				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
-					if before != nil && after != nil && before.Up() && after.Up() && before.Mode == after.Mode {
+					stayedUp := before != nil && after != nil && before.Up() && after.Up()
+					if stayedUp && before.Mode == after.Mode {
 						return // only a regular status report
 					}
 
@@ -189,11 +190,14 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 	var best *catalog.RepositoryCopy
 	for _, id := range r.Storages[1:] {
 		h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if ok &&
-			h.AsOf != 0 &&
-			(!known || c.v.Complete(r, id)) &&
-			storageUsable(c.v, id) &&
-			(best == nil || h.AsOf > best.AsOf) {
+		if !ok || h.AsOf == 0 || !storageUsable(c.v, id) {
+			continue
+		}
+		if known && !c.v.Complete(r, id) {
+			continue
+		}
+
+		if best == nil || h.AsOf > best.AsOf {
 			best = h
 		}
 	}

@@ -14,6 +14,5 @@
 // object has changed or its time has come. Each such incremental plan has a counterpart that
 // considers everything and makes the same decisions.
 //
-// The package imports fsm and, to read cron expressions, robfig/cron. Its only I/O is to look up
-// time zones in the zone database.
+// The package's only I/O is to look up time zones in the zone database.
 package plan

@@ -47,7 +47,9 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		}
 
 		t, ok := v.Tasks.Get(b.Task)
-		if ok && t.MaxRuntime > 0 && b.Status == fsm.Running && !b.Cancel && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
+		limited := ok && t.MaxRuntime > 0
+		running := b.Status == fsm.Running && !b.Cancel
+		if limited && running && due(b.StartedAt.Add(t.MaxRuntime).Time()) {
 			cmds = append(cmds, &catalogcmd.StopBackup{
 				ID:      b.ID,
 				Attempt: b.Attempt,

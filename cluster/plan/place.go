@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
-	"bcm/fsm/table"
 )
 
 // Place assigns queued and interrupted runs to backup managers with free slots. Restores come
@@ -57,15 +55,8 @@ func incrementalPlace(maxPause time.Duration) Func {
 		mu.Lock()
 		defer mu.Unlock()
 
-		if last != nil &&
-			(next.IsZero() || now.Before(next)) &&
-			v.Backups.Same(last.Backups) &&
-			v.Jobs.Same(last.Jobs) &&
-			v.Nodes.Same(last.Nodes) &&
-			v.Repositories.Same(last.Repositories) &&
-			v.Assignments.Same(last.Assignments) &&
-			onlyAdded(last.Clients, v.Clients) &&
-			onlyAdded(last.Tasks, v.Tasks) {
+		due := !next.IsZero() && !now.Before(next)
+		if last != nil && !due && samePlacementInput(last, v) {
 			return nil, next
 		}
 
@@ -79,23 +70,22 @@ func incrementalPlace(maxPause time.Duration) Func {
 	}
 }
 
+// samePlacementInput reports whether nothing has changed between two views that could let a
+// waiting run start.
+func samePlacementInput(last, v *fsm.View) bool {
+	return v.Backups.Same(last.Backups) &&
+		v.Jobs.Same(last.Jobs) &&
+		v.Nodes.Same(last.Nodes) &&
+		v.Repositories.Same(last.Repositories) &&
+		v.Assignments.Same(last.Assignments) &&
+		onlyAdded(last.Clients, v.Clients) &&
+		onlyAdded(last.Tasks, v.Tasks)
+}
+
 // onlyAdded reports whether t contains all rows of an older version of the table unchanged.
 func onlyAdded[T any](old, t fsm.Table[T]) bool {
 	same := true
 	return eachChange(old, t, func(before, _ *T) { same = same && before == nil }) && same
-}
-
-// waitingRun is a run that no node works on: either a backup or a job.
-type waitingRun struct {
-	run    *fsm.Run
-	meta   *fsm.Meta
-	backup *catalog.Backup
-	job    *catalog.Job
-}
-
-// windowPassed reports whether the window of a backup has passed.
-func (w waitingRun) windowPassed(now time.Time) bool {
-	return w.backup != nil && w.backup.Until != 0 && fsm.At(now) > w.backup.Until
 }
 
 // placePass is the state of the grid during one run of [Place]. It counts each decision at once,
@@ -128,53 +118,6 @@ func newPlacePass(v *fsm.View) *placePass {
 	}
 }
 
-// waiting returns the runs to place, the most urgent first.
-func (p *placePass) waiting() iter.Seq[waitingRun] {
-	return func(yield func(waitingRun) bool) {
-		var last *table.Position // last restore; they come first
-		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
-			if j.Kind != catalog.RestoreJob {
-				break
-			}
-
-			if last = (&table.Position{Key: key, ID: j.ID}); !yield(waitingRun{
-				run:    &j.Run,
-				meta:   &j.Meta,
-				backup: nil,
-				job:    j,
-			}) {
-				return
-			}
-		}
-
-		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
-			if p.full && !p.hasClientAgents {
-				break // a free slot changes the state, and so starts a new pass
-			}
-
-			if !yield(waitingRun{
-				run:    &b.Run,
-				meta:   &b.Meta,
-				backup: b,
-				job:    nil,
-			}) {
-				return
-			}
-		}
-
-		for _, j := range p.v.Jobs.Walk("waiting", false, last) {
-			if !yield(waitingRun{
-				run:    &j.Run,
-				meta:   &j.Meta,
-				backup: nil,
-				job:    j,
-			}) {
-				return
-			}
-		}
-	}
-}
-
 // place returns the command that assigns a run to a node, or nil if the run must wait.
 func (p *placePass) place(w waitingRun) fsm.Command {
 	if w.job != nil {
@@ -185,7 +128,10 @@ func (p *placePass) place(w waitingRun) fsm.Command {
 
 func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	a, ok := p.v.Assignments.Get(b.Client)
-	if !ok || len(a.Storages) == 0 || p.taskRunning(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
+	if !ok || len(a.Storages) == 0 {
+		return nil
+	}
+	if p.taskRunning(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
 		return nil
 	}
 
@@ -247,7 +193,8 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 }
 
 func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
-	if j.Kind.Maintains() && p.leaseTaken(j.Repository) || !p.reachable(j) {
+	leased := j.Kind.Maintains() && p.leaseTaken(j.Repository)
+	if leased || !p.reachable(j) {
 		return nil
 	}
 
@@ -316,11 +263,7 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 
 	for _, id := range a.Managers {
 		w := p.worker(id)
-		if w != nil &&
-			w.node.Ready(grid.RoleBackupManager) &&
-			!w.full() &&
-			nodeAllowed(only, id) &&
-			w.node.WhyUnfit(&c.Placement.Managers) == "" {
+		if w.acceptsBackup() && nodeAllowed(only, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
 			return w
 		}
 	}

@@ -3,6 +3,7 @@ package plan
 import (
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 )
@@ -26,9 +27,9 @@ func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
 		return w.run.RetryAt.Time()
 	}
 
-	pause := firstRetry << min(max(w.run.Counted()-1, 0), 16)
+	pause := backoff.Delay(firstRetry, min(maxRetry, maxPause), int(w.run.Counted()))
 
-	return w.meta.UpdatedAt.Add(min(pause, maxRetry, maxPause)).Time()
+	return w.meta.UpdatedAt.Add(pause).Time()
 }
 
 // repeatAt returns when the next job on a storage may be created.
@@ -37,7 +38,7 @@ func repeatAt(h *catalog.RepositoryCopy, maxPause time.Duration) time.Time {
 		return time.Time{}
 	}
 
-	pause := firstRepeat << min(h.Failures-1, 16)
+	pause := backoff.Delay(firstRepeat, maxPause, int(h.Failures))
 
-	return h.TriedAt.Add(min(pause, maxPause)).Time()
+	return h.TriedAt.Add(pause).Time()
 }

@@ -150,10 +150,12 @@ func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.
 	return answer
 }
 
+// after returns the first slot after t.
 func (c *schedulePass) after(t time.Time) time.Time {
 	return c.lookUp(slotQuery{false, fsm.At(t)}, c.slots.Next)
 }
 
+// before returns the last slot up to t. used is the slot that the task has used last.
 func (c *schedulePass) before(t, used time.Time) time.Time {
 	if !c.slots.Shared() {
 		return c.slots.LastOf(used, t)
@@ -207,6 +209,8 @@ func (c *schedulePass) startTime(t *catalog.Task, slot time.Time) time.Time {
 
 // missed reports whether it is too late for a slot.
 func (c *schedulePass) missed(slot, begin time.Time) bool {
-	return c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > maxStartDelay ||
-		c.schedule.Window > 0 && c.now.Sub(slot) > c.schedule.Window
+	skipped := c.schedule.Missed == catalog.Skip && c.now.Sub(begin) > maxStartDelay
+	windowPassed := c.schedule.Window > 0 && c.now.Sub(slot) > c.schedule.Window
+
+	return skipped || windowPassed
 }

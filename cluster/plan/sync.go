@@ -80,6 +80,7 @@ func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 	}
 }
 
+// monitorFor returns the node that should monitor a server, or "" if none can.
 func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	if server.Via != "" {
 		return readyMonitor(s.v, server.Via)
@@ -119,6 +120,7 @@ func (s *syncPass) assign(server *sesamstate.SesamServer) {
 	s.assignFrom("launched", server)
 }
 
+// assignFrom assigns the waiting jobs of a server that an index of the jobs lists.
 func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
 		// assignMonitor finds another node in the same pass
@@ -126,12 +128,7 @@ func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 			continue
 		}
 
-		if w := (waitingRun{
-			run:    &j.Run,
-			meta:   &j.Meta,
-			backup: nil,
-			job:    j,
-		}); s.due(fsm.At(w.retryAt(maxRetry))) {
+		if s.due(fsm.At(waitingJob(j).retryAt(maxRetry))) {
 			s.cmds = append(s.cmds, &jobcmd.AssignJob{
 				ID:      j.ID,
 				From:    j.Status,
@@ -144,11 +141,11 @@ func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
 
 // compare compares a managed server with its desired state.
 func (s *syncPass) compare(server *sesamstate.SesamServer) {
-	if server.Mode != sesamstate.Managed ||
-		!server.Reachable() ||
-		server.Sync.Taking ||
-		s.v.Jobs.Count("sync", server.ID) > 0 {
+	if server.Mode != sesamstate.Managed || !server.Reachable() {
 		return
+	}
+	if server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
+		return // wait for the work in progress
 	}
 
 	steps := sesamsync.Differences(s.v, server)
@@ -194,7 +191,11 @@ func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed 
 
 	adoptable := func(step fsm.Step) bool { // changes left to a person are not adopted again
 		fields, left := noted[step.Wish]
-		return (step.Adoptable() || step.Do == fsm.DisableStep) && !(left && slices.Equal(fields, step.Fields))
+		if left && slices.Equal(fields, step.Fields) {
+			return false
+		}
+
+		return step.Adoptable() || step.Do == fsm.DisableStep
 	}
 
 	drift := remote.Drift(steps)

@@ -16,6 +16,11 @@ type worker struct {
 
 func (w *worker) full() bool { return w.busy >= w.node.Slots }
 
+// acceptsBackup reports whether w, which may be nil, is a ready backup manager with a free slot.
+func (w *worker) acceptsBackup() bool {
+	return w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full()
+}
+
 // worker returns the node with an id, or nil if it accepts no new work. The caller checks its
 // roles.
 func (p *placePass) worker(id string) *worker {
@@ -48,7 +53,7 @@ func (p *placePass) leastBusy(only []string) *worker {
 		var best *worker
 		for _, id := range only {
 			w := p.worker(id)
-			if w != nil && w.node.Ready(grid.RoleBackupManager) && !w.full() && (best == nil || lessBusy(w, best)) {
+			if w.acceptsBackup() && (best == nil || lessBusy(w, best)) {
 				best = w
 			}
 		}
@@ -93,10 +98,10 @@ func (p *placePass) fillQueue() {
 			p.workers[n.ID] = w
 		}
 
-		if w.heapIndex = len(*p.idle); !w.full() {
+		w.heapIndex = -1
+		if !w.full() {
+			w.heapIndex = len(*p.idle)
 			*p.idle = append(*p.idle, w)
-		} else {
-			w.heapIndex = -1
 		}
 	}
 

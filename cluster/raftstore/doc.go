@@ -19,6 +19,4 @@
 // each entry, in the field that raft leaves to applications, and verifies it at each read from the
 // disk. A damaged entry that the newest snapshot covers counts as deleted; any other one stops the
 // member.
-//
-// Of this module, the package imports only fsm and jsonfile.
 package raftstore

@@ -31,11 +31,17 @@ type guard struct {
 	reserve int64
 	log     hclog.Logger
 
-	highWater  highWater
-	running    atomic.Bool // raft is using the guard; until then, only the goroutine that opens the files does
-	closed     atomic.Bool
-	broken     atomic.Pointer[error]
-	failed     chan error // receives the reason why the member must stop
+	highWater highWater
+	running   atomic.Bool // raft is using the guard; until then, only the goroutine that opens the files does
+	closed    atomic.Bool
+
+	// broken is the first storage error. Only the access that sets it sends to failed, which has
+	// room for one value, so no access blocks.
+	broken atomic.Pointer[error]
+	failed chan error // receives the reason why the member must stop
+
+	// measuredAt is when the disk was last measured, in Unix nanoseconds. The goroutine that swaps
+	// it measures again; all others use the last result in space meanwhile.
 	measuredAt atomic.Int64
 	space      atomic.Pointer[Space]
 
@@ -75,10 +81,8 @@ func (g *guard) access(op string, access func() error) error {
 		return access()
 	}()
 
-	if err == nil ||
-		errors.Is(err, raft.ErrLogNotFound) ||
-		errors.Is(err, raftboltdb.ErrKeyNotFound) ||
-		g.closed.Load() {
+	notFound := errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound)
+	if err == nil || notFound || g.closed.Load() {
 		return err
 	}
 
@@ -93,7 +97,7 @@ func (g *guard) fail(op string, err error) error {
 	return err
 }
 
-// accessOrExit is like do, for accesses after whose failure raft would panic. It ends raft's
+// accessOrExit is like access, for accesses after whose failure raft would panic. It ends raft's
 // goroutine instead, which still runs its deferred calls. The member is about to stop anyway.
 func (g *guard) accessOrExit(op string, access func() error) error {
 	err := g.access(op, access)
@@ -143,7 +147,8 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 
 		first, ferr := g.logs.FirstIndex()
 		last, lerr := g.logs.LastIndex()
-		if ferr != nil || lerr != nil || first <= index && index <= last {
+		inRange := first <= index && index <= last
+		if ferr != nil || lerr != nil || inRange {
 			return fmt.Errorf("%w: entry %d is missing from a log of %d to %d; %s",
 				ErrDamaged, index, first, last, JoinAgain)
 		}

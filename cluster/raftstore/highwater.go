@@ -22,6 +22,9 @@ const highWaterEvery = time.Second
 // highWater tracks the stored mark and the log. Raft writes the log in one goroutine and deletes
 // from it in two.
 type highWater struct {
+	// mu guards all fields, and is held while the mark is written, so that an older mark never
+	// overwrites a newer one. The mark rises after entries are written and falls before they are
+	// deleted, so a crash never leaves it beyond the end of the log.
 	mu      sync.Mutex
 	saved   uint64 // the stored mark; the log has reached at least this index
 	last    uint64 // actual end of the log

@@ -42,9 +42,7 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 
 		return true
 	case *raft.InstallSnapshotRequest:
-		var at raft.Log
-		if sent.LastLogIndex > s.snapshotIndex.Load() &&
-			(s.cache.GetLog(sent.LastLogIndex, &at) != nil || at.Term != sent.LastLogTerm) {
+		if sent.LastLogIndex > s.snapshotIndex.Load() && !s.hasEntry(sent.LastLogIndex, sent.LastLogTerm) {
 			return false
 		}
 
@@ -69,10 +67,12 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	var at raft.Log
 	covered := s.snapshotIndex.Load()
-	if sent.PrevLogEntry > covered ||
-		covered == 0 ||
-		s.cache.GetLog(max(1, sent.PrevLogEntry), &at) == nil ||
-		s.knowsNewerTerm(sent.Term) {
+	if covered == 0 || sent.PrevLogEntry > covered {
+		return
+	}
+
+	previousInLog := s.cache.GetLog(max(1, sent.PrevLogEntry), &at) == nil
+	if previousInLog || s.knowsNewerTerm(sent.Term) {
 		return
 	}
 
@@ -80,7 +80,7 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	sent.LeaderCommitIndex = min(sent.LeaderCommitIndex, last)
 	for len(sent.Entries) > 0 {
 		l := sent.Entries[0]
-		if l.Index > covered && (s.cache.GetLog(l.Index, &at) != nil || at.Term != l.Term) {
+		if l.Index > covered && !s.hasEntry(l.Index, l.Term) {
 			return
 		}
 
@@ -90,9 +90,16 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	}
 }
 
+// hasEntry reports whether the log has an entry with that index and term.
+func (s *Store) hasEntry(index, term uint64) bool {
+	var entry raft.Log
+	return s.cache.GetLog(index, &entry) == nil && entry.Term == term
+}
+
 // knowsNewerTerm reports whether this member has seen a newer term than that of a message. Only a
 // leader of the newest term is certain to have everything that snapshots cover.
 func (s *Store) knowsNewerTerm(term uint64) bool {
 	current, err := s.guard.vote.GetUint64([]byte("CurrentTerm"))
-	return err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) || current > term
+	unreadable := err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound)
+	return unreadable || current > term
 }

@@ -62,6 +62,8 @@ func (c *logCache) DeleteRange(from, to uint64) error {
 
 // entryRun is a sequence of entries without gaps, the oldest first.
 type entryRun struct {
+	// mu guards all fields. It is not held during accesses to the disk; see add for how clears
+	// keeps deleted entries out.
 	mu      sync.RWMutex
 	entries []*raft.Log
 	bytes   int
@@ -87,7 +89,7 @@ func (r *entryRun) get(index uint64, log *raft.Log) bool {
 }
 
 // add appends entries and drops the oldest ones. It starts a new run with an entry that does
-// not follow the last one. clears is what cleared returned before the entries were read or
+// not follow the last one. clears is what clearCount returned before the entries were read or
 // written: if the run was cleared since then, they may have been deleted, and add skips them.
 func (r *entryRun) add(clears int, entries ...*raft.Log) {
 	r.mu.Lock()
@@ -104,12 +106,19 @@ func (r *entryRun) add(clears int, entries ...*raft.Log) {
 
 		r.entries = append(r.entries, l)
 		r.bytes += len(l.Data) + entryOverhead
-		for len(r.entries) > cachedEntries || r.bytes > cachedBytes && len(r.entries) > 1 {
+		for r.overLimit() {
 			r.bytes -= len(r.entries[0].Data) + entryOverhead
 			r.entries[0] = nil
 			r.entries = r.entries[1:]
 		}
 	}
+}
+
+// overLimit reports whether the oldest entry must be dropped. A single entry stays, whatever its
+// size. The caller holds the lock.
+func (r *entryRun) overLimit() bool {
+	tooLarge := r.bytes > cachedBytes && len(r.entries) > 1
+	return len(r.entries) > cachedEntries || tooLarge
 }
 
 func (r *entryRun) clear() {

@@ -26,6 +26,8 @@ type snapStore struct {
 	dir   string
 	size  atomic.Int64 // of the newest snapshot
 
+	// mu guards writing. It is held from the creation of a snapshot until its name is in writing,
+	// so that deleteIncomplete never takes a new snapshot for an abandoned one.
 	mu      sync.Mutex
 	writing map[string]bool // names of snapshots that are being written
 }

@@ -90,7 +90,7 @@ func (g *guard) DiskState() (disk DiskState) {
 // Room returns an error if less than the reserve is free.
 func (g *guard) Room() error { return g.roomFor(0, g.reserve) }
 
-// roomFor returns an error if writing that many bytes would leave less than least free.
+// roomFor returns an error if writing that many bytes would leave less than minFree free.
 func (g *guard) roomFor(bytes, minFree int64) error {
 	now := time.Now().UnixNano()
 	last := g.measuredAt.Load()

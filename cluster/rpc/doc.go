@@ -3,6 +3,4 @@
 // An error has the same meaning on both sides. Either the called manager refused the call with an
 // [*fsm.Error], or a [*LeaderError] says that the caller should turn to another manager, and
 // whether the call may have taken effect.
-//
-// Of this module, the package imports only fsm, cluster/transport and pki.
 package rpc

@@ -6,6 +6,5 @@
 // also dials other managers by their id, and closes connections when the peer may no longer have
 // them. [Raft] is raft's transport over such a port.
 //
-// The caller decides who may connect, and provides the addresses of managers. Of this module, the
-// package imports only fsm, cluster/network and pki.
+// The caller decides who may connect, and provides the addresses of managers.
 package transport

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/backoff"
 	"bcm/cluster/network"
 	"bcm/pki"
 )
@@ -60,11 +61,16 @@ type Port struct {
 	log            hclog.Logger
 	queues         map[string]*queue
 
+	// mu guards conns, handshakes, and the peer, cert and alpn of each connection. Sweep calls the
+	// functions of cfg while it holds the lock, so they must not call the port.
 	mu         sync.Mutex
 	conns      map[*trackedConn]struct{}
 	handshakes map[string]int // handshakes in progress by address; "" counts all of them
-	done       chan struct{}
-	tasks      sync.WaitGroup
+
+	// Close closes done before it closes the connections, and track checks done after it has added
+	// one. So no connection stays open, however the two interleave.
+	done  chan struct{}
+	tasks sync.WaitGroup // handshakes of accepted connections
 }
 
 // NewPort returns a port that accepts connections from ln once [Port.Serve] is called.
@@ -102,7 +108,8 @@ func (p *Port) Serve() error {
 		return nil, nil // the config above
 	}
 
-	for pause := 5 * time.Millisecond; ; {
+	retry := backoff.New(5*time.Millisecond, time.Second)
+	for {
 		raw, err := p.ln.Accept()
 		select {
 		case <-p.done:
@@ -120,15 +127,14 @@ func (p *Port) Serve() error {
 		if err != nil { // e.g. too many open files, which is temporary
 			p.log.Warn("cannot accept connections; trying again", "error", err)
 			select {
-			case <-time.After(pause):
+			case <-time.After(retry.Next()):
 			case <-p.done:
 			}
 
-			pause = min(2*pause, time.Second)
 			continue
 		}
 
-		pause = 5 * time.Millisecond
+		retry.Reset()
 		p.receive(raw, config)
 	}
 }
@@ -151,17 +157,17 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 		defer p.tasks.Done()
 
 		conn := tls.Server(p.track(raw, false), config)
-		peer, err := p.handshake(context.Background(), conn)
+		alpn, err := p.handshake(context.Background(), conn)
 		p.endHandshake(ip)
 
 		if err != nil {
 			p.log.Debug("connection refused", "from", raw.RemoteAddr(), "error", err)
-			p.sendRemovalNotice(conn, peer)
+			p.sendRemovalNotice(conn, alpn)
 			conn.Close()
 			return
 		}
 
-		p.queues[peer].put(conn)
+		p.queues[alpn].put(conn)
 	}()
 }
 

@@ -53,8 +53,12 @@ func hash(id string) uint64 {
 
 // earlier returns the earlier of two times. Zero means never.
 func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() {
 		return b
 	}
+	if !b.IsZero() && b.Before(a) {
+		return b
+	}
+
 	return a
 }

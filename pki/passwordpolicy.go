@@ -82,8 +82,8 @@ func keySequences() []string {
 	}
 }
 
-// commonWords returns common parts of passwords for products like this one. Longer words come before
-// those that they contain.
+// commonWords returns common parts of passwords for products like this one. Longer words come
+// before those that they contain.
 func commonWords() []string {
 	return []string{
 		"administrator", "superuser", "password", "passwort", "kennwort", "willkommen", "welcome", "changeme",

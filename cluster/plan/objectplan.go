@@ -26,6 +26,7 @@ type objectPlan struct {
 	decider func(v *fsm.View, now time.Time) decision
 }
 
+// decision returns the commands for the object with an id, and when to decide about it again.
 type decision = func(id string) (cmds []fsm.Command, next time.Time)
 
 // decideAll decides about all objects.
@@ -80,8 +81,10 @@ func (d *passState) decide(o *objectPlan, v *fsm.View, now time.Time) (cmds []fs
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
 		objectCmds, at := decide(id)
 		if len(objectCmds) > 0 {
-			cmds, d.open[id] = append(cmds, objectCmds...), true
+			cmds = append(cmds, objectCmds...)
+			d.open[id] = true
 		}
+
 		d.again.set(id, at)
 	}
 
@@ -179,7 +182,7 @@ func (q *dueQueue) Pop() any {
 	return last
 }
 
-// eachChange calls tell for each row that differs between two tables, with its old and its new
+// eachChange calls visit for each row that differs between two tables, with its old and its new
 // version; see [fsm.Table.Changes]. It returns false if the changes are unknown.
 func eachChange[T any](old, t fsm.Table[T], visit func(before, after *T)) bool {
 	all, ok := t.Changes(old)
@@ -195,10 +198,12 @@ func eachChange[T any](old, t fsm.Table[T], visit func(before, after *T)) bool {
 // versions returns the old and the new version of a row, as far as they exist.
 func versions[T any](before, after *T) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		if before != nil && !yield(before) || after == nil {
+		if before != nil && !yield(before) {
 			return
 		}
-		yield(after)
+		if after != nil {
+			yield(after)
+		}
 	}
 }
 

@@ -1,0 +1,72 @@
+package plan
+
+import (
+	"iter"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/table"
+)
+
+// waitingRun is a run that no node works on: either a backup or a job.
+type waitingRun struct {
+	run    *fsm.Run
+	meta   *fsm.Meta
+	backup *catalog.Backup
+	job    *catalog.Job
+}
+
+func waitingJob(j *catalog.Job) waitingRun {
+	return waitingRun{
+		run:  &j.Run,
+		meta: &j.Meta,
+		job:  j,
+	}
+}
+
+func waitingBackup(b *catalog.Backup) waitingRun {
+	return waitingRun{
+		run:    &b.Run,
+		meta:   &b.Meta,
+		backup: b,
+	}
+}
+
+// windowPassed reports whether the window of a backup has passed.
+func (w waitingRun) windowPassed(now time.Time) bool {
+	return w.backup != nil && w.backup.Until != 0 && fsm.At(now) > w.backup.Until
+}
+
+// waiting returns the runs to place, the most urgent first.
+func (p *placePass) waiting() iter.Seq[waitingRun] {
+	return func(yield func(waitingRun) bool) {
+		var last *table.Position // last restore; they come first
+		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
+			if j.Kind != catalog.RestoreJob {
+				break
+			}
+
+			last = &table.Position{Key: key, ID: j.ID}
+			if !yield(waitingJob(j)) {
+				return
+			}
+		}
+
+		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
+			if p.full && !p.hasClientAgents {
+				break // a free slot changes the state, and so starts a new pass
+			}
+
+			if !yield(waitingBackup(b)) {
+				return
+			}
+		}
+
+		for _, j := range p.v.Jobs.Walk("waiting", false, last) {
+			if !yield(waitingJob(j)) {
+				return
+			}
+		}
+	}
+}
