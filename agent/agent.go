@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/errgroup"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/run"
@@ -73,10 +74,9 @@ type Agent struct {
 	progress *progressBoard
 	begun    time.Time
 
-	// standing orders of the last answer, empty ones; used only by the goroutine that asks for
-	// orders
-	standing map[string]fsm.Order
-	folders  map[string]bool // requests for folders in the last answer, by id; used only by that goroutine, too
+	// Only the goroutine that asks for orders uses these two.
+	standing map[string]fsm.Order // standing orders of the last answer, without their content
+	folders  map[string]bool      // requests for folders in the last answer, by id
 
 	following sync.Mutex // held while attempts are started; locked before mu
 
@@ -192,22 +192,23 @@ func (a *Agent) ask(ctx, work, reporting context.Context) error {
 	defer listing.Wait()
 
 	var after uint64
-	wait := time.Duration(0)
+	failures := 0
 	for ctx.Err() == nil {
 		one, cancel := context.WithTimeout(ctx, askTimeout)
 		orders, err := a.cfg.Cluster.Orders(one, a.cfg.Node, after)
 		cancel()
 
 		if err != nil {
-			wait = a.backOff(ctx, wait, err)
+			failures++
+			a.backOff(ctx, failures, err)
 			continue
 		}
 
-		if wait > 0 {
+		if failures > 0 {
 			a.log.Info("a manager answers again")
 		}
 
-		wait, after = 0, orders.Version
+		failures, after = 0, orders.Version
 		a.listFolders(ctx, &listing, orders.Folders)
 		a.reconcile(work, reporting, orders)
 	}
@@ -215,34 +216,33 @@ func (a *Agent) ask(ctx, work, reporting context.Context) error {
 	return nil
 }
 
-// backOff waits after a failed request, longer each time, and returns the wait.
-func (a *Agent) backOff(ctx context.Context, last time.Duration, err error) time.Duration {
+// backOff waits after a failed request, longer with each failure in a row.
+func (a *Agent) backOff(ctx context.Context, failures int, err error) {
 	if ctx.Err() != nil {
-		return last
+		return
 	}
 
 	switch code := fsm.CodeOf(err); {
 	case code == fsm.Denied || code == fsm.Unauthorized:
 		a.log.Error("the managers refuse this node", "error", err)
-	case last == 0 && errors.Is(err, io.EOF): // managers close the connection of a removed node without an answer
+	case failures == 1 && errors.Is(err, io.EOF):
+		// managers close the connection of a removed node without an answer
 		a.log.Warn(
 			"managers close the connection: they are shutting down, "+
 				"or this node was removed and needs a new join token; continuing with the known orders",
 			"error", err)
-	case last == 0:
+	case failures == 1:
 		a.log.Warn("no manager answers; continuing with the known orders", "error", err)
 	default:
 		a.log.Debug("no manager answers", "error", err)
 	}
 
-	next := min(max(2*last, minRetry), a.cfg.RetryMax)
-	pause(ctx, jitter(next))
-	return next
+	_ = backoff.Sleep(ctx, jitter(backoff.Delay(minRetry, a.cfg.RetryMax, failures))) // the caller checks ctx
 }
 
 // keepJournal removes old runs from the journal from time to time.
 func (a *Agent) keepJournal(ctx context.Context) error {
-	for pause(ctx, compactEvery) {
+	for backoff.Sleep(ctx, compactEvery) == nil {
 		a.mu.Lock()
 		err := a.journal.compact(time.Now())
 		a.mu.Unlock()
@@ -315,18 +315,6 @@ func (a *Agent) farewell(ctx context.Context) {
 	}
 	if err := a.cfg.Cluster.Report(ctx, a.cfg.Node, &gridcmd.LeaveNode{ID: a.cfg.Node}); err != nil {
 		a.log.Warn("could not report that the node is leaving", "error", err)
-	}
-}
-
-// pause sleeps for d and reports whether ctx stayed alive for all of it.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

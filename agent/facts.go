@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
 )
@@ -40,7 +41,7 @@ func (a *Agent) keepFacts(ctx context.Context) error {
 			}
 		}
 
-		if !pause(ctx, jitter(factsEvery)) {
+		if backoff.Sleep(ctx, jitter(factsEvery)) != nil {
 			return nil
 		}
 	}

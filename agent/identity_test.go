@@ -81,7 +81,9 @@ func TestIdentityIsStored(t *testing.T) {
 	if err := i.Usable(time.Now()); !errors.Is(err, pki.ErrNoIdentity) {
 		t.Errorf("before it is admitted: %v", err)
 	}
-	if renamed, err := OpenIdentity(dir, "m"); err != nil || renamed.Name() != "m" || renamed.ID() != i.ID() {
+
+	renamed, err := OpenIdentity(dir, "m")
+	if err != nil || renamed.Name() != "m" || renamed.ID() != i.ID() {
 		t.Errorf("renamed before it is admitted: %v", err)
 	}
 	if i, err = OpenIdentity(dir, "n"); err != nil {

@@ -52,7 +52,10 @@ func NextInstance(dir, address string) (fsm.ClaimNode, error) {
 
 	// If the directory was neither copied nor moved to another host, holding its lock proves
 	// that the last process has ended.
-	ended := last.ID != "" && now.Boot != "" && now.Dir != "" && last.Boot == now.Boot && last.Dir == now.Dir
+	sameBoot := now.Boot != "" && last.Boot == now.Boot
+	sameDir := now.Dir != "" && last.Dir == now.Dir
+	ended := last.ID != "" && sameBoot && sameDir
+
 	return fsm.ClaimNode{
 		Instance: now.ID,
 		Before:   last.ID,

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 
 	"github.com/hashicorp/go-hclog"
@@ -133,7 +134,7 @@ func (b *progressBoard) take() []fsm.Progress {
 
 // run sends progress until ctx ends. Failed messages aren't repeated, as newer ones follow.
 func (b *progressBoard) run(ctx context.Context) error {
-	for pause(ctx, progressEvery) {
+	for backoff.Sleep(ctx, progressEvery) == nil {
 		list := b.take()
 		if len(list) == 0 {
 			continue

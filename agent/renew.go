@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/pki"
 
@@ -37,7 +38,7 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 	for {
 		left := time.Until(at)
 		if left > 0 && i.Usable(time.Now()) == nil {
-			if !pause(ctx, min(left, renewMaxSleep)) {
+			if backoff.Sleep(ctx, min(left, renewMaxSleep)) != nil {
 				return nil
 			}
 			continue
@@ -60,14 +61,16 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 		}
 
 		log.Warn("certificate not renewed", "not_after", i.Holder.Certificate().NotAfter.UTC(), "error", err)
-		if !pause(ctx, jitter(wait)) {
+		if backoff.Sleep(ctx, jitter(wait)) != nil {
 			return nil
 		}
 
-		wait = min(2*wait, maxRenew)
+		limit := maxRenew
 		if !i.Holder.Valid(time.Now()) && !answered(err) {
-			wait = min(wait, renewMaxExpired)
+			limit = renewMaxExpired
 		}
+
+		wait = backoff.Delay(wait, limit, 2) // doubles the last pause, as the limit varies
 	}
 }
 

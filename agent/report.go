@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 
 	"github.com/hashicorp/go-hclog"
@@ -16,7 +17,7 @@ const (
 	minReport     = 200 * time.Millisecond
 	maxReport     = 5 * time.Minute
 	reportTimeout = 15 * time.Second
-	minWait       = time.Second // the minimum wait even when a retry makes sense
+	minWait       = time.Second // a nudge shortens no pause below this
 )
 
 // key identifies an attempt.
@@ -38,7 +39,7 @@ type outbox struct {
 
 	mu      sync.Mutex
 	open    map[post]bool
-	wake    chan struct{} // closed when a retry makes sense
+	wake    chan struct{} // closed by nudge, to retry early
 	index   uint64        // of the state when wake was created
 	pending sync.WaitGroup
 }
@@ -72,7 +73,7 @@ func (b *outbox) put(ctx context.Context, p post) {
 
 // send retries until the report is answered or ctx ends.
 func (b *outbox) send(ctx context.Context, p post) {
-	wait := minReport
+	pauses := backoff.New(minReport, maxReport)
 	for {
 		err := b.deliver(ctx, p)
 		if err == nil || ctx.Err() != nil {
@@ -80,11 +81,9 @@ func (b *outbox) send(ctx context.Context, p post) {
 		}
 
 		b.log.Debug("report not delivered yet", "run", p.ID, "attempt", p.Attempt, "error", err)
-		if !b.pause(ctx, jitter(wait)) {
+		if !b.pause(ctx, jitter(pauses.Next())) {
 			break
 		}
-
-		wait = min(2*wait, maxReport)
 	}
 
 	b.mu.Lock()
@@ -100,7 +99,7 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	b.mu.Unlock()
 
 	if d > minWait {
-		if !pause(ctx, jitter(minWait)) {
+		if backoff.Sleep(ctx, jitter(minWait)) != nil {
 			return false
 		}
 		d -= minWait
@@ -145,7 +144,7 @@ func (b *outbox) count() int {
 
 // drain waits until every report is delivered or ctx ends.
 func (b *outbox) drain(ctx context.Context) {
-	for b.count() > 0 && pause(ctx, 20*time.Millisecond) {
+	for b.count() > 0 && backoff.Sleep(ctx, 20*time.Millisecond) == nil {
 	}
 }
 
@@ -158,7 +157,8 @@ func (a *Agent) unreported() []key {
 	defer a.mu.Unlock()
 
 	var keys []key
-	for _, at := range a.journal.all(func(at *attempt) bool { return at.hasResult() && at.Event != acknowledged }) {
+	unanswered := func(at *attempt) bool { return at.hasResult() && at.Event != acknowledged }
+	for _, at := range a.journal.all(unanswered) {
 		keys = append(keys, key{at.ID, at.Number})
 	}
 

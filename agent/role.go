@@ -11,9 +11,9 @@ import (
 // Cluster connects an agent to the managers. A manager's own agent reads the state in the same
 // process; all others use the network.
 type Cluster interface {
-	// Orders returns what the node should be doing. It returns at once if the version isn't
-	// after, otherwise when the orders change or after a few seconds. The calls also serve as
-	// the node's heartbeat.
+	// Orders returns what the node should be doing. It returns at once if their version differs
+	// from the parameter after, otherwise when they change or after a few seconds. The calls also
+	// serve as the node's heartbeat.
 	Orders(ctx context.Context, node string, after uint64) (fsm.Orders, error)
 	// Report submits a command of the node. It returns nil once the command is committed. An
 	// [*fsm.Error] whose code is [Definitive] is final; after any other error the same command

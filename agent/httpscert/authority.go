@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/crypto/acme"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/grid"
@@ -111,7 +112,7 @@ func (a *Authority) Run(term context.Context) error {
 		}
 
 		if left := due.Sub(a.cfg.Now()); left > 0 {
-			wait(term, min(left, maxSleep))
+			_ = backoff.Sleep(term, min(left, maxSleep)) // the loop checks term
 			continue
 		}
 
@@ -122,15 +123,6 @@ func (a *Authority) Run(term context.Context) error {
 	}
 
 	return nil
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }
 
 // ask makes one attempt and records its result. The start is recorded as well, so that
@@ -199,6 +191,7 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 	return c, nil
 }
 
+// accountPlace binds the encrypted key of the account to its purpose.
 const accountPlace = "acme/account"
 
 // accountKey decrypts the account's key. It returns nil if there is no account with this
@@ -233,10 +226,15 @@ func (a *Authority) client(key crypto.Signer) *acme.Client {
 		DirectoryURL: a.cfg.Directory,
 		UserAgent:    "bcm",
 		RetryBackoff: func(n int, _ *http.Request, resp *http.Response) time.Duration {
+			status := 0
+			if resp != nil {
+				status = resp.StatusCode
+			}
+
 			switch {
-			case resp != nil && resp.StatusCode == http.StatusBadRequest && n <= maxNonceRetries:
+			case status == http.StatusBadRequest && n <= maxNonceRetries:
 				return time.Millisecond // the nonce had expired, and the response has a new one
-			case n > maxRetries || resp != nil && resp.StatusCode == http.StatusTooManyRequests:
+			case n > maxRetries || status == http.StatusTooManyRequests:
 				return 0 // don't retry
 			}
 

@@ -111,14 +111,14 @@ func (a *Authority) Handler() http.Handler {
 			host = name
 		}
 
-		if !slices.Contains(a.cfg.Domains, strings.ToLower(host)) ||
-			r.Method != http.MethodGet && r.Method != http.MethodHead {
+		readOnly := r.Method == http.MethodGet || r.Method == http.MethodHead
+		if !readOnly || !slices.Contains(a.cfg.Domains, strings.ToLower(host)) {
 			http.Error(w, "use HTTPS", http.StatusBadRequest)
 			return
 		}
 
-		http.Redirect(w, r, "https://"+host+r.URL.RequestURI(),
-			http.StatusMovedPermanently) //nolint:gosec // only to a configured domain, on its default port
+		//nolint:gosec // only to a configured domain, on its default port
+		http.Redirect(w, r, "https://"+host+r.URL.RequestURI(), http.StatusMovedPermanently)
 	})
 
 	return mux

@@ -13,6 +13,4 @@
 // of the previous one. If the check fails, new handshakes use the previous certificate again. A
 // manager that is killed meanwhile restarts with the previous certificate, and the order is
 // repeated.
-//
-// The package imports only fsm, agent and pki of this module.
 package httpscert

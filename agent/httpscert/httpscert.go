@@ -157,8 +157,8 @@ func (f *Front) save(next *pair) error {
 
 	old, err := os.ReadFile(f.path(currentFile))
 	switch {
-	// the same certificate remains from an interrupted attempt
-	case errors.Is(err, fs.ErrNotExist) || err == nil && string(old) == string(next.pem):
+	case errors.Is(err, fs.ErrNotExist):
+	case err == nil && string(old) == string(next.pem): // it remains from an interrupted attempt
 	case err != nil:
 		return err
 	default:
@@ -185,8 +185,8 @@ func (f *Front) checkPort(ctx context.Context, want *x509.Certificate) error {
 	d := tls.Dialer{Config: &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		ServerName:         nameFor(want),
-		InsecureSkipVerify: true,
-	}} //nolint:gosec // the certificate is compared below
+		InsecureSkipVerify: true, //nolint:gosec // the certificate is compared below
+	}}
 
 	conn, err := d.DialContext(ctx, "tcp", f.cfg.Dial)
 	if err != nil {

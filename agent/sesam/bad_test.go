@@ -236,7 +236,8 @@ func TestOldServersAndAuthors(t *testing.T) {
 			fmt.Fprint(w, `{"release":"4.4.3.84"}`)
 		case strings.HasSuffix(r.URL.Path, "/users"):
 			fmt.Fprint(w,
-				`[{"id":1,"name":"a","mtime":1585004400000,"modifiedBy":"ada"},{"id":2,"name":"b","mtime":"2020-03-23T23:00:00Z","changedBy":{"name":"bob"}},
+				`[{"id":1,"name":"a","mtime":1585004400000,"modifiedBy":"ada"},
+				{"id":2,"name":"b","mtime":"2020-03-23T23:00:00Z","changedBy":{"name":"bob"}},
 				{"id":3,"name":"c","mtime":"yesterday"},{"id":4,"name":"d","mtime":9e30}]`)
 		case strings.Contains(r.URL.Path, "externalgroups"), strings.Contains(r.URL.Path, "credentials"):
 			w.WriteHeader(http.StatusNotFound)

@@ -10,7 +10,7 @@ import (
 // credentials reads the credentials for directories (LDAP, Active Directory). Those for storage
 // aren't managed by the cluster. Secrets are never read.
 func credentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	return observeList(c, ctx, "credentials", nil, func(o rest.Object) fsm.Observed {
+	return observeList(ctx, c, "credentials", nil, func(o rest.Object) fsm.Observed {
 		d := fsm.Directory{
 			Type:     fsm.DirectoryType(o.Text("type")),
 			URL:      o.Text("path"),

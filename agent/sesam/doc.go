@@ -14,6 +14,8 @@
 // forms that are known to work. If a server doesn't support something, that is reported as a
 // missing capability, with the reason.
 //
+// Package rest has the client for the servers' API.
+//
 // Guarantees for the server's owner:
 //
 //   - A refused login isn't repeated until the account's settings change or a long time

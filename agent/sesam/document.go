@@ -35,11 +35,11 @@ func lastChange(o rest.Object) (at fsm.Time, by string) {
 	return at, by[:min(len(by), maxAuthor)]
 }
 
-// withDocument completes one with the object's JSON and its last change.
-func withDocument(o rest.Object, one fsm.Observed) fsm.Observed {
-	one.Doc = documentOf(o)
-	one.Changed, one.ChangedBy = lastChange(o)
-	return one
+// withDocument returns observed with the object's JSON and its last change.
+func withDocument(o rest.Object, observed fsm.Observed) fsm.Observed {
+	observed.Doc = documentOf(o)
+	observed.Changed, observed.ChangedBy = lastChange(o)
+	return observed
 }
 
 // maxAuthor is the maximum length of the name in ChangedBy.
@@ -62,23 +62,27 @@ func documentOf(o rest.Object) []byte {
 func withoutSecrets(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
-		open := make(map[string]any, len(v))
+		cleaned := make(map[string]any, len(v))
 		for name, in := range v {
-			if !slices.ContainsFunc(secretNames, func(s string) bool {
-				return strings.Contains(strings.ToLower(name), s)
-			}) {
-				open[name] = withoutSecrets(in)
+			if !mayHoldSecret(name) {
+				cleaned[name] = withoutSecrets(in)
 			}
 		}
 
-		return open
+		return cleaned
 	case []any:
-		open := make([]any, len(v))
+		cleaned := make([]any, len(v))
 		for i, in := range v {
-			open[i] = withoutSecrets(in)
+			cleaned[i] = withoutSecrets(in)
 		}
-		return open
+		return cleaned
 	}
 
 	return v
+}
+
+// mayHoldSecret reports whether the name of a member suggests a secret.
+func mayHoldSecret(name string) bool {
+	name = strings.ToLower(name)
+	return slices.ContainsFunc(secretNames, func(part string) bool { return strings.Contains(name, part) })
 }

@@ -11,7 +11,7 @@ import (
 // externalGroups reads the directory groups and the server's groups that each one maps to. The
 // mappings are requested one by one, because their form in a list isn't known.
 func externalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	all, err := observeList(c, ctx, "externalgroups", nil, func(o rest.Object) fsm.Observed {
+	all, err := observeList(ctx, c, "externalgroups", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("externalId"),
 			Remote: o.Text("id"),
@@ -38,7 +38,7 @@ func externalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.
 }
 
 // setGroups maps an external group to exactly the groups of the step.
-func setGroups(c *rest.Client, ctx context.Context, s *fsm.Step, id string) error {
+func setGroups(ctx context.Context, c *rest.Client, s *fsm.Step, id string) error {
 	groups := append([]string{}, s.Facts.Groups...)
 	// this nested form is known to work
 	_, err := c.Post(ctx, rest.PathV2+"externalgroups/"+id+"/groups", [][]string{groups})

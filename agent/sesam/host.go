@@ -241,8 +241,8 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 	}
 
 	end := time.Now().Add(patience)
-	readAgain := time.NewTicker(presentInterval)
-	defer readAgain.Stop()
+	ticker := time.NewTicker(presentInterval)
+	defer ticker.Stop()
 
 	for {
 		is, err := rest.Probe(ctx, address)
@@ -257,7 +257,7 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 		}
 
 		select {
-		case <-readAgain.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/sesam/rest"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 )
@@ -29,12 +30,12 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 	w := r.watchOf(o.Servers[0])
 	r.mu.Unlock()
 
-	started, err := startBackup(w.Client, ctx, o.Launch)
+	started, err := startBackup(ctx, w.Client, o.Launch)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
-	result, err := awaitBackup(w.Client, ctx, started, r.cfg.Pace, progress)
+	result, err := awaitBackup(ctx, w.Client, started, r.cfg.Pace, progress)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
@@ -53,8 +54,8 @@ type startedBackup struct {
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
 // may have received it.
-func startBackup(c *rest.Client, ctx context.Context, l *catalog.Launch) (*startedBackup, error) {
-	before, err := taskResults(c, ctx, l.Task)
+func startBackup(ctx context.Context, c *rest.Client, l *catalog.Launch) (*startedBackup, error) {
+	before, err := taskResults(ctx, c, l.Task)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +108,7 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 }
 
 // taskResults returns the results of a task by id.
-func taskResults(c *rest.Client, ctx context.Context, task string) (map[string]rest.Object, error) {
+func taskResults(ctx context.Context, c *rest.Client, task string) (map[string]rest.Object, error) {
 	found := make(map[string]rest.Object)
 	err := c.ForEach(ctx, rest.PathV2+"backups/find", map[string]string{"task": task}, func(o rest.Object) {
 		id := o.Text("savesetId")
@@ -121,8 +122,9 @@ func taskResults(c *rest.Client, ctx context.Context, task string) (map[string]r
 
 // awaitBackup waits for the end of a backup and returns its result. Slow servers are asked less
 // often.
-func awaitBackup(c *rest.Client,
-	ctx context.Context, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
+func awaitBackup(
+	ctx context.Context,
+	c *rest.Client, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
 ) (rest.Object, error) {
 	begun, heard := time.Now(), time.Now()
 	changed := begun
@@ -130,7 +132,7 @@ func awaitBackup(c *rest.Client,
 
 	for {
 		asked, pause := time.Now(), min(pace, followInterval)
-		results, err := taskResults(c, ctx, backup.task)
+		results, err := taskResults(ctx, c, backup.task)
 
 		switch {
 		case ctx.Err() != nil:
@@ -165,9 +167,7 @@ func awaitBackup(c *rest.Client,
 			}
 		}
 
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, pause) != nil {
 			return nil, context.Cause(ctx)
 		}
 	}

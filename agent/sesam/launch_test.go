@@ -74,7 +74,7 @@ func TestFollowEnds(t *testing.T) {
 				server := &answers{of: map[string]string{"backups/find": "[]", "backups/start": c.started}}
 				client := server.client()
 
-				backup, err := startBackup(client, t.Context(), &catalog.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := startBackup(t.Context(), client, &catalog.Launch{Task: "mail", Level: fsm.Full})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -82,7 +82,7 @@ func TestFollowEnds(t *testing.T) {
 				server.of["backups/find"] = "[" + c.results + "]"
 
 				begun := time.Now()
-				last, err := awaitBackup(client, t.Context(), backup, time.Second, func(fsm.Progress) {})
+				last, err := awaitBackup(t.Context(), client, backup, time.Second, func(fsm.Progress) {})
 				if err != nil {
 					t.Fatal(err)
 				}

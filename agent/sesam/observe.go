@@ -22,7 +22,7 @@ type serverState struct {
 
 // readState reads everything that the cluster tracks of a server. Unsupported parts are recorded in
 // lacks; any other error is returned.
-func readState(c *rest.Client, ctx context.Context) (*serverState, error) {
+func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	info, err := c.Get(ctx, rest.PathV2+"server/info")
 	if err != nil {
@@ -40,7 +40,7 @@ func readState(c *rest.Client, ctx context.Context) (*serverState, error) {
 		fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal, fsm.ServerCredential, fsm.ServerClient,
 		fsm.ServerTask, fsm.ServerSchedule, fsm.ServerDatastore, fsm.ServerResult, fsm.ServerACL,
 	} {
-		if err := readKind(c, ctx, s, k); err != nil {
+		if err := readKind(ctx, c, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 	}
@@ -49,7 +49,7 @@ func readState(c *rest.Client, ctx context.Context) (*serverState, error) {
 }
 
 // readKind reads the objects of one kind.
-func readKind(c *rest.Client, ctx context.Context, s *serverState, k fsm.RemoteKind) error {
+func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteKind) error {
 	found, err := readers[k](ctx, c, s)
 	if errors.Is(err, errTooEarly) {
 		return nil
@@ -136,13 +136,14 @@ var readers = map[fsm.RemoteKind]reader{
 // listed returns a reader for a resource that is listed with GET.
 func listed(resource string, read func(o rest.Object) fsm.Observed) reader {
 	return func(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-		return observeList(c, ctx, resource, nil, read)
+		return observeList(ctx, c, resource, nil, read)
 	}
 }
 
 // observeList reads a list and skips objects for which read returns no name.
-func observeList(c *rest.Client,
+func observeList(
 	ctx context.Context,
+	c *rest.Client,
 	resource string,
 	filter any,
 	read func(o rest.Object) fsm.Observed,

@@ -36,16 +36,16 @@ func results(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observe
 	}
 
 	var all []fsm.Observed
-	var idleSince fsm.Time // older results can't be among the newest
+	var cutoff fsm.Time // older results can't be among the newest
 	err := c.ForEach(ctx, rest.PathV2+"backups", nil, func(o rest.Object) {
 		r := observedResult(o)
-		if r.Name == "" || r.At < idleSince {
+		if r.Name == "" || r.At < cutoff {
 			return
 		}
 
 		if all = append(all, withDocument(o, r)); len(all) == 2*maxResults {
 			all = newest(all)
-			idleSince = all[len(all)-1].At
+			cutoff = all[len(all)-1].At
 		}
 	})
 	if err != nil {

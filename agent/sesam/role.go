@@ -31,6 +31,7 @@ type Role struct {
 	tunnels *tunnel.Opener // nil if the node opens no tunnels
 }
 
+// watched is a running watch with the function that stops it.
 type watched struct {
 	*watch
 	stop context.CancelFunc
@@ -181,13 +182,13 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, err
 	}
 
-	n, err := readNameIndex(w.Client, ctx, o.Steps)
+	n, err := readNameIndex(ctx, w.Client, o.Steps)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
 
 	var begun atomic.Int64
-	errs, responds := applySteps(w.Client, ctx, n, o.Steps, func(s *fsm.Step) {
+	errs, responds := applySteps(ctx, w.Client, n, o.Steps, func(s *fsm.Step) {
 		progress(fsm.Progress{
 			Phase:      "sync",
 			Files:      begun.Add(1) - 1,

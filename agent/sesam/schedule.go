@@ -13,7 +13,7 @@ import (
 
 // schedules reads the server's schedules.
 func schedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
-	return observeList(c, ctx, "schedules", nil, func(o rest.Object) fsm.Observed {
+	return observeList(ctx, c, "schedules", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:     o.Text("name"),
 			Remote:   o.Text("name"),
@@ -26,12 +26,12 @@ func schedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obser
 
 // tasks reads the server's backup tasks and the schedules that start them.
 func tasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
-	starts, err := schedulesByTask(c, ctx)
+	starts, err := schedulesByTask(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 
-	return observeList(c, ctx, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
+	return observeList(ctx, c, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
 		by := slices.Concat(starts[o.Text("name")], starts[o.Text("groupName")])
 		slices.Sort(by)
 
@@ -48,7 +48,7 @@ func tasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed,
 
 // schedulesByTask returns the schedules that start each task or task group, by its name. If the
 // server doesn't list them in a known form, the map is empty.
-func schedulesByTask(c *rest.Client, ctx context.Context) (map[string][]string, error) {
+func schedulesByTask(ctx context.Context, c *rest.Client) (map[string][]string, error) {
 	starts := make(map[string][]string)
 	err := c.ForEach(ctx, rest.PathV2+"backupevents", nil, func(o rest.Object) {
 		what, schedule := o.Name("object"), o.Name("scheduleName")
@@ -77,8 +77,12 @@ var weekdays = []struct{ member, day string }{
 func calendar(o rest.Object) []fsm.Rule {
 	base := o.Text("pBase")
 	at := time.Duration(o.Number("startTime")) * time.Millisecond
-	if base != "DAILY" && base != "WEEKLY" || o.Number("pCount") != 1 || o.Number("pSubCount") != 0 ||
-		o.Bool("absFlag", false) || o.Bool("cycFlag", false) || at < 0 || at >= 24*time.Hour {
+	knownBase := base == "DAILY" || base == "WEEKLY"
+	everyPeriod := o.Number("pCount") == 1 && o.Number("pSubCount") == 0
+	special := o.Bool("absFlag", false) || o.Bool("cycFlag", false)
+
+	withinDay := at >= 0 && at < 24*time.Hour
+	if !knownBase || !everyPeriod || special || !withinDay {
 		return nil
 	}
 
@@ -93,5 +97,6 @@ func calendar(o rest.Object) []fsm.Rule {
 		return nil
 	}
 
-	return []fsm.Rule{{Weekdays: on, At: []string{fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)}}}
+	timeOfDay := fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)
+	return []fsm.Rule{{Weekdays: on, At: []string{timeOfDay}}}
 }

@@ -23,8 +23,8 @@ type names struct {
 }
 
 // readNameIndex reads the ids that the steps need. They differ between servers and may have changed
-// idleSince the order was created.
-func readNameIndex(c *rest.Client, ctx context.Context, steps []fsm.Step) (*names, error) {
+// since the order was created.
+func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*names, error) {
 	n := &names{
 		ids:    make(map[fsm.RemoteKind]map[string]string),
 		keys:   make(map[fsm.RemoteKind]map[string]string),
@@ -48,7 +48,7 @@ func readNameIndex(c *rest.Client, ctx context.Context, steps []fsm.Step) (*name
 
 	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	for _, k := range kinds {
-		if err := readKind(c, ctx, s, k); err != nil {
+		if err := readKind(ctx, c, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 
@@ -63,7 +63,8 @@ func readNameIndex(c *rest.Client, ctx context.Context, steps []fsm.Step) (*name
 	for _, o := range s.objects[fsm.ServerACL] {
 		var shown struct{ Origin, Value string }
 		if json.Unmarshal(o.Doc, &shown) == nil {
-			n.values[o.Name], n.daoSuffix = shown.Value, n.daoSuffix || strings.HasSuffix(shown.Origin, daoSuffix)
+			n.values[o.Name] = shown.Value
+			n.daoSuffix = n.daoSuffix || strings.HasSuffix(shown.Origin, daoSuffix)
 		}
 	}
 
@@ -71,15 +72,15 @@ func readNameIndex(c *rest.Client, ctx context.Context, steps []fsm.Step) (*name
 }
 
 // applyStep carries out the possible part of a step and returns the object's id, "" if it no longer
-// exists. If the server lacks a group or refuses the change, do still revokes what a user may
+// exists. If the server lacks a group or refuses the change, it still revokes what a user may
 // no longer have, and returns an error for the rest. It doesn't modify n.
-func applyStep(c *rest.Client, ctx context.Context, n *names, wanted *fsm.Step) (string, error) {
+func applyStep(ctx context.Context, c *rest.Client, n *names, wanted *fsm.Step) (string, error) {
 	s, lacking := n.possible(wanted)
-	id, err := tryStep(c, ctx, n, s)
+	id, err := tryStep(ctx, c, n, s)
 	_, refused := errors.AsType[*rest.Refusal](err)
 	if refused && id != "" {
 		if less := revocationOf(s); less != nil {
-			err = errors.Join(err, updateObject(c, ctx, n, less, id))
+			err = errors.Join(err, updateObject(ctx, c, n, less, id))
 		}
 	}
 
@@ -142,39 +143,44 @@ func revocationOf(s *fsm.Step) *fsm.Step {
 
 // tryStep carries out a step. Repeating it does no harm: an object to create is changed if it
 // exists, and one to remove may be gone.
-func tryStep(c *rest.Client, ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func tryStep(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (id string, err error) {
 	id = n.ids[s.Kind][s.Name]
 	switch {
 	case id == "" && (s.Do == fsm.RemoveStep || s.Do == fsm.DisableStep):
 		return "", nil
 	case s.Do == fsm.RemoveStep:
-		err = removeObject(c, ctx, s.Kind, id)
+		err = removeObject(ctx, c, s.Kind, id)
 		if err == nil || rest.IsNotFound(err) {
 			return "", nil
 		}
 	case id == "":
-		id, err = createObject(c, ctx, n, s)
+		id, err = createObject(ctx, c, n, s)
 	default:
-		err = updateObject(c, ctx, n, s, id)
+		err = updateObject(ctx, c, n, s, id)
 	}
 
 	if err == nil && s.Kind == fsm.ServerExternal {
-		err = setGroups(c, ctx, s, id)
+		err = setGroups(ctx, c, s, id)
 	}
 
 	return id, err
 }
 
 // resource has the path of each kind that can be written.
-var resource = map[fsm.RemoteKind]string{fsm.ServerGroup: "groups", fsm.ServerUser: "users", fsm.ServerACL: "acls",
-	fsm.ServerExternal: "externalgroups", fsm.ServerCredential: "credentials"}
+var resource = map[fsm.RemoteKind]string{
+	fsm.ServerGroup:      "groups",
+	fsm.ServerUser:       "users",
+	fsm.ServerACL:        "acls",
+	fsm.ServerExternal:   "externalgroups",
+	fsm.ServerCredential: "credentials",
+}
 
-func removeObject(c *rest.Client, ctx context.Context, k fsm.RemoteKind, id string) error {
+func removeObject(ctx context.Context, c *rest.Client, k fsm.RemoteKind, id string) error {
 	_, err := c.Post(ctx, rest.PathV2+resource[k]+"/delete", json.Number(id)) // the body is just the id
 	return err
 }
 
-func createObject(c *rest.Client, ctx context.Context, n *names, s *fsm.Step) (id string, err error) {
+func createObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (id string, err error) {
 	body, err := body(n, s)
 	if err != nil {
 		return "", err
@@ -207,7 +213,7 @@ func createObject(c *rest.Client, ctx context.Context, n *names, s *fsm.Step) (i
 	return v.Object().Text("id"), err
 }
 
-func updateObject(c *rest.Client, ctx context.Context, n *names, s *fsm.Step, id string) error {
+func updateObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step, id string) error {
 	body, err := body(n, s)
 	if err != nil {
 		return err

@@ -26,8 +26,8 @@ const stepsAtOnce = 6
 // each step (nil if it was carried out, [errUntried] if it wasn't tried), and whether the server
 // responded to the end.
 func applySteps(
-	c *rest.Client,
 	ctx context.Context,
+	c *rest.Client,
 	n *names,
 	steps []fsm.Step,
 	begin func(*fsm.Step),
@@ -50,8 +50,8 @@ func applySteps(
 				}
 
 				begin(&steps[i])
-				ids[i], errs[i] = applyStep(c, ctx, n, &steps[i])
-				if isUnusable(errs[i]) && !isResponding(c, ctx) {
+				ids[i], errs[i] = applyStep(ctx, c, n, &steps[i])
+				if isUnusable(errs[i]) && !isResponding(ctx, c) {
 					unusable.Store(true)
 				}
 
@@ -73,7 +73,7 @@ func applySteps(
 
 // isResponding reports whether the server still responds after a failed call, so that only that
 // call is the problem.
-func isResponding(c *rest.Client, ctx context.Context) bool {
+func isResponding(ctx context.Context, c *rest.Client) bool {
 	ctx, stop := context.WithTimeout(ctx, checkTimeout)
 	defer stop()
 	_, err := c.Get(ctx, rest.PathV2+"server/info")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bcm/agent/sesam/rest"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
@@ -51,7 +52,7 @@ func (w *watch) run(ctx context.Context) {
 	failures := 0
 	var asked chan struct{}
 	for {
-		s, err := readState(w.Client, ctx)
+		s, err := readState(ctx, w.Client)
 		if ctx.Err() != nil {
 			return
 		}
@@ -71,7 +72,7 @@ func (w *watch) run(ctx context.Context) {
 		case errors.Is(err, rest.ErrLogin):
 			pause = rest.LoginRetryAfter
 		case failures > 0:
-			pause = min(minRetry<<min(failures-1, 8), maxRetry)
+			pause = backoff.Delay(minRetry, maxRetry, failures)
 		}
 
 		t := time.NewTimer(pause)
@@ -123,9 +124,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		}
 	}
 
-	if w.reported == nil ||
-		w.reported.Error != state.Error ||
-		failure == nil && (w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)) {
+	if w.differsFromReported(state, failure != nil) {
 		if err := w.cfg.Report(ctx, state); err != nil {
 			w.resetReported(err)
 			return err
@@ -235,4 +234,17 @@ func same(a, b *fsm.Observed) bool {
 	x, errX := fsm.Encode(a)
 	y, errY := fsm.Encode(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)
+}
+
+// differsFromReported reports whether the cluster must learn of the state. After a failed read only
+// the error counts.
+func (w *watch) differsFromReported(state *sesamcmd.ObserveServer, readFailed bool) bool {
+	if w.reported == nil || w.reported.Error != state.Error {
+		return true
+	}
+	if readFailed {
+		return false
+	}
+
+	return w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)
 }

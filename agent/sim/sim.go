@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 )
@@ -167,12 +168,7 @@ func (b *Backup) move(ctx context.Context, phase string, end int64, p fsm.Progre
 			return nil
 		}
 
-		wake := time.NewTimer(min(b.cfg.Step, took-passed))
-		select {
-		case <-wake.C:
-		case <-ctx.Done():
-			wake.Stop()
-		}
+		_ = backoff.Sleep(ctx, min(b.cfg.Step, took-passed)) // the loop checks ctx
 	}
 
 	return ctx.Err()

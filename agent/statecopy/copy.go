@@ -98,7 +98,7 @@ func (k *Keeper) key(s fsm.StateCopies) (*kit.Key, error) {
 }
 
 // send stores a copy on copiesWanted storages. It returns those that have it, and an error if
-// online are too few.
+// they are too few.
 func (k *Keeper) send(
 	ctx context.Context,
 	v *fsm.View,
@@ -106,14 +106,14 @@ func (k *Keeper) send(
 	file body,
 	name string,
 ) (at []string, err error) {
-	const mostTries = 2 * copiesWanted
+	const maxTries = 2 * copiesWanted
 	all, online := storagesOf(v)
 	if len(all) == 0 {
 		return nil, errors.New("the grid has no storage; copies of the state need at least one, preferably two")
 	}
 
 	var errs []error
-	for _, n := range rank(online, s.Copy.Storages)[:min(len(online), mostTries)] {
+	for _, n := range rank(online, s.Copy.Storages)[:min(len(online), maxTries)] {
 		ctx, c, err := k.client(ctx, v, n)
 		if err == nil {
 			_, err = c.Put(ctx, name, file, false)
@@ -130,11 +130,8 @@ func (k *Keeper) send(
 	}
 
 	if want := min(copiesWanted, len(all)); len(at) < want {
-		errs = append(
-			[]error{fmt.Errorf("%d of %d storages have the copy; %d are online", len(at), want, len(online))},
-			errs...,
-		)
-		return at, errors.Join(errs...)
+		tooFew := fmt.Errorf("%d of %d storages have the copy; %d are online", len(at), want, len(online))
+		return at, errors.Join(slices.Insert(errs, 0, tooFew)...)
 	}
 
 	return at, nil
@@ -299,6 +296,7 @@ type unreadable struct{ err error }
 
 func (u unreadable) Read([]byte) (int, error) { return 0, u.err }
 
+// counter counts the bytes written.
 type counter struct {
 	io.Writer
 	n int64

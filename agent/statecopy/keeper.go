@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage/blob"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/kit"
@@ -56,7 +57,8 @@ func New(cfg Config) *Keeper {
 }
 
 const (
-	by = "system:state"
+	// actor is the author of the keeper's commands in the audit trail.
+	actor = "system:state"
 	// minInterval is the minimum interval between two checks, because a busy log changes the state
 	// all the time.
 	minInterval = time.Second
@@ -79,8 +81,8 @@ func (k *Keeper) Run(term context.Context) error {
 		}
 
 		next := k.step(term, v, time.Now())
-		pause(term, v.Stale(), next)
-		pause(term, nil, minInterval)
+		awaitChange(term, v, next)
+		_ = backoff.Sleep(term, minInterval) // the loop checks term
 	}
 
 	return nil
@@ -89,23 +91,25 @@ func (k *Keeper) Run(term context.Context) error {
 // step does one task that is due and returns when to call it again.
 func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Duration {
 	s, next := v.StateCopies(), maxInterval
-	for _, one := range []struct {
-		due func() (fsm.Time, bool)
-		do  func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
-		say string
+	tasks := []struct {
+		due     func() (fsm.Time, bool)
+		run     func(context.Context, *fsm.View, fsm.StateCopies) (fsm.Command, error)
+		failure string // log message
 	}{
 		{
-			due: s.CopyDueAt,
-			do:  k.copy,
-			say: "the state was not copied to the storages",
+			due:     s.CopyDueAt,
+			run:     k.copy,
+			failure: "the state was not copied to the storages",
 		},
 		{
-			due: s.RehearsalDueAt,
-			do:  k.rehearse,
-			say: "the rehearsal of a recovery failed",
+			due:     s.RehearsalDueAt,
+			run:     k.rehearse,
+			failure: "the rehearsal of a recovery failed",
 		},
-	} {
-		at, ok := one.due()
+	}
+
+	for _, task := range tasks {
+		at, ok := task.due()
 		if !ok {
 			continue
 		}
@@ -115,12 +119,12 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 			continue
 		}
 
-		note, err := one.do(term, v, s)
+		note, err := task.run(term, v, s)
 		if term.Err() != nil {
 			return 0 // the next leader starts again
 		}
 		if err != nil {
-			k.cfg.Log.Warn(one.say, "error", err)
+			k.cfg.Log.Warn(task.failure, "error", err)
 		}
 
 		k.record(term, note)
@@ -134,7 +138,7 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 // without the result the same task would be due again at once.
 func (k *Keeper) record(term context.Context, note fsm.Command) {
 	for {
-		_, err := k.cfg.Cluster.Apply(term, by, note)
+		_, err := k.cfg.Cluster.Apply(term, actor, note)
 		if err == nil || term.Err() != nil {
 			return
 		}
@@ -144,7 +148,7 @@ func (k *Keeper) record(term context.Context, note fsm.Command) {
 			return
 		}
 
-		pause(term, nil, recordRetry)
+		_ = backoff.Sleep(term, recordRetry) // the next round checks term
 	}
 }
 
@@ -188,12 +192,12 @@ func (k *Keeper) client(ctx context.Context, v *fsm.View, n *grid.Node) (context
 	return blob.WithFence(ctx, fence), c, err
 }
 
-// pause waits for wake, for d, or for the end of ctx.
-func pause(ctx context.Context, wake <-chan struct{}, d time.Duration) {
+// awaitChange waits until the view is outdated, d has passed, or ctx ends.
+func awaitChange(ctx context.Context, v *fsm.View, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
-	case <-wake:
+	case <-v.Stale():
 	case <-t.C:
 	case <-ctx.Done():
 	}

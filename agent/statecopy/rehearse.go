@@ -97,7 +97,8 @@ func (k *Keeper) fetch(ctx context.Context, v *fsm.View, s fsm.StateCopies, file
 		errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
 	}
 
-	return "", errors.Join(append([]error{fmt.Errorf("no storage returned the copy %s", s.Copy.Name)}, errs...)...)
+	notFound := fmt.Errorf("no storage returned the copy %s", s.Copy.Name)
+	return "", errors.Join(slices.Insert(errs, 0, notFound)...)
 }
 
 func fetchFrom(ctx context.Context, c *blob.Client, name, file string) error {

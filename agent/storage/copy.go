@@ -141,9 +141,11 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 
 	for _, info := range theirs {
 		is, here := have[info.Name]
+		differs := is.Size != info.Size || !is.Created.Equal(info.Created)
+
 		switch {
 		case info.Lost || blob.Ephemeral(info.Name):
-		case here && !c.repair && (is.Size != info.Size || !is.Created.Equal(info.Created)):
+		case here && !c.repair && differs:
 			differing = append(differing, info)
 		case !here && (lost[info.Name] || !c.repair):
 			wanted = append(wanted, info)
@@ -351,7 +353,8 @@ func depletedKind(all, without []blob.Info) (kind string, left int64) {
 	}
 
 	for _, kind := range []string{"data", "directory", "index"} {
-		if stays[kind] < before[kind]/stayShare || before[kind] > 0 && stays[kind] == 0 {
+		emptied := before[kind] > 0 && stays[kind] == 0
+		if emptied || stays[kind] < before[kind]/stayShare {
 			return kind, stays[kind]
 		}
 	}

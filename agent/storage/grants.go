@@ -50,6 +50,7 @@ type Grants struct {
 	now atomic.Pointer[confirmed]
 }
 
+// confirmed is an indexed [Table] with the time of its last confirmation.
 type confirmed struct {
 	version blob.Fence
 	at      time.Time

@@ -139,11 +139,12 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
 	out := bufio.NewWriterSize(&deadlineWriter{w, s, new(atomic.Int64)}, 64<<10)
 	enc := json.NewEncoder(out)
 	for _, info := range all {
-		if enc.Encode(blob.Line{
+		line := blob.Line{
 			Name:    info.Name,
 			Size:    info.Size,
 			Created: info.Created.UnixNano(),
-		}) != nil {
+		}
+		if enc.Encode(line) != nil {
 			return // disconnected; a client discards a list without its end mark
 		}
 	}
@@ -159,7 +160,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
 	}
 
 	if enc.Encode(blob.Line{End: true, Count: n}) == nil {
-		_ = out.Flush() // likewise
+		_ = out.Flush() // an error means that the client has disconnected
 	}
 }
 
@@ -195,6 +196,7 @@ func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) 
 	}
 }
 
+// describe sets the headers with a blob's time and checksum.
 func describe(w http.ResponseWriter, info blob.Info) {
 	w.Header().Set(blob.HeaderCreated, strconv.FormatInt(info.Created.UnixNano(), 10))
 	w.Header().Set(blob.HeaderSum, hex.EncodeToString(info.Sum[:]))

@@ -26,11 +26,13 @@ type traffic struct{ to, from atomic.Int64 }
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
 	c.traffic.from.Add(int64(n))
-	if err != io.EOF &&
-		errors.Is(err,
-			io.EOF) { //nolint:errorlint // only a bare EOF is the regular end of the data; a wrapped one means that the tunnel is closed
-		err = fmt.Errorf("%w: the tunnel was closed: %v",
-			io.ErrUnexpectedEOF, err) //nolint:errorlint // it must not look like EOF
+
+	// Only a bare EOF is the regular end of the data. A wrapped one means that the tunnel is
+	// closed.
+	//
+	//nolint:errorlint // the comparison must be exact, and the result must not wrap EOF
+	if err != io.EOF && errors.Is(err, io.EOF) {
+		err = fmt.Errorf("%w: the tunnel was closed: %v", io.ErrUnexpectedEOF, err)
 	}
 
 	return n, err

@@ -257,7 +257,7 @@ func (h *Hub) wait(ctx context.Context, l *link) (*yamux.Session, error) {
 	defer limit.Stop()
 	for {
 		h.mu.Lock()
-		if l.session != nil && l.session.IsClosed() { // closed, but not handled by lose yet
+		if l.session != nil && l.session.IsClosed() { // closed, but not handled by sessionClosed yet
 			h.clearSession(l)
 		}
 
@@ -346,7 +346,8 @@ func (h *Hub) Close() {
 	h.closed = true
 	var open []*yamux.Session
 	for _, l := range h.links {
-		if l.wanted = false; l.idle != nil {
+		l.wanted = false
+		if l.idle != nil {
 			l.idle.Stop()
 		}
 		if l.session != nil {

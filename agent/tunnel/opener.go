@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/libp2p/go-yamux/v5"
 
+	"bcm/backoff"
 	"bcm/fsm"
 )
 
@@ -101,17 +102,18 @@ func (o *Opener) Close() {
 
 // hold keeps a tunnel open to a manager while it is wanted.
 func (o *Opener) hold(m fsm.Peer, l *target) {
-	for wait := minRetry; o.stillWanted(m, l); wait = min(2*wait, maxRetry) {
+	pauses := backoff.New(minRetry, maxRetry)
+	for o.stillWanted(m, l) {
 		begun := time.Now()
 		err := o.tunnel(m)
 		if time.Since(begun) > maxRetry {
-			wait = minRetry
+			pauses.Reset()
 		}
 		if o.ctx.Err() == nil {
 			o.cfg.Log.Debug("no tunnel to a manager", "manager", m.ID, "reason", err)
 		}
 
-		t := time.NewTimer(wait)
+		t := time.NewTimer(pauses.Next())
 		select {
 		case <-t.C:
 		case <-l.wake:
@@ -122,7 +124,7 @@ func (o *Opener) hold(m fsm.Peer, l *target) {
 	}
 }
 
-// stillWanted reports whether the tunnel is still wanted, and removes its line if not.
+// stillWanted reports whether the tunnel is still wanted, and removes its target if not.
 func (o *Opener) stillWanted(m fsm.Peer, l *target) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -150,7 +150,7 @@ type serverPool struct {
 	busy      sync.RWMutex // read-locked by requests in progress
 }
 
-// logout logs out after the line was replaced and its requests have ended.
+// logout logs out after the pool was replaced and its requests have ended.
 func (l *serverPool) logout() {
 	l.busy.Lock()
 	defer l.busy.Unlock()
@@ -167,14 +167,15 @@ func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 
-	if body == nil && req.Body != nil { // the body can't be repeated, so make sure first that the session is valid
+	unrepeatable := body == nil && req.Body != nil
+	if unrepeatable { // make sure first that the session is valid
 		_, err := l.Get(req.Context(), rest.PathV2+"server/info")
 		if errors.Is(err, rest.ErrLogin) || errors.Is(err, rest.ErrUnreachable) {
 			return nil, err
 		}
 	}
 
-	for readAgain := false; ; readAgain = true {
+	for retried := false; ; retried = true {
 		session, err := l.Login(req.Context())
 		if err != nil {
 			return nil, err
@@ -194,7 +195,7 @@ func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
 
 		resp.Body.Close()
 		l.DropSession(session)
-		if readAgain || body == nil && req.Body != nil {
+		if retried || unrepeatable {
 			return nil, fmt.Errorf("%w: it rejected the new session of the account", rest.ErrLogin)
 		}
 	}

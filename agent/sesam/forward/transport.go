@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// directTransport sends requests that only read, and reads and writes the connection in the
+// directTransport sends requests that only read, and readOnly and writes the connection in the
 // caller's goroutine. http.Transport passes each request and response between goroutines, which
 // costs a fifth of the time of a small request. Requests with a body and upgrades use the embedded
 // http.Transport, which also has the settings for connections.
@@ -31,15 +31,16 @@ var errSilent = errors.New("the server closed the connection without an answer")
 // RoundTrip sends one request. Like http.Transport, it repeats the request if a pooled
 // connection turns out to be closed. It skips interim responses.
 func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	reads := req.Method == http.MethodGet || req.Method == http.MethodHead
-	if !reads || req.Body != nil && req.Body != http.NoBody || req.Header["Upgrade"] != nil {
+	readOnly := req.Method == http.MethodGet || req.Method == http.MethodHead
+	hasBody := req.Body != nil && req.Body != http.NoBody
+	if !readOnly || hasBody || req.Header["Upgrade"] != nil {
 		return s.Transport.RoundTrip(req)
 	}
 
 	for {
 		w := s.take()
-		kept := w != nil
-		if !kept {
+		pooled := w != nil
+		if !pooled {
 			var err error
 			if w, err = s.open(req.Context(), req.URL.Host, req.URL.Hostname()); err != nil {
 				return nil, err
@@ -52,7 +53,7 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 
 		w.end()
-		if !kept || !errors.Is(err, errSilent) || req.Context().Err() != nil {
+		if !pooled || !errors.Is(err, errSilent) || req.Context().Err() != nil {
 			return nil, err
 		}
 	}
@@ -120,19 +121,20 @@ func (s *directTransport) prune() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	newResult := slices.IndexFunc(s.idle, func(w *directConn) bool {
+	expired := slices.IndexFunc(s.idle, func(w *directConn) bool {
 		return time.Since(w.idleSince) < s.IdleConnTimeout
 	})
-	if newResult < 0 {
-		newResult = len(s.idle)
+	if expired < 0 {
+		expired = len(s.idle)
 	}
 
-	for _, w := range s.idle[:newResult] {
+	for _, w := range s.idle[:expired] {
 		w.end()
 	}
 
-	s.idle = slices.Delete(s.idle, 0, newResult)
-	if s.pruning = len(s.idle) > 0; s.pruning {
+	s.idle = slices.Delete(s.idle, 0, expired)
+	s.pruning = len(s.idle) > 0
+	if s.pruning {
 		time.AfterFunc(s.IdleConnTimeout-time.Since(s.idle[0].idleSince), s.prune)
 	}
 }

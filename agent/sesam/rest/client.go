@@ -18,6 +18,7 @@ import (
 	"bcm/fsm"
 )
 
+// Path prefixes of the APIs, and the header that carries the session.
 const (
 	pathV1        = "/sep/api/"
 	PathV2        = "/sep/api/v2/"
@@ -35,7 +36,9 @@ type Client struct {
 	mu      sync.Mutex
 	session string
 
-	ReadResultsAfter time.Time // results aren't read again until then; used only by the goroutine of the watch
+	// ReadResultsAfter is the earliest time for the next read of the server's results. It has no
+	// lock: only the goroutine that monitors the server may use it.
+	ReadResultsAfter time.Time
 
 	loginLock chan struct{} // semaphore for logins; protects the fields below
 	loginErr  error         // result of the last login
@@ -65,7 +68,8 @@ func NewClient(
 // trusts reports whether the certificate belongs to the server.
 func (c *Client) trusts(fingerprint string) bool {
 	next := c.NextFingerprint.Load()
-	return fingerprint == c.Access.Fingerprint || next != nil && fingerprint == *next
+	isNext := next != nil && fingerprint == *next
+	return isNext || fingerprint == c.Access.Fingerprint
 }
 
 // Close logs out and closes idle connections.
@@ -105,14 +109,14 @@ func (c *Client) call(ctx context.Context, path string, body any, read responseR
 		method = http.MethodPost
 	}
 
-	for readAgain := false; ; readAgain = true {
+	for retried := false; ; retried = true {
 		session, err := c.Login(ctx)
 		if err != nil {
 			return Value{}, err
 		}
 
 		v, err := c.send(ctx, method, path, data, session, read)
-		if !errors.Is(err, errSessionExpired) || readAgain {
+		if !errors.Is(err, errSessionExpired) || retried {
 			return v, err
 		}
 
@@ -159,7 +163,7 @@ func (c *Client) Login(ctx context.Context) (string, error) {
 		return session, nil
 	}
 
-	came := time.Now()
+	calledAt := time.Now()
 	if err := c.lockLogin(ctx); err != nil {
 		return "", err
 	}
@@ -168,8 +172,10 @@ func (c *Client) Login(ctx context.Context) (string, error) {
 	if session := c.currentSession(); session != "" {
 		return session, nil
 	}
-	if c.loginErr != nil &&
-		(c.loginAt.After(came) || errors.Is(c.loginErr, ErrLogin) && time.Since(c.loginAt) < LoginRetryAfter) {
+
+	failedMeanwhile := c.loginErr != nil && c.loginAt.After(calledAt)
+	refusedRecently := errors.Is(c.loginErr, ErrLogin) && time.Since(c.loginAt) < LoginRetryAfter
+	if failedMeanwhile || refusedRecently {
 		return "", c.loginErr
 	}
 
@@ -241,8 +247,8 @@ func (c *Client) send(
 
 	resp, err := c.HTTP.Do(req)
 	if err != nil {
-		if of, ok := errors.AsType[*url.Error](err); ok {
-			err = of.Err // without the URL: users know the address, and the path doesn't help them
+		if urlErr, ok := errors.AsType[*url.Error](err); ok {
+			err = urlErr.Err // without the URL: users know the address, and the path doesn't help them
 		}
 		if errors.Is(err, ErrFingerprint) {
 			return Value{}, err

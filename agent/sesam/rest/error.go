@@ -27,19 +27,21 @@ var (
 // unreachableError wraps a connection error in ErrUnreachable. It explains the usual causes in
 // plain words for a user who has typed an address.
 func unreachableError(err error) error {
-	why := ""
-	name, ok := errors.AsType[*net.DNSError](err)
-	if ok && name.IsNotFound {
-		why = "there is no host named " + name.Name
-	} else if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
-		why = "the service on this port does not use TLS"
-	} else if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		why = "it did not answer in time"
-	} else if errors.Is(err, syscall.ECONNREFUSED) {
-		why = "nothing listens on this port"
-	}
+	dnsErr, isDNS := errors.AsType[*net.DNSError](err)
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	netErr, isNet := errors.AsType[net.Error](err)
 
-	if why == "" {
+	var why string
+	switch {
+	case isDNS && dnsErr.IsNotFound:
+		why = "there is no host named " + dnsErr.Name
+	case notTLS:
+		why = "the service on this port does not use TLS"
+	case isNet && netErr.Timeout():
+		why = "it did not answer in time"
+	case errors.Is(err, syscall.ECONNREFUSED):
+		why = "nothing listens on this port"
+	default:
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 

@@ -35,22 +35,22 @@ func cutOffError(err error) error {
 	return fmt.Errorf("%w: its response was cut off: %w", ErrUnreachable, err)
 }
 
-// ForEach reads a list, optionally with a filter, and calls take for one object at a time, because
-// a server's results of many years may not fit into memory. If it returns an error, take may
+// ForEach reads a list, optionally with a filter, and calls visit for one object at a time, because
+// a server's results of many years may not fit into memory. If it returns an error, visit may
 // have been called for some objects.
-func (c *Client) ForEach(ctx context.Context, path string, filter any, take func(Object)) error {
+func (c *Client) ForEach(ctx context.Context, path string, filter any, visit func(Object)) error {
 	_, err := c.call(ctx, path, filter, func(resp *http.Response) (Value, error) {
 		if resp.StatusCode >= http.StatusMultipleChoices {
 			return readResponse(resp)
 		}
-		return Value{}, readList(resp.Body, take)
+		return Value{}, readList(resp.Body, visit)
 	})
 
 	return err
 }
 
 // readList reads a list. Servers may send null for an empty one.
-func readList(from io.Reader, take func(Object)) error {
+func readList(from io.Reader, visit func(Object)) error {
 	in := &io.LimitedReader{R: from, N: MaxResponseSize}
 	list := json.NewDecoder(in)
 	switch begin, err := list.Token(); {
@@ -68,7 +68,7 @@ func readList(from io.Reader, take func(Object)) error {
 			return listError(in, err)
 		}
 		if o, ok := one.(map[string]any); ok {
-			take(o)
+			visit(o)
 		}
 
 		in.N = MaxResponseSize
@@ -83,11 +83,11 @@ func readList(from io.Reader, take func(Object)) error {
 
 // listError explains why a list couldn't be read to its end.
 func listError(in *io.LimitedReader, err error) error {
-	_, fakeServer := errors.AsType[*json.SyntaxError](err)
+	_, malformed := errors.AsType[*json.SyntaxError](err)
 	switch {
 	case in.N <= 0:
 		return errTooLarge
-	case fakeServer, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	case malformed, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return fmt.Errorf("%w: the response is not a complete list: %w", ErrProtocol, err)
 	}
 

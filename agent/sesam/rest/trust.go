@@ -48,7 +48,8 @@ func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	}
 
 	named, err := netip.ParseAddr(host)
-	local := host == "localhost" || err == nil && named.Unmap().IsLoopback()
+	isLoopback := err == nil && named.Unmap().IsLoopback()
+	local := host == "localhost" || isLoopback
 	d := net.Dialer{
 		Timeout: dialTimeout,
 		Control: func(_, to string, _ syscall.RawConn) error { return checkAddress(to, local) },
@@ -114,8 +115,8 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 	secure := tls.Client(conn, &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		ServerName:         u.Hostname(),
-		InsecureSkipVerify: true,
-	}) //nolint:gosec // a user is asked whether to trust the certificate
+		InsecureSkipVerify: true, //nolint:gosec // a user is asked whether to trust the certificate
+	})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return Certificate{}, unreachableError(err)
 	}

@@ -12,6 +12,7 @@ type Value struct{ Data any }
 // Object is a JSON object. Any member may be missing or have an unexpected type.
 type Object map[string]any
 
+// Object returns the value if it is a JSON object, otherwise nil.
 func (v Value) Object() Object {
 	o, _ := v.Data.(map[string]any)
 	return o
@@ -20,6 +21,7 @@ func (v Value) Object() Object {
 // Text returns a string, number or boolean as text, "" if the member is missing.
 func (o Object) Text(name string) string { return TextOf(o[name]) }
 
+// TextOf returns a decoded string, number or boolean as text, and "" for anything else.
 func TextOf(v any) string {
 	switch v := v.(type) {
 	case string:

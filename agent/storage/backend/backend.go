@@ -61,9 +61,10 @@ type ScrubReport struct {
 	Bytes    int64    `json:"bytes"`
 	Found    int64    `json:"found"`   // damaged or missing blobs
 	Strays   int64    `json:"strays"`  // files that aren't blobs
-	Problems []string `json:"problem"` // descriptions of the first of both
+	Problems []string `json:"problem"` // describes the first damaged blobs and stray files
 }
 
+// AddProblem describes a problem with a blob, unless the report has [MaxProblems] already.
 func (r *ScrubReport) AddProblem(name, why string) {
 	if len(r.Problems) < MaxProblems {
 		r.Problems = append(r.Problems, name+": "+why)

@@ -72,7 +72,8 @@ func NewClient(hc *http.Client, urls []string, ns string, opt Options) (*Client,
 
 	for _, u := range urls {
 		parsed, err := url.Parse(u)
-		if err != nil || parsed.Host == "" || parsed.Scheme != "https" && parsed.Scheme != "http" {
+		isHTTP := err == nil && (parsed.Scheme == "https" || parsed.Scheme == "http")
+		if !isHTTP || parsed.Host == "" {
 			return nil, fmt.Errorf("%w: storage URL %q", ErrName, u)
 		}
 	}

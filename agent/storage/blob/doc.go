@@ -1,6 +1,5 @@
 // Package blob defines the protocol between a storage and its clients: names, error codes and
-// the client. It imports no other package of this module, so that the server and its clients
-// share it without depending on each other.
+// the client. The server and its clients share it without depending on each other.
 //
 // # The protocol
 //

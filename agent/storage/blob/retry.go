@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/backoff"
 )
 
 // retry calls try until it succeeds, fails with a final error, or the storage has been
 // unavailable for longer than Options.Wait. Each attempt uses the next URL.
 func (c *Client) retry(ctx context.Context, what string, try func(ctx context.Context, base string) error) error {
 	var failed time.Time // time of the first failure
-	pause := c.opt.MinBackoff
 	for attempt := 0; ; attempt++ {
 		err := try(ctx, c.urls[attempt%len(c.urls)])
 		if err == nil || !temporary(err) {
@@ -39,11 +40,10 @@ func (c *Client) retry(ctx context.Context, what string, try func(ctx context.Co
 			return fmt.Errorf("%s: %w for %v: %w", what, ErrUnavailable, c.opt.Wait, err)
 		}
 
-		if err := sleep(ctx, pause/2+rand.N(pause/2+1)); err != nil {
-			return fmt.Errorf("%s: %w", what, err)
-		}
-		if attempt%len(c.urls) == len(c.urls)-1 {
-			pause = min(2*pause, c.opt.MaxBackoff)
+		round := attempt/len(c.urls) + 1 // the pause grows once all URLs have failed
+		pause := backoff.Delay(c.opt.MinBackoff, c.opt.MaxBackoff, round)
+		if backoff.Sleep(ctx, pause/2+rand.N(pause/2+1)) != nil {
+			return fmt.Errorf("%s: %w", what, context.Cause(ctx))
 		}
 	}
 }
@@ -60,17 +60,6 @@ func temporary(err error) bool {
 	}
 
 	return true
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // exchange sends a request and cancels it if no bytes are transferred for Options.Stall. It

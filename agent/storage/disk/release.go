@@ -147,7 +147,7 @@ func (s *Store) Retain(ns string) error {
 	return s.dropRelease(ns)
 }
 
-// dropRelease is retain for callers that hold any commit lock.
+// dropRelease is Retain for callers that hold any commit lock.
 func (s *Store) dropRelease(ns string) error {
 	if s.releaseOf(ns) == nil {
 		return nil

@@ -150,7 +150,8 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	case errors.Is(err, errNewer):
 		return fmt.Errorf("storage: blob %s: %w", name, err)
 	case err != nil:
-		if sc.unreadable++; sc.unreadable > maxUnreadable {
+		sc.unreadable++
+		if sc.unreadable > maxUnreadable {
 			return fmt.Errorf("storage: too many files are unreadable, the disk may be failing: %w", err)
 		}
 		why = "cannot be read: " + err.Error()

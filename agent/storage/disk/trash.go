@@ -211,7 +211,8 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.Info {
 	for name, deleted := range sp.trash {
 		e, ok := sp.blobs[name]
-		if !strings.HasPrefix(name, prefix) || ok && e.created <= asOf {
+		listed := ok && e.created <= asOf
+		if listed || !strings.HasPrefix(name, prefix) {
 			continue
 		}
 

@@ -81,7 +81,8 @@ func (sp *space) usage(ns string) backend.NamespaceUsage {
 	}
 }
 
-// Reports returns the figures of the repositories that wanted selects. It must not use the store.
+// Reports returns the figures of the repositories that wanted selects. wanted must not call
+// the store.
 func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 	now := s.now()
 
