@@ -54,31 +54,31 @@ type Config struct {
 
 // Periods of the agent's loops.
 const (
-	minRetry      = 100 * time.Millisecond // after the first failed request for orders
-	maxRetry      = 3 * time.Second        // between failed requests, see [Config]
-	askTimeout    = time.Minute            // for one request, at all managers together
-	staleFor      = time.Minute            // how long answers older than the newest one are ignored
-	repeatAfter   = 15 * time.Second       // when to repeat a result whose order the cluster still sends
-	compactEvery  = 24 * time.Hour
-	stopGrace     = 10 * time.Second // for roles to stop
-	cleanupGrace  = time.Minute      // in addition, for their cleanups
-	farewellGrace = 5 * time.Second  // for the last reports
+	minRetry         = 100 * time.Millisecond // after the first failed request for orders
+	maxRetry         = 3 * time.Second        // between failed requests, see [Config]
+	pollTimeout      = time.Minute            // for one request, at all managers together
+	staleFor         = time.Minute            // how long answers older than the newest one are ignored
+	repeatAfter      = 15 * time.Second       // when to repeat a result whose order the cluster still sends
+	compactEvery     = 24 * time.Hour
+	stopGrace        = 10 * time.Second // for roles to stop
+	cleanupGrace     = time.Minute      // in addition, for their cleanups
+	lastReportsGrace = 5 * time.Second  // for the last reports
 )
 
 // Agent runs the orders of one node.
 type Agent struct {
-	cfg      Config
-	roles    map[string]Role
-	log      hclog.Logger
-	posts    *outbox
-	progress *progressBoard
-	begun    time.Time
+	cfg       Config
+	roles     map[string]Role
+	log       hclog.Logger
+	outbox    *outbox
+	progress  *progressReporter
+	startedAt time.Time
 
 	// Only the goroutine that asks for orders uses these two.
 	standing map[string]fsm.Order // standing orders of the last answer, without their content
 	folders  map[string]bool      // requests for folders in the last answer, by id
 
-	following sync.Mutex // held while attempts are started; locked before mu
+	reconcileMu sync.Mutex // held while attempts are started; locked before mu
 
 	mu       sync.Mutex
 	journal  *journal
@@ -93,12 +93,12 @@ type Agent struct {
 func New(cfg Config) (*Agent, error) {
 	cfg.RetryMax = cmp.Or(cfg.RetryMax, maxRetry)
 	a := &Agent{
-		cfg:    cfg,
-		roles:  make(map[string]Role),
-		log:    cfg.Log,
-		begun:  time.Now(),
-		jobs:   make(map[string]*job),
-		failed: make(chan error, 1),
+		cfg:       cfg,
+		roles:     make(map[string]Role),
+		log:       cfg.Log,
+		startedAt: time.Now(),
+		jobs:      make(map[string]*job),
+		failed:    make(chan error, 1),
 	}
 
 	for _, r := range cfg.Roles {
@@ -108,25 +108,25 @@ func New(cfg Config) (*Agent, error) {
 		a.roles[r.Name()] = r
 	}
 
-	a.progress = newProgressBoard(cfg.Cluster, cfg.Node, cfg.Log)
-	a.posts = newOutbox(a.deliver, cfg.Log)
+	a.progress = newProgressReporter(cfg.Cluster, cfg.Node, cfg.Log)
+	a.outbox = newOutbox(a.deliver, cfg.Log)
 	j, err := openJournal(filepath.Clean(cfg.Dir), time.Now())
 	if err != nil {
 		return nil, err
 	}
 
 	a.journal = j
-	for _, left := range j.all(func(at *attempt) bool { return at.Event == started }) {
-		if a.cleanerOf(left) != nil {
+	for _, leftover := range j.filter(func(at *attempt) bool { return at.Event == started }) {
+		if a.cleanerOf(leftover) != nil {
 			continue // Run cleans up first
 		}
 
-		a.log.Warn("run interrupted by the end of the agent", "run", left.ID, "attempt", left.Number)
+		a.log.Warn("run interrupted by the end of the agent", "run", leftover.ID, "attempt", leftover.Number)
 		err := j.write(record{
 			Event:   lost,
 			At:      fsm.At(time.Now()),
-			ID:      left.ID,
-			Attempt: left.Number,
+			ID:      leftover.ID,
+			Attempt: leftover.Number,
 			Reason:  errAgentEnded.Error(),
 		})
 		if err != nil {
@@ -147,8 +147,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	reporting, endReporting := context.WithCancel(context.WithoutCancel(ctx))
 	defer endReporting()
 
-	for _, left := range a.unreported() { // new attempts report themselves
-		a.posts.add(reporting, left)
+	for _, leftover := range a.unreported() { // new attempts report themselves
+		a.outbox.add(reporting, leftover)
 	}
 
 	a.resumeCleanups(work, reporting)
@@ -156,10 +156,10 @@ func (a *Agent) Run(ctx context.Context) error {
 	asking, endAsking := context.WithCancel(ctx)
 	defer endAsking()
 
-	loops.Go(func() error { return a.ask(asking, work, reporting) })
+	loops.Go(func() error { return a.pollOrders(asking, work, reporting) })
 	loops.Go(func() error { return a.progress.run(asking) })
-	loops.Go(func() error { return a.keepFacts(asking) })
-	loops.Go(func() error { return a.keepJournal(asking) })
+	loops.Go(func() error { return a.reportFacts(asking) })
+	loops.Go(func() error { return a.compactJournal(asking) })
 
 	var err error
 	select {
@@ -169,33 +169,33 @@ func (a *Agent) Run(ctx context.Context) error {
 
 	endAsking()
 	err = errors.Join(err, loops.Wait())
-	a.following.Lock()
+	a.reconcileMu.Lock()
 	stop(ErrStopping)
-	a.following.Unlock()
+	a.reconcileMu.Unlock()
 	a.awaitJobs()
 
 	if err == nil {
-		a.farewell(context.WithoutCancel(ctx))
+		a.sendLastReports(context.WithoutCancel(ctx))
 	}
 
 	endReporting()
-	a.posts.wait()
+	a.outbox.wait()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	return errors.Join(err, a.journal.close())
 }
 
-// ask requests the node's orders in a loop and acts on them.
-func (a *Agent) ask(ctx, work, reporting context.Context) error {
+// pollOrders requests the node's orders in a loop and acts on them.
+func (a *Agent) pollOrders(ctx, work, reporting context.Context) error {
 	var listing sync.WaitGroup
 	defer listing.Wait()
 
 	var after uint64
 	failures := 0
 	for ctx.Err() == nil {
-		one, cancel := context.WithTimeout(ctx, askTimeout)
-		orders, err := a.cfg.Cluster.Orders(one, a.cfg.Node, after)
+		callCtx, cancel := context.WithTimeout(ctx, pollTimeout)
+		orders, err := a.cfg.Cluster.Orders(callCtx, a.cfg.Node, after)
 		cancel()
 
 		if err != nil {
@@ -240,8 +240,8 @@ func (a *Agent) backOff(ctx context.Context, failures int, err error) {
 	_ = backoff.Sleep(ctx, jitter(backoff.Delay(minRetry, a.cfg.RetryMax, failures))) // the caller checks ctx
 }
 
-// keepJournal removes old runs from the journal from time to time.
-func (a *Agent) keepJournal(ctx context.Context) error {
+// compactJournal removes old runs from the journal from time to time.
+func (a *Agent) compactJournal(ctx context.Context) error {
 	for backoff.Sleep(ctx, compactEvery) == nil {
 		a.mu.Lock()
 		err := a.journal.compact(time.Now())
@@ -284,8 +284,8 @@ func (a *Agent) fail(err error) {
 // awaitJobs waits for the roles to return, for a limited time. If one hangs, the next process
 // finds its attempt unfinished in the journal.
 func (a *Agent) awaitJobs() {
-	jobs, grace := a.working(), stopGrace
-	if slices.ContainsFunc(jobs, func(j *job) bool { return j.cleans }) {
+	jobs, grace := a.runningJobs(), stopGrace
+	if slices.ContainsFunc(jobs, func(j *job) bool { return j.hasCleanup }) {
 		a.log.Info("waiting for the commands after backups")
 		grace += cleanupGrace
 	}
@@ -303,12 +303,12 @@ func (a *Agent) awaitJobs() {
 	}
 }
 
-// farewell waits briefly for the last reports, then reports that the node is leaving.
-func (a *Agent) farewell(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, farewellGrace)
+// sendLastReports waits briefly for the last reports, then reports that the node is leaving.
+func (a *Agent) sendLastReports(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lastReportsGrace)
 	defer cancel()
 
-	a.posts.drain(ctx)
+	a.outbox.drain(ctx)
 	a.reportUnfinishedCleanups(ctx)
 	if !a.cfg.Leave {
 		return

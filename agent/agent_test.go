@@ -151,7 +151,7 @@ func TestWithdrawal(t *testing.T) {
 		w.order()
 		advance(20 * time.Second)
 
-		if n := len(a.working()); n != 1 {
+		if n := len(a.runningJobs()); n != 1 {
 			t.Fatalf("%d running after the answer of a lagging manager", n)
 		}
 
@@ -159,7 +159,7 @@ func TestWithdrawal(t *testing.T) {
 		w.order()
 		advance(5 * time.Second)
 
-		if n := len(a.working()); n != 0 {
+		if n := len(a.runningJobs()); n != 0 {
 			t.Errorf("%d running after the order was withdrawn", n)
 		}
 
@@ -179,7 +179,7 @@ func TestRestoredCluster(t *testing.T) {
 		w.order()
 		advance(2 * staleFor)
 
-		if n := len(a.working()); n != 0 {
+		if n := len(a.runningJobs()); n != 0 {
 			t.Errorf("%d runs that the restored cluster does not know", n)
 		}
 
@@ -251,7 +251,7 @@ func TestReportsWaitForALeader(t *testing.T) {
 		a, stop := launch(t, dir, w, &fakeRole{})
 		advance(time.Hour)
 
-		if a.posts.count() == 0 {
+		if a.outbox.count() == 0 {
 			t.Fatal("the report was abandoned")
 		}
 
@@ -277,7 +277,7 @@ func TestRefusedReportIsNotRetried(t *testing.T) {
 			a, stop := launch(t, dir, w, &fakeRole{})
 			advance(10 * time.Second)
 
-			if a.posts.count() != 0 {
+			if a.outbox.count() != 0 {
 				t.Errorf("%s: still reporting", code)
 			}
 
@@ -321,7 +321,7 @@ func TestRefusedStartStopsTheRun(t *testing.T) {
 		a, stop := launch(t, dir, w, until(nil))
 		advance(5 * time.Second)
 
-		if n := len(a.working()); n != 0 {
+		if n := len(a.runningJobs()); n != 0 {
 			t.Errorf("%d attempts still running", n)
 		}
 

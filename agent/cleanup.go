@@ -47,26 +47,26 @@ func (a *Agent) cleanerOf(at *attempt) Cleaner {
 // resumeCleanups starts the cleanups that an earlier process left.
 func (a *Agent) resumeCleanups(work, reporting context.Context) {
 	a.mu.Lock()
-	left := a.journal.all(func(at *attempt) bool { return a.cleanerOf(at) != nil })
+	leftovers := a.journal.filter(func(at *attempt) bool { return a.cleanerOf(at) != nil })
 	a.mu.Unlock()
 
-	for _, at := range left {
+	for _, at := range leftovers {
 		a.log.Warn("cleaning up after a run that the end of the agent interrupted", "run", at.ID, "attempt", at.Number)
 		j := &job{
-			order:  *at.Cleanup,
-			role:   cleanupOnly{a.cleanerOf(at)},
-			cleans: true,
+			order:      *at.Cleanup,
+			role:       cleanupOnly{a.cleanerOf(at)},
+			hasCleanup: true,
 		}
 
 		go a.runJob(a.register(work, j), work, reporting, j)
 	}
 }
 
-// cleaningUp returns a job of the task whose cleanup has not ended, or nil. That cleanup would undo
+// pendingCleanup returns a job of the task whose cleanup has not ended, or nil. That cleanup would undo
 // what the next backup prepares.
-func (a *Agent) cleaningUp(task string) *job {
-	for _, j := range a.working() {
-		if j.cleans && j.order.Task == task {
+func (a *Agent) pendingCleanup(task string) *job {
+	for _, j := range a.runningJobs() {
+		if j.hasCleanup && j.order.Task == task {
 			return j
 		}
 	}
@@ -76,12 +76,12 @@ func (a *Agent) cleaningUp(task string) *job {
 
 // reportCleanup reports the cleanup of an attempt, before its result. The managers may refuse the
 // result, but people must still learn of a failed cleanup. An error means to try again.
-func (a *Agent) reportCleanup(ctx context.Context, p post) error {
+func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 	var cleaned *result.Cleanup
 
 	a.mu.Lock()
 	at := a.journal.get(p.ID, p.Attempt)
-	if at != nil && !p.start {
+	if at != nil && !p.isStart {
 		cleaned = at.Cleaned
 	}
 
@@ -108,8 +108,8 @@ func (a *Agent) reportCleanup(ctx context.Context, p post) error {
 
 // reportUnfinishedCleanups reports the cleanups for which a stopping agent can't wait any longer.
 func (a *Agent) reportUnfinishedCleanups(ctx context.Context) {
-	for _, j := range a.working() {
-		if !j.cleans {
+	for _, j := range a.runningJobs() {
+		if !j.hasCleanup {
 			continue
 		}
 

@@ -14,28 +14,28 @@ const (
 	factsMaxAge = time.Minute     // how long a small change of capacity may stay unreported
 )
 
-// keepFacts reports the node's facts when they have changed enough, and again in each new
+// reportFacts reports the node's facts when they have changed enough, and again in each new
 // epoch, because a restored cluster may not know them.
-func (a *Agent) keepFacts(ctx context.Context) error {
+func (a *Agent) reportFacts(ctx context.Context) error {
 	if a.cfg.Facts == nil {
 		return nil
 	}
 
 	var reported gridcmd.ReportNode
-	var when time.Time
-	var in uint64
+	var reportedAt time.Time
+	var reportedEpoch uint64
 	for {
 		now, epoch := a.cfg.Facts(), a.epoch()
 		now.ID = a.cfg.Node
-		if epoch != in || worthReporting(reported, now, time.Since(when)) {
-			one, cancel := context.WithTimeout(ctx, reportTimeout)
-			err := a.cfg.Cluster.Report(one, a.cfg.Node, &now)
+		if epoch != reportedEpoch || worthReporting(reported, now, time.Since(reportedAt)) {
+			callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
+			err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, &now)
 			cancel()
 
 			if err == nil {
 				reported = now
-				when = time.Now()
-				in = epoch
+				reportedAt = time.Now()
+				reportedEpoch = epoch
 			} else if ctx.Err() == nil {
 				a.log.Debug("could not report facts", "error", err)
 			}
@@ -57,21 +57,21 @@ func (a *Agent) epoch() uint64 {
 // worthReporting reports whether now differs enough from the last report. Each report is an entry
 // in the replicated log, so a disk that fills slowly must not cause one for every byte.
 func worthReporting(reported, now gridcmd.ReportNode, age time.Duration) bool {
-	was, is := reported.Capacity, now.Capacity
+	before, after := reported.Capacity, now.Capacity
 	reported.Capacity = fsm.Capacity{}
 	now.Capacity = fsm.Capacity{}
-	if reported != now || was.Total != is.Total || was.Lost != is.Lost {
+	if reported != now || before.Total != after.Total || before.Lost != after.Lost {
 		return true
 	}
-	if was == is {
+	if before == after {
 		return false
 	}
 
-	files := max(was.FreeFiles-is.FreeFiles, is.FreeFiles-was.FreeFiles)
-	if was.Files != is.Files || files > is.Files/100 {
+	files := max(before.FreeFiles-after.FreeFiles, after.FreeFiles-before.FreeFiles)
+	if before.Files != after.Files || files > after.Files/100 {
 		return true
 	}
 
-	moved := max(was.Used-is.Used, is.Used-was.Used, was.Free-is.Free, is.Free-was.Free)
-	return age > factsMaxAge || moved > is.Total/100
+	moved := max(before.Used-after.Used, after.Used-before.Used, before.Free-after.Free, after.Free-before.Free)
+	return age > factsMaxAge || moved > after.Total/100
 }

@@ -65,7 +65,7 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 	var err error
 	i.file, err = i.onDisk().Read()
 	if errors.Is(err, fs.ErrNotExist) {
-		return i, i.make(name)
+		return i, i.generate(name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("identity: %w", err)
@@ -81,8 +81,8 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 	return i, i.load()
 }
 
-// make creates the id and key of a new node.
-func (i *Identity) make(name string) error {
+// generate creates the id and key of a new node.
+func (i *Identity) generate(name string) error {
 	key, err := pki.NewKey()
 	if err != nil {
 		return fmt.Errorf("identity: %w", err)

@@ -14,9 +14,9 @@ import (
 	"bcm/fsm/result"
 )
 
-// keepFor is how long a reported run stays in the journal. If the cluster is restored from a
+// journalRetention is how long a reported run stays in the journal. If the cluster is restored from a
 // snapshot within that time, the result can be reported again.
-const keepFor = 90 * 24 * time.Hour
+const journalRetention = 90 * 24 * time.Hour
 
 // attempt is the journal's state of one attempt of a run.
 type attempt struct {
@@ -78,7 +78,7 @@ func openJournal(dir string, now time.Time) (*journal, error) {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
 
-	records, whole, err := readJournal(data)
+	records, validSize, err := readJournal(data)
 	if err != nil {
 		return nil, fmt.Errorf(
 			"journal %s: %w; restore the file, or move it away if you no longer need the results of this node's runs",
@@ -86,32 +86,32 @@ func openJournal(dir string, now time.Time) (*journal, error) {
 	}
 
 	for _, r := range records {
-		if err := j.note(r); err != nil {
+		if err := j.applyRecord(r); err != nil {
 			return nil, fmt.Errorf("journal %s: %w", j.path, err)
 		}
 	}
 
-	if whole == 0 || j.forget(now) > 0 {
+	if validSize == 0 || j.dropExpired(now) > 0 {
 		return j, j.rewrite()
 	}
 
-	return j, j.open(int64(whole))
+	return j, j.open(int64(validSize))
 }
 
 // open opens the file for appending after its last complete record.
-func (j *journal) open(whole int64) error {
+func (j *journal) open(validSize int64) error {
 	f, err := os.OpenFile(j.path, os.O_RDWR, 0o600)
 	if err != nil {
 		return fmt.Errorf("journal: %w", err)
 	}
-	if err := errors.Join(f.Truncate(whole), f.Sync()); err != nil {
+	if err := errors.Join(f.Truncate(validSize), f.Sync()); err != nil {
 		return errors.Join(fmt.Errorf("journal: %w", err), f.Close())
 	}
-	if _, err := f.Seek(whole, 0); err != nil {
+	if _, err := f.Seek(validSize, 0); err != nil {
 		return errors.Join(fmt.Errorf("journal: %w", err), f.Close())
 	}
 
-	j.file, j.size = f, whole
+	j.file, j.size = f, validSize
 	return nil
 }
 
@@ -120,7 +120,7 @@ func (j *journal) write(records ...record) error {
 	var b []byte
 	for _, r := range records {
 		var err error
-		if b, err = appendFrame(b, r.lean()); err != nil {
+		if b, err = appendFrame(b, r.forDisk()); err != nil {
 			return err
 		}
 	}
@@ -134,7 +134,7 @@ func (j *journal) write(records ...record) error {
 
 	j.size += int64(len(b))
 	for _, r := range records {
-		if err := j.note(r); err != nil {
+		if err := j.applyRecord(r); err != nil {
 			return fmt.Errorf("journal: %w", err)
 		}
 	}
@@ -142,8 +142,8 @@ func (j *journal) write(records ...record) error {
 	return nil
 }
 
-// note applies a record to the state in memory.
-func (j *journal) note(r record) error {
+// applyRecord applies a record to the state in memory.
+func (j *journal) applyRecord(r record) error {
 	if !slices.Contains(events, r.Event) {
 		return nil // written by a newer version; one that older versions must not skip comes with a new format
 	}
@@ -179,7 +179,7 @@ func (j *journal) note(r record) error {
 		a.Reason = r.Reason
 	case acknowledged:
 		a.Refused = r.Refused
-		a.Outcome = lean(a.Outcome)
+		a.Outcome = withoutAllWarnings(a.Outcome)
 	}
 
 	a.Event, a.At = r.Event, r.At
@@ -198,8 +198,8 @@ func (j *journal) get(id string, number int32) *attempt {
 	return nil
 }
 
-// fence returns the highest fence seen for a run, zero if there is none.
-func (j *journal) fence(id string) fsm.Fence {
+// highestFence returns the highest fence seen for a run, zero if there is none.
+func (j *journal) highestFence(id string) fsm.Fence {
 	var top fsm.Fence
 	for _, a := range j.runs[id] {
 		if top.Less(a.Fence) {
@@ -210,8 +210,8 @@ func (j *journal) fence(id string) fsm.Fence {
 	return top
 }
 
-// all returns the attempts for which want is true, sorted by run and number.
-func (j *journal) all(want func(*attempt) bool) []*attempt {
+// filter returns the attempts for which want is true, sorted by run and number.
+func (j *journal) filter(want func(*attempt) bool) []*attempt {
 	var list []*attempt
 	for _, attempts := range j.runs {
 		for _, a := range attempts {
@@ -231,14 +231,14 @@ func (j *journal) all(want func(*attempt) bool) []*attempt {
 	return list
 }
 
-// forget removes runs that were acknowledged more than keepFor ago and returns the number of
+// dropExpired removes runs that were acknowledged more than keepFor ago and returns the number of
 // their attempts. The run's highest fence is forgotten too; no order for it can arrive after so
 // long.
-func (j *journal) forget(now time.Time) int {
+func (j *journal) dropExpired(now time.Time) int {
 	n := 0
 	for id, attempts := range j.runs {
 		old := !slices.ContainsFunc(attempts, func(a *attempt) bool {
-			return a.Event != acknowledged || fsm.At(now).Sub(a.At) < keepFor
+			return a.Event != acknowledged || fsm.At(now).Sub(a.At) < journalRetention
 		})
 		if old {
 			n += len(attempts)
@@ -251,7 +251,7 @@ func (j *journal) forget(now time.Time) int {
 
 // compact removes old runs from memory and disk.
 func (j *journal) compact(now time.Time) error {
-	if j.forget(now) == 0 {
+	if j.dropExpired(now) == 0 {
 		return nil
 	}
 	if err := j.file.Close(); err != nil {
@@ -271,7 +271,7 @@ func (j *journal) rewrite() error {
 
 	b := []byte(journalFormat)
 	for at := len(journalFormat); at < len(old); {
-		payload, size, ok := frame(old[at:])
+		payload, size, ok := parseFrame(old[at:])
 		if !ok {
 			break // an incomplete record at the end
 		}

@@ -94,7 +94,7 @@ func TestTornTail(t *testing.T) {
 // Every changed byte before the last record is detected.
 func TestDamageInTheMiddle(t *testing.T) {
 	data := testJournal(t)
-	_, size, _ := frame(data[len(journalFormat):])
+	_, size, _ := parseFrame(data[len(journalFormat):])
 	lastFrame := bytes.LastIndex(data, []byte("bjrn"))
 	for at := range lastFrame {
 		bad := bytes.Clone(data)
@@ -170,7 +170,7 @@ func TestWritingAfterATornTail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if j.get("b1", 1) == nil || j.get("b3", 1) == nil || j.fence("b3").Index != 11 {
+	if j.get("b1", 1) == nil || j.get("b3", 1) == nil || j.highestFence("b3").Index != 11 {
 		t.Error("records are missing")
 	}
 	if err := j.close(); err != nil {
@@ -188,7 +188,7 @@ func TestForgetting(t *testing.T) {
 	for _, c := range []struct {
 		now  time.Duration
 		want bool
-	}{{keepFor - time.Hour, true}, {keepFor + time.Hour, false}} {
+	}{{journalRetention - time.Hour, true}, {journalRetention + time.Hour, false}} {
 		j, err := openJournal(dir, time.Unix(0, 0).Add(c.now))
 		if err != nil {
 			t.Fatal(err)
@@ -222,7 +222,7 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		data = binary.BigEndian.AppendUint32(data, frameMark)
+		data = binary.BigEndian.AppendUint32(data, frameMagic)
 		data = binary.BigEndian.AppendUint32(data, uint32(len(payload)))
 		data = append(binary.BigEndian.AppendUint32(data, checksum(uint32(len(payload)), payload)), payload...)
 	}
@@ -233,7 +233,7 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	j, err := openJournal(dir, time.Unix(0, 0).Add(keepFor+time.Hour)) // removes b1
+	j, err := openJournal(dir, time.Unix(0, 0).Add(journalRetention+time.Hour)) // removes b1
 	if err != nil {
 		t.Fatal(err)
 	}

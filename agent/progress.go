@@ -18,8 +18,8 @@ const (
 	maxETA          = 30 * 24 * time.Hour // upper limit of the ETA, as a stalled run would have none
 )
 
-// progressBoard sends the latest progress of each run, at most twice a second.
-type progressBoard struct {
+// progressReporter sends the latest progress of each run, at most twice a second.
+type progressReporter struct {
 	cluster Cluster
 	node    string
 	log     hclog.Logger
@@ -32,7 +32,7 @@ type progressBoard struct {
 // runProgress is the latest progress of a run with its speed.
 type runProgress struct {
 	fsm.Progress
-	fresh        bool // not sent yet
+	unsent       bool // not sent yet
 	at           time.Time
 	files, bytes rateMeter
 }
@@ -43,8 +43,8 @@ type rateMeter struct {
 	rate float64 // per second, smoothed
 }
 
-func newProgressBoard(c Cluster, node string, log hclog.Logger) *progressBoard {
-	return &progressBoard{
+func newProgressReporter(c Cluster, node string, log hclog.Logger) *progressReporter {
+	return &progressReporter{
 		cluster: c,
 		node:    node,
 		log:     log,
@@ -52,8 +52,8 @@ func newProgressBoard(c Cluster, node string, log hclog.Logger) *progressBoard {
 	}
 }
 
-// put stores the latest progress of a run.
-func (b *progressBoard) put(p fsm.Progress) {
+// update stores the latest progress of a run.
+func (b *progressReporter) update(p fsm.Progress) {
 	p.Node = b.node
 	now := time.Now()
 	b.mu.Lock()
@@ -79,9 +79,9 @@ func (b *progressBoard) put(p fsm.Progress) {
 	p.Rate = int64(r.bytes.rate)
 
 	// Small files are limited by the time per file, large ones by the time per byte.
-	p.ETA = max(r.files.left(p.TotalFiles-p.Files), r.bytes.left(p.TotalBytes-p.Bytes))
+	p.ETA = max(r.files.secondsLeft(p.TotalFiles-p.Files), r.bytes.secondsLeft(p.TotalBytes-p.Bytes))
 	r.Progress = p
-	r.fresh = true
+	r.unsent = true
 	b.dirty = true
 }
 
@@ -96,8 +96,8 @@ func (f *rateMeter) measure(done int64, passed time.Duration) {
 	f.done = done
 }
 
-// left estimates the remaining seconds; 0 if nothing is left or the rate is unknown.
-func (f *rateMeter) left(rest int64) int64 {
+// secondsLeft estimates the remaining seconds; 0 if nothing is left or the rate is unknown.
+func (f *rateMeter) secondsLeft(rest int64) int64 {
 	if rest <= 0 || f.rate == 0 {
 		return 0
 	}
@@ -105,14 +105,14 @@ func (f *rateMeter) left(rest int64) int64 {
 }
 
 // drop removes a run that has ended.
-func (b *progressBoard) drop(run string) {
+func (b *progressReporter) drop(run string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.runs, run)
 }
 
-// take returns the progress that hasn't been sent yet.
-func (b *progressBoard) take() []fsm.Progress {
+// takeUnsent returns the progress that hasn't been sent yet.
+func (b *progressReporter) takeUnsent() []fsm.Progress {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -123,8 +123,8 @@ func (b *progressBoard) take() []fsm.Progress {
 	b.dirty = false
 	var list []fsm.Progress
 	for _, r := range b.runs {
-		if r.fresh {
-			r.fresh = false
+		if r.unsent {
+			r.unsent = false
 			list = append(list, r.Progress)
 		}
 	}
@@ -133,15 +133,15 @@ func (b *progressBoard) take() []fsm.Progress {
 }
 
 // run sends progress until ctx ends. Failed messages aren't repeated, as newer ones follow.
-func (b *progressBoard) run(ctx context.Context) error {
+func (b *progressReporter) run(ctx context.Context) error {
 	for backoff.Sleep(ctx, progressEvery) == nil {
-		list := b.take()
+		list := b.takeUnsent()
 		if len(list) == 0 {
 			continue
 		}
 
-		one, cancel := context.WithTimeout(ctx, progressTimeout)
-		err := b.cluster.Progress(one, b.node, list)
+		callCtx, cancel := context.WithTimeout(ctx, progressTimeout)
+		err := b.cluster.Progress(callCtx, b.node, list)
 		cancel()
 
 		if err != nil {

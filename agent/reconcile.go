@@ -9,50 +9,50 @@ import (
 
 // reconcile starts and stops work so that it matches the node's orders.
 func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
-	a.following.Lock()
-	defer a.following.Unlock()
+	a.reconcileMu.Lock()
+	defer a.reconcileMu.Unlock()
 
-	if !a.current(orders) {
+	if !a.acceptOrders(orders) {
 		a.log.Debug("ignored the orders of a manager that lags behind", "index", orders.Index)
 		return
 	}
 
 	wanted := make(map[string]bool, len(orders.Items))
-	stands := make(map[string]fsm.Order)
+	standing := make(map[string]fsm.Order)
 	for _, o := range orders.Items {
 		if o.Kind.Standing() {
-			stands[o.ID] = fsm.Order{
+			standing[o.ID] = fsm.Order{
 				ID:   o.ID,
 				Kind: o.Kind,
 				Role: o.Role,
 			}
 
-			a.keep(o, orders.At())
+			a.passStandingOrder(o, orders.At())
 			continue
 		}
 
 		wanted[o.ID] = true
-		a.follow(work, reporting, o)
+		a.reconcileOrder(work, reporting, o)
 	}
 
 	for id, o := range a.standing {
-		if _, still := stands[id]; !still {
-			a.keep(o, orders.At()) // the order was removed
+		if _, still := standing[id]; !still {
+			a.passStandingOrder(o, orders.At()) // the order was removed
 		}
 	}
 
-	a.standing = stands
-	for _, j := range a.working() {
+	a.standing = standing
+	for _, j := range a.runningJobs() {
 		if !wanted[j.order.ID] {
 			j.cancel(ErrWithdrawn)
 		}
 	}
 }
 
-// current reports whether an answer may be acted on. A manager that lags behind doesn't know
+// acceptOrders reports whether an answer may be acted on. A manager that lags behind doesn't know
 // the newest orders yet, and what it omits must not be stopped. If only older answers arrive
 // for longer than staleFor, the cluster was restored from an older state, and they count.
-func (a *Agent) current(orders fsm.Orders) bool {
+func (a *Agent) acceptOrders(orders fsm.Orders) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
@@ -61,12 +61,12 @@ func (a *Agent) current(orders fsm.Orders) bool {
 	}
 
 	a.newest, a.newestAt = orders, time.Now()
-	a.posts.nudge(orders.Index)
+	a.outbox.nudge(orders.Index)
 	return true
 }
 
-// keep hands a standing order to its role.
-func (a *Agent) keep(o fsm.Order, at fsm.Fence) {
+// passStandingOrder hands a standing order to its role.
+func (a *Agent) passStandingOrder(o fsm.Order, at fsm.Fence) {
 	if k, ok := a.roles[o.Role].(Keeper); ok {
 		k.Keep(o, at)
 		return
@@ -74,19 +74,19 @@ func (a *Agent) keep(o fsm.Order, at fsm.Fence) {
 	a.log.Debug("no role for this standing order", "order", o.ID, "role", o.Role)
 }
 
-// follow starts, cancels or reports the attempt of one order, as needed.
-func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
+// reconcileOrder starts, cancels or reports the attempt of one order, as needed.
+func (a *Agent) reconcileOrder(work, reporting context.Context, o fsm.Order) {
 	a.mu.Lock()
 	known := a.journal.get(o.ID, o.Attempt)
-	top := a.journal.fence(o.ID)
+	highest := a.journal.highestFence(o.ID)
 	live := a.jobs[o.ID]
 	a.mu.Unlock()
 
-	cleaning := a.cleaningUp(o.Task)
+	cleaning := a.pendingCleanup(o.Task)
 	switch {
-	case known == nil && o.Fence.Less(top):
+	case known == nil && o.Fence.Less(highest):
 		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt",
-			o.Attempt, "fence", o.Fence, "seen", top)
+			o.Attempt, "fence", o.Fence, "seen", highest)
 	case live != nil && live.order.Attempt == o.Attempt:
 		if o.Cancel {
 			live.cancel(ErrCancelled)
@@ -99,7 +99,7 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 	case known == nil && cleaning != nil && !o.Cancel:
 		cleaning.awaited = true
 	case known == nil:
-		a.begin(work, reporting, o, record{
+		a.startAttempt(work, reporting, o, record{
 			Event:   accepted,
 			ID:      o.ID,
 			Attempt: o.Attempt,
@@ -107,49 +107,49 @@ func (a *Agent) follow(work, reporting context.Context, o fsm.Order) {
 			Fence:   &o.Fence,
 		})
 	case known.Event == accepted:
-		a.begin(work, reporting, o)
+		a.startAttempt(work, reporting, o)
 	case known.Event == acknowledged && time.Since(known.At.Time()) > repeatAfter:
 		a.log.Info("the order is still open; reporting the result again", "run", o.ID, "attempt", o.Attempt)
-		a.posts.add(reporting, key{o.ID, o.Attempt})
+		a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
 	}
 }
 
-// begin records the start of an attempt and runs it. If this node doesn't have the role, the
+// startAttempt records the start of an attempt and runs it. If this node doesn't have the role, the
 // attempt fails.
-func (a *Agent) begin(work, reporting context.Context, o fsm.Order, before ...record) {
-	mark := record{ID: o.ID, Attempt: o.Attempt}
+func (a *Agent) startAttempt(work, reporting context.Context, o fsm.Order, before ...record) {
+	entry := record{ID: o.ID, Attempt: o.Attempt}
 	role, ok := a.roles[o.Role]
 	switch {
 	case !ok:
-		mark.Event = finished
-		mark.Outcome = &fsm.Outcome{Status: fsm.Failed, Error: "this node runs without the role " + o.Role}
+		entry.Event = finished
+		entry.Outcome = &fsm.Outcome{Status: fsm.Failed, Error: "this node runs without the role " + o.Role}
 	case o.Cancel:
-		mark.Event = finished
-		mark.Outcome = &fsm.Outcome{Status: fsm.Cancelled}
+		entry.Event = finished
+		entry.Outcome = &fsm.Outcome{Status: fsm.Cancelled}
 	default:
-		mark.Event = started
+		entry.Event = started
 		if c, ok := role.(Cleaner); ok {
-			mark.Cleanup = c.CleanupOf(o)
+			entry.Cleanup = c.CleanupOf(o)
 		}
 	}
 
-	if err := a.record(append(before, mark)...); err != nil {
+	if err := a.record(append(before, entry)...); err != nil {
 		return // the agent stops
 	}
 
-	if mark.Event == finished {
-		a.posts.add(reporting, key{o.ID, o.Attempt})
+	if entry.Event == finished {
+		a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
 		return
 	}
 
 	j := &job{
-		order:  o,
-		role:   role,
-		cleans: mark.Cleanup != nil,
+		order:      o,
+		role:       role,
+		hasCleanup: entry.Cleanup != nil,
 	}
 
 	ctx := a.register(work, j)
-	a.posts.addStart(reporting, key{o.ID, o.Attempt})
+	a.outbox.addStart(reporting, attemptKey{o.ID, o.Attempt})
 	go a.runJob(ctx, work, reporting, j)
 }
 
@@ -168,10 +168,10 @@ func (a *Agent) register(work context.Context, j *job) context.Context {
 
 // runJob runs a job, and then starts the orders that have waited for it.
 func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
-	a.do(ctx, reporting, j)
+	a.runAttempt(ctx, reporting, j)
 
-	a.following.Lock()
-	defer a.following.Unlock()
+	a.reconcileMu.Lock()
+	defer a.reconcileMu.Unlock()
 
 	if !j.awaited || work.Err() != nil {
 		return
@@ -183,13 +183,13 @@ func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
 
 	for _, o := range orders {
 		if !o.Kind.Standing() {
-			a.follow(work, reporting, o)
+			a.reconcileOrder(work, reporting, o)
 		}
 	}
 }
 
-// working returns the running attempts.
-func (a *Agent) working() []*job {
+// runningJobs returns the running attempts.
+func (a *Agent) runningJobs() []*job {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 

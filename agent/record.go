@@ -40,16 +40,16 @@ type record struct {
 	Cleaned *result.Cleanup `cbor:"cleaned,omitempty"` // finished and lost only
 }
 
-// lean returns the record as it is written to disk.
-func (r record) lean() record {
-	r.Outcome = lean(r.Outcome)
+// forDisk returns the record as it is written to disk.
+func (r record) forDisk() record {
+	r.Outcome = withoutAllWarnings(r.Outcome)
 	return r
 }
 
-// lean returns the outcome without the full list of warnings, which can be large while the
+// withoutAllWarnings returns the outcome without the full list of warnings, which can be large while the
 // journal keeps outcomes for months. If the agent stops before it has reported the list, only
 // the agent's log has it.
-func lean(o *fsm.Outcome) *fsm.Outcome {
+func withoutAllWarnings(o *fsm.Outcome) *fsm.Outcome {
 	if o == nil || o.AllWarnings == nil {
 		return o
 	}
@@ -62,10 +62,10 @@ func lean(o *fsm.Outcome) *fsm.Outcome {
 // The journal file begins with a line that names its format. Frames follow: magic number,
 // payload length, CRC-32C of length and payload, payload.
 const (
-	journalFormat = "bcm-journal 1\n"
-	frameMark     = 0x626a726e
-	frameHead     = 12
-	maxPayload    = 1 << 20
+	journalFormat   = "bcm-journal 1\n"
+	frameMagic      = 0x626a726e
+	frameHeaderSize = 12
+	maxPayload      = 1 << 20
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -80,7 +80,7 @@ func appendFrame(b []byte, r record) ([]byte, error) {
 		return nil, fmt.Errorf("journal record has %d bytes, the limit is %d", len(payload), maxPayload)
 	}
 
-	b = binary.BigEndian.AppendUint32(b, frameMark)
+	b = binary.BigEndian.AppendUint32(b, frameMagic)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
 	b = binary.BigEndian.AppendUint32(b, checksum(uint32(len(payload)), payload))
 
@@ -93,24 +93,24 @@ func checksum(length uint32, payload []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, payload)
 }
 
-// frame returns the payload and size of the frame at the start of b. ok is false if there is no
+// parseFrame returns the payload and size of the frame at the start of b. ok is false if there is no
 // complete one.
-func frame(b []byte) (payload []byte, size int, ok bool) {
-	if len(b) < frameHead || binary.BigEndian.Uint32(b) != frameMark {
+func parseFrame(b []byte) (payload []byte, size int, ok bool) {
+	if len(b) < frameHeaderSize || binary.BigEndian.Uint32(b) != frameMagic {
 		return nil, 0, false
 	}
 
 	n := binary.BigEndian.Uint32(b[4:])
-	if n > maxPayload || uint32(len(b)-frameHead) < n {
+	if n > maxPayload || uint32(len(b)-frameHeaderSize) < n {
 		return nil, 0, false
 	}
 
-	payload = b[frameHead : frameHead+n]
+	payload = b[frameHeaderSize : frameHeaderSize+n]
 	if checksum(n, payload) != binary.BigEndian.Uint32(b[8:]) {
 		return nil, 0, false
 	}
 
-	return payload, frameHead + int(n), true
+	return payload, frameHeaderSize + int(n), true
 }
 
 // damageError says where and why a journal can't be read.
@@ -125,7 +125,7 @@ func (e *damageError) Error() string { return fmt.Sprintf("damaged at byte %d: %
 // frame at the end is ignored: the process died while writing it and never acted on it. If a
 // complete frame follows an unreadable part, the file is damaged and the error is a
 // [*damageError].
-func readJournal(data []byte) (records []record, whole int, err error) {
+func readJournal(data []byte) (records []record, validSize int, err error) {
 	if len(data) < len(journalFormat) && bytes.HasPrefix([]byte(journalFormat), data) {
 		return nil, 0, nil // the process died while creating the file
 	}
@@ -137,36 +137,36 @@ func readJournal(data []byte) (records []record, whole int, err error) {
 		return nil, 0, &damageError{0, "it does not begin like a journal"}
 	}
 
-	whole = len(journalFormat)
-	for whole < len(data) {
-		payload, size, ok := frame(data[whole:])
+	validSize = len(journalFormat)
+	for validSize < len(data) {
+		payload, size, ok := parseFrame(data[validSize:])
 		if !ok {
-			if next := nextFrame(data[whole:]); next > 0 {
-				return nil, whole, &damageError{
-					Offset: whole,
-					Why:    fmt.Sprintf("unreadable, though whole records follow at byte %d", whole+next),
+			if next := nextFrame(data[validSize:]); next > 0 {
+				return nil, validSize, &damageError{
+					Offset: validSize,
+					Why:    fmt.Sprintf("unreadable, though whole records follow at byte %d", validSize+next),
 				}
 			}
 
-			return records, whole, nil
+			return records, validSize, nil
 		}
 
 		var r record
 		if err := fsm.Decode(payload, &r); err != nil {
-			return nil, whole, &damageError{whole, fmt.Sprintf("a whole record of unknown form (%v)", err)}
+			return nil, validSize, &damageError{validSize, fmt.Sprintf("a whole record of unknown form (%v)", err)}
 		}
 
 		records = append(records, r)
-		whole += size
+		validSize += size
 	}
 
-	return records, whole, nil
+	return records, validSize, nil
 }
 
 // nextFrame returns the offset of the first complete frame after the start of b, 0 if there is
 // none.
 func nextFrame(b []byte) int {
-	mark := binary.BigEndian.AppendUint32(nil, frameMark)
+	mark := binary.BigEndian.AppendUint32(nil, frameMagic)
 	for at := 1; at < len(b); at++ {
 		i := bytes.Index(b[at:], mark)
 		if i < 0 {
@@ -174,7 +174,7 @@ func nextFrame(b []byte) int {
 		}
 
 		at += i
-		if _, _, ok := frame(b[at:]); ok {
+		if _, _, ok := parseFrame(b[at:]); ok {
 			return at
 		}
 	}

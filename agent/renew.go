@@ -23,8 +23,8 @@ type Renewer interface {
 // Waits between attempts to renew. No single wait is longer than renewMaxSleep, because timers
 // don't notice a changed clock or a suspended machine.
 const (
-	minRenew      = 5 * time.Second
-	maxRenew      = 10 * time.Minute
+	minRenewPause = 5 * time.Second
+	maxRenewPause = 10 * time.Minute
 	renewMaxSleep = 5 * time.Minute
 	// the longest wait once the certificate has expired: the node can't work without one
 	renewMaxExpired = 10 * time.Second
@@ -33,8 +33,8 @@ const (
 // KeepFresh renews the certificate until ctx ends: at a random time in the second half of its
 // life, or at once if it isn't valid. Open connections stay; new ones use the new certificate.
 // renewed, if set, is called after each renewal.
-func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), log hclog.Logger) error {
-	at, wait := i.renewAt(), minRenew
+func (i *Identity) KeepFresh(ctx context.Context, renewer Renewer, renewed func(), log hclog.Logger) error {
+	at, wait := i.renewAt(), minRenewPause
 	for {
 		left := time.Until(at)
 		if left > 0 && i.Usable(time.Now()) == nil {
@@ -44,7 +44,7 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 			continue
 		}
 
-		err := i.renew(ctx, by)
+		err := i.renew(ctx, renewer)
 		if err == nil {
 			log.Info("certificate renewed", "not_after", i.Holder.Certificate().NotAfter.UTC())
 			if renewed != nil {
@@ -56,7 +56,7 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 		}
 
 		if err == nil {
-			wait = minRenew
+			wait = minRenewPause
 			continue
 		}
 
@@ -65,8 +65,8 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 			return nil
 		}
 
-		limit := maxRenew
-		if !i.Holder.Valid(time.Now()) && !answered(err) {
+		limit := maxRenewPause
+		if !i.Holder.Valid(time.Now()) && !isFinalRenewalError(err) {
 			limit = renewMaxExpired
 		}
 
@@ -74,8 +74,8 @@ func (i *Identity) KeepFresh(ctx context.Context, by Renewer, renewed func(), lo
 	}
 }
 
-// answered reports whether a manager was reached and decided, so that retrying soon won't help.
-func answered(err error) bool {
+// isFinalRenewalError reports whether a manager was reached and decided, so that retrying soon won't help.
+func isFinalRenewalError(err error) bool {
 	code := fsm.CodeOf(err)
 	return errors.Is(err, ErrExpired) || code == fsm.Denied || code == fsm.Invalid
 }
@@ -85,16 +85,16 @@ func (i *Identity) renewAt() time.Time {
 	return pki.RenewAt(cert.NotBefore, cert.NotAfter, rand.Float64())
 }
 
-func (i *Identity) renew(ctx context.Context, by Renewer) error {
+func (i *Identity) renew(ctx context.Context, renewer Renewer) error {
 	csr, err := i.Request()
 	if err != nil {
 		return err
 	}
 
-	one, cancel := context.WithTimeout(ctx, reportTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 
-	cert, ca, err := by.Renew(one, csr)
+	cert, ca, err := renewer.Renew(callCtx, csr)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ func ReplaceIdentity(dir, id, name string) (*Identity, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("identity: %w", err)
 	}
-	if err := i.make(name); err != nil {
+	if err := i.generate(name); err != nil {
 		return nil, err
 	}
 

@@ -14,66 +14,66 @@ import (
 
 // Waits between attempts to report.
 const (
-	minReport     = 200 * time.Millisecond
-	maxReport     = 5 * time.Minute
-	reportTimeout = 15 * time.Second
-	minWait       = time.Second // a nudge shortens no pause below this
+	minReportPause = 200 * time.Millisecond
+	maxReportPause = 5 * time.Minute
+	reportTimeout  = 15 * time.Second
+	minNudgedPause = time.Second // a nudge shortens no pause below this
 )
 
-// key identifies an attempt.
-type key struct {
+// attemptKey identifies an attempt.
+type attemptKey struct {
 	ID      string
 	Attempt int32
 }
 
-// post is one report to deliver.
-type post struct {
-	key
-	start bool // reports the start; obsolete once the attempt has ended
+// pendingReport is one report to deliver.
+type pendingReport struct {
+	attemptKey
+	isStart bool // reports the start; obsolete once the attempt has ended
 }
 
 // outbox repeats each report until a manager answers it, with one goroutine per report.
 type outbox struct {
-	deliver func(context.Context, post) error // nil: delivered, or refused for good
+	deliver func(context.Context, pendingReport) error // nil: delivered, or refused for good
 	log     hclog.Logger
 
-	mu      sync.Mutex
-	open    map[post]bool
-	wake    chan struct{} // closed by nudge, to retry early
-	index   uint64        // of the state when wake was created
-	pending sync.WaitGroup
+	mu       sync.Mutex
+	inFlight map[pendingReport]bool
+	wake     chan struct{} // closed by nudge, to retry early
+	index    uint64        // of the state when wake was created
+	pending  sync.WaitGroup
 }
 
-func newOutbox(deliver func(context.Context, post) error, log hclog.Logger) *outbox {
+func newOutbox(deliver func(context.Context, pendingReport) error, log hclog.Logger) *outbox {
 	return &outbox{
-		deliver: deliver,
-		log:     log,
-		open:    make(map[post]bool),
-		wake:    make(chan struct{}),
+		deliver:  deliver,
+		log:      log,
+		inFlight: make(map[pendingReport]bool),
+		wake:     make(chan struct{}),
 	}
 }
 
 // add reports the result of an attempt, unless that is already in progress.
-func (b *outbox) add(ctx context.Context, k key) { b.put(ctx, post{k, false}) }
+func (b *outbox) add(ctx context.Context, k attemptKey) { b.enqueue(ctx, pendingReport{k, false}) }
 
 // addStart reports that an attempt has started.
-func (b *outbox) addStart(ctx context.Context, k key) { b.put(ctx, post{k, true}) }
+func (b *outbox) addStart(ctx context.Context, k attemptKey) { b.enqueue(ctx, pendingReport{k, true}) }
 
-func (b *outbox) put(ctx context.Context, p post) {
+func (b *outbox) enqueue(ctx context.Context, p pendingReport) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if b.open[p] {
+	if b.inFlight[p] {
 		return
 	}
 
-	b.open[p] = true
+	b.inFlight[p] = true
 	b.pending.Go(func() { b.send(ctx, p) })
 }
 
 // send retries until the report is answered or ctx ends.
-func (b *outbox) send(ctx context.Context, p post) {
-	pauses := backoff.New(minReport, maxReport)
+func (b *outbox) send(ctx context.Context, p pendingReport) {
+	pauses := backoff.New(minReportPause, maxReportPause)
 	for {
 		err := b.deliver(ctx, p)
 		if err == nil || ctx.Err() != nil {
@@ -89,7 +89,7 @@ func (b *outbox) send(ctx context.Context, p post) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	delete(b.open, p)
+	delete(b.inFlight, p)
 }
 
 // pause waits for d, or less if nudge is called.
@@ -98,11 +98,11 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	wake := b.wake
 	b.mu.Unlock()
 
-	if d > minWait {
-		if backoff.Sleep(ctx, jitter(minWait)) != nil {
+	if d > minNudgedPause {
+		if backoff.Sleep(ctx, jitter(minNudgedPause)) != nil {
 			return false
 		}
-		d -= minWait
+		d -= minNudgedPause
 	} else {
 		wake = nil
 	}
@@ -139,7 +139,7 @@ func (b *outbox) nudge(index uint64) {
 func (b *outbox) count() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.open)
+	return len(b.inFlight)
 }
 
 // drain waits until every report is delivered or ctx ends.
@@ -152,29 +152,29 @@ func (b *outbox) drain(ctx context.Context) {
 func (b *outbox) wait() { b.pending.Wait() }
 
 // unreported returns the attempts with a result that no manager has answered.
-func (a *Agent) unreported() []key {
+func (a *Agent) unreported() []attemptKey {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	var keys []key
+	var keys []attemptKey
 	unanswered := func(at *attempt) bool { return at.hasResult() && at.Event != acknowledged }
-	for _, at := range a.journal.all(unanswered) {
-		keys = append(keys, key{at.ID, at.Number})
+	for _, at := range a.journal.filter(unanswered) {
+		keys = append(keys, attemptKey{at.ID, at.Number})
 	}
 
 	return keys
 }
 
 // deliver sends one report once.
-func (a *Agent) deliver(ctx context.Context, p post) error {
+func (a *Agent) deliver(ctx context.Context, p pendingReport) error {
 	a.mu.Lock()
 	at := a.journal.get(p.ID, p.Attempt)
 	var cmd fsm.Command
 	switch {
 	case at == nil:
-	case !p.start && at.hasResult():
+	case !p.isStart && at.hasResult():
 		cmd = at.report()
-	case p.start && !at.hasResult():
+	case p.isStart && !at.hasResult():
 		cmd = commandsOf(at.Kind).start(p.ID, p.Attempt)
 	}
 
@@ -183,19 +183,19 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 		return nil
 	}
 
-	one, cancel := context.WithTimeout(ctx, reportTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 
-	if err := a.reportCleanup(one, p); err != nil {
+	if err := a.reportCleanup(callCtx, p); err != nil {
 		return err
 	}
 
-	err := a.cfg.Cluster.Report(one, a.cfg.Node, cmd)
+	err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, cmd)
 	var refused *fsm.Error
 	if errors.As(err, &refused) && Definitive(refused.Code) {
 		a.log.Info("report refused", "run", p.ID, "attempt", p.Attempt, "reason", refused.Message)
-		if p.start {
-			a.withdraw(p.key) // the order was outdated: the attempt has ended or belongs to another node
+		if p.isStart {
+			a.withdraw(p.attemptKey) // the order was outdated: the attempt has ended or belongs to another node
 		}
 		return a.acknowledge(p, refused.Code)
 	}
@@ -208,7 +208,7 @@ func (a *Agent) deliver(ctx context.Context, p post) error {
 }
 
 // withdraw stops a running attempt.
-func (a *Agent) withdraw(k key) {
+func (a *Agent) withdraw(k attemptKey) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	j := a.jobs[k.ID]
@@ -217,8 +217,8 @@ func (a *Agent) withdraw(k key) {
 	}
 }
 
-func (a *Agent) acknowledge(p post, code fsm.Code) error {
-	if p.start {
+func (a *Agent) acknowledge(p pendingReport, code fsm.Code) error {
+	if p.isStart {
 		return nil
 	}
 

@@ -63,17 +63,17 @@ func Definitive(code fsm.Code) bool {
 	return false
 }
 
-// commands creates the reports for one kind of order: backups and jobs have commands of their
+// reportCommands creates the reports for one kind of order: backups and jobs have commands of their
 // own.
-type commands struct {
+type reportCommands struct {
 	start     func(id string, attempt int32) fsm.Command
 	finish    func(id string, attempt int32, o fsm.Outcome) fsm.Command
 	interrupt func(id string, attempt int32, reason string) fsm.Command
 }
 
-func commandsOf(kind fsm.OrderKind) commands {
+func commandsOf(kind fsm.OrderKind) reportCommands {
 	if kind == fsm.BackupOrder {
-		return commands{
+		return reportCommands{
 			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },
 			finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
 				return &catalogcmd.FinishBackup{
@@ -92,7 +92,7 @@ func commandsOf(kind fsm.OrderKind) commands {
 		}
 	}
 
-	return commands{
+	return reportCommands{
 		start: func(id string, n int32) fsm.Command { return &jobcmd.StartJob{ID: id, Attempt: n} },
 		finish: func(id string, n int32, o fsm.Outcome) fsm.Command {
 			return &jobcmd.FinishJob{

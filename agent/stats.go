@@ -23,10 +23,10 @@ func (a *Agent) Stats() Stats {
 
 	s := Stats{
 		Working:    make(map[fsm.OrderKind]int),
-		Unreported: a.posts.count(),
+		Unreported: a.outbox.count(),
 		Journal:    a.journal.size,
 		Heard:      a.newestAt,
-		Begun:      a.begun,
+		Begun:      a.startedAt,
 	}
 
 	for role := range a.roles {

@@ -35,7 +35,7 @@ func TestRunIsInterruptedWhenItsStorageGetsANewAddress(t *testing.T) {
 			cluster.order(orderWith(step.used, step.other))
 			advance(5 * time.Second)
 
-			if got := len(agent.working()); got != step.running {
+			if got := len(agent.runningJobs()); got != step.running {
 				t.Fatalf("%d runs are running, want %+v", got, step)
 			}
 		}

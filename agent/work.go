@@ -15,19 +15,19 @@ type job struct {
 	cancel context.CancelCauseFunc
 	done   chan struct{} // closed once the result is in the journal
 
-	cleans  bool // it ends with a cleanup, see [Cleaner]
-	awaited bool // another order waits for its end; guarded by Agent.following
+	hasCleanup bool // it ends with a cleanup, see [Cleaner]
+	awaited    bool // another order waits for its end; guarded by Agent.following
 }
 
-// do runs the order's role, records the result and reports it.
-func (a *Agent) do(ctx, reporting context.Context, j *job) {
+// runAttempt runs the order's role, records the result and reports it.
+func (a *Agent) runAttempt(ctx, reporting context.Context, j *job) {
 	defer close(j.done)
 
 	o := j.order
 	log := a.log.With("run", o.ID, "attempt", o.Attempt, "kind", o.Kind)
 	log.Info("run started")
-	outcome, err := a.perform(ctx, j)
-	end := ending(context.Cause(ctx), outcome, err)
+	outcome, err := a.callRole(ctx, j)
+	end := finalRecord(context.Cause(ctx), outcome, err)
 	end.ID = o.ID
 	end.Attempt = o.Attempt
 	end.Cleaned = outcome.Cleanup
@@ -54,16 +54,16 @@ func (a *Agent) do(ctx, reporting context.Context, j *job) {
 	a.mu.Lock()
 	delete(a.jobs, o.ID)
 	a.mu.Unlock()
-	a.posts.add(reporting, key{o.ID, o.Attempt})
+	a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
 }
 
-// perform calls the role and turns a panic into an error, so that one run can't crash the
+// callRole calls the role and turns a panic into an error, so that one run can't crash the
 // others.
-func (a *Agent) perform(ctx context.Context, j *job) (fsm.Outcome, error) {
+func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
 	out, err := panics.Catch(func() (fsm.Outcome, error) {
 		return j.role.Do(ctx, j.order, func(p fsm.Progress) {
 			p.Run, p.Attempt = j.order.ID, j.order.Attempt
-			a.progress.put(p)
+			a.progress.update(p)
 		})
 	})
 
@@ -74,10 +74,10 @@ func (a *Agent) perform(ctx context.Context, j *job) (fsm.Outcome, error) {
 	return out, err
 }
 
-// ending returns the final record of an attempt from the cause of its cancellation and the
+// finalRecord returns the final record of an attempt from the cause of its cancellation and the
 // role's result. Work that was completed counts even if the context ended meanwhile.
-func ending(cause error, out fsm.Outcome, err error) record {
-	if err == nil && done(&out) {
+func finalRecord(cause error, out fsm.Outcome, err error) record {
+	if err == nil && resolveStatus(&out) {
 		return record{Event: finished, Outcome: &out}
 	}
 
@@ -101,8 +101,8 @@ func ending(cause error, out fsm.Outcome, err error) record {
 	return record{Event: finished, Outcome: &out}
 }
 
-// done fills in the status of an outcome without an error and reports whether it is a success.
-func done(out *fsm.Outcome) bool {
+// resolveStatus fills in the status of an outcome without an error and reports whether it is a success.
+func resolveStatus(out *fsm.Outcome) bool {
 	switch {
 	case out.Status == "" && len(out.Warnings) > 0:
 		out.Status = fsm.Warning

@@ -56,8 +56,8 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 
 	if err := unix.Faccessat(dir, name, access, unix.AT_EACCESS|unix.AT_SYMLINK_NOFOLLOW); err != nil {
 		e.Problem = reasonOf(err)
-	} else if e.Type == folder.Directory && isOwn(dir, name) {
-		e.Problem = reasonOwn
+	} else if e.Type == folder.Directory && isGridData(dir, name) {
+		e.Problem = reasonGridData
 	}
 
 	return e
@@ -74,8 +74,8 @@ func targetOf(dir int, name string) string {
 	return strings.ToValidUTF8(string(buf[:n]), "\uFFFD")
 }
 
-// isOwn reports whether a directory is the data directory of a node or a storage.
-func isOwn(dir int, name string) bool {
+// isGridData reports whether a directory is the data directory of a node or a storage.
+func isGridData(dir int, name string) bool {
 	return IsOwnData(func(file string) bool {
 		var st unix.Stat_t
 		return unix.Fstatat(dir, name+"/"+file, &st, unix.AT_SYMLINK_NOFOLLOW) == nil

@@ -17,7 +17,7 @@ import (
 const (
 	maxEntries = 1000    // that are listed
 	maxNames   = 250_000 // that are read; a larger folder counts as one of this size
-	maxWaiting = 16      // file system calls at once, including those that hang
+	maxCalls   = 16      // file system calls at once, including those that hang
 
 	folderTimeout = 3 * time.Second
 	entryTimeout  = 300 * time.Millisecond
@@ -25,35 +25,35 @@ const (
 
 // Reasons why something isn't listed.
 const (
-	reasonSilent = "the file system does not respond; is its server down?"
-	reasonOwn    = "this is data of the grid itself, which is not listed"
+	reasonUnresponsive = "the file system does not respond; is its server down?"
+	reasonGridData     = "this is data of the grid itself, which is not listed"
 )
 
-// errSilent means that a file system did not respond in time.
-var errSilent = errors.New(reasonSilent)
+// errUnresponsive means that a file system did not respond in time.
+var errUnresponsive = errors.New(reasonUnresponsive)
 
 // Lister lists folders. It is safe for concurrent use.
 type Lister struct {
-	waiting chan struct{} // has an element for each running call
+	callSlots chan struct{} // has an element for each running call
 }
 
 // New returns a Lister.
-func New() *Lister { return &Lister{make(chan struct{}, maxWaiting)} }
+func New() *Lister { return &Lister{make(chan struct{}, maxCalls)} }
 
 // List describes what is at a path, and lists its entries if it is a folder. It follows links in
 // the path and names the real one, but follows no links in the folder.
 func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 	if !filepath.IsAbs(path) || strings.ContainsRune(path, 0) {
-		return failed("the path must begin with /")
+		return failedListing("the path must begin with /")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, folderTimeout)
 	defer cancel()
 
 	path = filepath.Clean(path)
-	found, err := within(ctx, l, func() opened { return open(path) })
+	found, err := runWithTimeout(ctx, l, func() openedPath { return open(path) })
 	if err != nil {
-		return failed(err.Error())
+		return failedListing(err.Error())
 	}
 	if found.dir == nil {
 		return found.FolderListing
@@ -61,7 +61,7 @@ func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 	defer found.dir.Close()
 
 	for _, name := range found.names {
-		e, listed := l.entry(ctx, found.dir, name)
+		e, listed := l.describeEntry(ctx, found.dir, name)
 		if ctx.Err() != nil {
 			break // the total says that there are more
 		}
@@ -76,16 +76,16 @@ func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 	return found.FolderListing
 }
 
-func failed(reason string) fsm.FolderListing {
+func failedListing(reason string) fsm.FolderListing {
 	return fsm.FolderListing{Self: fsm.FolderEntry{Problem: reason}}
 }
 
-// entry describes an entry of a directory. It returns false if there is none any more.
-func (l *Lister) entry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm.FolderEntry, bool) {
+// describeEntry describes an entry of a directory. It returns false if there is none any more.
+func (l *Lister) describeEntry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm.FolderEntry, bool) {
 	ctx, cancel := context.WithTimeout(ctx, entryTimeout)
 	defer cancel()
 
-	e, err := within(ctx, l, func() fsm.FolderEntry { return describe(dir, name.Name()) })
+	e, err := runWithTimeout(ctx, l, func() fsm.FolderEntry { return describe(dir, name.Name()) })
 	if err != nil { // something is mounted here
 		e = fsm.FolderEntry{Type: folder.Directory, Problem: err.Error()}
 	}
@@ -95,18 +95,18 @@ func (l *Lister) entry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm
 	return e, e.Type != ""
 }
 
-// within returns the result of do, which may wait for a file system that does not respond. If ctx
+// runWithTimeout returns the result of do, which may wait for a file system that does not respond. If ctx
 // ends before, do continues in the background, and within returns errSilent.
-func within[T any](ctx context.Context, l *Lister, do func() T) (out T, err error) {
+func runWithTimeout[T any](ctx context.Context, l *Lister, do func() T) (out T, err error) {
 	select {
-	case l.waiting <- struct{}{}:
+	case l.callSlots <- struct{}{}:
 	case <-ctx.Done():
-		return out, errSilent
+		return out, errUnresponsive
 	}
 
 	done := make(chan T, 1)
 	go func() {
-		defer func() { <-l.waiting }()
+		defer func() { <-l.callSlots }()
 		done <- do()
 	}()
 
@@ -114,6 +114,6 @@ func within[T any](ctx context.Context, l *Lister, do func() T) (out T, err erro
 	case out = <-done:
 		return out, nil
 	case <-ctx.Done():
-		return out, errSilent
+		return out, errUnresponsive
 	}
 }

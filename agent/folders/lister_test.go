@@ -190,13 +190,13 @@ func TestDeadFileSystem(t *testing.T) {
 	began := time.Now()
 
 	got := l.List(t.Context(), dir)
-	if summaries(got) != `directory "dead" (`+reasonSilent+`)`+"\n"+`directory "fine"` {
+	if summaries(got) != `directory "dead" (`+reasonUnresponsive+`)`+"\n"+`directory "fine"` {
 		t.Errorf("the folder with the mount point:\n%s", summaries(got))
 	}
 
 	for _, path := range []string{dead, filepath.Join(dead, "below")} {
 		got := l.List(t.Context(), path)
-		if got.Self.Problem != reasonSilent || got.Missing {
+		if got.Self.Problem != reasonUnresponsive || got.Missing {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
@@ -205,13 +205,13 @@ func TestDeadFileSystem(t *testing.T) {
 		t.Errorf("it took %v", took)
 	}
 
-	for range 3 * maxWaiting { // more requests than may wait at once
+	for range 3 * maxCalls { // more requests than may wait at once
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		l.List(ctx, dead)
 		cancel()
 	}
 
-	if n := len(l.waiting); n != maxWaiting {
-		t.Errorf("%d calls wait, want %d", n, maxWaiting)
+	if n := len(l.callSlots); n != maxCalls {
+		t.Errorf("%d calls wait, want %d", n, maxCalls)
 	}
 }

@@ -17,17 +17,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// opened is what was found at a path. If it is a readable folder, dir is open, and names are the
+// openedPath is what was found at a path. If it is a readable folder, dir is open, and names are the
 // entries to list.
-type opened struct {
+type openedPath struct {
 	fsm.FolderListing
 	dir   *os.File
 	names []os.DirEntry
 }
 
 // open opens a clean, absolute path.
-func open(path string) (o opened) {
-	real, err := filepath.EvalSymlinks(path)
+func open(path string) (o openedPath) {
+	resolved, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR) {
 		o.Missing = true
 		return o
@@ -38,21 +38,21 @@ func open(path string) (o opened) {
 		return o
 	}
 
-	parent, err := openParent(real)
+	parent, err := openParent(resolved)
 	if err != nil {
 		o.Self.Problem = reasonOf(err)
 		return o
 	}
 	defer parent.Close()
 
-	name := filepath.Base(real)
-	if real == "/" {
+	name := filepath.Base(resolved)
+	if resolved == "/" {
 		name = "."
 	}
 
 	o.Self = describe(parent, name)
-	if real != path {
-		o.Self.Target = strings.ToValidUTF8(real, "\uFFFD")
+	if resolved != path {
+		o.Self.Target = strings.ToValidUTF8(resolved, "\uFFFD")
 	}
 
 	if o.Self.Type != folder.Directory || o.Self.Problem != "" {
@@ -69,20 +69,20 @@ func open(path string) (o opened) {
 
 // openParent opens the parent directory of a path without links. It opens each directory relative
 // to the one above, so that nobody can replace one by a link meanwhile.
-func openParent(real string) (*os.File, error) {
+func openParent(resolved string) (*os.File, error) {
 	dir, err := openAt(unix.AT_FDCWD, "/", unix.O_PATH)
 	if err != nil {
 		return nil, err
 	}
 
-	for name := range strings.SplitSeq(filepath.Dir(real)[1:], "/") {
+	for name := range strings.SplitSeq(filepath.Dir(resolved)[1:], "/") {
 		if name == "" {
 			break
 		}
 
 		next, err := openAt(int(dir.Fd()), name, unix.O_PATH)
-		if err == nil && isOwn(int(next.Fd()), ".") {
-			err = errors.Join(errors.New(reasonOwn), next.Close())
+		if err == nil && isGridData(int(next.Fd()), ".") {
+			err = errors.Join(errors.New(reasonGridData), next.Close())
 		}
 
 		dir.Close()
@@ -107,16 +107,16 @@ func openAt(in int, name string, flags int) (*os.File, error) {
 }
 
 // read opens the folder and reads the names in it.
-func (o *opened) read(parent *os.File, name string) error {
+func (o *openedPath) read(parent *os.File, name string) error {
 	dir, err := openAt(int(parent.Fd()), name, unix.O_RDONLY)
 	if err != nil {
 		return err
 	}
 
 	for o.Total < maxNames {
-		some, err := dir.ReadDir(4096)
-		o.names = append(o.names, some...)
-		o.Total += len(some)
+		batch, err := dir.ReadDir(4096)
+		o.names = append(o.names, batch...)
+		o.Total += len(batch)
 
 		if errors.Is(err, io.EOF) {
 			break

@@ -105,10 +105,10 @@ func (a *Authority) Run(term context.Context) error {
 			return err
 		}
 
-		is := v.ACME()
+		state := v.ACME()
 		var due time.Time
-		if is.Wants(a.cfg.Directory, a.cfg.Domains) {
-			due = is.DueAt().Time()
+		if state.Wants(a.cfg.Directory, a.cfg.Domains) {
+			due = state.DueAt().Time()
 		}
 
 		if left := due.Sub(a.cfg.Now()); left > 0 {
@@ -116,7 +116,7 @@ func (a *Authority) Run(term context.Context) error {
 			continue
 		}
 
-		if err := a.ask(term, is); err != nil {
+		if err := a.requestCertificate(term, state); err != nil {
 			return fmt.Errorf("could not get a certificate for %s from the external authority %s: %w",
 				strings.Join(a.cfg.Domains, ", "), a.cfg.Directory, err)
 		}
@@ -125,9 +125,9 @@ func (a *Authority) Run(term context.Context) error {
 	return nil
 }
 
-// ask makes one attempt and records its result. The start is recorded as well, so that
+// requestCertificate makes one attempt and records its result. The start is recorded as well, so that
 // interrupted attempts count.
-func (a *Authority) ask(term context.Context, is grid.ACME) error {
+func (a *Authority) requestCertificate(term context.Context, state grid.ACME) error {
 	if err := a.record(term, &certcmd.RecordACME{Begun: true}); err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (a *Authority) ask(term context.Context, is grid.ACME) error {
 	ctx, cancel := context.WithTimeout(term, attemptTimeout)
 	defer cancel()
 
-	cert, err := a.obtain(ctx, is)
+	cert, err := a.obtain(ctx, state)
 	if err == nil {
 		return a.record(term, &certcmd.RecordACME{Certificate: cert})
 	}
@@ -157,8 +157,8 @@ func (a *Authority) record(ctx context.Context, cmd *certcmd.RecordACME) error {
 }
 
 // account returns a client for the managers' account and registers the account if needed.
-func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, error) {
-	key, err := a.accountKey(is)
+func (a *Authority) account(ctx context.Context, state grid.ACME) (*acme.Client, error) {
+	key, err := a.accountKey(state)
 	if err != nil {
 		return nil, err
 	}
@@ -172,18 +172,18 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 		if err != nil {
 			return nil, err
 		}
-		if err := a.record(ctx, &certcmd.RecordACME{Account: pki.Seal(a.cfg.Key, accountPlace, der)}); err != nil {
+		if err := a.record(ctx, &certcmd.RecordACME{Account: pki.Seal(a.cfg.Key, accountSealContext, der)}); err != nil {
 			return nil, err
 		}
 	}
 
 	c := a.client(key)
-	who := &acme.Account{}
+	account := &acme.Account{}
 	if a.cfg.Email != "" {
-		who.Contact = []string{"mailto:" + a.cfg.Email}
+		account.Contact = []string{"mailto:" + a.cfg.Email}
 	}
 
-	_, err = c.Register(ctx, who, acme.AcceptTOS)
+	_, err = c.Register(ctx, account, acme.AcceptTOS)
 	if err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
 		return nil, fmt.Errorf("registering the account: %w", err)
 	}
@@ -191,17 +191,17 @@ func (a *Authority) account(ctx context.Context, is grid.ACME) (*acme.Client, er
 	return c, nil
 }
 
-// accountPlace binds the encrypted key of the account to its purpose.
-const accountPlace = "acme/account"
+// accountSealContext binds the encrypted key of the account to its purpose.
+const accountSealContext = "acme/account"
 
 // accountKey decrypts the account's key. It returns nil if there is no account with this
 // authority.
-func (a *Authority) accountKey(is grid.ACME) (crypto.Signer, error) {
-	if is.Directory != a.cfg.Directory || len(is.Account) == 0 {
+func (a *Authority) accountKey(state grid.ACME) (crypto.Signer, error) {
+	if state.Directory != a.cfg.Directory || len(state.Account) == 0 {
 		return nil, nil
 	}
 
-	der, err := pki.Open(a.cfg.Key, accountPlace, is.Account)
+	der, err := pki.Open(a.cfg.Key, accountSealContext, state.Account)
 	if err != nil {
 		return nil, fmt.Errorf("decrypting the key of the account: %w", err)
 	}

@@ -29,12 +29,12 @@ func (a *Authority) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
 	}
 
 	domain := strings.ToLower(hello.ServerName)
-	is, token := a.token(hello.Context(), func(is grid.ACME) string { return is.Tokens[domain] })
+	state, token := a.awaitToken(hello.Context(), func(state grid.ACME) string { return state.Tokens[domain] })
 	if token == "" {
 		return nil
 	}
 
-	key, err := a.accountKey(is)
+	key, err := a.accountKey(state)
 	if err != nil || key == nil {
 		a.cfg.Log.Warn("could not respond to the external authority", "domain", domain, "error", err)
 		return nil
@@ -49,8 +49,8 @@ func (a *Authority) Answer(hello *tls.ClientHelloInfo) *tls.Certificate {
 	return &cert
 }
 
-// token waits for a token that find accepts.
-func (a *Authority) token(ctx context.Context, find func(grid.ACME) string) (grid.ACME, string) {
+// awaitToken waits for a token that find accepts.
+func (a *Authority) awaitToken(ctx context.Context, find func(grid.ACME) string) (grid.ACME, string) {
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
 	for {
@@ -59,10 +59,10 @@ func (a *Authority) token(ctx context.Context, find func(grid.ACME) string) (gri
 			return grid.ACME{}, ""
 		}
 
-		is := v.ACME()
-		token := find(is)
-		if token != "" && is.Directory == a.cfg.Directory {
-			return is, token
+		state := v.ACME()
+		token := find(state)
+		if token != "" && state.Directory == a.cfg.Directory {
+			return state, token
 		}
 
 		select {
@@ -79,8 +79,8 @@ func (a *Authority) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+at+"{token}", func(w http.ResponseWriter, r *http.Request) {
 		wanted := r.PathValue("token")
-		is, token := a.token(r.Context(), func(is grid.ACME) string {
-			for _, token := range is.Tokens {
+		state, token := a.awaitToken(r.Context(), func(state grid.ACME) string {
+			for _, token := range state.Tokens {
 				if token == wanted {
 					return token
 				}
@@ -89,7 +89,7 @@ func (a *Authority) Handler() http.Handler {
 			return ""
 		})
 
-		key, err := a.accountKey(is)
+		key, err := a.accountKey(state)
 		if token == "" || err != nil || key == nil {
 			http.NotFound(w, r)
 			return

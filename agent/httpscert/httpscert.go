@@ -23,7 +23,7 @@ import (
 // concurrent use.
 type Front struct {
 	cfg        Config
-	current    atomic.Pointer[pair]
+	current    atomic.Pointer[keyPair]
 	installing chan struct{} // semaphore for installations
 }
 
@@ -43,11 +43,11 @@ const (
 
 const (
 	presentTimeout = 10 * time.Second
-	maxPair        = 256 << 10
+	maxKeyPairSize = 256 << 10
 )
 
-// pair is a parsed certificate with its key.
-type pair struct {
+// keyPair is a parsed certificate with its key.
+type keyPair struct {
 	cert tls.Certificate
 	leaf *x509.Certificate
 	pem  []byte
@@ -57,7 +57,7 @@ type pair struct {
 // still works, without an additional certificate until one is installed.
 func Open(cfg Config) (*Front, error) {
 	f := &Front{cfg: cfg, installing: make(chan struct{}, 1)}
-	text, err := os.ReadFile(f.path(currentFile))
+	pemData, err := os.ReadFile(f.path(currentFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	}
@@ -65,7 +65,7 @@ func Open(cfg Config) (*Front, error) {
 		return f, err
 	}
 
-	p, err := parse(text)
+	p, err := parseKeyPair(pemData)
 	if err != nil {
 		return f, fmt.Errorf("%s: %w", f.path(currentFile), err)
 	}
@@ -76,17 +76,17 @@ func Open(cfg Config) (*Front, error) {
 
 func (f *Front) path(name string) string { return filepath.Join(f.cfg.Dir, name) }
 
-func parse(text []byte) (*pair, error) {
-	if len(text) > maxPair {
-		return nil, fmt.Errorf("the certificate and its key have %d bytes, the limit is %d", len(text), maxPair)
+func parseKeyPair(pemData []byte) (*keyPair, error) {
+	if len(pemData) > maxKeyPairSize {
+		return nil, fmt.Errorf("the certificate and its key have %d bytes, the limit is %d", len(pemData), maxKeyPairSize)
 	}
 
-	cert, err := tls.X509KeyPair(text, text)
+	cert, err := tls.X509KeyPair(pemData, pemData)
 	if err != nil {
 		return nil, fmt.Errorf("the certificate and its key cannot be used: %w", err)
 	}
 
-	return &pair{cert, cert.Leaf, text}, nil
+	return &keyPair{cert, cert.Leaf, pemData}, nil
 }
 
 // Certificate returns the additional certificate if it is valid for the name or address that
@@ -117,7 +117,7 @@ func (f *Front) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) boo
 // Install makes the port present another certificate, checks that it does, and stores the
 // certificate. After an error the port uses the previous one.
 func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.Progress)) error {
-	next, err := parse(append([]byte(strings.TrimSpace(string(p.Certificate))+"\n"), p.Key...))
+	next, err := parseKeyPair(append([]byte(strings.TrimSpace(string(p.Certificate))+"\n"), p.Key...))
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 		return context.Cause(ctx)
 	}
 
-	was := f.current.Load()
+	previous := f.current.Load()
 	progress(fsm.Progress{Phase: "install", Item: currentFile})
 	f.current.Store(next)
 	progress(fsm.Progress{Phase: "check", Item: f.cfg.Dial})
@@ -139,18 +139,18 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 	}
 
 	if err != nil {
-		f.current.Store(was)
-		if was == nil {
+		f.current.Store(previous)
+		if previous == nil {
 			return fmt.Errorf("%w; the port continues with the manager's own certificate", err)
 		}
-		return fmt.Errorf("%w; the port continues with the previous certificate, %s", err, pki.Fingerprint(was.leaf))
+		return fmt.Errorf("%w; the port continues with the previous certificate, %s", err, pki.Fingerprint(previous.leaf))
 	}
 
 	return nil
 }
 
 // save writes the certificate to disk after backing up the previous one.
-func (f *Front) save(next *pair) error {
+func (f *Front) save(next *keyPair) error {
 	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {
 		return err
 	}
@@ -172,12 +172,12 @@ func (f *Front) save(next *pair) error {
 
 // checkPort connects to the port like a client and checks the certificate that it presents.
 func (f *Front) checkPort(ctx context.Context, want *x509.Certificate) error {
-	patience := f.cfg.Patience
-	if patience == 0 {
-		patience = presentTimeout
+	timeout := f.cfg.Patience
+	if timeout == 0 {
+		timeout = presentTimeout
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	// The handshake proves that the port has the key. Whether clients trust the issuer doesn't

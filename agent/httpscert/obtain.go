@@ -19,8 +19,8 @@ import (
 )
 
 // obtain requests a certificate for a new key.
-func (a *Authority) obtain(ctx context.Context, is grid.ACME) (*grid.Certificate, error) {
-	c, err := a.account(ctx, is)
+func (a *Authority) obtain(ctx context.Context, state grid.ACME) (*grid.Certificate, error) {
+	c, err := a.account(ctx, state)
 	if err != nil {
 		return nil, err
 	}
@@ -51,49 +51,49 @@ func (a *Authority) obtain(ctx context.Context, is grid.ACME) (*grid.Certificate
 		return nil, err
 	}
 
-	return a.sealed(chain, key)
+	return a.sealCertificate(chain, key)
 }
 
 // completeChallenges completes the authority's challenges for the domains. The tokens are
 // replicated first, so that every manager can answer.
 func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, order *acme.Order) error {
 	tokens := make(map[string]string)
-	asked := make(map[string]*acme.Challenge) // by URL of the authorisation
+	challenges := make(map[string]*acme.Challenge) // by URL of the authorisation
 	for _, url := range order.AuthzURLs {
-		z, err := c.GetAuthorization(ctx, url)
+		authz, err := c.GetAuthorization(ctx, url)
 		if err != nil {
 			return err
 		}
-		if z.Status == acme.StatusValid {
+		if authz.Status == acme.StatusValid {
 			continue
 		}
 
-		for _, challenge := range z.Challenges {
+		for _, challenge := range authz.Challenges {
 			if challenge.Type == a.cfg.Challenge {
-				asked[url] = challenge
-				tokens[z.Identifier.Value] = challenge.Token
+				challenges[url] = challenge
+				tokens[authz.Identifier.Value] = challenge.Token
 			}
 		}
 
-		if asked[url] == nil {
-			return fmt.Errorf("the authority does not offer %s for %s", a.cfg.Challenge, z.Identifier.Value)
+		if challenges[url] == nil {
+			return fmt.Errorf("the authority does not offer %s for %s", a.cfg.Challenge, authz.Identifier.Value)
 		}
 	}
 
-	if len(asked) == 0 {
+	if len(challenges) == 0 {
 		return nil
 	}
 	if err := a.record(ctx, &certcmd.RecordACME{Tokens: tokens}); err != nil {
 		return err
 	}
 
-	for _, challenge := range asked {
+	for _, challenge := range challenges {
 		if _, err := c.Accept(ctx, challenge); err != nil {
 			return err
 		}
 	}
 
-	for url := range asked {
+	for url := range challenges {
 		if _, err := c.WaitAuthorization(ctx, url); err != nil {
 			return err
 		}
@@ -105,12 +105,12 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 // clockSkew is how far the authority's clock may be ahead.
 const clockSkew = 5 * time.Minute
 
-// sealed validates the issued certificate like an uploaded one and returns it as stored in the
+// sealCertificate validates the issued certificate like an uploaded one and returns it as stored in the
 // replicated state, with an encrypted key.
-func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certificate, error) {
-	var text []byte
+func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certificate, error) {
+	var chainPEM []byte
 	for _, der := range chain {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+		chainPEM = append(chainPEM, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
 
 	der, err := x509.MarshalPKCS8PrivateKey(key)
@@ -119,7 +119,7 @@ func (a *Authority) sealed(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certifi
 	}
 
 	p, err := pki.ParsePair(
-		text,
+		chainPEM,
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}),
 		a.cfg.Domains[0],
 		a.cfg.Now().Add(clockSkew),

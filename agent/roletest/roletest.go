@@ -25,9 +25,9 @@ type Subject struct {
 	Progress bool
 }
 
-// patience is the limit for steps that should be short. It is generous because test machines
+// stepTimeout is the limit for steps that should be short. It is generous because test machines
 // may be slow.
-const patience = 60 * time.Second
+const stepTimeout = 60 * time.Second
 
 // Run tests the contract. Each part gets a new subject.
 func Run(t *testing.T, subject func(t *testing.T) Subject) {
@@ -38,7 +38,7 @@ func Run(t *testing.T, subject func(t *testing.T) Subject) {
 		"cancelled before the start": testEndedBefore,
 		"cancelled while running":    testEndedInTheMiddle,
 		"unknown kind of order":      testUnknownKind,
-		"incomplete order":           testBareOrder,
+		"incomplete order":           testIncompleteOrder,
 	} {
 		t.Run(name, func(t *testing.T) { part(t, subject(t)) })
 	}
@@ -50,15 +50,15 @@ func testName(t *testing.T, s Subject) {
 	}
 }
 
-// teller collects progress and counts calls after the end.
-type teller struct {
+// progressRecorder collects progress and counts calls after the end.
+type progressRecorder struct {
 	mu    sync.Mutex
 	all   []fsm.Progress
 	ended bool
 	late  int
 }
 
-func (l *teller) tell(p fsm.Progress) {
+func (l *progressRecorder) record(p fsm.Progress) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.all = append(l.all, p)
@@ -67,17 +67,17 @@ func (l *teller) tell(p fsm.Progress) {
 	}
 }
 
-func (l *teller) end() {
+func (l *progressRecorder) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ended = true
 }
 
-// do carries out an order and checks what must hold for every order.
-func do(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm.Outcome, []fsm.Progress, error) {
+// runOrder carries out an order and checks what must hold for every order.
+func runOrder(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm.Outcome, []fsm.Progress, error) {
 	t.Helper()
-	l := &teller{}
-	out, err := r.Do(ctx, o, l.tell)
+	l := &progressRecorder{}
+	out, err := r.Do(ctx, o, l.record)
 	l.end()
 
 	if !slices.Contains([]fsm.Status{"", fsm.Succeeded, fsm.Warning, fsm.Failed, fsm.Cancelled}, out.Status) {
@@ -98,7 +98,7 @@ func do(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm.Outco
 	return out, l.all, err
 }
 
-func succeeded(t *testing.T, out fsm.Outcome, err error) {
+func checkSucceeded(t *testing.T, out fsm.Outcome, err error) {
 	t.Helper()
 	if err != nil || !slices.Contains([]fsm.Status{"", fsm.Succeeded, fsm.Warning}, out.Status) {
 		t.Errorf("%q %s, error %v", out.Status, out.Error, err)
@@ -106,8 +106,8 @@ func succeeded(t *testing.T, out fsm.Outcome, err error) {
 }
 
 func testSuccess(t *testing.T, s Subject) {
-	out, progress, err := do(t.Context(), t, s.Role, s.Order(t, "roletest-1"))
-	succeeded(t, out, err)
+	out, progress, err := runOrder(t.Context(), t, s.Role, s.Order(t, "roletest-1"))
+	checkSucceeded(t, out, err)
 	if s.Progress && len(progress) == 0 {
 		t.Error("the role reported no progress")
 	}
@@ -130,8 +130,8 @@ func testTwoAtOnce(t *testing.T, s Subject) {
 	for _, id := range []string{"roletest-1", "roletest-2"} {
 		o := s.Order(t, id)
 		group.Go(func() {
-			out, _, err := do(t.Context(), t, s.Role, o)
-			succeeded(t, out, err)
+			out, _, err := runOrder(t.Context(), t, s.Role, o)
+			checkSucceeded(t, out, err)
 		})
 	}
 
@@ -142,11 +142,11 @@ func testEndedBefore(t *testing.T, s Subject) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(agent.ErrCancelled)
 	begin := time.Now()
-	out, _, err := do(ctx, t, s.Role, s.Long(t, "roletest-1"))
+	out, _, err := runOrder(ctx, t, s.Role, s.Long(t, "roletest-1"))
 	if err == nil && out.Status != fsm.Cancelled {
 		t.Errorf("status %q without an error", out.Status)
 	}
-	if took := time.Since(begin); took > patience {
+	if took := time.Since(begin); took > stepTimeout {
 		t.Errorf("it took %v", took)
 	}
 }
@@ -157,10 +157,10 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 	o := s.Long(t, "roletest-1")
 	ended := make(chan error, 1)
 	begun := make(chan struct{})
-	tell := sync.OnceFunc(func() { close(begun) })
+	signalStart := sync.OnceFunc(func() { close(begun) })
 
 	go func() {
-		out, err := s.Role.Do(ctx, o, func(fsm.Progress) { tell() })
+		out, err := s.Role.Do(ctx, o, func(fsm.Progress) { signalStart() })
 		if err == nil && out.Status != fsm.Cancelled {
 			err = errors.New("it ended without an error, status " + string(out.Status))
 		} else {
@@ -184,18 +184,18 @@ func testEndedInTheMiddle(t *testing.T, s Subject) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(patience):
+	case <-time.After(stepTimeout):
 		t.Fatal("the role does not stop")
 	}
 
-	out, _, err := do(t.Context(), t, s.Role, s.Order(t, "roletest-2"))
-	succeeded(t, out, err)
+	out, _, err := runOrder(t.Context(), t, s.Role, s.Order(t, "roletest-2"))
+	checkSucceeded(t, out, err)
 }
 
 func testUnknownKind(t *testing.T, s Subject) {
 	o := s.Order(t, "roletest-1")
 	o.Kind = "make-coffee"
-	out, _, err := do(t.Context(), t, s.Role, o)
+	out, _, err := runOrder(t.Context(), t, s.Role, o)
 	if err == nil && out.Status != fsm.Failed {
 		t.Errorf("the role accepted it: %+v", out)
 	}
@@ -203,9 +203,9 @@ func testUnknownKind(t *testing.T, s Subject) {
 
 // An incomplete order must cause an error, not a panic: newer managers may send orders in a
 // form that this version doesn't know.
-func testBareOrder(t *testing.T, s Subject) {
+func testIncompleteOrder(t *testing.T, s Subject) {
 	for _, kind := range []fsm.OrderKind{fsm.BackupOrder, fsm.RestoreOrder, fsm.VerifyOrder, fsm.ForgetOrder} {
-		out, _, err := do(t.Context(), t, s.Role, fsm.Order{
+		out, _, err := runOrder(t.Context(), t, s.Role, fsm.Order{
 			ID:      "roletest-" + string(kind),
 			Kind:    kind,
 			Role:    s.Role.Name(),

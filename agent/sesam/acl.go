@@ -42,23 +42,23 @@ const (
 // allObjects is the object id of a list that applies to all objects of its origin.
 const allObjects = "-1"
 
-// byID maps the ids used in access lists to names.
-type byID map[string]string
+// namesByID maps the ids used in access lists to names.
+type namesByID map[string]string
 
-// accessLists reads the access lists of managed kinds and replaces ids by names. Lists of other
+// readAccessLists reads the access lists of managed kinds and replaces ids by names. Lists of other
 // kinds are recorded as missing capabilities.
-func accessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
 	var list []rest.Object
 	if err := c.ForEach(ctx, rest.PathV2+"acls", nil, func(o rest.Object) { list = append(list, o) }); err != nil {
 		return nil, err
 	}
 
-	s.limit()
-	names := make(map[string]byID)
-	who := map[string]byID{"GROUP": index(s, fsm.ServerGroup), "USER": index(s, fsm.ServerUser)}
+	s.noteUnsupportedACLs()
+	names := make(map[string]namesByID)
+	subjects := map[string]namesByID{"GROUP": indexByID(s, fsm.ServerGroup), "USER": indexByID(s, fsm.ServerUser)}
 
 	for _, g := range aclKinds {
-		names[g.noun] = keys(s, g.kind)
+		names[g.noun] = indexByACLKey(s, g.kind)
 	}
 
 	var all []fsm.Observed
@@ -78,7 +78,7 @@ func accessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obs
 			all = append(all, withDocument(o, fsm.Observed{
 				Name:   noun + "/" + name,
 				Remote: o.Text("id"),
-				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.Text("value"), who)},
+				Facts:  fsm.Facts{Enabled: true, Rights: rightsOf(o.Text("value"), subjects)},
 			}))
 		}
 	}
@@ -100,8 +100,8 @@ func nounOf(origin string) string {
 	return strings.ToLower(b.String())
 }
 
-// limit records which access lists releases before 5.0 lack.
-func (s *serverState) limit() {
+// noteUnsupportedACLs records which access lists releases before 5.0 lack.
+func (s *serverState) noteUnsupportedACLs() {
 	major, _, _ := strings.Cut(s.release, ".")
 	n, err := strconv.Atoi(major)
 	if err != nil || n >= 5 {
@@ -113,31 +113,31 @@ func (s *serverState) limit() {
 	}
 }
 
-// index maps the ids of objects to their names.
-func index(s *serverState, k fsm.RemoteKind) byID {
-	names := make(byID)
+// indexByID maps the ids of objects to their names.
+func indexByID(s *serverState, k fsm.RemoteKind) namesByID {
+	names := make(namesByID)
 	for _, o := range s.objects[k] {
 		names[o.Remote] = o.Name
 	}
 	return names
 }
 
-// keys maps everything by which an access list may refer to an object to its name. Tasks and
+// indexByACLKey maps everything by which an access list may refer to an object to its name. Tasks and
 // schedules have an id besides their name, and it isn't known which of them the lists use. If
 // an id equals another object's name, the id wins.
-func keys(s *serverState, k fsm.RemoteKind) byID {
-	names := index(s, k)
+func indexByACLKey(s *serverState, k fsm.RemoteKind) namesByID {
+	names := indexByID(s, k)
 	for i := range s.objects[k] {
 		o := &s.objects[k][i]
-		names[keyOf(o)] = o.Name
+		names[aclKeyOf(o)] = o.Name
 	}
 
 	return names
 }
 
-// keyOf returns the id by which access lists refer to an object: its member "id" if present,
+// aclKeyOf returns the id by which access lists refer to an object: its member "id" if present,
 // otherwise its key.
-func keyOf(o *fsm.Observed) string {
+func aclKeyOf(o *fsm.Observed) string {
 	var shown struct {
 		ID any `json:"id"`
 	}
@@ -149,8 +149,8 @@ func keyOf(o *fsm.Observed) string {
 	return o.Remote
 }
 
-// entry has the known members of an entry in an access list.
-type entry struct {
+// aclEntry has the known members of an entry in an access list.
+type aclEntry struct {
 	ID          json.Number       `json:"id"`
 	Type        string            `json:"type"`
 	Permissions map[string]string `json:"permissions"`
@@ -158,15 +158,15 @@ type entry struct {
 
 // rightsOf returns the subjects on an access list, by name. An entry that isn't plain full
 // permission is returned with its permissions, so that it differs from every wanted entry.
-func rightsOf(text string, who map[string]byID) []string {
-	var entries []entry
+func rightsOf(text string, subjects map[string]namesByID) []string {
+	var entries []aclEntry
 	if json.Unmarshal([]byte(text), &entries) != nil {
 		return []string{"unreadable"}
 	}
 
 	var rights []string
 	for _, e := range entries {
-		name := who[e.Type][e.ID.String()]
+		name := subjects[e.Type][e.ID.String()]
 		if name == "" {
 			name = "#" + e.ID.String()
 		}
@@ -183,8 +183,8 @@ func rightsOf(text string, who map[string]byID) []string {
 	return slices.Compact(rights)
 }
 
-// listFor returns the object and the origin for a new access list, in the server's spelling.
-func (n *names) listFor(list string) (object, origin string, err error) {
+// aclTarget returns the object and the origin for a new access list, in the server's spelling.
+func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
 	noun, name, _ := strings.Cut(list, "/")
 	for _, g := range aclKinds {
 		if g.noun != noun {
@@ -203,9 +203,9 @@ func (n *names) listFor(list string) (object, origin string, err error) {
 	return "", "", fmt.Errorf("access lists of %s can't be written", noun)
 }
 
-// value returns the value of an access list with full permission for the wanted subjects. Other
+// aclValue returns the value of an access list with full permission for the wanted subjects. Other
 // members of existing entries are kept.
-func (n *names) value(s *fsm.Step) (string, error) {
+func (n *nameIndex) aclValue(s *fsm.Step) (string, error) {
 	var old []map[string]any
 	if json.Unmarshal([]byte(n.values[s.Name]), &old) != nil {
 		old = nil // unreadable, so nothing of it can be kept

@@ -7,9 +7,9 @@ import (
 	"bcm/fsm"
 )
 
-// credentials reads the credentials for directories (LDAP, Active Directory). Those for storage
+// readCredentials reads the credentials for directories (LDAP, Active Directory). Those for storage
 // aren't managed by the cluster. Secrets are never read.
-func credentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	return observeList(ctx, c, "credentials", nil, func(o rest.Object) fsm.Observed {
 		d := fsm.Directory{
 			Type:     fsm.DirectoryType(o.Text("type")),
@@ -32,9 +32,9 @@ func credentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Obs
 	})
 }
 
-// toCredential sets the members of a credential. The secret is included only if there is a new
+// setCredentialMembers sets the members of a credential. The secret is included only if there is a new
 // one, because sending none might delete the old one.
-func toCredential(b map[string]any, s *fsm.Step) {
+func setCredentialMembers(b map[string]any, s *fsm.Step) {
 	d := s.Facts.Directory
 	b["type"] = d.Type
 	b["enabled"] = s.Facts.Enabled

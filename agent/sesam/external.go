@@ -8,9 +8,9 @@ import (
 	"bcm/fsm"
 )
 
-// externalGroups reads the directory groups and the server's groups that each one maps to. The
+// readExternalGroups reads the directory groups and the server's groups that each one maps to. The
 // mappings are requested one by one, because their form in a list isn't known.
-func externalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+func readExternalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	all, err := observeList(ctx, c, "externalgroups", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("externalId"),

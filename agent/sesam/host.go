@@ -43,8 +43,8 @@ const (
 	oldDir    = "bcm-previous"
 )
 
-// lacks returns why no certificate can be installed, "" if it is possible.
-func (h *Host) lacks() string {
+// whyCannotInstall returns why no certificate can be installed, "" if it is possible.
+func (h *Host) whyCannotInstall() string {
 	if h.IniDir == "" {
 		return "the node that manages the server does not know its directory: " +
 			"set sesam.ini_dir in the configuration of an agent on the server's host"
@@ -62,7 +62,7 @@ func (h *Host) lacks() string {
 // certify installs a certificate for a server. The server's watch accepts it from the moment of
 // installation.
 func (r *Role) certify(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
-	if why := r.cfg.Host.lacks(); why != "" {
+	if why := r.cfg.Host.whyCannotInstall(); why != "" {
 		return fsm.Outcome{}, errors.New(why)
 	}
 	if o.Pair == nil {
@@ -99,7 +99,7 @@ func (h *Host) install(ctx context.Context, address string, p *fsm.KeyPair, prog
 		return fmt.Errorf("the certificate and its key do not match: %w", err)
 	}
 
-	was, err := rest.Probe(ctx, address)
+	previous, err := rest.Probe(ctx, address)
 	if err != nil {
 		return fmt.Errorf("nothing was installed: %w", err)
 	}
@@ -123,10 +123,10 @@ func (h *Host) install(ctx context.Context, address string, p *fsm.KeyPair, prog
 		return nil
 	}
 
-	back, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
+	undoCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
 	defer cancel()
 
-	return fmt.Errorf("%w; %s", err, h.undo(back, address, was.Fingerprint))
+	return fmt.Errorf("%w; %s", err, h.undo(undoCtx, address, previous.Fingerprint))
 }
 
 func (h *Host) path(name ...string) string {
@@ -235,25 +235,25 @@ func (h *Host) reload(ctx context.Context) error {
 
 // awaitCertificate waits until the server presents a certificate.
 func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string) error {
-	patience := h.Patience
-	if patience == 0 {
-		patience = presentTimeout
+	timeout := h.Patience
+	if timeout == 0 {
+		timeout = presentTimeout
 	}
 
-	end := time.Now().Add(patience)
+	end := time.Now().Add(timeout)
 	ticker := time.NewTicker(presentInterval)
 	defer ticker.Stop()
 
 	for {
-		is, err := rest.Probe(ctx, address)
-		if err == nil && is.Fingerprint == fingerprint {
+		presented, err := rest.Probe(ctx, address)
+		if err == nil && presented.Fingerprint == fingerprint {
 			return nil
 		}
 		if err == nil {
-			err = fmt.Errorf("it presents %s", is.Fingerprint)
+			err = fmt.Errorf("it presents %s", presented.Fingerprint)
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("the server did not present the certificate %s within %s: %w", fingerprint, patience, err)
+			return fmt.Errorf("the server did not present the certificate %s within %s: %w", fingerprint, timeout, err)
 		}
 
 		select {
@@ -267,17 +267,17 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 // undo restores the previous files and describes the result. If there were none and the server
 // still presents its old certificate, the server isn't reloaded: it would generate a new
 // self-signed certificate, which nobody trusts.
-func (h *Host) undo(ctx context.Context, address, was string) string {
+func (h *Host) undo(ctx context.Context, address, previous string) string {
 	had, err := h.restoreFiles()
 	if err != nil {
 		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(beforeDir), err)
 	}
 
-	is, err := rest.Probe(ctx, address)
-	if !had && err == nil && is.Fingerprint == was {
+	presented, err := rest.Probe(ctx, address)
+	if !had && err == nil && presented.Fingerprint == previous {
 		return "the new certificate was removed, and the server continues with its own one"
 	}
-	if err := errors.Join(h.reload(ctx), h.awaitCertificate(ctx, address, was)); err != nil {
+	if err := errors.Join(h.reload(ctx), h.awaitCertificate(ctx, address, previous)); err != nil {
 		return fmt.Sprintf("the old certificate was restored, but %v", err)
 	}
 

@@ -40,16 +40,16 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 		return fsm.Outcome{}, err
 	}
 
-	w.readAgain(ctx)
+	w.refresh(ctx)
 	return launchOutcome(result), nil
 }
 
 // startedBackup has what is needed to find a started backup among the results of its task.
 type startedBackup struct {
-	task   string
-	before map[string]rest.Object // results before the start, by id
-	named  string                 // id in the answer to the start; "" if it had none
-	id     string                 // id of the result, once it has appeared
+	task        string
+	before      map[string]rest.Object // results before the start, by id
+	announcedID string                 // id in the answer to the start; "" if it had none
+	id          string                 // id of the result, once it has appeared
 }
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
@@ -71,9 +71,9 @@ func startBackup(ctx context.Context, c *rest.Client, l *catalog.Launch) (*start
 	}
 
 	return &startedBackup{
-		task:   l.Task,
-		before: before,
-		named:  answer.Object().Text("savesetId"),
+		task:        l.Task,
+		before:      before,
+		announcedID: answer.Object().Text("savesetId"),
 	}, nil
 }
 
@@ -95,8 +95,8 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 	switch {
 	case len(added) == 0:
 		return nil
-	case slices.Contains(added, s.named):
-		s.id = s.named
+	case slices.Contains(added, s.announcedID):
+		s.id = s.announcedID
 	default:
 		s.id = slices.MinFunc(added, func(a, b string) int { // ids begin with the level, not with the time
 			byStart := cmp.Compare(results[a].Number("startTime"), results[b].Number("startTime"))
@@ -126,21 +126,21 @@ func awaitBackup(
 	ctx context.Context,
 	c *rest.Client, backup *startedBackup, pace time.Duration, progress func(fsm.Progress),
 ) (rest.Object, error) {
-	begun, heard := time.Now(), time.Now()
+	begun, lastAnswer := time.Now(), time.Now()
 	changed := begun
 	var last fsm.Progress
 
 	for {
-		asked, pause := time.Now(), min(pace, followInterval)
+		requestedAt, pause := time.Now(), min(pace, followInterval)
 		results, err := taskResults(ctx, c, backup.task)
 
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
-		case err != nil && time.Since(heard) > followTimeout:
+		case err != nil && time.Since(lastAnswer) > followTimeout:
 			return nil, fmt.Errorf("lost track of the backup: %w", err)
 		case err == nil:
-			heard, pause = time.Now(), max(pause, pauseAfter(asked))
+			lastAnswer, pause = time.Now(), max(pause, pauseAfter(requestedAt))
 
 			result := backup.find(results)
 			if result == nil && time.Since(begun) > appearTimeout {
@@ -190,7 +190,7 @@ func launchOutcome(result rest.Object) fsm.Outcome {
 	status := statusOf(result)
 	if status == unknownState || status == fsm.Deleted {
 		status = fsm.Failed
-		message = unconfirmed(result)
+		message = unknownStateMessage(result)
 	}
 
 	out := fsm.Outcome{

@@ -55,7 +55,7 @@ func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteK
 		return nil
 	}
 
-	lacking := capability[k]
+	lacking := capabilityByKind[k]
 	if errors.Is(err, rest.ErrMissing) || errors.Is(err, rest.ErrDenied) {
 		if lacking != "" {
 			s.lacks[lacking] = err.Error()
@@ -75,9 +75,9 @@ func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteK
 	return nil
 }
 
-// capability maps a kind of object to the capability that is missing if a server doesn't list
+// capabilityByKind maps a kind of object to the capability that is missing if a server doesn't list
 // it.
-var capability = map[fsm.RemoteKind]string{
+var capabilityByKind = map[fsm.RemoteKind]string{
 	fsm.ServerUser:       sesamstate.CanUsers,
 	fsm.ServerGroup:      sesamstate.CanGroups,
 	fsm.ServerACL:        sesamstate.CanACLs,
@@ -91,14 +91,14 @@ type reader = func(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.O
 // readers has the reader of each kind. The paths and members are those of the sesam API;
 // undocumented ones aren't relied on.
 var readers = map[fsm.RemoteKind]reader{
-	fsm.ServerGroup: listed("groups", func(o rest.Object) fsm.Observed {
+	fsm.ServerGroup: listReader("groups", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("name"),
 			Remote: o.Text("id"),
 			Facts:  fsm.Facts{Enabled: o.Bool("enabled", true), Comment: o.Text("usercomment")},
 		}
 	}),
-	fsm.ServerUser: listed("users", func(o rest.Object) fsm.Observed {
+	fsm.ServerUser: listReader("users", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("name"),
 			Remote: o.Text("id"),
@@ -109,7 +109,7 @@ var readers = map[fsm.RemoteKind]reader{
 			},
 		}
 	}),
-	fsm.ServerClient: listed("clients", func(o rest.Object) fsm.Observed {
+	fsm.ServerClient: listReader("clients", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("name"),
 			Remote: o.Text("id"),
@@ -117,9 +117,9 @@ var readers = map[fsm.RemoteKind]reader{
 			Facts:  fsm.Facts{Enabled: o.Bool("permit", true), Comment: o.Text("usercomment")},
 		}
 	}),
-	fsm.ServerTask:     tasks,
-	fsm.ServerSchedule: schedules,
-	fsm.ServerDatastore: listed("datastores", func(o rest.Object) fsm.Observed {
+	fsm.ServerTask:     readTasks,
+	fsm.ServerSchedule: readSchedules,
+	fsm.ServerDatastore: listReader("datastores", func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:   o.Text("name"),
 			Remote: o.Text("name"),
@@ -127,14 +127,14 @@ var readers = map[fsm.RemoteKind]reader{
 			Facts:  fsm.Facts{Enabled: true, Comment: o.Text("usercomment")},
 		}
 	}),
-	fsm.ServerResult:     results,
-	fsm.ServerExternal:   externalGroups,
-	fsm.ServerCredential: credentials,
-	fsm.ServerACL:        accessLists,
+	fsm.ServerResult:     readResults,
+	fsm.ServerExternal:   readExternalGroups,
+	fsm.ServerCredential: readCredentials,
+	fsm.ServerACL:        readAccessLists,
 }
 
-// listed returns a reader for a resource that is listed with GET.
-func listed(resource string, read func(o rest.Object) fsm.Observed) reader {
+// listReader returns a reader for a resource that is listed with GET.
+func listReader(resource string, read func(o rest.Object) fsm.Observed) reader {
 	return func(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 		return observeList(ctx, c, resource, nil, read)
 	}

@@ -11,9 +11,9 @@ import (
 	"bcm/fsm/remote"
 )
 
-// reach connects to a port of a server on behalf of a manager that can't. The address comes
+// dialForManager connects to a port of a server on behalf of a manager that can't. The address comes
 // from this node's own orders; the port must be that of the API or a data port.
-func (r *Role) reach(ctx context.Context, server string, port uint16) (net.Conn, error) {
+func (r *Role) dialForManager(ctx context.Context, server string, port uint16) (net.Conn, error) {
 	r.mu.Lock()
 	w := r.watches[server]
 	r.mu.Unlock()

@@ -27,9 +27,9 @@ func pauseAfter(begun time.Time) time.Duration {
 // errTooEarly means that it is too early to read the results again.
 var errTooEarly = errors.New("it was read recently")
 
-// results reads the newest results. The API has no known filter for them, and a server may list
+// readResults reads the newest results. The API has no known filter for them, and a server may list
 // those of several years, so slow servers are asked less often.
-func results(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+func readResults(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	begun := time.Now()
 	if begun.Before(c.ReadResultsAfter) {
 		return nil, errTooEarly
@@ -44,7 +44,7 @@ func results(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observe
 		}
 
 		if all = append(all, withDocument(o, r)); len(all) == 2*maxResults {
-			all = newest(all)
+			all = newestResults(all)
 			cutoff = all[len(all)-1].At
 		}
 	})
@@ -55,7 +55,7 @@ func results(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observe
 		c.ReadResultsAfter = time.Now().Add(pause)
 	}
 
-	return newest(all), nil
+	return newestResults(all), nil
 }
 
 // observedResult converts a result of a server.
@@ -69,14 +69,14 @@ func observedResult(o rest.Object) fsm.Observed {
 		Facts:  fsm.Facts{Enabled: true, Comment: o.Text("msg")},
 	}
 	if statusOf(o) == unknownState {
-		r.Facts.Comment = unconfirmed(o)
+		r.Facts.Comment = unknownStateMessage(o)
 	}
 
 	return r
 }
 
-// unconfirmed explains why a result that hasn't failed is no success either.
-func unconfirmed(result rest.Object) string {
+// unknownStateMessage explains why a result that hasn't failed is no success either.
+func unknownStateMessage(result rest.Object) string {
 	text := fmt.Sprintf("the server reports the state %q, which does not count as success", reportedState(result))
 	if message := result.Text("msg"); message != "" {
 		text += ": " + message
@@ -84,7 +84,7 @@ func unconfirmed(result rest.Object) string {
 	return text
 }
 
-func newest(all []fsm.Observed) []fsm.Observed {
+func newestResults(all []fsm.Observed) []fsm.Observed {
 	slices.SortFunc(all, func(a, b fsm.Observed) int {
 		return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(b.Name, a.Name))
 	})

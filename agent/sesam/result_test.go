@@ -57,7 +57,7 @@ func TestManyResults(t *testing.T) {
 
 		a := &answers{took: 3 * time.Second, of: map[string]string{"backups": "[" + strings.Join(list, ",") + "]"}}
 		c := a.client()
-		found, err := results(t.Context(), c, nil)
+		found, err := readResults(t.Context(), c, nil)
 		if err != nil || len(found) != maxResults {
 			t.Fatalf("%d results, %v", len(found), err)
 		}
@@ -70,7 +70,7 @@ func TestManyResults(t *testing.T) {
 
 		for range 12 {
 			time.Sleep(readInterval)
-			_, err := results(t.Context(), c, nil)
+			_, err := readResults(t.Context(), c, nil)
 			if err != nil && !errors.Is(err, errTooEarly) {
 				t.Error(err)
 			}
@@ -82,12 +82,12 @@ func TestManyResults(t *testing.T) {
 
 		a.err = io.ErrUnexpectedEOF
 		time.Sleep(time.Minute)
-		if _, err := results(t.Context(), c, nil); !errors.Is(err, rest.ErrUnreachable) {
+		if _, err := readResults(t.Context(), c, nil); !errors.Is(err, rest.ErrUnreachable) {
 			t.Errorf("with the server gone: %v", err)
 		}
 
 		a.err = nil
-		if _, err := results(t.Context(), c, nil); err != nil {
+		if _, err := readResults(t.Context(), c, nil); err != nil {
 			t.Errorf("with the server back: %v", err)
 		}
 
@@ -95,7 +95,7 @@ func TestManyResults(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		for range 3 {
-			if _, err := results(t.Context(), c, nil); err != nil {
+			if _, err := readResults(t.Context(), c, nil); err != nil {
 				t.Errorf("a fast server: %v", err)
 			}
 		}

@@ -22,17 +22,17 @@ type Role struct {
 	cfg Config
 
 	mu        sync.Mutex
-	watches   map[string]*watched // by server id
-	epoch     uint64              // epoch of the orders
-	revisions map[string]uint64   // highest revision started in this epoch, by server id
+	watches   map[string]*runningWatch // by server id
+	epoch     uint64                   // epoch of the orders
+	revisions map[string]uint64        // highest revision started in this epoch, by server id
 
 	installing sync.Mutex // held while a certificate is installed
 
 	tunnels *tunnel.Opener // nil if the node opens no tunnels
 }
 
-// watched is a running watch with the function that stops it.
-type watched struct {
+// runningWatch is a running watch with the function that stops it.
+type runningWatch struct {
 	*watch
 	stop context.CancelFunc
 }
@@ -62,14 +62,14 @@ func New(cfg Config) *Role {
 
 	r := &Role{
 		cfg:       cfg,
-		watches:   make(map[string]*watched),
+		watches:   make(map[string]*runningWatch),
 		revisions: make(map[string]uint64),
 	}
 
 	if cfg.Call != nil {
 		r.tunnels = tunnel.NewOpener(tunnel.OpenerConfig{
 			Call:  cfg.Call,
-			Reach: r.reach,
+			Reach: r.dialForManager,
 			Log:   cfg.Log.Named("tunnel"),
 		})
 	}
@@ -97,7 +97,7 @@ func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 		wanted[access.ID] = true
 		w := r.watches[access.ID]
 		if w == nil || !rest.SameAccess(w.Access, access) {
-			r.begin(access)
+			r.startWatch(access)
 		}
 	}
 
@@ -123,15 +123,15 @@ func (r *Role) enterEpoch(epoch uint64) {
 	r.epoch, r.revisions = epoch, make(map[string]uint64)
 }
 
-// begin starts a watch for a server and stops the previous one.
-func (r *Role) begin(access fsm.ServerAccess) *watch {
+// startWatch starts a watch for a server and stops the previous one.
+func (r *Role) startWatch(access fsm.ServerAccess) *watch {
 	if old := r.watches[access.ID]; old != nil {
 		old.stop()
 	}
 
 	ctx, stop := context.WithCancel(context.Background())
 	w := newWatch(access, r.cfg)
-	r.watches[access.ID] = &watched{w, stop}
+	r.watches[access.ID] = &runningWatch{w, stop}
 	go w.run(ctx)
 
 	return w
@@ -145,7 +145,7 @@ func (r *Role) Close() {
 
 	r.mu.Lock()
 	all := r.watches
-	r.watches = make(map[string]*watched)
+	r.watches = make(map[string]*runningWatch)
 	r.mu.Unlock()
 
 	for _, w := range all {
@@ -201,7 +201,7 @@ func (r *Role) sync(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		return fsm.Outcome{}, context.Cause(ctx)
 	}
 
-	w.readAgain(ctx)
+	w.refresh(ctx)
 	return outcomeOf(o.Steps, errs, responds)
 }
 
@@ -230,5 +230,5 @@ func (r *Role) watchOf(access fsm.ServerAccess) *watch {
 	if w != nil && rest.SameAccess(w.Access, access) {
 		return w.watch
 	}
-	return r.begin(access)
+	return r.startWatch(access)
 }

@@ -11,36 +11,36 @@ import (
 	"bcm/fsm"
 )
 
-// schedules reads the server's schedules.
-func schedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
+// readSchedules reads the server's schedules.
+func readSchedules(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
 	return observeList(ctx, c, "schedules", nil, func(o rest.Object) fsm.Observed {
 		return fsm.Observed{
 			Name:     o.Text("name"),
 			Remote:   o.Text("name"),
-			Calendar: calendar(o),
+			Calendar: calendarOf(o),
 			Zone:     s.zone,
 			Facts:    fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
 }
 
-// tasks reads the server's backup tasks and the schedules that start them.
-func tasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
+// readTasks reads the server's backup tasks and the schedules that start them.
+func readTasks(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	starts, err := schedulesByTask(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 
 	return observeList(ctx, c, "backups/findTasks", struct{}{}, func(o rest.Object) fsm.Observed {
-		by := slices.Concat(starts[o.Text("name")], starts[o.Text("groupName")])
-		slices.Sort(by)
+		startedBy := slices.Concat(starts[o.Text("name")], starts[o.Text("groupName")])
+		slices.Sort(startedBy)
 
 		return fsm.Observed{
 			Name:      o.Text("name"),
 			Remote:    o.Text("name"),
 			Parent:    o.Name("client"),
 			State:     string(stateOf(o.Name("resultsSts"))),
-			Schedules: slices.Compact(by),
+			Schedules: slices.Compact(startedBy),
 			Facts:     fsm.Facts{Enabled: o.Bool("exec", true), Comment: o.Text("usercomment")},
 		}
 	})
@@ -72,9 +72,9 @@ var weekdays = []struct{ member, day string }{
 	{"mo", "mon"}, {"tu", "tue"}, {"we", "wed"}, {"th", "thu"}, {"fr", "fri"}, {"sa", "sat"}, {"su", "sun"},
 }
 
-// calendar returns the weekdays and the time at which a schedule starts. It returns nil for
+// calendarOf returns the weekdays and the time at which a schedule starts. It returns nil for
 // schedules with other or several periods, because too little is known about them.
-func calendar(o rest.Object) []fsm.Rule {
+func calendarOf(o rest.Object) []fsm.Rule {
 	base := o.Text("pBase")
 	at := time.Duration(o.Number("startTime")) * time.Millisecond
 	knownBase := base == "DAILY" || base == "WEEKLY"
@@ -86,17 +86,17 @@ func calendar(o rest.Object) []fsm.Rule {
 		return nil
 	}
 
-	var on []string
+	var days []string
 	for _, d := range weekdays {
 		if o.Bool(d.member, false) {
-			on = append(on, d.day)
+			days = append(days, d.day)
 		}
 	}
 
-	if len(on) == 0 {
+	if len(days) == 0 {
 		return nil
 	}
 
 	timeOfDay := fmt.Sprintf("%02d:%02d", int(at.Hours()), int(at.Minutes())%60)
-	return []fsm.Rule{{Weekdays: on, At: []string{timeOfDay}}}
+	return []fsm.Rule{{Weekdays: days, At: []string{timeOfDay}}}
 }

@@ -25,7 +25,7 @@ func TestCalendar(t *testing.T) {
 		if err := json.Unmarshal([]byte(c.members), &o); err != nil {
 			t.Fatal(err)
 		}
-		if got := fmt.Sprint(calendar(o)); got != c.want {
+		if got := fmt.Sprint(calendarOf(o)); got != c.want {
 			t.Errorf("%s: %s, want %s", c.members, got, c.want)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"bcm/fsm"
 )
 
-// names has what the steps need to know of a server's objects, by name.
-type names struct {
+// nameIndex has what the steps need to know of a server's objects, by name.
+type nameIndex struct {
 	ids       map[fsm.RemoteKind]map[string]string
 	keys      map[fsm.RemoteKind]map[string]string // ids by which access lists refer to objects
 	values    map[string]string                    // the raw values of access lists
@@ -24,8 +24,8 @@ type names struct {
 
 // readNameIndex reads the ids that the steps need. They differ between servers and may have changed
 // since the order was created.
-func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*names, error) {
-	n := &names{
+func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*nameIndex, error) {
+	n := &nameIndex{
 		ids:    make(map[fsm.RemoteKind]map[string]string),
 		keys:   make(map[fsm.RemoteKind]map[string]string),
 		values: make(map[string]string),
@@ -56,7 +56,7 @@ func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*name
 		n.keys[k] = make(map[string]string)
 		for i := range s.objects[k] {
 			o := &s.objects[k][i]
-			n.ids[k][o.Name], n.keys[k][o.Name] = o.Remote, keyOf(o)
+			n.ids[k][o.Name], n.keys[k][o.Name] = o.Remote, aclKeyOf(o)
 		}
 	}
 
@@ -74,22 +74,22 @@ func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*name
 // applyStep carries out the possible part of a step and returns the object's id, "" if it no longer
 // exists. If the server lacks a group or refuses the change, it still revokes what a user may
 // no longer have, and returns an error for the rest. It doesn't modify n.
-func applyStep(ctx context.Context, c *rest.Client, n *names, wanted *fsm.Step) (string, error) {
-	s, lacking := n.possible(wanted)
+func applyStep(ctx context.Context, c *rest.Client, n *nameIndex, wanted *fsm.Step) (string, error) {
+	s, lacking := n.withoutUnknownSubjects(wanted)
 	id, err := tryStep(ctx, c, n, s)
 	_, refused := errors.AsType[*rest.Refusal](err)
 	if refused && id != "" {
-		if less := revocationOf(s); less != nil {
-			err = errors.Join(err, updateObject(ctx, c, n, less, id))
+		if revocation := revocationOf(s); revocation != nil {
+			err = errors.Join(err, updateObject(ctx, c, n, revocation, id))
 		}
 	}
 
 	return id, errors.Join(err, lacking)
 }
 
-// possible returns the step without groups and users that don't exist on the server, and an
+// withoutUnknownSubjects returns the step without groups and users that don't exist on the server, and an
 // error that names them.
-func (n *names) possible(s *fsm.Step) (*fsm.Step, error) {
+func (n *nameIndex) withoutUnknownSubjects(s *fsm.Step) (*fsm.Step, error) {
 	var lacking []string
 	lacks := func(kind fsm.RemoteKind, name string) bool {
 		if n.ids[kind][name] != "" {
@@ -123,27 +123,27 @@ func revocationOf(s *fsm.Step) *fsm.Step {
 		return nil
 	}
 
-	less := &fsm.Step{
+	revocation := &fsm.Step{
 		Do:    fsm.ChangeStep,
 		Kind:  s.Kind,
 		Name:  s.Name,
 		Facts: *s.Was,
 	}
 
-	less.Facts.Enabled = s.Was.Enabled && s.Facts.Enabled
-	less.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Was.Groups), func(g string) bool {
+	revocation.Facts.Enabled = s.Was.Enabled && s.Facts.Enabled
+	revocation.Facts.Groups = slices.DeleteFunc(slices.Clone(s.Was.Groups), func(g string) bool {
 		return !slices.Contains(s.Facts.Groups, g)
 	})
-	if less.Facts.Enabled == s.Was.Enabled && len(less.Facts.Groups) == len(s.Was.Groups) {
+	if revocation.Facts.Enabled == s.Was.Enabled && len(revocation.Facts.Groups) == len(s.Was.Groups) {
 		return nil
 	}
 
-	return less
+	return revocation
 }
 
 // tryStep carries out a step. Repeating it does no harm: an object to create is changed if it
 // exists, and one to remove may be gone.
-func tryStep(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (id string, err error) {
+func tryStep(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step) (id string, err error) {
 	id = n.ids[s.Kind][s.Name]
 	switch {
 	case id == "" && (s.Do == fsm.RemoveStep || s.Do == fsm.DisableStep):
@@ -166,8 +166,8 @@ func tryStep(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (id str
 	return id, err
 }
 
-// resource has the path of each kind that can be written.
-var resource = map[fsm.RemoteKind]string{
+// resourceByKind has the path of each kind that can be written.
+var resourceByKind = map[fsm.RemoteKind]string{
 	fsm.ServerGroup:      "groups",
 	fsm.ServerUser:       "users",
 	fsm.ServerACL:        "acls",
@@ -176,12 +176,12 @@ var resource = map[fsm.RemoteKind]string{
 }
 
 func removeObject(ctx context.Context, c *rest.Client, k fsm.RemoteKind, id string) error {
-	_, err := c.Post(ctx, rest.PathV2+resource[k]+"/delete", json.Number(id)) // the body is just the id
+	_, err := c.Post(ctx, rest.PathV2+resourceByKind[k]+"/delete", json.Number(id)) // the body is just the id
 	return err
 }
 
-func createObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (id string, err error) {
-	body, err := body(n, s)
+func createObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step) (id string, err error) {
+	body, err := requestBody(n, s)
 	if err != nil {
 		return "", err
 	}
@@ -200,12 +200,12 @@ func createObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (i
 			body["password"] = randomPassword() // until the user sets a password
 		}
 	case fsm.ServerACL:
-		if body["object"], body["origin"], err = n.listFor(s.Name); err != nil {
+		if body["object"], body["origin"], err = n.aclTarget(s.Name); err != nil {
 			return "", err
 		}
 	}
 
-	v, err := c.Post(ctx, rest.PathV2+resource[s.Kind]+"/create", body)
+	v, err := c.Post(ctx, rest.PathV2+resourceByKind[s.Kind]+"/create", body)
 	if rest.IsDuplicate(err) {
 		return "", fmt.Errorf("%s %s was created by somebody else in the meantime: %w", s.Kind, s.Name, err)
 	}
@@ -213,19 +213,19 @@ func createObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step) (i
 	return v.Object().Text("id"), err
 }
 
-func updateObject(ctx context.Context, c *rest.Client, n *names, s *fsm.Step, id string) error {
-	body, err := body(n, s)
+func updateObject(ctx context.Context, c *rest.Client, n *nameIndex, s *fsm.Step, id string) error {
+	body, err := requestBody(n, s)
 	if err != nil {
 		return err
 	}
 
 	body["id"] = json.Number(id)
-	_, err = c.Post(ctx, rest.PathV2+resource[s.Kind]+"/update", body)
+	_, err = c.Post(ctx, rest.PathV2+resourceByKind[s.Kind]+"/update", body)
 	return err
 }
 
-// body returns the members of an object as the step wants them, without its id or name.
-func body(n *names, s *fsm.Step) (map[string]any, error) {
+// requestBody returns the members of an object as the step wants them, without its id or name.
+func requestBody(n *nameIndex, s *fsm.Step) (map[string]any, error) {
 	b := map[string]any{}
 	switch s.Kind {
 	case fsm.ServerGroup:
@@ -246,7 +246,7 @@ func body(n *names, s *fsm.Step) (map[string]any, error) {
 			b["password"] = s.Secret
 		}
 	case fsm.ServerACL:
-		value, err := n.value(s)
+		value, err := n.aclValue(s)
 		if err != nil {
 			return nil, err
 		}
@@ -255,7 +255,7 @@ func body(n *names, s *fsm.Step) (map[string]any, error) {
 		if s.Facts.Directory == nil {
 			return nil, errors.New("a credential without a directory can't be written")
 		}
-		toCredential(b, s)
+		setCredentialMembers(b, s)
 	default:
 		return nil, errors.New("objects of the kind " + strconv.Quote(string(s.Kind)) + " can't be written")
 	}

@@ -17,9 +17,9 @@ import (
 // checkTimeout is the time limit of the check whether a server still responds.
 const checkTimeout = 5 * time.Second
 
-// stepsAtOnce is the number of steps sent to a server in parallel, so that the network's
+// parallelSteps is the number of steps sent to a server in parallel, so that the network's
 // latency matters less. The other connections of [rest.maxConns] are for reading its state.
-const stepsAtOnce = 6
+const parallelSteps = 6
 
 // applySteps carries out steps in order, independent ones in parallel. If a step fails, the
 // others are still tried, unless the server no longer responds. carryOut returns an error for
@@ -28,7 +28,7 @@ const stepsAtOnce = 6
 func applySteps(
 	ctx context.Context,
 	c *rest.Client,
-	n *names,
+	n *nameIndex,
 	steps []fsm.Step,
 	begin func(*fsm.Step),
 ) ([]error, bool) {
@@ -36,9 +36,9 @@ func applySteps(
 	ids := make([]string, len(steps))
 	errs := make([]error, len(steps))
 	for first := 0; first < len(steps); {
-		end := first + independent(steps[first:])
+		end := first + countIndependent(steps[first:])
 		var tries errgroup.Group
-		tries.SetLimit(stepsAtOnce)
+		tries.SetLimit(parallelSteps)
 
 		for i := first; i < end; i++ {
 			tries.Go(func() error {
@@ -102,10 +102,10 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 	return out, errors.Join(failed...)
 }
 
-// independent returns how many of the first steps can be done in any order: steps of one kind
+// countIndependent returns how many of the first steps can be done in any order: steps of one kind
 // that all create or change objects, or all disable or remove them. There is at most one step
 // per object.
-func independent(steps []fsm.Step) int {
+func countIndependent(steps []fsm.Step) int {
 	clears := func(s fsm.Step) bool { return s.Do == fsm.DisableStep || s.Do == fsm.RemoveStep }
 	n := 1
 	for n < len(steps) && steps[n].Kind == steps[0].Kind && clears(steps[n]) == clears(steps[0]) {

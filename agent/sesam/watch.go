@@ -25,9 +25,9 @@ const (
 // watch monitors one server.
 type watch struct {
 	*rest.Client
-	cfg  Config
-	now  chan chan struct{} // requests a read; the channel received is closed after it
-	done chan struct{}
+	cfg          Config
+	readRequests chan chan struct{} // requests a read; the channel received is closed after it
+	done         chan struct{}
 
 	// Used only by the watch's own goroutine:
 	reported *sesamcmd.ObserveServer                     // last reported state; nil before the first report
@@ -36,11 +36,11 @@ type watch struct {
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 	return &watch{
-		Client:  rest.NewClient(access, nil),
-		cfg:     cfg,
-		now:     make(chan chan struct{}),
-		done:    make(chan struct{}),
-		objects: make(map[fsm.RemoteKind]map[string]*fsm.Observed),
+		Client:       rest.NewClient(access, nil),
+		cfg:          cfg,
+		readRequests: make(chan chan struct{}),
+		done:         make(chan struct{}),
+		objects:      make(map[fsm.RemoteKind]map[string]*fsm.Observed),
 	}
 }
 
@@ -79,7 +79,7 @@ func (w *watch) run(ctx context.Context) {
 		select {
 		case <-t.C:
 			asked = nil
-		case asked = <-w.now:
+		case asked = <-w.readRequests:
 			t.Stop()
 		case <-ctx.Done():
 			t.Stop()
@@ -88,11 +88,11 @@ func (w *watch) run(ctx context.Context) {
 	}
 }
 
-// readAgain triggers another read and returns when its result has been reported.
-func (w *watch) readAgain(ctx context.Context) {
+// refresh triggers another read and returns when its result has been reported.
+func (w *watch) refresh(ctx context.Context) {
 	end := make(chan struct{})
 	select {
-	case w.now <- end:
+	case w.readRequests <- end:
 	case <-w.done:
 		return
 	case <-ctx.Done():
@@ -114,7 +114,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 		state.Error = failure.Error()
 	} else {
 		state.Release, state.Lacks = s.release, s.lacks
-		if why := w.cfg.Host.lacks(); why != "" {
+		if why := w.cfg.Host.whyCannotInstall(); why != "" {
 			state.Lacks[sesamstate.CanCertificates] = why
 		}
 
@@ -155,19 +155,19 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 			continue
 		}
 
-		was, first := w.objects[k], w.objects[k] == nil
-		is := make(map[string]*fsm.Observed, len(found))
+		previous, first := w.objects[k], w.objects[k] == nil
+		current := make(map[string]*fsm.Observed, len(found))
 		cmd := sesamcmd.ObserveObjects{Server: w.Access.ID, Kind: k}
 		for i := range found {
 			o := &found[i]
-			is[o.Name] = o
-			if first || was[o.Name] == nil || !same(was[o.Name], o) {
+			current[o.Name] = o
+			if first || previous[o.Name] == nil || !sameObject(previous[o.Name], o) {
 				cmd.Objects = append(cmd.Objects, *o)
 			}
 		}
 
-		for name := range was {
-			if is[name] == nil {
+		for name := range previous {
+			if current[name] == nil {
 				cmd.Gone = append(cmd.Gone, name)
 			}
 		}
@@ -176,7 +176,7 @@ func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
 			return err
 		}
 
-		w.objects[k] = is
+		w.objects[k] = current
 	}
 
 	return nil
@@ -191,8 +191,8 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 	}
 
 	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Whole, cmd.Keep = false, nil {
-		cmd.Objects, objects = portion(objects, maxReported)
-		cmd.Gone, gone = portion(gone, maxReported)
+		cmd.Objects, objects = takeFitting(objects, maxReported)
+		cmd.Gone, gone = takeFitting(gone, maxReported)
 		if first {
 			cmd.Whole, first = true, false
 			names := make([]string, len(objects))
@@ -200,7 +200,7 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 				names[i] = objects[i].Name
 			}
 
-			cmd.Keep, _ = portion(names, maxKeep)
+			cmd.Keep, _ = takeFitting(names, maxKeep)
 		}
 
 		part := cmd
@@ -211,9 +211,9 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 	}
 }
 
-// portion takes items from the front of a list that together fit into room bytes. An item that
+// takeFitting takes items from the front of a list that together fit into room bytes. An item that
 // is too large by itself is skipped, because it would block all others.
-func portion[T any](all []T, room int) (part, rest []T) {
+func takeFitting[T any](all []T, room int) (part, rest []T) {
 	left := room
 	for i := range all {
 		data, err := fsm.Encode(&all[i])
@@ -230,7 +230,7 @@ func portion[T any](all []T, room int) (part, rest []T) {
 	return part, nil
 }
 
-func same(a, b *fsm.Observed) bool {
+func sameObject(a, b *fsm.Observed) bool {
 	x, errX := fsm.Encode(a)
 	y, errY := fsm.Encode(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)

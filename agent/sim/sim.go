@@ -69,25 +69,25 @@ func NewBackup(role string, cfg Config) *Backup { return &Backup{role, cfg} }
 // Name returns the role's name.
 func (b *Backup) Name() string { return b.role }
 
-// errWork is the error of a simulated failure.
-var errWork = errors.New("simulated failure")
+// errSimulated is the error of a simulated failure.
+var errSimulated = errors.New("simulated failure")
 
 // Do simulates an order. It takes as long as moving the data would.
 func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
-	if err := check(o); err != nil {
+	if err := checkOrder(o); err != nil {
 		return fsm.Outcome{}, err
 	}
 
-	dice := b.dice(o)
-	bytes, phase := b.extent(o, dice)
+	random := b.randomFor(o)
+	bytes, phase := b.workload(o, random)
 	total := fsm.Progress{TotalBytes: bytes, TotalFiles: 1 + bytes/b.cfg.FileSize}
 	end := bytes
 
-	fails := dice.Float64() < b.cfg.Failures
+	fails := random.Float64() < b.cfg.Failures
 	if fails {
-		end = dice.Int64N(bytes)
+		end = random.Int64N(bytes)
 	}
-	if err := b.move(ctx, phase, end, total, progress); err != nil {
+	if err := b.simulateTransfer(ctx, phase, end, total, progress); err != nil {
 		return fsm.Outcome{}, err
 	}
 
@@ -95,14 +95,14 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	if fails {
 		out.Stats.Files = total.TotalFiles * end / bytes
 		out.Stats.Bytes = end
-		return out, fmt.Errorf("%w after %d of %d bytes", errWork, end, bytes)
+		return out, fmt.Errorf("%w after %d of %d bytes", errSimulated, end, bytes)
 	}
 
 	if o.Kind == fsm.BackupOrder {
-		out.Snapshot = fmt.Sprintf("sim-%016x", dice.Uint64())
+		out.Snapshot = fmt.Sprintf("sim-%016x", random.Uint64())
 		out.Stats.NewBytes = bytes / 20
 		out.Stats.NewFiles = 1 + total.TotalFiles/20
-		if dice.Float64() < b.cfg.Warnings {
+		if random.Float64() < b.cfg.Warnings {
 			out.Warnings = []string{"/srv/data/locked.db: permission denied (simulated)"}
 			out.Stats.Warnings = 1
 		}
@@ -111,7 +111,7 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	return out, nil
 }
 
-func check(o fsm.Order) error {
+func checkOrder(o fsm.Order) error {
 	switch {
 	case o.Repository == nil || len(o.Repository.Storages) == 0:
 		return errors.New("the order names no storage")
@@ -131,9 +131,9 @@ func check(o fsm.Order) error {
 	return fmt.Errorf("an order of unknown kind %q", o.Kind)
 }
 
-// extent returns the number of bytes to process and the name of the phase.
-func (b *Backup) extent(o fsm.Order, dice *rand.Rand) (int64, string) {
-	bytes := max(b.cfg.Size+int64(b.cfg.Spread*float64(b.cfg.Size)*(2*dice.Float64()-1)), 1)
+// workload returns the number of bytes to process and the name of the phase.
+func (b *Backup) workload(o fsm.Order, random *rand.Rand) (int64, string) {
+	bytes := max(b.cfg.Size+int64(b.cfg.Spread*float64(b.cfg.Size)*(2*random.Float64()-1)), 1)
 	switch o.Kind {
 	case fsm.RestoreOrder:
 		return bytes, "restore"
@@ -148,8 +148,8 @@ func (b *Backup) extent(o fsm.Order, dice *rand.Rand) (int64, string) {
 	return bytes, "upload"
 }
 
-// move waits for as long as moving the data would take, and reports progress.
-func (b *Backup) move(ctx context.Context, phase string, end int64, p fsm.Progress, progress func(fsm.Progress)) error {
+// simulateTransfer waits for as long as moving the data would take, and reports progress.
+func (b *Backup) simulateTransfer(ctx context.Context, phase string, end int64, p fsm.Progress, progress func(fsm.Progress)) error {
 	took := time.Duration(float64(end) / float64(b.cfg.Speed) * float64(time.Second))
 	begin := time.Now()
 	p.Phase = phase
@@ -174,8 +174,8 @@ func (b *Backup) move(ctx context.Context, phase string, end int64, p fsm.Progre
 	return ctx.Err()
 }
 
-// dice returns a random generator seeded by the attempt.
-func (b *Backup) dice(o fsm.Order) *rand.Rand {
+// randomFor returns a random generator seeded by the attempt.
+func (b *Backup) randomFor(o fsm.Order) *rand.Rand {
 	h := fnv.New64a()
 	_, _ = fmt.Fprintf(h, "%s/%d", o.ID, o.Attempt) // a hash never returns an error
 	return rand.New(rand.NewPCG(b.cfg.Seed, h.Sum64()))

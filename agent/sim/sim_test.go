@@ -113,7 +113,7 @@ func TestSpread(t *testing.T) {
 		least, most := int64(1)<<62, int64(0)
 		for i := range 200 {
 			o := fsm.Order{ID: string(rune('a' + i)), Attempt: 1, Kind: fsm.BackupOrder}
-			bytes, _ := b.extent(o, b.dice(o))
+			bytes, _ := b.workload(o, b.randomFor(o))
 			least, most = min(least, bytes), max(most, bytes)
 		}
 

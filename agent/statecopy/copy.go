@@ -22,74 +22,74 @@ import (
 // copiesWanted is the number of storages that get a copy, if there are enough.
 const copiesWanted = 2
 
-// copy makes a copy of the state and sends it to storages. It returns the command that
+// copyState makes a copy of the state and sends it to storages. It returns the command that
 // records the result.
-func (k *Keeper) copy(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
-	ctx, cancel := context.WithTimeout(term, copyLimit)
+func (k *Keeper) copyState(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
+	ctx, cancel := context.WithTimeout(term, copyTimeout)
 	defer cancel()
 
-	note := &clustercmd.RecordStateCopy{Recipient: s.Key.Recipient}
-	file, made, err := k.write(v, s)
+	cmd := &clustercmd.RecordStateCopy{Recipient: s.Key.Recipient}
+	file, stateCopy, err := k.writeCopy(v, s)
 	if err == nil {
 		defer k.remove(file.path)
-		made.Storages, err = k.send(ctx, v, s, file, made.Name)
+		stateCopy.Storages, err = k.send(ctx, v, s, file, stateCopy.Name)
 	}
 
-	if len(made.Storages) > 0 {
-		note.Copy = &made
-		k.cfg.Log.Info("the state was copied to storages", "copy", made.Name, "bytes", made.Bytes,
-			"storages", len(made.Storages))
-		k.prune(ctx, v, s, made)
+	if len(stateCopy.Storages) > 0 {
+		cmd.Copy = &stateCopy
+		k.cfg.Log.Info("the state was copied to storages", "copy", stateCopy.Name, "bytes", stateCopy.Bytes,
+			"storages", len(stateCopy.Storages))
+		k.prune(ctx, v, s, stateCopy)
 	}
 
 	if err != nil {
-		note.Error = err.Error()
+		cmd.Error = err.Error()
 	}
 
-	return note, err
+	return cmd, err
 }
 
-// write writes the copy to a file.
-func (k *Keeper) write(v *fsm.View, s fsm.StateCopies) (file body, made fsm.StateCopy, err error) {
+// writeCopy writes the copy to a file.
+func (k *Keeper) writeCopy(v *fsm.View, s fsm.StateCopies) (file fileBody, stateCopy fsm.StateCopy, err error) {
 	if err := k.checkSpace(2 * s.Copy.Bytes); err != nil {
-		return file, made, err
+		return file, stateCopy, err
 	}
 
-	key, err := k.key(s)
+	key, err := k.openKey(s)
 	if err != nil {
-		return file, made, err
+		return file, stateCopy, err
 	}
 
 	c, err := k.cfg.Contents(v)
 	if err != nil {
-		return file, made, err
+		return file, stateCopy, err
 	}
 
 	c.Proof = key.Proof()
-	made = fsm.StateCopy{Name: nameOf(c.CreatedAt, c.Index), Index: c.Index}
+	stateCopy = fsm.StateCopy{Name: nameOf(c.CreatedAt, c.Index), Index: c.Index}
 	f, err := os.CreateTemp(k.cfg.Dir, "copy-*")
 	if err != nil {
-		return file, made, err
+		return file, stateCopy, err
 	}
 
 	err = kit.Write(f, key.Lock, c, func(w io.Writer) error {
-		count := &counter{Writer: w}
-		defer func() { made.State = count.n }()
+		count := &countingWriter{Writer: w}
+		defer func() { stateCopy.State = count.n }()
 		return v.WriteSnapshot(count)
 	})
 
 	if info, errStat := f.Stat(); errStat == nil {
-		made.Bytes = info.Size()
+		stateCopy.Bytes = info.Size()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return file, made, errors.Join(err, os.Remove(f.Name()))
+		return file, stateCopy, errors.Join(err, os.Remove(f.Name()))
 	}
 
-	return body{f.Name(), int(made.Bytes)}, made, nil
+	return fileBody{f.Name(), int(stateCopy.Bytes)}, stateCopy, nil
 }
 
-// key returns the key pair of the copies.
-func (k *Keeper) key(s fsm.StateCopies) (*kit.Key, error) {
+// openKey returns the key pair of the copies.
+func (k *Keeper) openKey(s fsm.StateCopies) (*kit.Key, error) {
 	secret, err := pki.Open(k.cfg.Key, fsm.StateKeyPlace, s.Key.Secret)
 	if err != nil {
 		return nil, fmt.Errorf("the private key of the copies: %w; set the passphrase again", err)
@@ -103,9 +103,9 @@ func (k *Keeper) send(
 	ctx context.Context,
 	v *fsm.View,
 	s fsm.StateCopies,
-	file body,
+	file fileBody,
 	name string,
-) (at []string, err error) {
+) (storageIDs []string, err error) {
 	const maxTries = 2 * copiesWanted
 	all, online := storagesOf(v)
 	if len(all) == 0 {
@@ -113,7 +113,7 @@ func (k *Keeper) send(
 	}
 
 	var errs []error
-	for _, n := range rank(online, s.Copy.Storages)[:min(len(online), maxTries)] {
+	for _, n := range rankStorages(online, s.Copy.Storages)[:min(len(online), maxTries)] {
 		ctx, c, err := k.client(ctx, v, n)
 		if err == nil {
 			_, err = c.Put(ctx, name, file, false)
@@ -124,17 +124,17 @@ func (k *Keeper) send(
 			continue
 		}
 
-		if at = append(at, n.ID); len(at) == copiesWanted {
-			return at, nil
+		if storageIDs = append(storageIDs, n.ID); len(storageIDs) == copiesWanted {
+			return storageIDs, nil
 		}
 	}
 
-	if want := min(copiesWanted, len(all)); len(at) < want {
-		tooFew := fmt.Errorf("%d of %d storages have the copy; %d are online", len(at), want, len(online))
-		return at, errors.Join(slices.Insert(errs, 0, tooFew)...)
+	if want := min(copiesWanted, len(all)); len(storageIDs) < want {
+		tooFew := fmt.Errorf("%d of %d storages have the copy; %d are online", len(storageIDs), want, len(online))
+		return storageIDs, errors.Join(slices.Insert(errs, 0, tooFew)...)
 	}
 
-	return at, nil
+	return storageIDs, nil
 }
 
 // storagesOf returns the storages in active use, and those of them that are online.
@@ -153,9 +153,9 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 	return all, online
 }
 
-// rank orders storages by how suitable they are for a copy. Those with enough free space come
+// rankStorages orders storages by how suitable they are for a copy. Those with enough free space come
 // first, then those on a site without a copy, then those that have the last copy.
-func rank(nodes []*grid.Node, last []string) []*grid.Node {
+func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 	const nearlyFull = 20 // 1/20 free
 	rest := slices.Clone(nodes)
 	ranked := make([]*grid.Node, 0, len(nodes))
@@ -218,40 +218,40 @@ func (k *Keeper) pruneAt(ctx context.Context, c *blob.Client, s fsm.StateCopies,
 		names = append(names, info.Name)
 	}
 
-	for _, name := range expired(names, s, current, time.Now()) {
+	for _, name := range expiredCopies(names, s, current, time.Now()) {
 		errs = append(errs, c.Delete(ctx, name))
 	}
 
 	return errors.Join(errs...)
 }
 
-// stamp is the format of the time with which the name of a copy begins. Names must not begin
+// nameTimeFormat is the format of the time with which the name of a copy begins. Names must not begin
 // with an s, which storages reserve for markers of kopia's sessions.
-const stamp = "20060102T150405Z"
+const nameTimeFormat = "20060102T150405Z"
 
 // Suffix is the suffix of the copies' names. The names sort by time of creation.
 const Suffix = ".bcmkit"
 
 func nameOf(at time.Time, index uint64) string {
-	return at.UTC().Format(stamp) + "-" + strconv.FormatUint(index, 10) + Suffix
+	return at.UTC().Format(nameTimeFormat) + "-" + strconv.FormatUint(index, 10) + Suffix
 }
 
-// madeAt reads the time in the name of a copy.
-func madeAt(name string) (time.Time, bool) {
+// creationTime reads the time in the name of a copy.
+func creationTime(name string) (time.Time, bool) {
 	begin, _, _ := strings.Cut(name, "-")
-	t, err := time.Parse(stamp, begin)
+	t, err := time.Parse(nameTimeFormat, begin)
 	return t, err == nil
 }
 
-// expired returns the names of copies that a storage may delete. current reports whether the
+// expiredCopies returns the names of copies that a storage may delete. current reports whether the
 // storage has the newest copy. If not, it deletes all of them in time.
-func expired(names []string, s fsm.StateCopies, current bool, now time.Time) (old []string) {
+func expiredCopies(names []string, s fsm.StateCopies, current bool, now time.Time) (old []string) {
 	slices.Sort(names)
 	slices.Reverse(names)
 	days := make(map[string]bool)
 	kept := 0
 	for _, name := range names {
-		at, ok := madeAt(name)
+		at, ok := creationTime(name)
 		if !ok {
 			continue // not a copy of the state
 		}
@@ -273,36 +273,36 @@ func expired(names []string, s fsm.StateCopies, current bool, now time.Time) (ol
 	return old
 }
 
-// body is a file to upload.
-type body struct {
+// fileBody is a file to upload.
+type fileBody struct {
 	path string
 	size int
 }
 
 // Length returns the size of the file.
-func (b body) Length() int { return b.size }
+func (b fileBody) Length() int { return b.size }
 
 // Open opens the file.
-func (b body) Open() io.ReadCloser {
+func (b fileBody) Open() io.ReadCloser {
 	f, err := os.Open(b.path)
 	if err != nil {
-		return io.NopCloser(unreadable{err})
+		return io.NopCloser(failingReader{err})
 	}
 	return f
 }
 
-// unreadable is a reader for a file that can't be opened.
-type unreadable struct{ err error }
+// failingReader is a reader for a file that can't be opened.
+type failingReader struct{ err error }
 
-func (u unreadable) Read([]byte) (int, error) { return 0, u.err }
+func (u failingReader) Read([]byte) (int, error) { return 0, u.err }
 
-// counter counts the bytes written.
-type counter struct {
+// countingWriter counts the bytes written.
+type countingWriter struct {
 	io.Writer
 	n int64
 }
 
-func (c *counter) Write(p []byte) (int, error) {
+func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.Writer.Write(p)
 	c.n += int64(n)
 	return n, err

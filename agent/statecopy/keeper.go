@@ -66,9 +66,9 @@ const (
 	maxInterval = 10 * time.Minute
 	// recordRetry is the wait before another attempt to record a result.
 	recordRetry = time.Minute
-	// copyLimit and rehearsalLimit are the time limits of one attempt.
-	copyLimit      = 30 * time.Minute
-	rehearsalLimit = 2 * time.Hour
+	// copyTimeout and rehearsalLimit are the time limits of one attempt.
+	copyTimeout      = 30 * time.Minute
+	rehearsalTimeout = 2 * time.Hour
 )
 
 // Run makes copies and rehearses recoveries whenever they are due. It is a task of the leader and
@@ -80,7 +80,7 @@ func (k *Keeper) Run(term context.Context) error {
 			return err
 		}
 
-		next := k.step(term, v, time.Now())
+		next := k.runDueTask(term, v, time.Now())
 		awaitChange(term, v, next)
 		_ = backoff.Sleep(term, minInterval) // the loop checks term
 	}
@@ -88,8 +88,8 @@ func (k *Keeper) Run(term context.Context) error {
 	return nil
 }
 
-// step does one task that is due and returns when to call it again.
-func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Duration {
+// runDueTask does one task that is due and returns when to call it again.
+func (k *Keeper) runDueTask(term context.Context, v *fsm.View, now time.Time) time.Duration {
 	s, next := v.StateCopies(), maxInterval
 	tasks := []struct {
 		due     func() (fsm.Time, bool)
@@ -98,7 +98,7 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 	}{
 		{
 			due:     s.CopyDueAt,
-			run:     k.copy,
+			run:     k.copyState,
 			failure: "the state was not copied to the storages",
 		},
 		{
@@ -119,7 +119,7 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 			continue
 		}
 
-		note, err := task.run(term, v, s)
+		cmd, err := task.run(term, v, s)
 		if term.Err() != nil {
 			return 0 // the next leader starts again
 		}
@@ -127,7 +127,7 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 			k.cfg.Log.Warn(task.failure, "error", err)
 		}
 
-		k.record(term, note)
+		k.record(term, cmd)
 		return 0
 	}
 
@@ -136,9 +136,9 @@ func (k *Keeper) step(term context.Context, v *fsm.View, now time.Time) time.Dur
 
 // record writes a result to the state. It retries while the managers accept no changes, because
 // without the result the same task would be due again at once.
-func (k *Keeper) record(term context.Context, note fsm.Command) {
+func (k *Keeper) record(term context.Context, cmd fsm.Command) {
 	for {
-		_, err := k.cfg.Cluster.Apply(term, actor, note)
+		_, err := k.cfg.Cluster.Apply(term, actor, cmd)
 		if err == nil || term.Err() != nil {
 			return
 		}

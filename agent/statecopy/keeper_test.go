@@ -54,7 +54,7 @@ func openCopy(t *testing.T, path string) *fsm.View {
 }
 
 func TestCopyGoesToTwoSites(t *testing.T) {
-	w := newFixture(t, "a", "a", "b")
+	w := newTestEnv(t, "a", "a", "b")
 	s := w.step()
 	if s.Copy.Name != "" || s.Copying.Failures > 0 {
 		t.Fatalf("without a passphrase: %+v", s)
@@ -100,7 +100,7 @@ func TestTemporaryFilesAreDeletedAtStart(t *testing.T) {
 }
 
 func TestCopyWithFailedStorages(t *testing.T) {
-	w := newFixture(t, "", "")
+	w := newTestEnv(t, "", "")
 	w.setPassphrase()
 	w.do("user:root", &clustercmd.ChangeStateCopies{RehearseEvery: new(time.Duration)})
 	w.storages[0].Kill()
@@ -133,13 +133,13 @@ func TestCopyWithFailedStorages(t *testing.T) {
 }
 
 func TestCopyErrors(t *testing.T) {
-	w := newFixture(t)
+	w := newTestEnv(t)
 	w.setPassphrase()
 	if s := w.step(); !strings.Contains(s.Copying.Error, "the grid has no storage") {
 		t.Errorf("%+v", s.Copying)
 	}
 
-	w = newFixture(t, "")
+	w = newTestEnv(t, "")
 	w.setPassphrase()
 	w.free = 1 << 20
 	if s := w.step(); !strings.Contains(s.Copying.Error, "has too little free space") {
@@ -163,7 +163,7 @@ func (r *refusingCluster) Apply(ctx context.Context, by string, cmd fsm.Command)
 // A task isn't repeated while its result can't be recorded.
 func TestRecordingIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFixture(t)
+		w := newTestEnv(t)
 		w.setPassphrase()
 		w.keeper.cfg.Cluster = &refusingCluster{w, 3}
 		began := time.Now()
@@ -176,7 +176,7 @@ func TestRecordingIsRetried(t *testing.T) {
 }
 
 func TestRehearsal(t *testing.T) {
-	w := newFixture(t, "", "")
+	w := newTestEnv(t, "", "")
 	w.setPassphrase()
 	made := w.step().Copy
 	var dirs []string
@@ -209,14 +209,14 @@ func TestRehearsal(t *testing.T) {
 
 // The key in the copy must be the one created when the passphrase was set.
 func TestRehearsalFindsWrongKey(t *testing.T) {
-	w := newFixture(t, "")
+	w := newTestEnv(t, "")
 	w.setPassphrase()
 	w.step()
 	w.recover = func(context.Context, string, *kit.Key, string) error { return nil }
 	s := w.state.Now().StateCopies()
 
 	s.Key.Identity = append(slices.Clone(s.Key.Identity), 0)
-	if _, err := w.keeper.recover(t.Context(), w.state.Now(), s); !errors.Is(err, kit.ErrDamaged) {
+	if _, err := w.keeper.recoverFromCopy(t.Context(), w.state.Now(), s); !errors.Is(err, kit.ErrDamaged) {
 		t.Errorf("%v", err)
 	}
 
@@ -236,7 +236,7 @@ func TestOldCopiesAreDeleted(t *testing.T) {
 	names = append(names, "of somebody else")
 	s := fsm.StateCopies{KeepLast: 24, KeepDaily: 30}
 	kept := func(current bool, now time.Time) (kept []string) {
-		old := expired(slices.Clone(names), s, current, now)
+		old := expiredCopies(slices.Clone(names), s, current, now)
 		for _, name := range names[:len(names)-1] {
 			if !slices.Contains(old, name) {
 				kept = append(kept, name)

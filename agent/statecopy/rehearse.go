@@ -19,30 +19,30 @@ import (
 // rehearse recovers a manager from the newest copy, in a temporary directory. It returns the
 // command that records the result.
 func (k *Keeper) rehearse(term context.Context, v *fsm.View, s fsm.StateCopies) (fsm.Command, error) {
-	ctx, cancel := context.WithTimeout(term, rehearsalLimit)
+	ctx, cancel := context.WithTimeout(term, rehearsalTimeout)
 	defer cancel()
 
-	note := &clustercmd.RecordRehearsal{
+	cmd := &clustercmd.RecordRehearsal{
 		Recipient: s.Key.Recipient,
 		Rehearsal: fsm.StateRehearsal{Copy: s.Copy.Name, CopyAt: s.Copy.At},
 	}
 
 	err := k.checkSpace(s.Copy.Bytes + 2*s.Copy.State)
 	if err == nil {
-		note.Rehearsal.Storage, err = k.recover(ctx, v, s)
+		cmd.Rehearsal.Storage, err = k.recoverFromCopy(ctx, v, s)
 	}
 
 	if err != nil {
-		note.Rehearsal.Error = err.Error()
-		return note, err
+		cmd.Rehearsal.Error = err.Error()
+		return cmd, err
 	}
 
 	k.cfg.Log.Info("recovery rehearsed", "copy", s.Copy.Name)
-	return note, nil
+	return cmd, nil
 }
 
-func (k *Keeper) recover(ctx context.Context, v *fsm.View, s fsm.StateCopies) (storage string, err error) {
-	key, err := k.key(s)
+func (k *Keeper) recoverFromCopy(ctx context.Context, v *fsm.View, s fsm.StateCopies) (storage string, err error) {
+	key, err := k.openKey(s)
 	if err != nil {
 		return "", err
 	}
@@ -57,7 +57,7 @@ func (k *Keeper) recover(ctx context.Context, v *fsm.View, s fsm.StateCopies) (s
 	if storage, err = k.fetch(ctx, v, s, file); err != nil {
 		return "", err
 	}
-	if err := sameKey(file, key.Lock); err != nil {
+	if err := checkKey(file, key.Lock); err != nil {
 		return storage, err
 	}
 
@@ -113,9 +113,9 @@ func fetchFrom(ctx context.Context, c *blob.Client, name, file string) error {
 	})
 }
 
-// sameKey returns an error if the private key in the copy isn't the one that the passphrase
+// checkKey returns an error if the private key in the copy isn't the one that the passphrase
 // opens.
-func sameKey(file string, lock kit.Lock) error {
+func checkKey(file string, lock kit.Lock) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err

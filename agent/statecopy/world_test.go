@@ -30,8 +30,8 @@ const passphrase = "four words make sense"
 // keyOnce creates one key for all tests, because that takes a second.
 var keyOnce = sync.OnceValues(func() (*kit.Key, error) { return kit.NewKey(passphrase) })
 
-// fixture is a cluster with storages, led by the node m1.
-type fixture struct {
+// testEnv is a cluster with storages, led by the node m1.
+type testEnv struct {
 	t        *testing.T
 	state    *machine.FSM
 	index    uint64
@@ -43,15 +43,15 @@ type fixture struct {
 	free     int64
 }
 
-// newFixture returns a world with one storage per site.
-func newFixture(t *testing.T, sites ...string) *fixture {
+// newTestEnv returns a world with one storage per site.
+func newTestEnv(t *testing.T, sites ...string) *testEnv {
 	t.Helper()
 	key, err := keyOnce()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	w := &fixture{
+	w := &testEnv{
 		t:     t,
 		state: machine.New(hclog.NewNullLogger()),
 		now:   time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
@@ -148,7 +148,7 @@ func newFixture(t *testing.T, sites ...string) *fixture {
 	return w
 }
 
-func (w *fixture) contents(v *fsm.View) (kit.Contents, error) {
+func (w *testEnv) contents(v *fsm.View) (kit.Contents, error) {
 	return kit.Contents{
 		Cluster:   "cl",
 		CreatedAt: w.now,
@@ -159,10 +159,10 @@ func (w *fixture) contents(v *fsm.View) (kit.Contents, error) {
 }
 
 // View returns the current state.
-func (w *fixture) View(context.Context, fsm.Freshness) (*fsm.View, error) { return w.state.Now(), nil }
+func (w *testEnv) View(context.Context, fsm.Freshness) (*fsm.View, error) { return w.state.Now(), nil }
 
 // Apply applies a command at the test's time.
-func (w *fixture) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+func (w *testEnv) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	e, err := machine.NewEntry(ctx, by, cmd)
 	if err != nil {
 		return fsm.Result{}, err
@@ -178,7 +178,7 @@ func (w *fixture) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Re
 	return answers.At(0)
 }
 
-func (w *fixture) do(by string, cmd fsm.Command) {
+func (w *testEnv) do(by string, cmd fsm.Command) {
 	w.t.Helper()
 	if _, err := w.Apply(w.t.Context(), by, cmd); err != nil {
 		w.t.Fatalf("%s: %v", machine.KindOf(cmd), err)
@@ -186,7 +186,7 @@ func (w *fixture) do(by string, cmd fsm.Command) {
 }
 
 // setPassphrase sets the passphrase.
-func (w *fixture) setPassphrase() {
+func (w *testEnv) setPassphrase() {
 	w.t.Helper()
 	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{
 		Recipient: w.kit.Recipient,
@@ -196,11 +196,11 @@ func (w *fixture) setPassphrase() {
 }
 
 // step lets the keeper do one task and returns the resulting state.
-func (w *fixture) step() fsm.StateCopies {
+func (w *testEnv) step() fsm.StateCopies {
 	w.t.Helper()
-	w.keeper.step(w.t.Context(), w.state.Now(), w.now)
+	w.keeper.runDueTask(w.t.Context(), w.state.Now(), w.now)
 	return w.state.Now().StateCopies()
 }
 
 // advance advances the clock.
-func (w *fixture) advance(d time.Duration) { w.now = w.now.Add(d) }
+func (w *testEnv) advance(d time.Duration) { w.now = w.now.Add(d) }

@@ -17,7 +17,7 @@ import (
 )
 
 func TestClientAgainstServer(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(
 		Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write},
 		Grant{Peer: "gc", Namespace: "ns", Rights: Read | Write | Delete},
@@ -97,7 +97,7 @@ func TestClientAgainstServer(t *testing.T) {
 }
 
 func TestClientWaitsForTheStorage(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	addr := strings.TrimPrefix(w.url, "https://")
@@ -135,7 +135,7 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 }
 
 func TestClientTriesEveryAddress(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
 	dead := testenv.ReserveAddress(t)
 	c, err := blob.NewClient(w.httpClient("n1"), []string{"https://" + dead, w.url}, "ns",
@@ -149,7 +149,7 @@ func TestClientTriesEveryAddress(t *testing.T) {
 }
 
 func TestClientEndsWithItsContext(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{}) // without grants every request is answered with "try again"
+	w := newTestEnv(t, Config{}, disk.Options{}) // without grants every request is answered with "try again"
 	ctx, cancel := context.WithCancelCause(t.Context())
 	c := w.client("n1", "ns", blob.Options{Wait: time.Hour})
 	done := make(chan error, 1)
@@ -163,7 +163,7 @@ func TestClientEndsWithItsContext(t *testing.T) {
 }
 
 func TestClientRetriesCutConnections(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 
 	for i := range 100 {

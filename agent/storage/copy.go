@@ -35,15 +35,15 @@ func isLost(err error) bool {
 }
 
 const (
-	// fetchers is the number of blobs fetched in parallel.
-	fetchers = 4
+	// parallelFetches is the number of blobs fetched in parallel.
+	parallelFetches = 4
 	// trimShare limits an unconfirmed trim to 1/trimShare of the copy's bytes.
 	trimShare = 4
-	// stayShare is the share (1/stayShare) of the bytes of each kind of blob that must stay
+	// keepShare is the share (1/stayShare) of the bytes of each kind of blob that must stay
 	// after an unconfirmed trim. Indexes and directories are small compared with data, but
 	// nothing can be read without them. The limit is in bytes, not blobs, because the engine
 	// replaces twenty index blobs by one of the same total size.
-	stayShare = 4
+	keepShare = 4
 )
 
 // copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
@@ -83,7 +83,7 @@ func (c *copyRun) run(ctx context.Context) error {
 	if err := c.fetchAll(ctx, wanted); err != nil {
 		return err
 	}
-	if err := c.settle(ctx, differing); err != nil {
+	if err := c.resolveDifferences(ctx, differing); err != nil {
 		return err
 	}
 	if c.report.Refused > 0 {
@@ -93,7 +93,7 @@ func (c *copyRun) run(ctx context.Context) error {
 		return nil
 	}
 
-	return c.prune(ctx, theirs)
+	return c.trimExtra(ctx, theirs)
 }
 
 // keysBlob holds the keys of a repository. It is written once, when the repository is created.
@@ -140,26 +140,26 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 	}
 
 	for _, info := range theirs {
-		is, here := have[info.Name]
-		differs := is.Size != info.Size || !is.Created.Equal(info.Created)
+		local, exists := have[info.Name]
+		differs := local.Size != info.Size || !local.Created.Equal(info.Created)
 
 		switch {
 		case info.Lost || blob.Ephemeral(info.Name):
-		case here && !c.repair && differs:
+		case exists && !c.repair && differs:
 			differing = append(differing, info)
-		case !here && (lost[info.Name] || !c.repair):
+		case !exists && (lost[info.Name] || !c.repair):
 			wanted = append(wanted, info)
 			c.done.TotalFiles++
 			c.done.TotalBytes += info.Size
 		}
 	}
 
-	slices.SortStableFunc(wanted, func(a, b blob.Info) int { return cmp.Compare(rank(a.Name), rank(b.Name)) })
+	slices.SortStableFunc(wanted, func(a, b blob.Info) int { return cmp.Compare(fetchPriority(a.Name), fetchPriority(b.Name)) })
 	return wanted, differing, nil
 }
 
-// rank sorts data and directory packs before everything else.
-func rank(name string) int {
+// fetchPriority sorts data and directory packs before everything else.
+func fetchPriority(name string) int {
 	if strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q") {
 		return 0
 	}
@@ -168,7 +168,7 @@ func rank(name string) int {
 
 func (c *copyRun) fetchAll(ctx context.Context, wanted []blob.Info) error {
 	group, inner := errgroup.WithContext(ctx)
-	group.SetLimit(fetchers)
+	group.SetLimit(parallelFetches)
 
 	for _, info := range wanted {
 		if inner.Err() != nil {
@@ -213,7 +213,7 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	switch {
 	case errors.Is(err, blob.ErrDamaged):
 		c.report.Refused++
-		c.tell(name, "the source sent bytes that do not match its checksum")
+		c.addProblem(name, "the source sent bytes that do not match its checksum")
 		return nil
 	case errors.Is(err, blob.ErrMissing), errors.Is(err, blob.ErrExists):
 		return nil // pruned, or copied meanwhile
@@ -230,10 +230,10 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	return nil
 }
 
-// settle compares the checksums of blobs whose size or time differs. Blobs with equal content
+// resolveDifferences compares the checksums of blobs whose size or time differs. Blobs with equal content
 // are the same. If the content differs, only a replaceable blob is fetched again; any other
 // keeps its content here.
-func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
+func (c *copyRun) resolveDifferences(ctx context.Context, differing []blob.Info) error {
 	for _, info := range differing {
 		theirs, err := c.source.Stat(ctx, info.Name)
 		if errors.Is(err, blob.ErrMissing) {
@@ -246,7 +246,7 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 		mine, err := stat(c.store, c.ns, info.Name)
 		switch {
 		case isLost(err):
-			c.tell(info.Name, "is damaged here; the next scrub detects it for repair")
+			c.addProblem(info.Name, "is damaged here; the next scrub detects it for repair")
 		case err != nil:
 			return err
 		case mine.Sum == theirs.Sum:
@@ -256,25 +256,25 @@ func (c *copyRun) settle(ctx context.Context, differing []blob.Info) error {
 			}
 		default:
 			c.report.Differ++
-			c.tell(info.Name, "the source has different content under this name; the content here is kept")
+			c.addProblem(info.Name, "the source has different content under this name; the content here is kept")
 		}
 	}
 
 	return nil
 }
 
-func (c *copyRun) tell(name, why string) {
+func (c *copyRun) addProblem(name, why string) {
 	if len(c.problems) < backend.MaxProblems {
 		c.problems = append(c.problems, name+": "+why)
 	}
 }
 
-// prune removes blobs that the source no longer has, within the limits of the trim (see the
+// trimExtra removes blobs that the source no longer has, within the limits of the trim (see the
 // package documentation).
-func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
-	there := make(map[string]bool, len(theirs))
+func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
+	atSource := make(map[string]bool, len(theirs))
 	for _, info := range theirs {
-		there[info.Name] = true
+		atSource[info.Name] = true
 	}
 
 	mine, err := c.store.List(c.ns, "", time.Time{})
@@ -284,7 +284,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 
 	if c.trim != catalog.TrimNone && len(theirs) > 0 {
 		// Lost blobs that the source doesn't have or miss either were pruned or given up there.
-		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return there[name] })
+		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return atSource[name] })
 		if _, err := c.store.GiveUp(ctx, c.ns, gone, c.throttle); err != nil {
 			return err
 		}
@@ -294,7 +294,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 	var all, bytes int64
 	for _, info := range mine {
 		all += info.Size
-		if !there[info.Name] && !blob.Ephemeral(info.Name) && !strings.HasPrefix(info.Name, "kopia.") {
+		if !atSource[info.Name] && !blob.Ephemeral(info.Name) && !strings.HasPrefix(info.Name, "kopia.") {
 			extra = append(extra, info)
 			bytes += info.Size
 		}
@@ -306,7 +306,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 	}
 
 	if c.trim == catalog.TrimBounded && (bytes > all/trimShare || len(theirs) == 0) {
-		c.tell(c.ns, fmt.Sprintf(
+		c.addProblem(c.ns, fmt.Sprintf(
 			"the source has lost or pruned %d blobs with %d of %d bytes; "+
 				"they are kept here until a user confirms their removal",
 			len(extra), bytes, all))
@@ -315,7 +315,7 @@ func (c *copyRun) prune(ctx context.Context, theirs []blob.Info) error {
 
 	kind, left := depletedKind(mine, extra)
 	if c.trim == catalog.TrimBounded && kind != "" {
-		c.tell(c.ns, fmt.Sprintf(
+		c.addProblem(c.ns, fmt.Sprintf(
 			"the source has lost or pruned nearly all %s blobs, %d bytes would be left; "+
 				"they are kept here until a user confirms their removal",
 			kind, left))
@@ -354,7 +354,7 @@ func depletedKind(all, without []blob.Info) (kind string, left int64) {
 
 	for _, kind := range []string{"data", "directory", "index"} {
 		emptied := before[kind] > 0 && stays[kind] == 0
-		if emptied || stays[kind] < before[kind]/stayShare {
+		if emptied || stays[kind] < before[kind]/keepShare {
 			return kind, stays[kind]
 		}
 	}

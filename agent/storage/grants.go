@@ -47,11 +47,11 @@ type Table struct {
 // Grants holds the current [Table] and the time of its last confirmation. The zero value
 // answers every request with "try again". Its methods are safe for concurrent use.
 type Grants struct {
-	now atomic.Pointer[confirmed]
+	current atomic.Pointer[confirmedTable]
 }
 
-// confirmed is an indexed [Table] with the time of its last confirmation.
-type confirmed struct {
+// confirmedTable is an indexed [Table] with the time of its last confirmation.
+type confirmedTable struct {
 	version blob.Fence
 	at      time.Time
 	grants  map[grantee]Grant
@@ -60,8 +60,8 @@ type confirmed struct {
 
 type grantee struct{ peer, namespace string }
 
-// of returns the grant of a peer for a namespace.
-func (c *confirmed) of(peer, ns string) (grant Grant, known bool) {
+// grantFor returns the grant of a peer for a namespace.
+func (c *confirmedTable) grantFor(peer, ns string) (grant Grant, known bool) {
 	grant, known = c.grants[grantee{peer, ns}]
 	all, everywhere := c.grants[grantee{peer, AnyNamespace}]
 	grant.Rights |= all.Rights
@@ -71,7 +71,7 @@ func (c *confirmed) of(peer, ns string) (grant Grant, known bool) {
 // Set replaces the table by one confirmed at the given time. The caller makes sure that it is
 // the current one: after a recovery of the cluster its version may be smaller.
 func (g *Grants) Set(t Table, at time.Time) {
-	next := &confirmed{
+	next := &confirmedTable{
 		version: t.Version,
 		at:      at,
 		grants:  map[grantee]Grant{},
@@ -93,20 +93,20 @@ func (g *Grants) Set(t Table, at time.Time) {
 		next.quotas[ns] = quota
 	}
 
-	g.now.Store(next)
+	g.current.Store(next)
 }
 
 // Confirm records that the present table is still current in a later state. It must not run
 // concurrently with Set.
 func (g *Grants) Confirm(version blob.Fence, at time.Time) {
-	now := g.now.Load()
+	now := g.current.Load()
 	if now == nil {
 		return
 	}
 
 	next := *now
 	next.version, next.at = version, at
-	g.now.Store(&next)
+	g.current.Store(&next)
 }
 
 // verdict is the result of an access check.
@@ -114,8 +114,8 @@ type verdict int
 
 const (
 	allowed verdict = iota
-	refusedRight
-	unsure // the table is too old to decide
+	denied
+	undecided // the table is too old to decide
 )
 
 // decide checks whether the peer has the needed rights, for a request under the given fence. If
@@ -128,31 +128,31 @@ func (g *Grants) decide(
 	stale time.Duration,
 	now time.Time,
 ) (verdict, string) {
-	table := g.now.Load()
+	table := g.current.Load()
 	switch {
 	case table == nil:
-		return unsure, "this storage has not received its access rights yet"
+		return undecided, "this storage has not received its access rights yet"
 	case now.Sub(table.at) > stale:
-		return unsure, "this storage has had no contact with the cluster since " + table.at.UTC().Format(time.RFC3339)
+		return undecided, "this storage has had no contact with the cluster since " + table.at.UTC().Format(time.RFC3339)
 	}
 
-	grant, known := table.of(peer, ns)
+	grant, known := table.grantFor(peer, ns)
 	switch {
 	case known && fence != (blob.Fence{}) && fence.Less(grant.Fence):
-		return refusedRight, "order " + fence.String() + " is outdated: the current one is " + grant.Fence.String()
+		return denied, "order " + fence.String() + " is outdated: the current one is " + grant.Fence.String()
 	case known && grant.Rights.has(need):
 		return allowed, ""
 	case table.version.Less(fence):
-		return unsure, "this storage does not yet know the order " + fence.String()
+		return undecided, "this storage does not yet know the order " + fence.String()
 	default:
-		return refusedRight, "node " + peer + " may not do this in namespace " + ns
+		return denied, "node " + peer + " may not do this in namespace " + ns
 	}
 }
 
 // quota returns the maximum size of a namespace in bytes, 0 if unlimited. A node that may
 // delete gets 5 % and 64 MiB more, because pruning needs space to free space.
 func (g *Grants) quota(ns string, rights Rights) int64 {
-	table := g.now.Load()
+	table := g.current.Load()
 	if table == nil || table.quotas[ns] <= 0 {
 		return 0
 	}
@@ -167,8 +167,8 @@ func (g *Grants) quota(ns string, rights Rights) int64 {
 
 // rights returns the rights of a peer in a namespace.
 func (g *Grants) rights(peer, ns string) Rights {
-	if table := g.now.Load(); table != nil {
-		grant, _ := table.of(peer, ns)
+	if table := g.current.Load(); table != nil {
+		grant, _ := table.grantFor(peer, ns)
 		return grant.Rights
 	}
 	return 0

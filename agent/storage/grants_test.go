@@ -15,7 +15,7 @@ func TestGrants(t *testing.T) {
 		v, _ := g.decide("n1", "ns", Read, blob.Fence{}, time.Minute, at)
 		return v
 	}
-	if decide(now) != unsure {
+	if decide(now) != undecided {
 		t.Error("a missing table was confirmed")
 	}
 
@@ -24,7 +24,7 @@ func TestGrants(t *testing.T) {
 	if decide(now) != allowed {
 		t.Error("the grant has no effect")
 	}
-	if decide(now.Add(2*time.Minute)) != unsure {
+	if decide(now.Add(2*time.Minute)) != undecided {
 		t.Error("an old confirmation was accepted")
 	}
 
@@ -34,7 +34,7 @@ func TestGrants(t *testing.T) {
 	}
 
 	g.Set(Table{Version: blob.Fence{Index: 8}}, now.Add(2*time.Minute))
-	if decide(now.Add(2*time.Minute)) != refusedRight {
+	if decide(now.Add(2*time.Minute)) != denied {
 		t.Error("the revocation had no effect")
 	}
 

@@ -16,8 +16,8 @@ import (
 )
 
 // get serves a blob, or its metadata for HEAD.
-func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
-	asOf, ok := s.asOf(w, r)
+func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
+	asOf, ok := s.parseAsOf(w, r)
 	if !ok {
 		return
 	}
@@ -33,14 +33,14 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c call) {
 		}
 	}()
 
-	describe(w, b.Info)
+	setBlobHeaders(w, b.Info)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	http.ServeContent(&deadlineWriter{w, s, &s.traffic.Out}, r, "", time.Time{}, b)
 }
 
 // put stores a blob.
-func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
+func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	exclusive := r.Header.Get("If-None-Match") != ""
 	offer := backend.Offer{
 		Namespace: c.ns,
@@ -61,7 +61,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 		return
 	}
 
-	n, err := hex.Decode(offer.Sum[:], []byte(fixed(r.Header.Get(blob.HeaderSum), 64)))
+	n, err := hex.Decode(offer.Sum[:], []byte(withLength(r.Header.Get(blob.HeaderSum), 64)))
 	if err != nil || n != 32 {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, blob.HeaderSum+" is required: 64 hexadecimal digits")
 		return
@@ -75,7 +75,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 
 	if err != nil {
 		if errors.Is(err, blob.ErrExists) && exclusive {
-			s.exists(w, http.StatusPreconditionFailed, info)
+			s.refuseExisting(w, http.StatusPreconditionFailed, info)
 			return
 		}
 
@@ -83,15 +83,15 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c call) {
 		return
 	}
 
-	describe(w, info)
+	setBlobHeaders(w, info)
 	w.WriteHeader(http.StatusCreated)
 }
 
 // delete deletes a blob. Writers may delete session marks; everything else needs the right to
 // delete.
-func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c call) {
+func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c blobRequest) {
 	mark := blob.Ephemeral(c.name)
-	if !mark && !s.admit(w, c, Delete) {
+	if !mark && !s.authorize(w, c, Delete) {
 		return
 	}
 
@@ -103,9 +103,9 @@ func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c call) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// asOf returns the as_of parameter, zero if there is none. If it is invalid, asOf writes the
+// parseAsOf returns the as_of parameter, zero if there is none. If it is invalid, asOf writes the
 // response and returns false.
-func (s *Server) asOf(w http.ResponseWriter, r *http.Request) (asOf time.Time, ok bool) {
+func (s *Server) parseAsOf(w http.ResponseWriter, r *http.Request) (asOf time.Time, ok bool) {
 	text := r.URL.Query().Get("as_of")
 	if text == "" {
 		return time.Time{}, true
@@ -121,9 +121,9 @@ func (s *Server) asOf(w http.ResponseWriter, r *http.Request) (asOf time.Time, o
 }
 
 // list streams names, sizes and times, then the lost blobs if requested, then an end mark.
-func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
+func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	query := r.URL.Query()
-	asOf, ok := s.asOf(w, r)
+	asOf, ok := s.parseAsOf(w, r)
 	if !ok {
 		return
 	}
@@ -164,20 +164,20 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c call) {
 	}
 }
 
-// exists responds that the name is taken, with the metadata of the existing blob.
-func (s *Server) exists(w http.ResponseWriter, status int, info blob.Info) {
-	describe(w, info)
+// refuseExisting responds that the name is taken, with the metadata of the existing blob.
+func (s *Server) refuseExisting(w http.ResponseWriter, status int, info blob.Info) {
+	setBlobHeaders(w, info)
 	s.refuse(w, status, blob.CodeExists, "blob "+info.Name+" exists")
 }
 
 // fail writes the response for an error of the store.
-func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) {
+func (s *Server) fail(w http.ResponseWriter, c blobRequest, err error, info blob.Info) {
 	var full *backend.NoRoomError
 	switch {
 	case errors.Is(err, blob.ErrMissing):
 		s.refuse(w, http.StatusNotFound, blob.CodeMissing, err.Error())
 	case errors.Is(err, blob.ErrExists):
-		s.exists(w, http.StatusConflict, info)
+		s.refuseExisting(w, http.StatusConflict, info)
 	case errors.Is(err, blob.ErrYoung):
 		s.refuse(w, http.StatusConflict, blob.CodeYoung, err.Error())
 	case errors.Is(err, blob.ErrName), errors.Is(err, blob.ErrInvalid):
@@ -196,15 +196,15 @@ func (s *Server) fail(w http.ResponseWriter, c call, err error, info blob.Info) 
 	}
 }
 
-// describe sets the headers with a blob's time and checksum.
-func describe(w http.ResponseWriter, info blob.Info) {
+// setBlobHeaders sets the headers with a blob's time and checksum.
+func setBlobHeaders(w http.ResponseWriter, info blob.Info) {
 	w.Header().Set(blob.HeaderCreated, strconv.FormatInt(info.Created.UnixNano(), 10))
 	w.Header().Set(blob.HeaderSum, hex.EncodeToString(info.Sum[:]))
 	w.Header().Set("ETag", `"`+hex.EncodeToString(info.Sum[:])+`"`)
 }
 
-// fixed returns s if it has n bytes, otherwise "".
-func fixed(s string, n int) string {
+// withLength returns s if it has n bytes, otherwise "".
+func withLength(s string, n int) string {
 	if len(s) != n {
 		return ""
 	}

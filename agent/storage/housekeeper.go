@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// tidyEvery is how often a [Housekeeper] looks at the store.
-	tidyEvery = 5 * time.Second
+	// checkEvery is how often a [Housekeeper] looks at the store.
+	checkEvery = 5 * time.Second
 	// reportEvery is the minimum time between two reports of changed sizes, because each is an
 	// entry in the replicated log. It is also the pause after a failure.
 	reportEvery = 30 * time.Second
@@ -61,8 +61,8 @@ func NewHousekeeper(
 	}
 }
 
-// follow replaces the releases.
-func (h *Housekeeper) follow(items []usage.Release, epoch uint64) {
+// setReleases replaces the releases.
+func (h *Housekeeper) setReleases(items []usage.Release, epoch uint64) {
 	before := h.orders.Swap(&releases{epoch, items})
 	if before != nil && before.epoch == epoch && slices.Equal(before.items, items) {
 		return
@@ -76,7 +76,7 @@ func (h *Housekeeper) follow(items []usage.Release, epoch uint64) {
 
 // Run works until ctx ends. It does nothing before the first standing order.
 func (h *Housekeeper) Run(ctx context.Context) error {
-	timer := time.NewTimer(tidyEvery)
+	timer := time.NewTimer(checkEvery)
 	defer timer.Stop()
 
 	for {
@@ -87,7 +87,7 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 			return nil
 		}
 
-		pause := tidyEvery
+		pause := checkEvery
 		if orders := h.orders.Load(); orders != nil {
 			h.updateCountdowns(orders.items)
 			h.purgeDue(ctx, orders.items)
@@ -135,7 +135,7 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 			continue
 		}
 
-		err := h.sendWithin(ctx, &catalogcmd.PurgeCopy{Repository: ns, Release: r.Fence})
+		err := h.sendWithTimeout(ctx, &catalogcmd.PurgeCopy{Repository: ns, Release: r.Fence})
 		if err == nil {
 			err = h.store.Purge(ns)
 		}
@@ -170,7 +170,7 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 	}
 
 	for batch := range slices.Chunk(changed, usage.MaxReports) {
-		if err := h.sendWithin(ctx, &catalogcmd.ReportUsage{Reports: batch}); err != nil {
+		if err := h.sendWithTimeout(ctx, &catalogcmd.ReportUsage{Reports: batch}); err != nil {
 			return err
 		}
 
@@ -185,16 +185,16 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 
 // urgent reports whether more than the size of a repository has changed.
 func (h *Housekeeper) urgent(now usage.Report) bool {
-	was := h.reported[now.Repository]
+	reported := h.reported[now.Repository]
 
-	return was.Empty() != now.Empty() ||
-		was.Lost != now.Lost ||
-		was.Refusal.Quota != now.Refusal.Quota ||
-		was.Countdown.Release != now.Countdown.Release ||
-		was.Countdown.Due != now.Countdown.Due
+	return reported.Empty() != now.Empty() ||
+		reported.Lost != now.Lost ||
+		reported.Refusal.Quota != now.Refusal.Quota ||
+		reported.Countdown.Release != now.Countdown.Release ||
+		reported.Countdown.Due != now.Countdown.Due
 }
 
-func (h *Housekeeper) sendWithin(ctx context.Context, cmd fsm.Command) error {
+func (h *Housekeeper) sendWithTimeout(ctx context.Context, cmd fsm.Command) error {
 	ctx, cancel := context.WithTimeout(ctx, reportEvery)
 	defer cancel()
 

@@ -19,8 +19,8 @@ import (
 	"bcm/fsm/usage"
 )
 
-// keptStore is a store with a running housekeeper, and the cluster that it reports to.
-type keptStore struct {
+// housekeeperEnv is a store with a running housekeeper, and the cluster that it reports to.
+type housekeeperEnv struct {
 	t      *testing.T
 	dir    string
 	opt    disk.Options
@@ -34,9 +34,9 @@ type keptStore struct {
 	known   map[string]usage.Report
 }
 
-func newKeptStore(t *testing.T, opt disk.Options) *keptStore {
+func newHousekeeperEnv(t *testing.T, opt disk.Options) *housekeeperEnv {
 	opt.Clock = time.Now
-	k := &keptStore{
+	k := &housekeeperEnv{
 		t:     t,
 		dir:   t.TempDir(),
 		opt:   opt,
@@ -48,7 +48,7 @@ func newKeptStore(t *testing.T, opt disk.Options) *keptStore {
 	return k
 }
 
-func (k *keptStore) start() {
+func (k *housekeeperEnv) start() {
 	k.store = openStore(k.t, k.dir, k.opt)
 	k.keeper = NewHousekeeper(k.store, k.apply, hclog.NewNullLogger())
 
@@ -63,7 +63,7 @@ func (k *keptStore) start() {
 	k.t.Cleanup(k.stop)
 }
 
-func (k *keptStore) restart() {
+func (k *housekeeperEnv) restart() {
 	k.stop()
 	if err := k.store.Close(); err != nil {
 		k.t.Fatal(err)
@@ -71,7 +71,7 @@ func (k *keptStore) restart() {
 	k.start()
 }
 
-func (k *keptStore) apply(_ context.Context, cmd fsm.Command) error {
+func (k *housekeeperEnv) apply(_ context.Context, cmd fsm.Command) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
@@ -90,8 +90,8 @@ func (k *keptStore) apply(_ context.Context, cmd fsm.Command) error {
 }
 
 // order releases the namespace "old" at an index.
-func (k *keptStore) order(index uint64, remove bool) {
-	k.keeper.follow([]usage.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
+func (k *housekeeperEnv) order(index uint64, remove bool) {
+	k.keeper.setReleases([]usage.Release{{Repository: "old", Fence: fsm.Fence{Index: index}, Delete: remove}}, 0)
 	synctest.Wait()
 }
 
@@ -101,21 +101,21 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		minAge time.Duration
-		event  func(k *keptStore)
+		event  func(k *housekeeperEnv)
 		want   int // minutes
 	}{
-		"nothing":     {1, func(*keptStore) {}, 10},
-		"young blobs": {20 * time.Minute, func(*keptStore) {}, 20},
-		"restart": {1, func(k *keptStore) {
+		"nothing":     {1, func(*housekeeperEnv) {}, 10},
+		"young blobs": {20 * time.Minute, func(*housekeeperEnv) {}, 20},
+		"restart": {1, func(k *housekeeperEnv) {
 			k.restart()
 			k.order(1, true)
 		}, 10},
-		"no orders":       {1, (*keptStore).restart, never},
-		"new blob":        {1, func(k *keptStore) { mustPut(k.t, k.store, "old", "p2", []byte("new")) }, 15},
-		"another release": {1, func(k *keptStore) { k.order(2, true) }, 15},
-		"still needed":    {1, func(k *keptStore) { k.order(1, false) }, never},
-		"moved back":      {1, func(k *keptStore) { k.keeper.follow(nil, 0) }, never},
-		"outdated order": {1, func(k *keptStore) {
+		"no orders":       {1, (*housekeeperEnv).restart, never},
+		"new blob":        {1, func(k *housekeeperEnv) { mustPut(k.t, k.store, "old", "p2", []byte("new")) }, 15},
+		"another release": {1, func(k *housekeeperEnv) { k.order(2, true) }, 15},
+		"still needed":    {1, func(k *housekeeperEnv) { k.order(1, false) }, never},
+		"moved back":      {1, func(k *housekeeperEnv) { k.keeper.setReleases(nil, 0) }, never},
+		"outdated order": {1, func(k *housekeeperEnv) {
 			k.mu.Lock()
 			k.refuse = true
 			k.mu.Unlock()
@@ -123,7 +123,7 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newKeptStore(t, disk.Options{MinAge: c.minAge, KeepDeleted: 10 * time.Minute})
+				k := newHousekeeperEnv(t, disk.Options{MinAge: c.minAge, KeepDeleted: 10 * time.Minute})
 				mustPut(t, k.store, "old", "p1", []byte("moved"))
 				mustPut(t, k.store, "unknown", "p1", []byte("stays"))
 				file := blobPath(t, k.dir, "old", "p1")
@@ -161,8 +161,8 @@ func TestOldCopyIsKeptForItsTime(t *testing.T) {
 
 func TestSizesAreReportedSoonButRarely(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeptStore(t, disk.Options{})
-		k.keeper.follow(nil, 0)
+		k := newHousekeeperEnv(t, disk.Options{})
+		k.keeper.setReleases(nil, 0)
 
 		expect := func(when string, least, most int) {
 			k.mu.Lock()
@@ -187,7 +187,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		expect("without changes", 0, 0)
 
-		k.keeper.follow(nil, 1)
+		k.keeper.setReleases(nil, 1)
 		time.Sleep(10 * time.Second)
 		expect("after a restore of the state", 1, 1)
 	})
@@ -196,7 +196,7 @@ func TestSizesAreReportedSoonButRarely(t *testing.T) {
 // A state from before the move must not start an empty repository where the data was.
 func TestPurgedNamespaceRefusesOlderStates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newKeptStore(t, disk.Options{MinAge: 1})
+		k := newHousekeeperEnv(t, disk.Options{MinAge: 1})
 		mustPut(t, k.store, "old", "p1", []byte("moved"))
 		k.order(7, true)
 		time.Sleep(time.Minute)

@@ -17,9 +17,9 @@ import (
 )
 
 var (
-	// errKind is returned for a kind of order that a storage can't carry out.
-	errKind  = errors.New("a storage cannot do this kind of order")
-	errOrder = errors.New("the order is incomplete")
+	// errUnsupportedOrder is returned for a kind of order that a storage can't carry out.
+	errUnsupportedOrder = errors.New("a storage cannot do this kind of order")
+	errIncompleteOrder  = errors.New("the order is incomplete")
 )
 
 // Rates limit background work in bytes per second; 0 means unlimited.
@@ -42,8 +42,8 @@ type RoleConfig struct {
 type Role struct {
 	cfg         RoleConfig
 	scrub, copy backend.Throttle // shared by all running orders
-	held        []fsm.Grant      // the grants last passed to Keep; used only by the goroutine that calls Keep
-	kept        bool
+	lastGrants  []fsm.Grant      // the grants last passed to Keep; used only by the goroutine that calls Keep
+	hasGrants   bool
 }
 
 var _ agent.Keeper = (*Role)(nil)
@@ -67,26 +67,26 @@ func (r *Role) Name() string { return grid.RoleStorage }
 // Do carries out a copy or a scrub.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	if o.Kind != fsm.CopyOrder && o.Kind != fsm.ScrubOrder {
-		return fsm.Outcome{}, fmt.Errorf("%w: %q", errKind, o.Kind)
+		return fsm.Outcome{}, fmt.Errorf("%w: %q", errUnsupportedOrder, o.Kind)
 	}
 	if o.Repository == nil {
-		return fsm.Outcome{}, fmt.Errorf("%w: it names no repository", errOrder)
+		return fsm.Outcome{}, fmt.Errorf("%w: it names no repository", errIncompleteOrder)
 	}
 
-	out, do := fsm.Outcome{}, r.doScrub
+	out, run := fsm.Outcome{}, r.doScrub
 	if o.Kind == fsm.CopyOrder {
-		do = r.doCopy
+		run = r.doCopy
 	}
 
-	report, err := do(ctx, o, &out, progress)
-	r.count(o.Repository.Namespace, &report)
+	report, err := run(ctx, o, &out, progress)
+	r.setTotals(o.Repository.Namespace, &report)
 	out.Copy = &report
 
 	return out, err
 }
 
-// count sets the report's totals of a namespace.
-func (r *Role) count(ns string, report *fsm.CopyReport) {
+// setTotals sets the report's totals of a namespace.
+func (r *Role) setTotals(ns string, report *fsm.CopyReport) {
 	u := r.cfg.Store.Stored(ns)
 	report.Blobs = int64(u.Blobs)
 	report.Bytes = u.Used - u.Deleted
@@ -134,9 +134,9 @@ func (r *Role) doCopy(
 	out *fsm.Outcome,
 	progress func(fsm.Progress),
 ) (fsm.CopyReport, error) {
-	at := o.Repository.Storages
-	if len(at) == 0 || at[0].ID == "" || at[0].Address == "" || r.cfg.Peers == nil {
-		return fsm.CopyReport{}, fmt.Errorf("%w: it names no storage to copy from", errOrder)
+	sources := o.Repository.Storages
+	if len(sources) == 0 || sources[0].ID == "" || sources[0].Address == "" || r.cfg.Peers == nil {
+		return fsm.CopyReport{}, fmt.Errorf("%w: it names no storage to copy from", errIncompleteOrder)
 	}
 
 	ns := o.Repository.Namespace
@@ -147,7 +147,7 @@ func (r *Role) doCopy(
 		}
 	}
 
-	source, err := blob.NewClient(r.cfg.Peers.Client(at[0].ID), []string{"https://" + at[0].Address}, ns,
+	source, err := blob.NewClient(r.cfg.Peers.Client(sources[0].ID), []string{"https://" + sources[0].Address}, ns,
 		blob.Options{Wait: r.cfg.Wait, Log: r.cfg.Log.With("run", o.ID)})
 	if err != nil {
 		return fsm.CopyReport{}, err
@@ -168,7 +168,7 @@ func (r *Role) doCopy(
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
 	left := r.cfg.Store.Lost(ns)
 	if err == nil && o.Repair && len(left) > 0 {
-		c.tell(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
+		c.addProblem(ns, fmt.Sprintf("%d blobs are lost here, and the source does not have them either", len(left)))
 	}
 
 	out.Stats = fsm.Stats{
@@ -186,19 +186,19 @@ func (r *Role) doCopy(
 // Keep sets or confirms the grants and the releases.
 func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	if h := r.cfg.Housekeeper; h != nil {
-		h.follow(o.Releases, at.Epoch)
+		h.setReleases(o.Releases, at.Epoch)
 	}
 
 	same := func(a, b fsm.Grant) bool {
 		return a.Peer == b.Peer && a.Namespace == b.Namespace && a.Quota == b.Quota &&
 			a.Fence == b.Fence && a.Since == b.Since && slices.Equal(a.May, b.May)
 	}
-	if r.kept && slices.EqualFunc(r.held, o.Grants, same) {
+	if r.hasGrants && slices.EqualFunc(r.lastGrants, o.Grants, same) {
 		r.cfg.Grants.Confirm(blob.Fence(at), time.Now())
 		return
 	}
 
-	r.held, r.kept = o.Grants, true
+	r.lastGrants, r.hasGrants = o.Grants, true
 	t := Table{Version: blob.Fence(at), Quotas: map[string]int64{}}
 	for _, g := range o.Grants {
 		rights := rightsOf(g.May)

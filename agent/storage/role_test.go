@@ -16,12 +16,12 @@ func TestRoleGrants(t *testing.T) {
 		v, _ := grants.decide(peer, "ns", need, blob.Fence{Index: fence}, time.Minute, time.Now())
 		return v
 	}
-	if decide("n1", Read, 1) != unsure {
+	if decide("n1", Read, 1) != undecided {
 		t.Error("there are rights before the first order")
 	}
 
 	role.Keep(fsm.Order{Kind: fsm.StoreOrder}, fsm.Fence{Index: 5})
-	if decide("n1", Read, 5) != refusedRight || decide("n1", Read, 6) != unsure {
+	if decide("n1", Read, 5) != denied || decide("n1", Read, 6) != undecided {
 		t.Error("wrong verdicts for an order without grants")
 	}
 
@@ -63,13 +63,13 @@ func TestRoleGrants(t *testing.T) {
 	}
 
 	role.Keep(o, fsm.Fence{Index: 9}) // unchanged, which confirms the grants at index 9
-	if decide("n4", Read, 9) != refusedRight || decide("n4", Read, 10) != unsure || decide("n1", Read, 9) != allowed {
+	if decide("n4", Read, 9) != denied || decide("n4", Read, 10) != undecided || decide("n1", Read, 9) != allowed {
 		t.Error("the confirmation had no effect")
 	}
 
 	o.Grants = o.Grants[1:]
 	role.Keep(o, fsm.Fence{Index: 10})
-	if decide("n1", Read, 10) != refusedRight {
+	if decide("n1", Read, 10) != denied {
 		t.Error("the revocation had no effect")
 	}
 

@@ -44,25 +44,25 @@ type Traffic struct {
 
 // NewServer returns a server that doesn't listen yet.
 func NewServer(cfg Config) *Server {
-	set := func(d *time.Duration, def time.Duration) {
+	setDefault := func(d *time.Duration, def time.Duration) {
 		if *d == 0 {
 			*d = def
 		}
 	}
 
-	set(&cfg.Stale, 10*time.Minute)
-	set(&cfg.Stall, time.Minute)
-	set(&cfg.Drain, 30*time.Second)
+	setDefault(&cfg.Stale, 10*time.Minute)
+	setDefault(&cfg.Stall, time.Minute)
+	setDefault(&cfg.Drain, 30*time.Second)
 
 	if cfg.MaxBlob == 0 {
 		cfg.MaxBlob = 1 << 30
 	}
 
 	s := &Server{cfg: cfg, mux: http.NewServeMux()}
-	s.mux.HandleFunc("GET /v1/{ns}/{$}", s.handle(Read, s.list))
-	s.mux.HandleFunc("GET /v1/{ns}/{blob}", s.handle(Read, s.get)) // and HEAD
-	s.mux.HandleFunc("PUT /v1/{ns}/{blob}", s.handle(Write, s.put))
-	s.mux.HandleFunc("DELETE /v1/{ns}/{blob}", s.handle(Write, s.delete))
+	s.mux.HandleFunc("GET /v1/{ns}/{$}", s.authorized(Read, s.list))
+	s.mux.HandleFunc("GET /v1/{ns}/{blob}", s.authorized(Read, s.get)) // and HEAD
+	s.mux.HandleFunc("PUT /v1/{ns}/{blob}", s.authorized(Write, s.put))
+	s.mux.HandleFunc("DELETE /v1/{ns}/{blob}", s.authorized(Write, s.delete))
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.refuse(w, http.StatusNotFound, blob.CodeInvalid, "no such route")
 	})
@@ -121,18 +121,18 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// call is an authorised request.
-type call struct {
+// blobRequest is an authorised request.
+type blobRequest struct {
 	ns, name string
 	peer     string
 	fence    blob.Fence
 }
 
-// handle returns a handler that identifies the peer, checks the request and its rights, and
+// authorized returns a handler that identifies the peer, checks the request and its rights, and
 // calls do.
-func (s *Server) handle(need Rights, do func(http.ResponseWriter, *http.Request, call)) http.HandlerFunc {
+func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Request, blobRequest)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c := call{ns: r.PathValue("ns"), name: r.PathValue("blob")}
+		c := blobRequest{ns: r.PathValue("ns"), name: r.PathValue("blob")}
 		if r.TLS == nil {
 			s.refuse(w, http.StatusForbidden, blob.CodeForbidden, "no TLS")
 			return
@@ -157,18 +157,18 @@ func (s *Server) handle(need Rights, do func(http.ResponseWriter, *http.Request,
 			return
 		}
 
-		if s.admit(w, c, need) {
-			do(w, r, c)
+		if s.authorize(w, c, need) {
+			next(w, r, c)
 		}
 	}
 }
 
-// admit reports whether the grants allow the request. If not, it writes the response.
-func (s *Server) admit(w http.ResponseWriter, c call, need Rights) bool {
+// authorize reports whether the grants allow the request. If not, it writes the response.
+func (s *Server) authorize(w http.ResponseWriter, c blobRequest, need Rights) bool {
 	switch v, why := s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.Stale, time.Now()); v {
 	case allowed:
 		return true
-	case unsure:
+	case undecided:
 		w.Header().Set("Retry-After", "1")
 		s.refuse(w, http.StatusServiceUnavailable, blob.CodeStale, why)
 	default:

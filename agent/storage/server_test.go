@@ -27,7 +27,7 @@ func sumOf(data string) string {
 }
 
 func TestServerProtocol(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	hc := w.httpClient("n1")
 	sum := sumOf("hello world")
@@ -115,7 +115,7 @@ func TestServerProtocol(t *testing.T) {
 }
 
 func TestServerHead(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	mustPut(t, w.store, "ns", "p1", []byte("hello"))
 	want, err := w.store.Stat("ns", "p1")
@@ -139,7 +139,7 @@ func TestServerHead(t *testing.T) {
 }
 
 func TestServerList(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
 
 	for i := range 10 {
@@ -332,7 +332,7 @@ func TestServerAccess(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestCluster(t, Config{}, disk.Options{MinAge: time.Nanosecond})
+			w := newTestEnv(t, Config{}, disk.Options{MinAge: time.Nanosecond})
 			for _, blob := range []string{"p1", "s1", "kopia.maintenance"} {
 				mustPut(t, w.store, "ns", blob, []byte("x"))
 			}
@@ -358,7 +358,7 @@ func TestServerAccess(t *testing.T) {
 }
 
 func TestServerRefusesUnknownPeers(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
 	foreign := holder(t, newCA(t, "c1"), "n1").ClientTLS("", "store1") // same names, but another CA
 	foreign.VerifyConnection = nil
@@ -382,7 +382,7 @@ func TestServerRefusesUnknownPeers(t *testing.T) {
 }
 
 func TestServerShutdown(t *testing.T) {
-	w := newTestCluster(t, Config{}, disk.Options{})
+	w := newTestEnv(t, Config{}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	data := strings.Repeat("x", 1<<20)
@@ -441,7 +441,7 @@ func TestServerShutdown(t *testing.T) {
 }
 
 func TestServerStalledUpload(t *testing.T) {
-	w := newTestCluster(t, Config{Stall: 50 * time.Millisecond}, disk.Options{})
+	w := newTestEnv(t, Config{Stall: 50 * time.Millisecond}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	body, feed := io.Pipe()
 	t.Cleanup(func() { _ = feed.Close() })

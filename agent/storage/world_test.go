@@ -19,8 +19,8 @@ import (
 	"bcm/testenv"
 )
 
-// testCluster is one storage and a CA that signs certificates for its clients.
-type testCluster struct {
+// testEnv is one storage and a CA that signs certificates for its clients.
+type testEnv struct {
 	t      *testing.T
 	ca     *pki.CA
 	store  *disk.Store
@@ -29,10 +29,10 @@ type testCluster struct {
 	url    string
 }
 
-// newTestCluster starts a storage without any grants.
-func newTestCluster(t *testing.T, cfg Config, opt disk.Options) *testCluster {
+// newTestEnv starts a storage without any grants.
+func newTestEnv(t *testing.T, cfg Config, opt disk.Options) *testEnv {
 	t.Helper()
-	w := &testCluster{
+	w := &testEnv{
 		t:      t,
 		ca:     newCA(t, "c1"),
 		store:  openStore(t, t.TempDir(), opt),
@@ -54,7 +54,7 @@ func newTestCluster(t *testing.T, cfg Config, opt disk.Options) *testCluster {
 
 // serve serves on the listener until the test ends or stop is called. stop waits for the server
 // to return.
-func (w *testCluster) serve(ln net.Listener) (stop func()) {
+func (w *testEnv) serve(ln net.Listener) (stop func()) {
 	w.url = "https://" + ln.Addr().String()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -89,14 +89,14 @@ func holder(t *testing.T, ca *pki.CA, id string) *pki.Holder {
 }
 
 // httpClient returns an HTTP client that authenticates as a node.
-func (w *testCluster) httpClient(node string) *http.Client {
+func (w *testEnv) httpClient(node string) *http.Client {
 	tr := &http.Transport{TLSClientConfig: holder(w.t, w.ca, node).ClientTLS("", "store1")}
 	w.t.Cleanup(tr.CloseIdleConnections)
 	return &http.Client{Transport: tr}
 }
 
 // client returns a blob client that authenticates as a node.
-func (w *testCluster) client(node, ns string, opt blob.Options) *blob.Client {
+func (w *testEnv) client(node, ns string, opt blob.Options) *blob.Client {
 	w.t.Helper()
 	opt.MinBackoff = time.Millisecond
 	opt.MaxBackoff = 10 * time.Millisecond
@@ -113,12 +113,12 @@ func (w *testCluster) client(node, ns string, opt blob.Options) *blob.Client {
 }
 
 // setGrants replaces the grants.
-func (w *testCluster) setGrants(grants ...Grant) {
+func (w *testEnv) setGrants(grants ...Grant) {
 	w.grants.Set(Table{Version: blob.Fence{Index: 10}, Grants: grants}, time.Now())
 }
 
 // ask sends a request and returns the status, the error code and the body.
-func (w *testCluster) ask(hc *http.Client, method, path string, body []byte, headers ...string) (int, string, []byte) {
+func (w *testEnv) ask(hc *http.Client, method, path string, body []byte, headers ...string) (int, string, []byte) {
 	w.t.Helper()
 	req, err := http.NewRequest(method, w.url+path, bytes.NewReader(body))
 	if err != nil {

@@ -57,8 +57,8 @@ type halfCloser interface {
 	CloseWrite() error
 }
 
-// join copies data in both directions until both have ended or one has failed.
-func join(a, b halfCloser) {
+// copyBothWays copies data in both directions until both have ended or one has failed.
+func copyBothWays(a, b halfCloser) {
 	var both sync.WaitGroup
 	abort := sync.OnceFunc(func() {
 		a.Close()

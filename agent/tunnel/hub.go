@@ -81,16 +81,16 @@ func (h *Hub) Serve(l net.Listener) error {
 			return err
 		}
 
-		if err := h.take(raw); err != nil {
+		if err := h.acceptTunnel(raw); err != nil {
 			h.cfg.Log.Debug("tunnel refused", "from", raw.RemoteAddr(), "reason", err)
 			raw.Close()
 		}
 	}
 }
 
-// take uses a connection as its node's tunnel. It replaces an existing tunnel, because the node
+// acceptTunnel uses a connection as its node's tunnel. It replaces an existing tunnel, because the node
 // opens a new one only after it has lost the old one.
-func (h *Hub) take(raw net.Conn) error {
+func (h *Hub) acceptTunnel(raw net.Conn) error {
 	secure, ok := raw.(*tls.Conn)
 	if !ok {
 		return fmt.Errorf("connection of type %T", raw)
@@ -109,7 +109,7 @@ func (h *Hub) take(raw net.Conn) error {
 		return fmt.Errorf("no tunnel from node %s was requested", node)
 	}
 
-	session, err := yamux.Client(raw, settings(h.cfg.Log), nil)
+	session, err := yamux.Client(raw, yamuxConfig(h.cfg.Log), nil)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (h *Hub) take(raw net.Conn) error {
 	}
 
 	l.session = session
-	h.tell()
+	h.notifyChange()
 	h.cfg.Log.Info("tunnel opened", "node", node)
 	go func() {
 		<-session.CloseChan()
@@ -145,7 +145,7 @@ func (h *Hub) sessionClosed(node string, session *yamux.Session) {
 // clearSession marks a link as having no tunnel.
 func (h *Hub) clearSession(l *link) {
 	l.session, l.opened = nil, make(chan struct{})
-	h.tell()
+	h.notifyChange()
 }
 
 // Dial connects to a port of a server through a node. It requests a tunnel if needed and waits
@@ -176,7 +176,7 @@ func (h *Hub) dial(ctx context.Context, node, server string, port uint16) (_ net
 		}
 	}()
 
-	session, err := h.wait(ctx, l)
+	session, err := h.awaitSession(ctx, l)
 	if err != nil {
 		return nil, err
 	}
@@ -245,14 +245,14 @@ func (h *Hub) acquire(node string) (*link, error) {
 
 	if !l.wanted {
 		l.wanted = true
-		h.tell()
+		h.notifyChange()
 	}
 
 	return l, nil
 }
 
-// wait returns the tunnel once it is open.
-func (h *Hub) wait(ctx context.Context, l *link) (*yamux.Session, error) {
+// awaitSession returns the tunnel once it is open.
+func (h *Hub) awaitSession(ctx context.Context, l *link) (*yamux.Session, error) {
 	limit := time.NewTimer(openTimeout)
 	defer limit.Stop()
 	for {
@@ -300,7 +300,7 @@ func (h *Hub) expire(node string, l *link) {
 
 	l.wanted = false
 	if l.session == nil {
-		h.tell()
+		h.notifyChange()
 		return
 	}
 
@@ -309,8 +309,8 @@ func (h *Hub) expire(node string, l *link) {
 	h.clearSession(l)
 }
 
-// tell reports the wanted and open tunnels.
-func (h *Hub) tell() {
+// notifyChange reports the wanted and open tunnels.
+func (h *Hub) notifyChange() {
 	all := make(map[string]bool)
 	for node, l := range h.links {
 		if l.wanted {
@@ -355,7 +355,7 @@ func (h *Hub) Close() {
 		}
 	}
 
-	h.tell()
+	h.notifyChange()
 	h.mu.Unlock()
 
 	for _, s := range open {

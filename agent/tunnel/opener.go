@@ -77,7 +77,7 @@ func (o *Opener) Keep(managers []fsm.Peer) {
 		if o.targets[m] == nil {
 			l := &target{wanted: true, wake: make(chan struct{}, 1)}
 			o.targets[m] = l
-			o.tasks.Go(func() { o.hold(m, l) })
+			o.tasks.Go(func() { o.keepOpen(m, l) })
 		}
 	}
 
@@ -100,13 +100,13 @@ func (o *Opener) Close() {
 	o.tasks.Wait()
 }
 
-// hold keeps a tunnel open to a manager while it is wanted.
-func (o *Opener) hold(m fsm.Peer, l *target) {
+// keepOpen keeps a tunnel open to a manager while it is wanted.
+func (o *Opener) keepOpen(m fsm.Peer, l *target) {
 	pauses := backoff.New(minRetry, maxRetry)
 	for o.stillWanted(m, l) {
-		begun := time.Now()
-		err := o.tunnel(m)
-		if time.Since(begun) > maxRetry {
+		startedAt := time.Now()
+		err := o.serveTunnel(m)
+		if time.Since(startedAt) > maxRetry {
 			pauses.Reset()
 		}
 		if o.ctx.Err() == nil {
@@ -137,8 +137,8 @@ func (o *Opener) stillWanted(m fsm.Peer, l *target) bool {
 	return false
 }
 
-// tunnel opens a tunnel and serves it until it ends. It returns the reason.
-func (o *Opener) tunnel(m fsm.Peer) error {
+// serveTunnel opens a tunnel and serves it until it ends. It returns the reason.
+func (o *Opener) serveTunnel(m fsm.Peer) error {
 	ctx, cancel := context.WithTimeout(o.ctx, callTimeout)
 	defer cancel()
 
@@ -147,7 +147,7 @@ func (o *Opener) tunnel(m fsm.Peer) error {
 		return err
 	}
 
-	session, err := yamux.Server(raw, settings(o.cfg.Log), nil)
+	session, err := yamux.Server(raw, yamuxConfig(o.cfg.Log), nil)
 	if err != nil {
 		return errors.Join(err, raw.Close())
 	}
@@ -172,7 +172,7 @@ func (o *Opener) serve(s *yamux.Stream) {
 		return
 	}
 
-	to, err := o.reach(s)
+	to, err := o.dialRequested(s)
 	if err != nil {
 		o.cfg.Log.Debug("could not connect a stream", "reason", err)
 		_ = writeMessage(s, reply{Refused: err.Error()})
@@ -187,11 +187,11 @@ func (o *Opener) serve(s *yamux.Stream) {
 		return
 	}
 
-	join(resetOnClose{s}, to)
+	copyBothWays(resetOnClose{s}, to)
 }
 
-// reach opens the connection that the stream requests.
-func (o *Opener) reach(s *yamux.Stream) (halfCloser, error) {
+// dialRequested opens the connection that the stream requests.
+func (o *Opener) dialRequested(s *yamux.Stream) (halfCloser, error) {
 	var want request
 	if err := readMessage(s, &want); err != nil {
 		return nil, err

@@ -75,8 +75,8 @@ func readMessage(r io.Reader, message any) error {
 	return nil
 }
 
-// settings returns the yamux configuration of both ends.
-func settings(log hclog.Logger) *yamux.Config {
+// yamuxConfig returns the yamux configuration of both ends.
+func yamuxConfig(log hclog.Logger) *yamux.Config {
 	c := yamux.DefaultConfig()
 	c.AcceptBacklog = maxStreams
 	c.MaxIncomingStreams = maxStreams // a stream that waits for a slow server must not block others

@@ -253,7 +253,7 @@ func TestUnrequestedTunnel(t *testing.T) {
 func TestIdleTunnelIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newFixture(t, time.Minute, p)
+		w := newTestEnv(t, time.Minute, p)
 		near, far := net.Pipe()
 		o := w.node("n1", nil)
 		o.cfg.Reach = func(context.Context, string, uint16) (net.Conn, error) { return wholePipe{near}, nil }
@@ -310,7 +310,7 @@ type wholePipe struct{ net.Conn }
 func (p wholePipe) CloseWrite() error { return p.Close() }
 
 // stopAll stops everything in a bubble and waits for its goroutines.
-func stopAll(t *testing.T, w *fixture, o *Opener, p *pipes) {
+func stopAll(t *testing.T, w *testEnv, o *Opener, p *pipes) {
 	t.Helper()
 	o.Close()
 	w.hub.Close()
@@ -322,7 +322,7 @@ func stopAll(t *testing.T, w *fixture, o *Opener, p *pipes) {
 func TestTunnelTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newFixture(t, time.Minute, p)
+		w := newTestEnv(t, time.Minute, p)
 		begun := time.Now()
 		_, err := w.hub.Dial(t.Context(), "n1", "v1", 1)
 		if err == nil || !strings.Contains(err.Error(), "no tunnel within 3s") || time.Since(begun) != openTimeout {
@@ -347,7 +347,7 @@ func TestTunnelTimeout(t *testing.T) {
 func TestSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipes()
-		w := newFixture(t, time.Minute, p)
+		w := newTestEnv(t, time.Minute, p)
 		o := w.node("n1", nil)
 		o.cfg.Reach = func(ctx context.Context, _ string, _ uint16) (net.Conn, error) {
 			<-ctx.Done()

@@ -21,8 +21,8 @@ import (
 
 const protocol = "bcm-tunnel/1"
 
-// fixture is a manager with its Hub, and a CA for the certificates of nodes.
-type fixture struct {
+// testEnv is a manager with its Hub, and a CA for the certificates of nodes.
+type testEnv struct {
 	t    testing.TB
 	hub  *Hub
 	ca   *pki.CA
@@ -34,10 +34,10 @@ type fixture struct {
 	status map[string]bool // last value passed to Tell
 }
 
-// newFixture starts a manager that listens on ln if that is a *pipes, otherwise on a TCP port.
-func newFixture(t testing.TB, idle time.Duration, ln net.Listener) *fixture {
+// newTestEnv starts a manager that listens on ln if that is a *pipes, otherwise on a TCP port.
+func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 	t.Helper()
-	w := &fixture{t: t, peer: fsm.Peer{ID: pki.NewID()}}
+	w := &testEnv{t: t, peer: fsm.Peer{ID: pki.NewID()}}
 	var err error
 	if w.ca, err = pki.NewCA(pki.NewID(), time.Now()); err != nil {
 		t.Fatal(err)
@@ -98,27 +98,27 @@ func (g handshakeListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *fixture) tell(all map[string]bool) {
+func (w *testEnv) tell(all map[string]bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.status = all
 }
 
 // wanted reports whether a tunnel of the node is wanted and open, as last passed to Tell.
-func (w *fixture) wanted(node string) (wanted, open bool) {
+func (w *testEnv) wanted(node string) (wanted, open bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	open, wanted = w.status[node]
 	return wanted, open
 }
 
-func (w *fixture) holder(kind pki.Kind, id string, roles ...string) *pki.Holder {
+func (w *testEnv) holder(kind pki.Kind, id string, roles ...string) *pki.Holder {
 	w.t.Helper()
 	return pkitest.Holder(w.t, w.ca, time.Now(), kind, id, roles...)
 }
 
 // node starts the Opener of a node that can reach the given servers.
-func (w *fixture) node(id string, servers map[string]string) *Opener {
+func (w *testEnv) node(id string, servers map[string]string) *Opener {
 	w.t.Helper()
 	identity := w.holder(pki.Agent, id, grid.RoleSesam)
 	o := NewOpener(OpenerConfig{
@@ -151,7 +151,7 @@ func (w *fixture) node(id string, servers map[string]string) *Opener {
 }
 
 // origin starts a server that handles each connection with a function.
-func (w *fixture) origin(answer func(net.Conn)) (host string, port uint16) {
+func (w *testEnv) origin(answer func(net.Conn)) (host string, port uint16) {
 	w.t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -188,9 +188,9 @@ func (w *fixture) origin(answer func(net.Conn)) (host string, port uint16) {
 }
 
 // oneServer returns a world with one node, n1, that can reach one server, v1.
-func oneServer(t testing.TB, answer func(net.Conn)) (w *fixture, o *Opener, dial func() net.Conn) {
+func oneServer(t testing.TB, answer func(net.Conn)) (w *testEnv, o *Opener, dial func() net.Conn) {
 	t.Helper()
-	w = newFixture(t, time.Hour, nil)
+	w = newTestEnv(t, time.Hour, nil)
 	host, port := w.origin(answer)
 	o = w.node("n1", map[string]string{"v1": host})
 	o.Keep([]fsm.Peer{w.peer})

@@ -20,13 +20,13 @@ import (
 // concurrent use.
 type Carrier struct {
 	self    string
-	through Through
+	tunnels TunnelDialer
 	mu      sync.Mutex
 	pools   map[poolKey]*serverPool
 }
 
-// Through connects to a port of a server through another node.
-type Through interface {
+// TunnelDialer connects to a port of a server through another node.
+type TunnelDialer interface {
 	Dial(ctx context.Context, node, server string, port uint16) (net.Conn, error)
 }
 
@@ -43,10 +43,10 @@ const (
 
 // NewCarrier returns a Carrier for the manager with the id self. It connects through another
 // node to servers that only that node can reach.
-func NewCarrier(self string, through Through) *Carrier {
+func NewCarrier(self string, tunnels TunnelDialer) *Carrier {
 	return &Carrier{
 		self:    self,
-		through: through,
+		tunnels: tunnels,
 		pools:   make(map[poolKey]*serverPool),
 	}
 }
@@ -112,7 +112,7 @@ func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address str
 		return nil, fmt.Errorf("%s is not on the host of the server: %w", address, errors.Join(err, ownErr))
 	}
 
-	return c.through.Dial(ctx, access.Via, access.ID, port)
+	return c.tunnels.Dial(ctx, access.Via, access.ID, port)
 }
 
 // ignoreWriteErrors is a connection that hides write errors. A server may respond to a large
@@ -162,7 +162,7 @@ func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
 	l.busy.RLock()
 	defer l.busy.RUnlock()
 
-	body, err := repeatable(req)
+	body, err := bufferBody(req)
 	if err != nil {
 		return nil, err
 	}
@@ -201,9 +201,9 @@ func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 }
 
-// repeatable reads a small body so that it can be sent again. It returns nil if there is no
+// bufferBody reads a small body so that it can be sent again. It returns nil if there is no
 // body or it is too large.
-func repeatable(req *http.Request) ([]byte, error) {
+func bufferBody(req *http.Request) ([]byte, error) {
 	if req.Body == http.NoBody {
 		return []byte{}, nil
 	}

@@ -15,8 +15,8 @@ import (
 
 // Limits for responses.
 const (
-	maxHead    = 1 << 20                // bytes of the response header
-	watchAfter = 100 * time.Millisecond // responses that start sooner need no watch for a cancelled request
+	maxHeaderSize = 1 << 20                // bytes of the response header
+	watchAfter    = 100 * time.Millisecond // responses that start sooner need no watch for a cancelled request
 )
 
 // directConn is a connection to a server. It serves one request at a time.
@@ -28,10 +28,10 @@ type directConn struct {
 	idleSince time.Time // when it became idle; zero before its first request has ended
 
 	// State of the current request:
-	ctx      context.Context //nolint:containedctx // lives exactly as long as the request
-	patience time.Duration   // limit for the start of the response
-	stop     func() bool     // stops the watch that closes the connection when ctx ends; nil if there is none
-	left     int64           // bytes that may still be received
+	ctx             context.Context //nolint:containedctx // lives exactly as long as the request
+	responseTimeout time.Duration   // limit for the start of the response
+	stop            func() bool     // stops the watch that closes the connection when ctx ends; nil if there is none
+	readLimit       int64           // bytes that may still be received
 }
 
 func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
@@ -40,15 +40,15 @@ func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
 	return w
 }
 
-// ask sends a request and reads the response header. The connection becomes idle when the body
+// roundTrip sends a request and reads the response header. The connection becomes idle when the body
 // has been read to its end.
-func (w *directConn) ask(req *http.Request, patience time.Duration) (*http.Response, error) {
+func (w *directConn) roundTrip(req *http.Request, timeout time.Duration) (*http.Response, error) {
 	w.ctx = req.Context()
-	w.patience = patience
+	w.responseTimeout = timeout
 	w.stop = nil
-	w.left = maxHead
+	w.readLimit = maxHeaderSize
 	if err := w.SetReadDeadline(time.Now().Add(watchAfter)); err != nil {
-		return nil, fmt.Errorf("%w: %w", errSilent, err)
+		return nil, fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 	if err := req.Write(w.out); err != nil {
 		return nil, err
@@ -60,34 +60,34 @@ func (w *directConn) ask(req *http.Request, patience time.Duration) (*http.Respo
 	if _, err := w.in.Peek(1); isTimeout(err) {
 		return nil, err
 	} else if err != nil {
-		return nil, fmt.Errorf("%w: %w", errSilent, err)
+		return nil, fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 
-	resp, err := w.head(req)
+	resp, err := w.readHeader(req)
 	if err != nil {
 		return nil, err
 	}
 	// some servers send this before they close an idle connection
 	if resp.StatusCode == http.StatusRequestTimeout && !w.idleSince.IsZero() {
-		return nil, fmt.Errorf("%w: it closed an idle connection", errSilent)
+		return nil, fmt.Errorf("%w: it closed an idle connection", errNoResponse)
 	}
 
-	w.left = math.MaxInt64
+	w.readLimit = math.MaxInt64
 	if resp.ContentLength < 0 || resp.ContentLength > int64(w.in.Buffered()) {
 		w.watchCancel(time.Time{})
 	}
 
-	resp.Body = &reply{
+	resp.Body = &responseBody{
 		ReadCloser: resp.Body,
 		directConn: w,
-		last:       resp.Close || resp.StatusCode == http.StatusSwitchingProtocols,
+		closeAfter: resp.Close || resp.StatusCode == http.StatusSwitchingProtocols,
 	}
 
 	return resp, nil
 }
 
-// head reads the response header, skipping interim responses.
-func (w *directConn) head(req *http.Request) (*http.Response, error) {
+// readHeader reads the response header, skipping interim responses.
+func (w *directConn) readHeader(req *http.Request) (*http.Response, error) {
 	for {
 		resp, err := http.ReadResponse(w.in, req)
 		if err != nil || resp.StatusCode >= http.StatusOK || resp.StatusCode == http.StatusSwitchingProtocols {
@@ -98,17 +98,17 @@ func (w *directConn) head(req *http.Request) (*http.Response, error) {
 
 // Read is called by the buffered reader.
 func (w *directConn) Read(p []byte) (int, error) {
-	if w.left <= 0 {
-		return 0, fmt.Errorf("the head of the answer is larger than %d bytes", maxHead)
+	if w.readLimit <= 0 {
+		return 0, fmt.Errorf("the head of the answer is larger than %d bytes", maxHeaderSize)
 	}
 
-	n, err := w.Conn.Read(p[:min(int64(len(p)), w.left)])
+	n, err := w.Conn.Read(p[:min(int64(len(p)), w.readLimit)])
 	if n == 0 && w.stop == nil && isTimeout(err) {
-		w.watchCancel(time.Now().Add(w.patience))
-		n, err = w.Conn.Read(p[:min(int64(len(p)), w.left)])
+		w.watchCancel(time.Now().Add(w.responseTimeout))
+		n, err = w.Conn.Read(p[:min(int64(len(p)), w.readLimit)])
 	}
 
-	w.left -= int64(n)
+	w.readLimit -= int64(n)
 	return n, err
 }
 
@@ -116,7 +116,7 @@ func (w *directConn) Read(p []byte) (int, error) {
 func (w *directConn) Write(p []byte) (int, error) {
 	n, err := w.Conn.Write(p)
 	if err != nil {
-		err = fmt.Errorf("%w: %w", errSilent, err)
+		err = fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 	return n, err
 }
@@ -137,8 +137,8 @@ func (w *directConn) watchCancel(until time.Time) {
 	}
 }
 
-// end closes the connection. The error doesn't matter, as the connection isn't used again.
-func (w *directConn) end() { _ = w.Close() }
+// discard closes the connection. The error doesn't matter, as the connection isn't used again.
+func (w *directConn) discard() { _ = w.Close() }
 
 // abort closes the connection without a TLS close_notify. A server might answer that by ending
 // its response, and the truncated response would look complete.
@@ -148,25 +148,25 @@ func (w *directConn) abort() { _ = w.NetConn().Close() }
 func (w *directConn) release(last bool) {
 	stopped := w.stop == nil || w.stop()
 	if !stopped || last || w.in.Buffered() > 0 {
-		w.end()
+		w.discard()
 		return
 	}
 
 	w.ctx = nil
-	w.pool.keep(w)
+	w.pool.putIdle(w)
 }
 
-// reply is the body of a response.
-type reply struct {
+// responseBody is the body of a response.
+type responseBody struct {
 	io.ReadCloser
 	directConn *directConn // nil after the body was read or closed
-	last       bool        // the connection can't be used again
+	closeAfter bool        // the connection can't be used again
 }
 
-func (r *reply) Read(p []byte) (int, error) {
+func (r *responseBody) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if errors.Is(err, io.EOF) && r.directConn != nil {
-		r.directConn.release(r.last)
+		r.directConn.release(r.closeAfter)
 		r.directConn = nil
 	}
 
@@ -174,7 +174,7 @@ func (r *reply) Read(p []byte) (int, error) {
 }
 
 // Close closes the connection unless the body was read to its end.
-func (r *reply) Close() error {
+func (r *responseBody) Close() error {
 	if r.directConn == nil {
 		return nil
 	}

@@ -25,8 +25,8 @@ type directTransport struct {
 	closed  bool // keeps no connections any more
 }
 
-// errSilent says that a connection ended before an answer began.
-var errSilent = errors.New("the server closed the connection without an answer")
+// errNoResponse says that a connection ended before an answer began.
+var errNoResponse = errors.New("the server closed the connection without an answer")
 
 // RoundTrip sends one request. Like http.Transport, it repeats the request if a pooled
 // connection turns out to be closed. It skips interim responses.
@@ -38,7 +38,7 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 
 	for {
-		w := s.take()
+		w := s.takeIdle()
 		pooled := w != nil
 		if !pooled {
 			var err error
@@ -47,13 +47,13 @@ func (s *directTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 		}
 
-		resp, err := w.ask(req, s.ResponseHeaderTimeout)
+		resp, err := w.roundTrip(req, s.ResponseHeaderTimeout)
 		if err == nil {
 			return resp, nil
 		}
 
-		w.end()
-		if !pooled || !errors.Is(err, errSilent) || req.Context().Err() != nil {
+		w.discard()
+		if !pooled || !errors.Is(err, errNoResponse) || req.Context().Err() != nil {
 			return nil, err
 		}
 	}
@@ -83,8 +83,8 @@ func (s *directTransport) open(ctx context.Context, address, host string) (*dire
 	return newDirectConn(secure, s), nil
 }
 
-// take removes a connection from the pool, nil if there is none.
-func (s *directTransport) take() *directConn {
+// takeIdle removes a connection from the pool, nil if there is none.
+func (s *directTransport) takeIdle() *directConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -98,13 +98,13 @@ func (s *directTransport) take() *directConn {
 	return w
 }
 
-// keep returns an idle connection to the pool.
-func (s *directTransport) keep(w *directConn) {
+// putIdle returns an idle connection to the pool.
+func (s *directTransport) putIdle(w *directConn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	if s.closed || len(s.idle) >= s.MaxIdleConnsPerHost {
-		w.end()
+		w.discard()
 		return
 	}
 
@@ -129,7 +129,7 @@ func (s *directTransport) prune() {
 	}
 
 	for _, w := range s.idle[:expired] {
-		w.end()
+		w.discard()
 	}
 
 	s.idle = slices.Delete(s.idle, 0, expired)
@@ -147,7 +147,7 @@ func (s *directTransport) shutdown() {
 
 	s.closed = true
 	for _, w := range s.idle {
-		w.end()
+		w.discard()
 	}
 
 	s.idle = nil

@@ -48,12 +48,12 @@ type Client struct {
 // NewClient returns a client that connects with the given function, or directly if it is nil.
 func NewClient(
 	access fsm.ServerAccess,
-	by func(ctx context.Context, network, address string) (net.Conn, error),
+	dial func(ctx context.Context, network, address string) (net.Conn, error),
 ) *Client {
 	c := &Client{Access: access, loginLock: make(chan struct{}, 1)}
 	t := newTransport(c.trusts)
-	if by != nil {
-		t.DialContext = by
+	if dial != nil {
+		t.DialContext = dial
 	}
 
 	c.HTTP = &http.Client{

@@ -132,10 +132,10 @@ func Probe(ctx context.Context, address string) (Certificate, error) {
 		NotAfter:    cert.NotAfter,
 	}
 
-	stranger := NewClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
-	defer stranger.HTTP.CloseIdleConnections()
+	anonymous := NewClient(fsm.ServerAccess{Address: "https://" + u.Host, Fingerprint: shown.Fingerprint}, nil)
+	defer anonymous.HTTP.CloseIdleConnections()
 
-	info, err := stranger.send(ctx, http.MethodGet, pathV1+"server/getInfo", nil, "", readResponse)
+	info, err := anonymous.send(ctx, http.MethodGet, pathV1+"server/getInfo", nil, "", readResponse)
 	if err == nil { // not all servers answer without a login
 		shown.Release = info.Object().Text("release")
 	}

@@ -29,16 +29,16 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	set := func(d *time.Duration, def time.Duration) {
+	setDefault := func(d *time.Duration, def time.Duration) {
 		if *d <= 0 {
 			*d = def
 		}
 	}
 
-	set(&o.Wait, 15*time.Minute)
-	set(&o.Stall, time.Minute)
-	set(&o.MinBackoff, 200*time.Millisecond)
-	set(&o.MaxBackoff, 10*time.Second)
+	setDefault(&o.Wait, 15*time.Minute)
+	setDefault(&o.Stall, time.Minute)
+	setDefault(&o.MinBackoff, 200*time.Millisecond)
+	setDefault(&o.MaxBackoff, 10*time.Second)
 
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
@@ -50,12 +50,12 @@ func (o Options) withDefaults() Options {
 // Client accesses one namespace of one storage. It retries while the storage is unavailable and
 // returns final errors at once. Its methods are safe for concurrent use.
 type Client struct {
-	urls     []string
-	ns       string
-	http     *http.Client
-	opt      Options
-	logState *logState
-	skew     atomic.Int64
+	urls      []string
+	ns        string
+	http      *http.Client
+	opt       Options
+	outageLog *outageLog
+	skew      atomic.Int64
 }
 
 // NewClient returns a client for a namespace of the storage that is reachable under any of the
@@ -80,11 +80,11 @@ func NewClient(hc *http.Client, urls []string, ns string, opt Options) (*Client,
 
 	opt = opt.withDefaults()
 	return &Client{
-		urls:     urls,
-		ns:       ns,
-		http:     hc,
-		opt:      opt,
-		logState: &logState{log: opt.Log},
+		urls:      urls,
+		ns:        ns,
+		http:      hc,
+		opt:       opt,
+		outageLog: &outageLog{log: opt.Log},
 	}, nil
 }
 
@@ -169,7 +169,7 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 
 // Fetch passes the metadata and the content of a blob to take, again from the start if the
 // transfer is interrupted. Final errors of this package returned by take end the call.
-func (c *Client) Fetch(ctx context.Context, name string, take func(Info, io.Reader) error) error {
+func (c *Client) Fetch(ctx context.Context, name string, consume func(Info, io.Reader) error) error {
 	return c.retry(ctx, "fetch blob "+name, func(ctx context.Context, base string) error {
 		req, err := c.request(ctx, http.MethodGet, base, name, nil)
 		if err != nil {
@@ -183,7 +183,7 @@ func (c *Client) Fetch(ctx context.Context, name string, take func(Info, io.Read
 			}
 
 			info.Size = resp.ContentLength
-			return take(info, resp.Body)
+			return consume(info, resp.Body)
 		})
 	})
 }
@@ -231,10 +231,10 @@ func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) 
 }
 
 func (c *Client) put(ctx context.Context, base, name string, body Body, sum [32]byte, replace bool) (Info, error) {
-	lent := &ownedBody{ReadCloser: body.Open()}
-	defer lent.end()
+	revocable := &revocableBody{ReadCloser: body.Open()}
+	defer revocable.revoke()
 
-	content := paced(ctx, lent)
+	content := paced(ctx, revocable)
 	req, err := c.request(ctx, http.MethodPut, base, name, content)
 	if err != nil {
 		return Info{}, errors.Join(err, content.Close())
@@ -301,8 +301,8 @@ func (c *Client) request(ctx context.Context, method, base, name string, body io
 	return req, nil
 }
 
-// refused converts an error response to an error.
-func refused(resp *http.Response) error {
+// responseError converts an error response to an error.
+func responseError(resp *http.Response) error {
 	r := &refusal{status: resp.StatusCode, code: resp.Header.Get(HeaderError)}
 	if text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<10)); err == nil {
 		r.detail = string(text)

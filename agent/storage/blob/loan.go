@@ -6,30 +6,30 @@ import (
 	"sync"
 )
 
-var errReturned = errors.New("the request has ended")
+var errRequestEnded = errors.New("the request has ended")
 
-// ownedBody is the content of a blob while a request sends it. The HTTP transport may continue to
+// revocableBody is the content of a blob while a request sends it. The HTTP transport may continue to
 // read after the request has ended, for instance when the server refuses early or the
 // connection breaks. By then the caller may have reused the memory.
-type ownedBody struct {
+type revocableBody struct {
 	io.ReadCloser
-	mu   sync.Mutex
-	over bool
+	mu      sync.Mutex
+	revoked bool
 }
 
-func (l *ownedBody) Read(p []byte) (int, error) {
+func (l *revocableBody) Read(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.over {
-		return 0, errReturned
+	if l.revoked {
+		return 0, errRequestEnded
 	}
 
 	return l.ReadCloser.Read(p)
 }
 
-// end waits for a read in progress and makes all later ones fail.
-func (l *ownedBody) end() {
+// revoke waits for a read in progress and makes all later ones fail.
+func (l *revocableBody) revoke() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.over = true
+	l.revoked = true
 }

@@ -51,7 +51,7 @@ func CheckNamespace(ns string) error {
 
 	for i := range len(ns) {
 		c := ns[i]
-		if !lower(c) && !digit(c) && c != '-' && c != '_' {
+		if !isLower(c) && !isDigit(c) && c != '-' && c != '_' {
 			return fmt.Errorf("%w: namespace %q", ErrName, ns)
 		}
 	}
@@ -69,7 +69,7 @@ func CheckName(name string) error {
 
 	for i := range len(name) {
 		c := name[i]
-		if !lower(c) && !upper(c) && !digit(c) && c != '-' && c != '_' && c != '.' {
+		if !isLower(c) && !isUpper(c) && !isDigit(c) && c != '-' && c != '_' && c != '.' {
 			return fmt.Errorf("%w: blob %q", ErrName, name)
 		}
 	}
@@ -77,9 +77,9 @@ func CheckName(name string) error {
 	return nil
 }
 
-func lower(c byte) bool { return c >= 'a' && c <= 'z' }
-func upper(c byte) bool { return c >= 'A' && c <= 'Z' }
-func digit(c byte) bool { return c >= '0' && c <= '9' }
+func isLower(c byte) bool { return c >= 'a' && c <= 'z' }
+func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
 // Replaceable reports whether a peer with the right to delete may replace the blob. This is
 // true for one name, the engine's record of the last maintenance.

@@ -19,18 +19,18 @@ func WithPacer(ctx context.Context, p Pacer) context.Context {
 // paced returns the content limited by the context's pacer, if there is one.
 func paced(ctx context.Context, content io.ReadCloser) io.ReadCloser {
 	if p, ok := ctx.Value(pacerKey{}).(Pacer); ok {
-		return &slowed{content, ctx, p}
+		return &pacedReader{content, ctx, p}
 	}
 	return content
 }
 
-type slowed struct {
+type pacedReader struct {
 	io.ReadCloser
 	ctx  context.Context //nolint:containedctx // Read has no context parameter
 	pace Pacer
 }
 
-func (s *slowed) Read(p []byte) (int, error) {
+func (s *pacedReader) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}

@@ -17,40 +17,40 @@ import (
 
 // retry calls try until it succeeds, fails with a final error, or the storage has been
 // unavailable for longer than Options.Wait. Each attempt uses the next URL.
-func (c *Client) retry(ctx context.Context, what string, try func(ctx context.Context, base string) error) error {
+func (c *Client) retry(ctx context.Context, operation string, try func(ctx context.Context, base string) error) error {
 	var failed time.Time // time of the first failure
 	for attempt := 0; ; attempt++ {
 		err := try(ctx, c.urls[attempt%len(c.urls)])
-		if err == nil || !temporary(err) {
-			c.logState.available()
+		if err == nil || !isTemporary(err) {
+			c.outageLog.available()
 			if err != nil {
-				err = fmt.Errorf("%s: %w", what, err)
+				err = fmt.Errorf("%s: %w", operation, err)
 			}
 			return err
 		}
 
 		if ctx.Err() != nil {
-			return fmt.Errorf("%s: %w", what, context.Cause(ctx))
+			return fmt.Errorf("%s: %w", operation, context.Cause(ctx))
 		}
 
-		c.logState.unavailable(what, err)
+		c.outageLog.unavailable(operation, err)
 		if failed.IsZero() {
 			failed = time.Now()
 		} else if time.Since(failed) > c.opt.Wait {
-			return fmt.Errorf("%s: %w for %v: %w", what, ErrUnavailable, c.opt.Wait, err)
+			return fmt.Errorf("%s: %w for %v: %w", operation, ErrUnavailable, c.opt.Wait, err)
 		}
 
 		round := attempt/len(c.urls) + 1 // the pause grows once all URLs have failed
 		pause := backoff.Delay(c.opt.MinBackoff, c.opt.MaxBackoff, round)
 		if backoff.Sleep(ctx, pause/2+rand.N(pause/2+1)) != nil {
-			return fmt.Errorf("%s: %w", what, context.Cause(ctx))
+			return fmt.Errorf("%s: %w", operation, context.Cause(ctx))
 		}
 	}
 }
 
-// temporary reports whether to retry. Everything except a definite answer of the storage is
+// isTemporary reports whether to retry. Everything except a definite answer of the storage is
 // temporary.
-func temporary(err error) bool {
+func isTemporary(err error) bool {
 	for _, answer := range []error{
 		ErrMissing, ErrExists, ErrRange, ErrForbidden, ErrNoRoom, ErrYoung, ErrInvalid, ErrDamaged,
 	} {
@@ -68,10 +68,10 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 	ctx, cancel := context.WithCancelCause(req.Context())
 	defer cancel(nil)
 
-	dog := time.AfterFunc(c.opt.Stall, func() {
+	watchdog := time.AfterFunc(c.opt.Stall, func() {
 		cancel(fmt.Errorf("%w: no data transferred for %v", ErrUnavailable, c.opt.Stall))
 	})
-	defer dog.Stop()
+	defer watchdog.Stop()
 	defer func() {
 		cause := context.Cause(ctx)
 		if err != nil && cause != nil {
@@ -79,9 +79,9 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 		}
 	}()
 
-	moved := func() { dog.Reset(c.opt.Stall) }
+	onProgress := func() { watchdog.Reset(c.opt.Stall) }
 	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = &watched{req.Body, moved}
+		req.Body = &progressReader{req.Body, onProgress}
 	}
 
 	resp, err := c.http.Do(req.WithContext(ctx))
@@ -89,12 +89,12 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 		return err
 	}
 
-	moved()
+	onProgress()
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		c.skew.Store(int64(time.Until(date)))
 	}
 
-	resp.Body = &watched{resp.Body, moved}
+	resp.Body = &progressReader{resp.Body, onProgress}
 	defer func() {
 		// Reading the short rest of an error response allows the connection to be reused.
 		_, drained := io.CopyN(io.Discard, resp.Body, 4<<10)
@@ -102,49 +102,49 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 	}()
 
 	if resp.StatusCode != want {
-		return refused(resp)
+		return responseError(resp)
 	}
 
 	return read(resp)
 }
 
-// watched calls moved whenever bytes are read.
-type watched struct {
+// progressReader calls moved whenever bytes are read.
+type progressReader struct {
 	io.ReadCloser
-	moved func()
+	onProgress func()
 }
 
-func (w *watched) Read(p []byte) (int, error) {
+func (w *progressReader) Read(p []byte) (int, error) {
 	n, err := w.ReadCloser.Read(p)
 	if n > 0 {
-		w.moved()
+		w.onProgress()
 	}
 	return n, err
 }
 
-// logState logs once when the storage becomes unavailable and once when it is back, however many
+// outageLog logs once when the storage becomes unavailable and once when it is back, however many
 // calls are waiting.
-type logState struct {
+type outageLog struct {
 	log hclog.Logger
 
-	mu   sync.Mutex
-	down time.Time
+	mu        sync.Mutex
+	downSince time.Time
 }
 
-func (l *logState) unavailable(what string, err error) {
+func (l *outageLog) unavailable(operation string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.down.IsZero() {
-		l.down = time.Now()
-		l.log.Warn("storage unavailable, waiting for it", "doing", what, "error", err)
+	if l.downSince.IsZero() {
+		l.downSince = time.Now()
+		l.log.Warn("storage unavailable, waiting for it", "doing", operation, "error", err)
 	}
 }
 
-func (l *logState) available() {
+func (l *outageLog) available() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.down.IsZero() {
-		l.log.Info("storage available again", "after", time.Since(l.down).Round(time.Millisecond))
-		l.down = time.Time{}
+	if !l.downSince.IsZero() {
+		l.log.Info("storage available again", "after", time.Since(l.downSince).Round(time.Millisecond))
+		l.downSince = time.Time{}
 	}
 }

@@ -32,15 +32,15 @@ const (
 // between jumps count.
 type clock struct {
 	hostNow func() time.Time     // the host's clock
-	passed  func() time.Duration // since the start of the process, independent of changes to the clock
+	elapsed func() time.Duration // since the start of the process, independent of changes to the clock
 	path    string               // of the file with the state below
 	log     hclog.Logger
 
-	mu      sync.Mutex
-	began   time.Time // estimated time at which passed was 0
-	since   int64     // time of the last jump; 0 if there was none
-	until   int64     // latest time used before it
-	earlier []period  // the periods before it, oldest first
+	mu               sync.Mutex
+	began            time.Time // estimated time at which passed was 0
+	lastJump         int64     // time of the last jump; 0 if there was none
+	latestBeforeJump int64     // latest time used before it
+	earlier          []period  // the periods before it, oldest first
 }
 
 // period is a time without a jump, by the clock as it was then. All times are in nanoseconds
@@ -51,7 +51,7 @@ type period struct{ from, to int64 }
 func newClock(dir string, hostNow func() time.Time, passed func() time.Duration, log hclog.Logger) *clock {
 	return &clock{
 		hostNow: hostNow,
-		passed:  passed,
+		elapsed: passed,
 		path:    filepath.Join(dir, "clock"),
 		log:     log,
 		began:   hostNow().Round(0).Add(-passed()),
@@ -59,12 +59,12 @@ func newClock(dir string, hostNow func() time.Time, passed func() time.Duration,
 }
 
 // hostClock returns the host's clock and a monotonic one, or a test's replacement for both.
-func hostClock(tell func() time.Time) (hostNow func() time.Time, passed func() time.Duration) {
-	if tell == nil {
-		tell = time.Now // its values include a monotonic reading until they are rounded
+func hostClock(now func() time.Time) (hostNow func() time.Time, passed func() time.Duration) {
+	if now == nil {
+		now = time.Now // its values include a monotonic reading until they are rounded
 	}
-	start := tell()
-	return tell, func() time.Duration { return tell().Sub(start) }
+	start := now()
+	return now, func() time.Duration { return now().Sub(start) }
 }
 
 // open compares the host's clock with the last recorded time, or with that of the newest blob
@@ -78,10 +78,10 @@ func (c *clock) open(newest time.Time) error {
 	last := newest
 	var since, until, noted int64
 	text := bytes.NewReader(data)
-	if _, bad := fmt.Fscan(text, &since, &until, &noted); bad == nil {
+	if _, scanErr := fmt.Fscan(text, &since, &until, &noted); scanErr == nil {
 		last = time.Unix(0, noted)
-		c.since = since
-		c.until = until
+		c.lastJump = since
+		c.latestBeforeJump = until
 		for {
 			var p period
 			if _, end := fmt.Fscan(text, &p.from, &p.to); end != nil {
@@ -100,7 +100,7 @@ func (c *clock) open(newest time.Time) error {
 		c.log.Info(
 			"the storage was off for long or this host's clock was changed: blobs don't age by the difference",
 			"difference", away)
-		c.set(now, last)
+		c.recordJump(now, last)
 	}
 
 	return nil
@@ -111,31 +111,31 @@ func (c *clock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	now := c.began.Add(c.passed())
+	now := c.began.Add(c.elapsed())
 	hostNow := c.hostNow().Round(0)
 	if off := hostNow.Sub(now); off.Abs() > maxClockDrift {
 		c.began = c.began.Add(off)
 		c.log.Warn("this host's clock was changed: blobs don't age by the difference", "difference", off)
-		c.set(hostNow, now)
+		c.recordJump(hostNow, now)
 		return hostNow
 	}
 
 	return now
 }
 
-// set records a jump of the time. The caller holds the lock.
-func (c *clock) set(now, before time.Time) {
-	c.earlier = append(c.earlier, period{c.since, before.UnixNano()})
+// recordJump records a jump of the time. The caller holds the lock.
+func (c *clock) recordJump(now, before time.Time) {
+	c.earlier = append(c.earlier, period{c.lastJump, before.UnixNano()})
 	c.earlier = c.earlier[max(0, len(c.earlier)-maxPeriods):]
-	c.since = now.UnixNano()
-	c.until = max(c.until, before.UnixNano())
+	c.lastJump = now.UnixNano()
+	c.latestBeforeJump = max(c.latestBeforeJump, before.UnixNano())
 	if err := c.write(now); err != nil {
 		c.log.Error("could not record the change of the host's clock", "error", err)
 	}
 }
 
-// note records the current time for the next process.
-func (c *clock) note() error {
+// saveTime records the current time for the next process.
+func (c *clock) saveTime() error {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,7 +143,7 @@ func (c *clock) note() error {
 }
 
 func (c *clock) write(now time.Time) error {
-	text := fmt.Appendf(nil, "%d %d %d\n", c.since, c.until, now.UnixNano())
+	text := fmt.Appendf(nil, "%d %d %d\n", c.lastJump, c.latestBeforeJump, now.UnixNano())
 	for _, p := range c.earlier {
 		text = fmt.Appendf(text, "%d %d\n", p.from, p.to)
 	}
@@ -158,11 +158,11 @@ func (c *clock) age(now time.Time, at int64) time.Duration {
 	defer c.mu.Unlock()
 
 	end := now.UnixNano()
-	if at >= c.since && (at <= end || at > c.until) {
+	if at >= c.lastJump && (at <= end || at > c.latestBeforeJump) {
 		return time.Duration(end - at)
 	}
 
-	age := end - c.since
+	age := end - c.lastJump
 	for _, p := range slices.Backward(c.earlier) {
 		if at >= p.from { // it may be later than p.to, as a crashed process didn't record its end
 			return time.Duration(age + max(0, p.to-at))
@@ -176,7 +176,7 @@ func (c *clock) age(now time.Time, at int64) time.Duration {
 // openClock opens the clock once the store's blobs are loaded.
 func (s *Store) openClock() error {
 	var newest time.Time
-	for _, sp := range s.spaces {
+	for _, sp := range s.namespaces {
 		for _, e := range sp.blobs {
 			if at := time.Unix(0, e.created); at.After(newest) {
 				newest = at
@@ -184,5 +184,5 @@ func (s *Store) openClock() error {
 		}
 	}
 
-	return errors.Join(s.clock.open(newest), s.clock.note())
+	return errors.Join(s.clock.open(newest), s.clock.saveTime())
 }

@@ -83,7 +83,7 @@ func TestClockChanges(t *testing.T) {
 			}
 
 			check()
-			if err := h.clock.note(); err != nil { // done every hour
+			if err := h.clock.saveTime(); err != nil { // done every hour
 				t.Fatal(err)
 			}
 
@@ -120,7 +120,7 @@ func TestStorageIsOffAtNight(t *testing.T) {
 	stored := h.clock.now().UnixNano()
 	for days := time.Duration(1); days <= 10; days++ {
 		h.truth = h.truth.Add(on)
-		if err := h.clock.note(); err != nil {
+		if err := h.clock.saveTime(); err != nil {
 			t.Fatal(err)
 		}
 

@@ -9,12 +9,12 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// forget gives up a lost blob: the store no longer expects it. A damaged file in its place goes
+// forgetLost gives up a lost blob: the store no longer expects it. A damaged file in its place goes
 // to the quarantine. If the blob isn't lost, the error wraps [blob.ErrMissing]. The caller
 // holds the blob's commit lock.
-func (s *Store) forget(ns, name string) error {
+func (s *Store) forgetLost(ns, name string) error {
 	s.mu.RLock()
-	sp := s.spaces[ns]
+	sp := s.namespaces[ns]
 	lost := sp != nil && sp.lost[name] != ""
 	s.mu.RUnlock()
 
@@ -30,7 +30,7 @@ func (s *Store) forget(ns, name string) error {
 		return fmt.Errorf("storage: %w", err)
 	}
 
-	s.ledger.note('-', ns, name)
+	s.ledger.record('-', ns, name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -64,7 +64,7 @@ func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend
 
 // giveUp gives up a lost blob. It returns false if the blob is back.
 func (s *Store) giveUp(ns, name string) (bool, error) {
-	lock := s.commit(ns, name)
+	lock := s.commitLock(ns, name)
 	lock.Lock()
 	defer lock.Unlock()
 
@@ -72,5 +72,5 @@ func (s *Store) giveUp(ns, name string) (bool, error) {
 		return false, nil
 	}
 
-	return true, s.forget(ns, name)
+	return true, s.forgetLost(ns, name)
 }

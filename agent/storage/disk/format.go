@@ -14,12 +14,12 @@ import (
 // formatMark begins the format file and is followed by the version of the store. Without the
 // file the version is 1.
 const (
-	formatMark    = "bcm-storage "
+	formatPrefix  = "bcm-storage "
 	formatVersion = 1
 )
 
-// errNewer is wrapped when something was written by a newer version of bcm.
-var errNewer = errors.New("was written by a newer version of bcm")
+// errNewerVersion is wrapped when something was written by a newer version of bcm.
+var errNewerVersion = errors.New("was written by a newer version of bcm")
 
 // checkFormat refuses a store of a newer version, and creates the format file if it is missing.
 func checkFormat(dir string) error {
@@ -30,15 +30,15 @@ func checkFormat(dir string) error {
 	}
 
 	first, _, _ := strings.Cut(string(data), "\n")
-	if version, ok := strings.CutPrefix(first, formatMark); ok {
+	if version, ok := strings.CutPrefix(first, formatPrefix); ok {
 		return checkVersion(path, version, formatVersion)
 	}
 	if err == nil && strings.Trim(first, "\x00") != "" {
 		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q",
-			path, formatMark+strconv.Itoa(formatVersion))
+			path, formatPrefix+strconv.Itoa(formatVersion))
 	}
 
-	return agent.WriteFile(path, fmt.Appendf(nil, "%s%d\n", formatMark, formatVersion), 0o600)
+	return agent.WriteFile(path, fmt.Appendf(nil, "%s%d\n", formatPrefix, formatVersion), 0o600)
 }
 
 // checkVersion refuses a version that this program doesn't know.
@@ -52,7 +52,7 @@ func checkVersion(path, version string, known int) error {
 		return fmt.Errorf(
 			"storage: %s %w (version %d, this program supports up to %d); "+
 				"install that version of bcm. Nothing was changed",
-			path, errNewer, n, known)
+			path, errNewerVersion, n, known)
 	}
 
 	return nil

@@ -126,7 +126,7 @@ func TestStoreOfNewerVersionIsRefused(t *testing.T) {
 
 			before := all(t, dir)
 			_, err = Open(dir, Options{}, hclog.NewNullLogger())
-			if !errors.Is(err, errNewer) || !strings.Contains(err.Error(), "newer version of bcm") {
+			if !errors.Is(err, errNewerVersion) || !strings.Contains(err.Error(), "newer version of bcm") {
 				t.Errorf("the store was opened: %v", err)
 			}
 			if after := all(t, dir); after != before {

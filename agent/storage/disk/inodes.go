@@ -33,8 +33,8 @@ func (s *Store) Inodes() (Inodes, error) { return s.inodes(s.dir) }
 
 // checkInodes returns an error if there are too few inodes for a new blob.
 func (s *Store) checkInodes() error {
-	is, err := s.Inodes()
-	if err != nil || is.Total == 0 || is.Free > minFreeInodes {
+	counts, err := s.Inodes()
+	if err != nil || counts.Total == 0 || counts.Free > minFreeInodes {
 		return err
 	}
 
@@ -42,6 +42,6 @@ func (s *Store) checkInodes() error {
 		Code: blob.CodeFull,
 		Detail: fmt.Sprintf(
 			"the storage's file system has %d free inodes left of %d (see df -i), though it may have free bytes",
-			is.Free, is.Total),
+			counts.Free, counts.Total),
 	}
 }

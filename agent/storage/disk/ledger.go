@@ -20,15 +20,15 @@ type blobKey struct{ ns, name string }
 // way to notice that a file has vanished. It isn't synced: after a power loss a scrub may miss
 // the loss of the latest blobs, which has no other effect.
 type ledger struct {
-	mu   sync.Mutex
-	file *os.File
-	done error // first write error
+	mu       sync.Mutex
+	file     *os.File
+	writeErr error // first write error
 }
 
 // ledgerMark begins the first line of a ledger and is followed by the version. Without that
 // line the version is 1, as written by the first release.
 const (
-	ledgerMark    = "#bcm-ledger "
+	ledgerPrefix  = "#bcm-ledger "
 	ledgerVersion = 1
 )
 
@@ -55,7 +55,7 @@ func readLedger(path string) (names map[blobKey]bool, err error) {
 		}
 
 		text = strings.TrimSuffix(text, "\n")
-		if version, ok := strings.CutPrefix(text, ledgerMark); ok {
+		if version, ok := strings.CutPrefix(text, ledgerPrefix); ok {
 			if err := checkVersion(path, version, ledgerVersion); err != nil {
 				return nil, err
 			}
@@ -95,7 +95,7 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 	}
 
 	out := bufio.NewWriter(f)
-	_, err = fmt.Fprintf(out, "%s%d\n", ledgerMark, ledgerVersion)
+	_, err = fmt.Fprintf(out, "%s%d\n", ledgerPrefix, ledgerVersion)
 	for k := range names {
 		if err != nil {
 			break
@@ -114,8 +114,8 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 	return &ledger{file: f}, nil
 }
 
-// note records that a blob was added ('+') or deleted ('-'). Session marks aren't recorded.
-func (l *ledger) note(sign byte, ns, name string) {
+// record records that a blob was added ('+') or deleted ('-'). Session marks aren't recorded.
+func (l *ledger) record(sign byte, ns, name string) {
 	if blob.Ephemeral(name) {
 		return
 	}
@@ -124,10 +124,10 @@ func (l *ledger) note(sign byte, ns, name string) {
 	defer l.mu.Unlock()
 
 	_, err := l.file.WriteString(string(sign) + ns + "/" + name + "\n")
-	if err != nil && l.done == nil {
-		l.done = err
+	if err != nil && l.writeErr == nil {
+		l.writeErr = err
 	}
 }
 
 // close closes the file and returns the first error.
-func (l *ledger) close() error { return errors.Join(l.done, l.file.Close()) }
+func (l *ledger) close() error { return errors.Join(l.writeErr, l.file.Close()) }

@@ -12,8 +12,8 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// loaders is the number of directories read in parallel at start.
-const loaders = 8
+// parallelLoads is the number of directories read in parallel at start.
+const parallelLoads = 8
 
 // load reads the headers of all blobs into memory and finds missing blobs.
 func (s *Store) load() error {
@@ -26,16 +26,16 @@ func (s *Store) load() error {
 	}
 
 	for k := range names {
-		sp := s.space(k.ns)
-		_, there := sp.blobs[k.name]
-		if !there && sp.lost[k.name] == "" {
+		sp := s.ensureNamespace(k.ns)
+		_, exists := sp.blobs[k.name]
+		if !exists && sp.lost[k.name] == "" {
 			s.log.Error("blob missing", "namespace", k.ns, "blob", k.name)
 			sp.lost[k.name] = "missing"
 		}
 	}
 
 	clear(names)
-	for ns, sp := range s.spaces {
+	for ns, sp := range s.namespaces {
 		for name := range sp.blobs {
 			if !blob.Ephemeral(name) {
 				names[blobKey{ns, name}] = true
@@ -60,17 +60,17 @@ func (s *Store) loadBlobs() error {
 	}
 
 	var group errgroup.Group
-	group.SetLimit(loaders)
+	group.SetLimit(parallelLoads)
 
 	for _, ns := range names {
 		if blob.CheckNamespace(ns.Name()) != nil || !ns.IsDir() {
 			s.log.Warn("ignoring a file that is not a namespace", "name", ns.Name())
 			continue
 		}
-		s.space(ns.Name())
+		s.ensureNamespace(ns.Name())
 	}
 
-	for name := range s.spaces {
+	for name := range s.namespaces {
 		shards, err := os.ReadDir(filepath.Join(s.blobsDir(), name))
 		if err != nil {
 			return fmt.Errorf("storage: %w", err)
@@ -92,7 +92,7 @@ func (s *Store) loadShard(ns, dir string) error {
 
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name())
-		h, err := s.loadOne(ns, path)
+		h, err := s.loadHeader(ns, path)
 		if errors.Is(err, backend.ErrCorrupt) {
 			s.log.Error("ignoring a file that is not a complete blob", "file", path, "error", err)
 		} else if err != nil {
@@ -101,12 +101,12 @@ func (s *Store) loadShard(ns, dir string) error {
 
 		s.mu.Lock()
 		if err != nil {
-			s.spaces[ns].damaged++
+			s.namespaces[ns].damaged++
 			if !errors.Is(err, errMisplaced) && !blob.Ephemeral(file.Name()) {
-				s.spaces[ns].lost[file.Name()] = inPlace
+				s.namespaces[ns].lost[file.Name()] = reasonDamagedInPlace
 			}
 		} else {
-			s.spaces[ns].add(file.Name(), h)
+			s.namespaces[ns].add(file.Name(), h)
 		}
 
 		s.mu.Unlock()
@@ -115,13 +115,13 @@ func (s *Store) loadShard(ns, dir string) error {
 	return nil
 }
 
-// inPlace is the reason of a lost blob whose damaged file is still at its path.
-const inPlace = "damaged"
+// reasonDamagedInPlace is the reason of a lost blob whose damaged file is still at its path.
+const reasonDamagedInPlace = "damaged"
 
 // removeDamagedFile updates the count of damaged files when one leaves its path. The caller holds
 // the store's lock.
-func (sp *space) removeDamagedFile(name string) {
-	if sp.lost[name] == inPlace {
+func (sp *namespace) removeDamagedFile(name string) {
+	if sp.lost[name] == reasonDamagedInPlace {
 		sp.damaged = max(0, sp.damaged-1)
 	}
 }
@@ -129,34 +129,34 @@ func (sp *space) removeDamagedFile(name string) {
 // errMisplaced is an errDamaged for a file that is not at the path that its name requires.
 var errMisplaced = fmt.Errorf("%w: no blob of this name belongs here", backend.ErrCorrupt)
 
-// loadOne reads the header of a file and refuses one at the wrong path.
-func (s *Store) loadOne(ns, path string) (h head, err error) {
+// loadHeader reads the header of a file and refuses one at the wrong path.
+func (s *Store) loadHeader(ns, path string) (h header, err error) {
 	name := filepath.Base(path)
 	if blob.CheckName(name) != nil || s.path(ns, name) != path {
-		return head{}, errMisplaced
+		return header{}, errMisplaced
 	}
-	return s.headAt(path)
+	return s.headerAt(path)
 }
 
-// headAt reads the header of a file.
-func (s *Store) headAt(path string) (h head, err error) {
+// headerAt reads the header of a file.
+func (s *Store) headerAt(path string) (h header, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return head{}, err
+		return header{}, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	return s.headOf(f)
+	return s.headerOf(f)
 }
 
 // add adds a blob. The caller holds the store's lock.
-func (sp *space) add(name string, h head) {
+func (sp *namespace) add(name string, h header) {
 	sp.used += h.size - sp.blobs[name].size
 	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano()}
 	delete(sp.lost, name)
 }
 
 // remove removes a blob. The caller holds the store's lock.
-func (sp *space) remove(name string) {
+func (sp *namespace) remove(name string) {
 	sp.used -= sp.blobs[name].size
 	delete(sp.blobs, name)
 }

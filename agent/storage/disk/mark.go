@@ -24,10 +24,10 @@ type Mark struct {
 
 // marks holds the current mark of a store.
 type marks struct {
-	mu   sync.Mutex
-	mark Mark
-	done uint64 // number of uploads at the last mark
-	more bool   // another mark is needed: the last upload may have overlapped with this one
+	mu            sync.Mutex
+	mark          Mark
+	uploadsAtMark uint64 // number of uploads at the last mark
+	needsAnother  bool   // another mark is needed: the last upload may have overlapped with this one
 }
 
 func (s *Store) markPath() string { return filepath.Join(s.dir, "mark") }
@@ -39,8 +39,8 @@ func (s *Store) loadMark() error {
 		return fmt.Errorf("storage: %w", err)
 	}
 
-	found, bad := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
-	if err == nil && (bad != nil || found <= 0) {
+	found, parseErr := strconv.ParseInt(strings.TrimSpace(string(data)), 10, 64)
+	if err == nil && (parseErr != nil || found <= 0) {
 		s.log.Warn("the storage's mark file is unreadable and was replaced", "file", s.markPath())
 		found = s.now().UnixNano()
 	}
@@ -76,9 +76,9 @@ func (s *Store) Mark() (Mark, error) {
 
 	var err error
 	uploads := s.uploads.Load()
-	if uploads != s.marks.done || s.marks.more {
+	if uploads != s.marks.uploadsAtMark || s.marks.needsAnother {
 		if _, err = s.nextMark(); err == nil {
-			s.marks.done, s.marks.more = uploads, uploads != s.marks.done
+			s.marks.uploadsAtMark, s.marks.needsAnother = uploads, uploads != s.marks.uploadsAtMark
 		}
 	}
 

@@ -24,12 +24,12 @@ func OpenFile(path string) (io.ReadCloser, error) {
 	}
 
 	if err == nil {
-		begin := make([]byte, len(headMagic))
+		begin := make([]byte, len(headerMagic))
 		_, errRead := io.ReadFull(f, begin)
-		if errRead != nil || [8]byte(begin) != headMagic {
+		if errRead != nil || [8]byte(begin) != headerMagic {
 			_, err = f.Seek(0, io.SeekStart)
 		} else if _, err = f.Seek(0, io.SeekStart); err == nil {
-			_, err = readHead(f, info.Size())
+			_, err = readHeader(f, info.Size())
 		}
 	}
 

@@ -29,7 +29,7 @@ func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
 	if o.Size < 0 {
 		return blob.Info{}, fmt.Errorf("%w: size %d", blob.ErrInvalid, o.Size)
 	}
-	if info, err := s.absent(o); err != nil {
+	if info, err := s.checkNameFree(o); err != nil {
 		return info, err
 	}
 
@@ -39,7 +39,7 @@ func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
 	}
 	defer free()
 
-	h := head{
+	h := header{
 		size:    o.Size,
 		sum:     o.Sum,
 		created: o.Created,
@@ -61,8 +61,8 @@ func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
 	return info, nil
 }
 
-// absent returns an error if the name is taken and may not be replaced.
-func (s *Store) absent(o backend.Offer) (blob.Info, error) {
+// checkNameFree returns an error if the name is taken and may not be replaced.
+func (s *Store) checkNameFree(o backend.Offer) (blob.Info, error) {
 	_, taken := s.lookup(o.Namespace, o.Name)
 	if !taken || o.Replace {
 		return blob.Info{}, nil
@@ -92,17 +92,17 @@ func (s *Store) reserve(o backend.Offer) (free func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	sp := s.spaceLocked(o.Namespace)
-	would := sp.used + sp.deletedBytes + sp.reserved + o.Size
-	if o.Quota > 0 && would > o.Quota {
+	sp := s.ensureNamespaceLocked(o.Namespace)
+	newUsage := sp.used + sp.deletedBytes + sp.reserved + o.Size
+	if o.Quota > 0 && newUsage > o.Quota {
 		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
 		return nil, &backend.NoRoomError{
 			Code:   blob.CodeQuota,
-			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, would, o.Quota),
+			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
 		}
 	}
 
-	if need := s.reserved + o.Size + headSize; avail-need < s.opt.KeepFree {
+	if need := s.reserved + o.Size + headerSize; avail-need < s.opt.KeepFree {
 		return nil, &backend.NoRoomError{
 			Code: blob.CodeFull,
 			Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
@@ -121,7 +121,7 @@ func (s *Store) reserve(o backend.Offer) (free func(), err error) {
 }
 
 // receive writes an upload to a temporary file, verifies and syncs it.
-func (s *Store) receive(h head, body io.Reader) (path string, err error) {
+func (s *Store) receive(h header, body io.Reader) (path string, err error) {
 	f, err := os.CreateTemp(s.tmpDir(), "put-")
 	if err != nil {
 		return "", fmt.Errorf("storage: %w", err)
@@ -134,7 +134,7 @@ func (s *Store) receive(h head, body io.Reader) (path string, err error) {
 		}
 	}()
 
-	out := s.disk(f)
+	out := s.wrapWriter(f)
 	if _, err := out.Write(h.encode()); err != nil {
 		return "", fmt.Errorf("storage: %w", err)
 	}
@@ -148,13 +148,13 @@ func (s *Store) receive(h head, body io.Reader) (path string, err error) {
 	return f.Name(), nil
 }
 
-// pieceSize is the number of bytes written at once. A connection returns at most 16 KiB at once,
+// writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at once,
 // and the kernel needs twice as long for pieces of that size.
-const pieceSize = 512 << 10
+const writeBufferSize = 512 << 10
 
 // copyChecked copies exactly the number of bytes given in the header and verifies the checksum.
-func copyChecked(out io.Writer, body io.Reader, h head, sum hash.Hash) error {
-	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(h.size, pieceSize)))
+func copyChecked(out io.Writer, body io.Reader, h header, sum hash.Hash) error {
+	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(h.size, writeBufferSize)))
 	n, err := io.Copy(to, io.LimitReader(body, h.size))
 	if err == nil {
 		err = to.Flush()
@@ -174,12 +174,12 @@ func copyChecked(out io.Writer, body io.Reader, h head, sum hash.Hash) error {
 
 // publish moves a received blob to its final name, durably, and adds it to the store. If the
 // same name was uploaded twice at once, the second upload is refused here.
-func (s *Store) publish(o backend.Offer, h head, tmp string) (blob.Info, error) {
-	lock := s.commit(o.Namespace, o.Name)
+func (s *Store) publish(o backend.Offer, h header, tmp string) (blob.Info, error) {
+	lock := s.commitLock(o.Namespace, o.Name)
 	lock.Lock()
 	defer lock.Unlock()
 
-	if info, err := s.absent(o); err != nil {
+	if info, err := s.checkNameFree(o); err != nil {
 		return info, err
 	}
 	// Otherwise an early release would let a cluster delete new data without the waiting time.
@@ -201,11 +201,11 @@ func (s *Store) publish(o backend.Offer, h head, tmp string) (blob.Info, error) 
 		return blob.Info{}, err
 	}
 
-	s.ledger.note('+', o.Namespace, o.Name)
+	s.ledger.record('+', o.Namespace, o.Name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.spaces[o.Namespace].add(o.Name, h)
+	s.namespaces[o.Namespace].add(o.Name, h)
 	if !blob.Ephemeral(o.Name) {
 		s.uploads.Add(1)
 	}
@@ -226,13 +226,13 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 		return err
 	}
 
-	lock := s.commit(ns, name)
+	lock := s.commitLock(ns, name)
 	lock.Lock()
 	defer lock.Unlock()
 
 	e, ok := s.lookup(ns, name)
 	if !ok {
-		return s.forget(ns, name)
+		return s.forgetLost(ns, name)
 	}
 
 	age := s.clock.age(s.now(), e.created)
@@ -241,13 +241,13 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
 	}
 
-	s.ledger.note('-', ns, name)
+	s.ledger.record('-', ns, name)
 	if err := s.discard(ns, name, e, anyAge); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
 
 	s.mu.Lock()
-	s.spaces[ns].remove(name)
+	s.namespaces[ns].remove(name)
 	s.mu.Unlock()
 
 	return syncDir(s.shard(ns, name))

@@ -32,7 +32,7 @@ func (s *Store) purgedDir() string            { return filepath.Join(s.dir, "pur
 
 // loadReleases reads the releases at start, and completes an interrupted purge.
 func (s *Store) loadReleases() error {
-	for ns, sp := range s.spaces {
+	for ns, sp := range s.namespaces {
 		data, err := os.ReadFile(s.releasePath(ns))
 		if errors.Is(err, os.ErrNotExist) {
 			continue
@@ -59,7 +59,7 @@ func (s *Store) releaseOf(ns string) *release {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	if sp := s.spaces[ns]; sp != nil {
+	if sp := s.namespaces[ns]; sp != nil {
 		return sp.release
 	}
 
@@ -68,13 +68,13 @@ func (s *Store) releaseOf(ns string) *release {
 
 // freeze stops all blobs from appearing and disappearing until thaw is called.
 func (s *Store) freeze() (thaw func()) {
-	for i := range s.commits {
-		s.commits[i].Lock()
+	for i := range s.commitLocks {
+		s.commitLocks[i].Lock()
 	}
 
 	return func() {
-		for i := range s.commits {
-			s.commits[i].Unlock()
+		for i := range s.commitLocks {
+			s.commitLocks[i].Unlock()
 		}
 	}
 }
@@ -100,7 +100,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 	}
 
 	s.mu.Lock()
-	sp := s.spaceLocked(ns)
+	sp := s.ensureNamespaceLocked(ns)
 	for _, e := range sp.blobs {
 		r.Newest = max(r.Newest, e.created)
 	}
@@ -140,7 +140,7 @@ func (s *Store) countdown(r *release, now time.Time) usage.Countdown {
 // Retain takes back the release of a namespace. When it returns, the namespace is either purged
 // already, or stays.
 func (s *Store) Retain(ns string) error {
-	lock := s.commit(ns, "")
+	lock := s.commitLock(ns, "")
 	lock.Lock()
 	defer lock.Unlock()
 
@@ -159,7 +159,7 @@ func (s *Store) dropRelease(ns string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.spaces[ns].release = nil
+	s.namespaces[ns].release = nil
 
 	return nil
 }
@@ -204,11 +204,11 @@ func (s *Store) detach(ns string) error {
 	}
 
 	for _, b := range blobs {
-		s.ledger.note('-', ns, b.Name)
+		s.ledger.record('-', ns, b.Name)
 	}
 
 	for _, name := range s.Lost(ns) {
-		s.ledger.note('-', ns, name)
+		s.ledger.record('-', ns, name)
 	}
 
 	if err := ignoreMissing(os.Rename(filepath.Join(s.blobsDir(), ns), s.purgedDir())); err != nil {
@@ -216,7 +216,7 @@ func (s *Store) detach(ns string) error {
 	}
 
 	s.mu.Lock()
-	sp := s.spaces[ns]
+	sp := s.namespaces[ns]
 	sp.blobs, sp.lost = map[string]entry{}, map[string]string{}
 	sp.used, sp.damaged = 0, 0
 	sp.tombstone = sp.release.fence()
@@ -245,7 +245,7 @@ func (s *Store) loadTombstones() error {
 			continue
 		}
 
-		s.space(file.Name()).tombstone = r.fence()
+		s.ensureNamespace(file.Name()).tombstone = r.fence()
 	}
 
 	return nil
@@ -264,7 +264,7 @@ func (s *Store) writeTombstone(ns string, r *release) error {
 }
 
 // purged returns the tombstone of an empty namespace. The caller holds the store's lock.
-func (sp *space) purged() fsm.Fence {
+func (sp *namespace) purged() fsm.Fence {
 	if sp == nil || len(sp.blobs) > 0 {
 		return fsm.Fence{}
 	}
@@ -277,5 +277,5 @@ func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	return fence.Less(s.spaces[ns].purged())
+	return fence.Less(s.namespaces[ns].purged())
 }

@@ -108,10 +108,10 @@ func TestStoreIsLocked(t *testing.T) {
 func TestStoreHidesDamagedBlobs(t *testing.T) {
 	data := []byte(strings.Repeat("data", 1000))
 	damage := map[string]func(path string) error{
-		"truncated": func(p string) error { return os.Truncate(p, headSize+10) },
+		"truncated": func(p string) error { return os.Truncate(p, headerSize+10) },
 		"empty":     func(p string) error { return os.Truncate(p, 0) },
 		"longer": func(p string) error {
-			return os.WriteFile(p, append(head{size: int64(len(data))}.encode(), append(data, 'x')...), 0o600)
+			return os.WriteFile(p, append(header{size: int64(len(data))}.encode(), append(data, 'x')...), 0o600)
 		},
 		"head overwritten": func(p string) error {
 			f, err := os.OpenFile(p, os.O_RDWR, 0)
@@ -160,14 +160,14 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 }
 
 func FuzzReadHead(f *testing.F) {
-	f.Add(head{created: time.Unix(5, 0), size: 3}.encode(), int64(headSize+3))
+	f.Add(header{created: time.Unix(5, 0), size: 3}.encode(), int64(headerSize+3))
 	f.Add([]byte("bcmblob1"), int64(8))
 	f.Fuzz(func(t *testing.T, data []byte, size int64) {
-		h, err := readHead(bytes.NewReader(data), size)
+		h, err := readHeader(bytes.NewReader(data), size)
 		if err != nil {
 			return
 		}
-		if size != headSize+h.size || !bytes.Equal(h.encode()[:60], data[:60]) {
+		if size != headerSize+h.size || !bytes.Equal(h.encode()[:60], data[:60]) {
 			t.Errorf("read %+v from a file of %d bytes", h, size)
 		}
 	})

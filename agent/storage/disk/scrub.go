@@ -65,7 +65,7 @@ func (s *Store) Scrub(
 		}
 	}
 
-	err := sc.strays()
+	err := sc.quarantineStrays()
 	if err == nil {
 		err = ignoreMissing(os.Remove(sc.path()))
 	}
@@ -112,7 +112,7 @@ func (sc *scrubRun) plan() (names []string, all backend.ScrubReport) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	sp := s.spaces[sc.ns]
+	sp := s.namespaces[sc.ns]
 	if sp == nil {
 		return nil, all
 	}
@@ -147,7 +147,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 		return context.Cause(ctx)
 	case errors.Is(err, os.ErrNotExist):
 		why = "missing"
-	case errors.Is(err, errNewer):
+	case errors.Is(err, errNewerVersion):
 		return fmt.Errorf("storage: blob %s: %w", name, err)
 	case err != nil:
 		sc.unreadable++
@@ -173,7 +173,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 
 // read reads a file to its end and returns what is wrong with it, "" if nothing.
 func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error) {
-	h, err := sc.store.headOf(f)
+	h, err := sc.store.headerOf(f)
 	if errors.Is(err, backend.ErrCorrupt) {
 		return err.Error(), nil
 	}
@@ -196,7 +196,7 @@ func (sc *scrubRun) read(ctx context.Context, f *os.File) (why string, err error
 // blob was deleted or stored again meanwhile.
 func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err error) {
 	s := sc.store
-	lock := s.commit(sc.ns, name)
+	lock := s.commitLock(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
 
@@ -207,8 +207,8 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 		return false, nil // stored meanwhile
 	case err == nil:
 		if f != nil {
-			was, err := f.Stat()
-			if err != nil || !os.SameFile(was, now) {
+			checked, err := f.Stat()
+			if err != nil || !os.SameFile(checked, now) {
 				return false, err
 			}
 		}
@@ -223,7 +223,7 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	sp := s.spaces[sc.ns]
+	sp := s.namespaces[sc.ns]
 	_, listed := sp.blobs[name]
 	if !listed && sp.lost[name] == "" {
 		return false, nil // deleted meanwhile
@@ -246,7 +246,7 @@ func (sc *scrubRun) markFound(f *os.File, name string) error {
 		return nil
 	}
 
-	lock := s.commit(sc.ns, name)
+	lock := s.commitLock(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
 
@@ -254,7 +254,7 @@ func (sc *scrubRun) markFound(f *os.File, name string) error {
 		return fmt.Errorf("storage: %w", err)
 	}
 
-	h, err := s.headOf(f)
+	h, err := s.headerOf(f)
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
@@ -262,15 +262,15 @@ func (sc *scrubRun) markFound(f *os.File, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.spaces[sc.ns].lost[name] != "" {
-		s.spaces[sc.ns].add(name, h)
+	if s.namespaces[sc.ns].lost[name] != "" {
+		s.namespaces[sc.ns].add(name, h)
 	}
 
 	return nil
 }
 
-// strays moves files that aren't blobs to the quarantine.
-func (sc *scrubRun) strays() error {
+// quarantineStrays moves files that aren't blobs to the quarantine.
+func (sc *scrubRun) quarantineStrays() error {
 	s := sc.store
 	shards, err := os.ReadDir(filepath.Join(s.blobsDir(), sc.ns))
 	if ignoreMissing(err) != nil {
@@ -285,7 +285,7 @@ func (sc *scrubRun) strays() error {
 		}
 
 		for _, file := range files {
-			if err := sc.stray(filepath.Join(dir, file.Name())); err != nil {
+			if err := sc.quarantineIfStray(filepath.Join(dir, file.Name())); err != nil {
 				return err
 			}
 		}
@@ -294,17 +294,17 @@ func (sc *scrubRun) strays() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if sp := s.spaces[sc.ns]; sp != nil {
+	if sp := s.namespaces[sc.ns]; sp != nil {
 		sp.damaged = 0
 	}
 
 	return nil
 }
 
-// stray moves a file to the quarantine unless it is a known blob.
-func (sc *scrubRun) stray(path string) error {
+// quarantineIfStray moves a file to the quarantine unless it is a known blob.
+func (sc *scrubRun) quarantineIfStray(path string) error {
 	s, name := sc.store, filepath.Base(path)
-	lock := s.commit(sc.ns, name)
+	lock := s.commitLock(sc.ns, name)
 	lock.Lock()
 	defer lock.Unlock()
 

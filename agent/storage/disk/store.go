@@ -42,22 +42,22 @@ type Store struct {
 	lock  *agent.DirLock
 	now   func() time.Time
 	clock *clock // source of now
-	// disk wraps the file of an upload; tests use it to simulate errors.
-	disk func(io.Writer) io.Writer
+	// wrapWriter wraps the file of an upload; tests use it to simulate errors.
+	wrapWriter func(io.Writer) io.Writer
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
 	inodes func(dir string) (Inodes, error)
 
 	marks   marks
 	uploads atomic.Uint64 // blobs stored since the store was opened
 
-	commits [64]sync.Mutex // by name; held while a blob appears or disappears
-	reaping sync.Mutex     // held by Reap
+	commitLocks [64]sync.Mutex // by name; held while a blob appears or disappears
+	reaping     sync.Mutex     // held by Reap
 
-	mu       sync.RWMutex
-	spaces   map[string]*space
-	reserved int64 // bytes of uploads in progress in all namespaces
-	ledger   *ledger
-	samples  []sample // of the free space, oldest first
+	mu         sync.RWMutex
+	namespaces map[string]*namespace
+	reserved   int64 // bytes of uploads in progress in all namespaces
+	ledger     *ledger
+	samples    []sample // of the free space, oldest first
 }
 
 var (
@@ -65,8 +65,8 @@ var (
 	_ backend.Purger  = (*Store)(nil)
 )
 
-// space is one namespace.
-type space struct {
+// namespace is one namespace.
+type namespace struct {
 	blobs        map[string]entry
 	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
 	lost         map[string]string        // blobs that should exist but can't be served, with the reason
@@ -96,12 +96,12 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	s := &Store{
-		dir:    dir,
-		opt:    opt,
-		log:    log,
-		disk:   func(w io.Writer) io.Writer { return w },
-		inodes: inodesOf,
-		spaces: map[string]*space{},
+		dir:        dir,
+		opt:        opt,
+		log:        log,
+		wrapWriter: func(w io.Writer) io.Writer { return w },
+		inodes:     inodesOf,
+		namespaces: map[string]*namespace{},
 	}
 
 	hostNow, passed := hostClock(opt.Clock)
@@ -142,7 +142,7 @@ func (s *Store) makeDirs() error {
 
 // Close releases the directory. No other call may be in progress.
 func (s *Store) Close() error {
-	return errors.Join(s.closeMark(), s.clock.note(), s.ledger.close(), s.lock.Unlock())
+	return errors.Join(s.closeMark(), s.clock.saveTime(), s.ledger.close(), s.lock.Unlock())
 }
 
 func (s *Store) tmpDir() string   { return filepath.Join(s.dir, "tmp") }
@@ -156,10 +156,10 @@ func (s *Store) shard(ns, name string) string {
 
 func (s *Store) path(ns, name string) string { return filepath.Join(s.shard(ns, name), name) }
 
-// commit returns the lock to hold while a blob appears or disappears.
-func (s *Store) commit(ns, name string) *sync.Mutex {
+// commitLock returns the lock to hold while a blob appears or disappears.
+func (s *Store) commitLock(ns, name string) *sync.Mutex {
 	sum := sha256.Sum256([]byte(ns + "/" + name))
-	return &s.commits[int(sum[0])%len(s.commits)]
+	return &s.commitLocks[int(sum[0])%len(s.commitLocks)]
 }
 
 // emptyTmp removes interrupted uploads, none of which was acknowledged.
@@ -187,7 +187,7 @@ func (s *Store) lookup(ns, name string) (entry, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	sp := s.spaces[ns]
+	sp := s.namespaces[ns]
 	if sp == nil {
 		return entry{}, false
 	}
@@ -222,13 +222,13 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 		return nil, fmt.Errorf("storage: %w", err)
 	}
 
-	h, err := s.headOf(f)
+	h, err := s.headerOf(f)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("storage: blob %s: %w", name, err), f.Close())
 	}
 
 	return &backend.Reader{
-		ReadSeekCloser: blobFile{io.NewSectionReader(f, headSize, h.size), f},
+		ReadSeekCloser: blobFile{io.NewSectionReader(f, headerSize, h.size), f},
 		Info: blob.Info{
 			Name:    name,
 			Size:    h.size,
@@ -244,12 +244,12 @@ type blobFile struct {
 	io.Closer
 }
 
-func (s *Store) headOf(f *os.File) (head, error) {
+func (s *Store) headerOf(f *os.File) (header, error) {
 	st, err := f.Stat()
 	if err != nil {
-		return head{}, err
+		return header{}, err
 	}
-	return readHead(f, st.Size())
+	return readHeader(f, st.Size())
 }
 
 // Stat returns a blob's metadata, or an error that wraps [blob.ErrMissing].
@@ -261,19 +261,19 @@ func (s *Store) Stat(ns, name string) (blob.Info, error) {
 	return r.Info, r.Close()
 }
 
-// space returns a namespace, creating it if needed.
-func (s *Store) space(ns string) *space {
+// ensureNamespace returns a namespace, creating it if needed.
+func (s *Store) ensureNamespace(ns string) *namespace {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.spaceLocked(ns)
+	return s.ensureNamespaceLocked(ns)
 }
 
-// spaceLocked is space for callers that hold s.mu.
-func (s *Store) spaceLocked(ns string) *space {
-	sp := s.spaces[ns]
+// ensureNamespaceLocked is space for callers that hold s.mu.
+func (s *Store) ensureNamespaceLocked(ns string) *namespace {
+	sp := s.namespaces[ns]
 	if sp == nil {
-		sp = &space{blobs: map[string]entry{}, lost: map[string]string{}}
-		s.spaces[ns] = sp
+		sp = &namespace{blobs: map[string]entry{}, lost: map[string]string{}}
+		s.namespaces[ns] = sp
 	}
 
 	return sp

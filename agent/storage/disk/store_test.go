@@ -277,7 +277,7 @@ func TestStoreWriteErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := openStore(t, dir, Options{})
-			s.disk = func(w io.Writer) io.Writer { return &failingWriter{w, 100 << 10, c.fail} }
+			s.wrapWriter = func(w io.Writer) io.Writer { return &failingWriter{w, 100 << 10, c.fail} }
 			if err := put(s, "ns", "p", make([]byte, 1<<20)); !errors.Is(err, c.want) {
 				t.Errorf("%v, want %v", err, c.want)
 			}
@@ -285,7 +285,7 @@ func TestStoreWriteErrors(t *testing.T) {
 				t.Errorf("left over: %v", left)
 			}
 
-			s.disk = func(w io.Writer) io.Writer { return w }
+			s.wrapWriter = func(w io.Writer) io.Writer { return w }
 			mustPut(t, s, "ns", "p", make([]byte, 1<<20))
 		})
 	}
@@ -314,7 +314,7 @@ func TestStoreRealFullDisk(t *testing.T) {
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
 	s := openStore(t, dir, Options{})
 
-	s.disk = func(w io.Writer) io.Writer { // another program fills the disk after space was reserved
+	s.wrapWriter = func(w io.Writer) io.Writer { // another program fills the disk after space was reserved
 		if err := os.WriteFile(filepath.Join(dir, "other"), make([]byte, 3<<20), 0o600); err != nil {
 			t.Error(err)
 		}
@@ -324,7 +324,7 @@ func TestStoreRealFullDisk(t *testing.T) {
 		t.Errorf("on a full disk: %v", err)
 	}
 
-	s.disk = func(w io.Writer) io.Writer { return w }
+	s.wrapWriter = func(w io.Writer) io.Writer { return w }
 	o := offer("ns", "p1", make([]byte, 2<<20))
 	if _, err := s.Put(o, unreadableBody{t}); !errors.Is(err, blob.ErrNoRoom) {
 		t.Errorf("with too little free space: %v", err)

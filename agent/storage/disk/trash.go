@@ -20,7 +20,7 @@ type deletedBlob struct {
 }
 
 // existedAt reports whether the blob existed at the given time.
-func (g deletedBlob) existedAt(asOf int64) bool { return g.created <= asOf && asOf < g.at }
+func (old deletedBlob) existedAt(asOf int64) bool { return old.created <= asOf && asOf < old.at }
 
 func (s *Store) trashDir() string { return filepath.Join(s.dir, "trash") }
 
@@ -36,8 +36,8 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 		return ignoreMissing(os.Remove(s.path(ns, name)))
 	}
 
-	g := deletedBlob{e, s.now().UnixNano()}
-	to := s.trashPath(ns, name, g.at)
+	old := deletedBlob{e, s.now().UnixNano()}
+	to := s.trashPath(ns, name, old.at)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.spaces[ns].addDeleted(name, g)
+	s.namespaces[ns].addDeleted(name, old)
 	return nil
 }
 
@@ -64,8 +64,8 @@ func (s *Store) keepReplaced(ns, name string) error {
 		return nil
 	}
 
-	g := deletedBlob{e, s.now().UnixNano()}
-	to := s.trashPath(ns, name, g.at)
+	old := deletedBlob{e, s.now().UnixNano()}
+	to := s.trashPath(ns, name, old.at)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
@@ -81,17 +81,17 @@ func (s *Store) keepReplaced(ns, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.spaces[ns].addDeleted(name, g)
+	s.namespaces[ns].addDeleted(name, old)
 	return nil
 }
 
 // addDeleted records a deleted blob. The caller holds the store's lock.
-func (sp *space) addDeleted(name string, g deletedBlob) {
+func (sp *namespace) addDeleted(name string, old deletedBlob) {
 	if sp.trash == nil {
 		sp.trash = make(map[string][]deletedBlob)
 	}
-	sp.trash[name] = append(sp.trash[name], g)
-	sp.deletedBytes += g.size
+	sp.trash[name] = append(sp.trash[name], old)
+	sp.deletedBytes += old.size
 }
 
 // loadTrash reads the deleted blobs at start.
@@ -116,14 +116,14 @@ func (s *Store) loadTrash() error {
 				continue
 			}
 
-			h, err := s.headAt(s.trashPath(ns.Name(), name, at))
+			h, err := s.headerAt(s.trashPath(ns.Name(), name, at))
 			if err != nil {
 				s.log.Error("ignoring a damaged file in the trash", "namespace", ns.Name(), "file",
 					file.Name(), "error", err)
 				continue
 			}
 
-			s.space(ns.Name()).addDeleted(name, deletedBlob{entry{h.size, h.created.UnixNano()}, at})
+			s.ensureNamespace(ns.Name()).addDeleted(name, deletedBlob{entry{h.size, h.created.UnixNano()}, at})
 		}
 	}
 
@@ -140,11 +140,11 @@ func (s *Store) Reap() (n int, err error) {
 	now, due := s.now(), make(map[blobKey][]deletedBlob)
 	s.mu.RLock()
 
-	for ns, sp := range s.spaces {
+	for ns, sp := range s.namespaces {
 		for name, all := range sp.trash {
-			for _, g := range all {
-				if s.clock.age(now, g.at) >= s.opt.KeepDeleted {
-					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], g)
+			for _, old := range all {
+				if s.clock.age(now, old.at) >= s.opt.KeepDeleted {
+					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], old)
 				}
 			}
 		}
@@ -152,13 +152,13 @@ func (s *Store) Reap() (n int, err error) {
 
 	s.mu.RUnlock()
 	for k, all := range due {
-		for _, g := range all {
-			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, g.at))); e != nil {
+		for _, old := range all {
+			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, old.at))); e != nil {
 				err = errors.Join(err, fmt.Errorf("storage: %w", e))
 				continue
 			}
 
-			s.removeDeleted(k, g)
+			s.removeDeleted(k, old)
 			n++
 		}
 	}
@@ -167,17 +167,17 @@ func (s *Store) Reap() (n int, err error) {
 }
 
 // removeDeleted removes the record of a deleted blob.
-func (s *Store) removeDeleted(k blobKey, g deletedBlob) {
+func (s *Store) removeDeleted(k blobKey, old deletedBlob) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	sp := s.spaces[k.ns]
-	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool { return o.at == g.at })
+	sp := s.namespaces[k.ns]
+	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool { return o.at == old.at })
 	if len(sp.trash[k.name]) == 0 {
 		delete(sp.trash, k.name)
 	}
 
-	sp.deletedBytes -= g.size
+	sp.deletedBytes -= old.size
 }
 
 // pathAsOf returns the file of a blob as it was at the given time, "" if it didn't exist.
@@ -185,7 +185,7 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	sp := s.spaces[ns]
+	sp := s.namespaces[ns]
 	if sp == nil {
 		return ""
 	}
@@ -196,9 +196,9 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 	}
 
 	if !asOf.IsZero() {
-		for _, g := range sp.trash[name] {
-			if g.existedAt(asOf.UnixNano()) {
-				return s.trashPath(ns, name, g.at)
+		for _, old := range sp.trash[name] {
+			if old.existedAt(asOf.UnixNano()) {
+				return s.trashPath(ns, name, old.at)
 			}
 		}
 	}
@@ -208,7 +208,7 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 
 // listDeleted appends the deleted blobs that existed at the given time. The caller holds the
 // store's lock.
-func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.Info {
+func (sp *namespace) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.Info {
 	for name, deleted := range sp.trash {
 		e, ok := sp.blobs[name]
 		listed := ok && e.created <= asOf
@@ -216,12 +216,12 @@ func (sp *space) listDeleted(all []blob.Info, prefix string, asOf int64) []blob.
 			continue
 		}
 
-		for _, g := range deleted {
-			if g.existedAt(asOf) {
+		for _, old := range deleted {
+			if old.existedAt(asOf) {
 				all = append(all, blob.Info{
 					Name:    name,
-					Size:    g.size,
-					Created: time.Unix(0, g.created),
+					Size:    old.size,
+					Created: time.Unix(0, old.created),
 				})
 
 				break

@@ -42,7 +42,7 @@ func (s *Store) Maintain(ctx context.Context) error {
 			s.log.Info("removed expired deleted blobs", "blobs", n)
 		}
 
-		if err := s.clock.note(); err != nil {
+		if err := s.clock.saveTime(); err != nil {
 			s.log.Error("could not record the time", "error", err)
 		}
 		if err := s.takeSample(); err != nil {
@@ -68,8 +68,8 @@ func (s *Store) takeSample() error {
 	samples := slices.Clone(s.samples)
 	s.mu.RUnlock()
 	now := s.now()
-	samples = slices.DeleteFunc(samples, func(one sample) bool {
-		return now.Sub(one.At) > trendPeriod || one.At.After(now)
+	samples = slices.DeleteFunc(samples, func(point sample) bool {
+		return now.Sub(point.At) > trendPeriod || point.At.After(now)
 	})
 
 	n := len(samples)
@@ -91,8 +91,8 @@ func (s *Store) samplesPath() string { return filepath.Join(s.dir, "samples") }
 func (s *Store) writeSamples(samples []sample) error {
 	var text bytes.Buffer
 	enc := json.NewEncoder(&text)
-	for _, one := range samples {
-		if err := enc.Encode(one); err != nil {
+	for _, point := range samples {
+		if err := enc.Encode(point); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
@@ -112,9 +112,9 @@ func (s *Store) loadSamples() error {
 	defer func() { _ = f.Close() }() // only read
 
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		var one sample
-		if json.Unmarshal(lines.Bytes(), &one) == nil && !one.At.After(s.now()) {
-			s.samples = append(s.samples, one)
+		var point sample
+		if json.Unmarshal(lines.Bytes(), &point) == nil && !point.At.After(s.now()) {
+			s.samples = append(s.samples, point)
 		}
 	}
 
@@ -129,18 +129,18 @@ func shrinkRate(samples []sample) int64 {
 		return 0
 	}
 
-	days := func(one sample) float64 { return one.At.Sub(samples[0].At).Hours() / 24 }
-	var meanX, meanY, above, below float64
-	for _, one := range samples {
-		meanX += days(one) / float64(n)
-		meanY += float64(one.Free) / float64(n)
+	days := func(point sample) float64 { return point.At.Sub(samples[0].At).Hours() / 24 }
+	var meanX, meanY, covariance, variance float64
+	for _, point := range samples {
+		meanX += days(point) / float64(n)
+		meanY += float64(point.Free) / float64(n)
 	}
 
-	for _, one := range samples {
-		x := days(one) - meanX
-		above += x * (float64(one.Free) - meanY)
-		below += x * x
+	for _, point := range samples {
+		x := days(point) - meanX
+		covariance += x * (float64(point.Free) - meanY)
+		variance += x * x
 	}
 
-	return max(0, int64(-above/below))
+	return max(0, int64(-covariance/variance))
 }

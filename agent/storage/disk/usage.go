@@ -42,7 +42,7 @@ func (s *Store) Usage() (Usage, error) {
 		Grows:    shrinkRate(s.samples),
 	}
 
-	for name, sp := range s.spaces {
+	for name, sp := range s.namespaces {
 		n := sp.usage(name)
 		u.Used += n.Used
 		u.Lost += n.Lost
@@ -62,7 +62,7 @@ func (s *Store) Stored(ns string) backend.NamespaceUsage {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	sp := s.spaces[ns]
+	sp := s.namespaces[ns]
 	if sp == nil {
 		return backend.NamespaceUsage{Namespace: ns}
 	}
@@ -70,7 +70,7 @@ func (s *Store) Stored(ns string) backend.NamespaceUsage {
 	return sp.usage(ns)
 }
 
-func (sp *space) usage(ns string) backend.NamespaceUsage {
+func (sp *namespace) usage(ns string) backend.NamespaceUsage {
 	return backend.NamespaceUsage{
 		Namespace: ns,
 		Blobs:     len(sp.blobs),
@@ -89,7 +89,7 @@ func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	for ns, sp := range s.spaces {
+	for ns, sp := range s.namespaces {
 		r := usage.Report{
 			Repository: ns,
 			Blobs:      int64(len(sp.blobs)),
@@ -114,7 +114,7 @@ func (s *Store) Lost(ns string) []string {
 	defer s.mu.RUnlock()
 
 	var names []string
-	if sp := s.spaces[ns]; sp != nil {
+	if sp := s.namespaces[ns]; sp != nil {
 		for name := range sp.lost {
 			names = append(names, name)
 		}
@@ -143,7 +143,7 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 
 	var all []blob.Info
 	s.mu.RLock()
-	if sp := s.spaces[ns]; sp != nil {
+	if sp := s.namespaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
 			if strings.HasPrefix(name, prefix) && (asOf.IsZero() || e.created <= asOf.UnixNano()) {
 				all = append(all, blob.Info{
