@@ -231,7 +231,7 @@ func (j *journal) filter(want func(*attempt) bool) []*attempt {
 	return list
 }
 
-// dropExpired removes runs that were acknowledged more than keepFor ago and returns the number of
+// dropExpired removes runs that were acknowledged more than journalRetention ago and returns the number of
 // their attempts. The run's highest fence is forgotten too; no order for it can arrive after so
 // long.
 func (j *journal) dropExpired(now time.Time) int {

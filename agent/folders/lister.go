@@ -95,9 +95,9 @@ func (l *Lister) describeEntry(ctx context.Context, dir *os.File, name os.DirEnt
 	return e, e.Type != ""
 }
 
-// runWithTimeout returns the result of do, which may wait for a file system that does not respond. If ctx
-// ends before, do continues in the background, and within returns errSilent.
-func runWithTimeout[T any](ctx context.Context, l *Lister, do func() T) (out T, err error) {
+// runWithTimeout returns the result of call, which may wait for a file system that does not
+// respond. If ctx ends first, the error is errUnresponsive, and call continues in the background.
+func runWithTimeout[T any](ctx context.Context, l *Lister, call func() T) (out T, err error) {
 	select {
 	case l.callSlots <- struct{}{}:
 	case <-ctx.Done():
@@ -107,7 +107,7 @@ func runWithTimeout[T any](ctx context.Context, l *Lister, do func() T) (out T, 
 	done := make(chan T, 1)
 	go func() {
 		defer func() { <-l.callSlots }()
-		done <- do()
+		done <- call()
 	}()
 
 	select {

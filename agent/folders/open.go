@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openedPath is what was found at a path. If it is a readable folder, dir is open, and names are the
-// entries to list.
+// openedPath is what was found at a path. If it is a readable folder, dir is open, and names are
+// the entries to list.
 type openedPath struct {
 	fsm.FolderListing
 	dir   *os.File

@@ -125,8 +125,8 @@ func (a *Authority) Run(term context.Context) error {
 	return nil
 }
 
-// requestCertificate makes one attempt and records its result. The start is recorded as well, so that
-// interrupted attempts count.
+// requestCertificate makes one attempt and records its result. The start is recorded as well, so
+// that interrupted attempts count.
 func (a *Authority) requestCertificate(term context.Context, state grid.ACME) error {
 	if err := a.record(term, &certcmd.RecordACME{Begun: true}); err != nil {
 		return err
@@ -172,7 +172,10 @@ func (a *Authority) account(ctx context.Context, state grid.ACME) (*acme.Client,
 		if err != nil {
 			return nil, err
 		}
-		if err := a.record(ctx, &certcmd.RecordACME{Account: pki.Seal(a.cfg.Key, accountSealContext, der)}); err != nil {
+
+		if err := a.record(ctx, &certcmd.RecordACME{
+			Account: pki.Seal(a.cfg.Key, accountSealContext, der),
+		}); err != nil {
 			return nil, err
 		}
 	}

@@ -78,7 +78,8 @@ func (f *Front) path(name string) string { return filepath.Join(f.cfg.Dir, name)
 
 func parseKeyPair(pemData []byte) (*keyPair, error) {
 	if len(pemData) > maxKeyPairSize {
-		return nil, fmt.Errorf("the certificate and its key have %d bytes, the limit is %d", len(pemData), maxKeyPairSize)
+		return nil, fmt.Errorf("the certificate and its key have %d bytes, the limit is %d",
+			len(pemData), maxKeyPairSize)
 	}
 
 	cert, err := tls.X509KeyPair(pemData, pemData)
@@ -143,7 +144,9 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 		if previous == nil {
 			return fmt.Errorf("%w; the port continues with the manager's own certificate", err)
 		}
-		return fmt.Errorf("%w; the port continues with the previous certificate, %s", err, pki.Fingerprint(previous.leaf))
+
+		return fmt.Errorf("%w; the port continues with the previous certificate, %s",
+			err, pki.Fingerprint(previous.leaf))
 	}
 
 	return nil

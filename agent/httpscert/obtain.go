@@ -105,8 +105,8 @@ func (a *Authority) completeChallenges(ctx context.Context, c *acme.Client, orde
 // clockSkew is how far the authority's clock may be ahead.
 const clockSkew = 5 * time.Minute
 
-// sealCertificate validates the issued certificate like an uploaded one and returns it as stored in the
-// replicated state, with an encrypted key.
+// sealCertificate validates the issued certificate like an uploaded one and returns it as stored in
+// the replicated state, with an encrypted key.
 func (a *Authority) sealCertificate(chain [][]byte, key *ecdsa.PrivateKey) (*grid.Certificate, error) {
 	var chainPEM []byte
 	for _, der := range chain {

@@ -122,8 +122,8 @@ func indexByID(s *serverState, k fsm.RemoteKind) namesByID {
 	return names
 }
 
-// indexByACLKey maps everything by which an access list may refer to an object to its name. Tasks and
-// schedules have an id besides their name, and it isn't known which of them the lists use. If
+// indexByACLKey maps everything by which an access list may refer to an object to its name. Tasks
+// and schedules have an id besides their name, and it isn't known which of them the lists use. If
 // an id equals another object's name, the id wins.
 func indexByACLKey(s *serverState, k fsm.RemoteKind) namesByID {
 	names := indexByID(s, k)

@@ -32,8 +32,8 @@ func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm
 	})
 }
 
-// setCredentialMembers sets the members of a credential. The secret is included only if there is a new
-// one, because sending none might delete the old one.
+// setCredentialMembers sets the members of a credential. The secret is included only if there is a
+// new one, because sending none might delete the old one.
 func setCredentialMembers(b map[string]any, s *fsm.Step) {
 	d := s.Facts.Directory
 	b["type"] = d.Type

@@ -87,8 +87,8 @@ func applyStep(ctx context.Context, c *rest.Client, n *nameIndex, wanted *fsm.St
 	return id, errors.Join(err, lacking)
 }
 
-// withoutUnknownSubjects returns the step without groups and users that don't exist on the server, and an
-// error that names them.
+// withoutUnknownSubjects returns the step without groups and users that don't exist on the server,
+// and an error that names them.
 func (n *nameIndex) withoutUnknownSubjects(s *fsm.Step) (*fsm.Step, error) {
 	var lacking []string
 	lacks := func(kind fsm.RemoteKind, name string) bool {

@@ -149,7 +149,13 @@ func (b *Backup) workload(o fsm.Order, random *rand.Rand) (int64, string) {
 }
 
 // simulateTransfer waits for as long as moving the data would take, and reports progress.
-func (b *Backup) simulateTransfer(ctx context.Context, phase string, end int64, p fsm.Progress, progress func(fsm.Progress)) error {
+func (b *Backup) simulateTransfer(
+	ctx context.Context,
+	phase string,
+	end int64,
+	p fsm.Progress,
+	progress func(fsm.Progress),
+) error {
 	took := time.Duration(float64(end) / float64(b.cfg.Speed) * float64(time.Second))
 	begin := time.Now()
 	p.Phase = phase

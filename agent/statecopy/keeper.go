@@ -66,7 +66,7 @@ const (
 	maxInterval = 10 * time.Minute
 	// recordRetry is the wait before another attempt to record a result.
 	recordRetry = time.Minute
-	// copyTimeout and rehearsalLimit are the time limits of one attempt.
+	// copyTimeout and rehearsalTimeout are the time limits of one attempt.
 	copyTimeout      = 30 * time.Minute
 	rehearsalTimeout = 2 * time.Hour
 )

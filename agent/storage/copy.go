@@ -39,7 +39,7 @@ const (
 	parallelFetches = 4
 	// trimShare limits an unconfirmed trim to 1/trimShare of the copy's bytes.
 	trimShare = 4
-	// keepShare is the share (1/stayShare) of the bytes of each kind of blob that must stay
+	// keepShare is the share (1/keepShare) of the bytes of each kind of blob that must stay
 	// after an unconfirmed trim. Indexes and directories are small compared with data, but
 	// nothing can be read without them. The limit is in bytes, not blobs, because the engine
 	// replaces twenty index blobs by one of the same total size.
@@ -154,7 +154,10 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 		}
 	}
 
-	slices.SortStableFunc(wanted, func(a, b blob.Info) int { return cmp.Compare(fetchPriority(a.Name), fetchPriority(b.Name)) })
+	slices.SortStableFunc(wanted, func(a, b blob.Info) int {
+		return cmp.Compare(fetchPriority(a.Name), fetchPriority(b.Name))
+	})
+
 	return wanted, differing, nil
 }
 
@@ -230,8 +233,8 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	return nil
 }
 
-// resolveDifferences compares the checksums of blobs whose size or time differs. Blobs with equal content
-// are the same. If the content differs, only a replaceable blob is fetched again; any other
+// resolveDifferences compares the checksums of blobs whose size or time differs. Blobs with equal
+// content are the same. If the content differs, only a replaceable blob is fetched again; any other
 // keeps its content here.
 func (c *copyRun) resolveDifferences(ctx context.Context, differing []blob.Info) error {
 	for _, info := range differing {

@@ -119,7 +119,7 @@ const (
 )
 
 // decide checks whether the peer has the needed rights, for a request under the given fence. If
-// a newer table could allow the request, the verdict is unsure rather than a refusal, because a
+// a newer table could allow the request, the verdict is undecided rather than a refusal, because a
 // node may learn of its order before the storage does.
 func (g *Grants) decide(
 	peer, ns string,
@@ -133,7 +133,8 @@ func (g *Grants) decide(
 	case table == nil:
 		return undecided, "this storage has not received its access rights yet"
 	case now.Sub(table.at) > stale:
-		return undecided, "this storage has had no contact with the cluster since " + table.at.UTC().Format(time.RFC3339)
+		return undecided, "this storage has had no contact with the cluster since " +
+			table.at.UTC().Format(time.RFC3339)
 	}
 
 	grant, known := table.grantFor(peer, ns)

@@ -129,7 +129,7 @@ type blobRequest struct {
 }
 
 // authorized returns a handler that identifies the peer, checks the request and its rights, and
-// calls do.
+// calls next.
 func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Request, blobRequest)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		c := blobRequest{ns: r.PathValue("ns"), name: r.PathValue("blob")}

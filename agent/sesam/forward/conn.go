@@ -40,8 +40,8 @@ func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
 	return w
 }
 
-// roundTrip sends a request and reads the response header. The connection becomes idle when the body
-// has been read to its end.
+// roundTrip sends a request and reads the response header. The connection becomes idle when the
+// body has been read to its end.
 func (w *directConn) roundTrip(req *http.Request, timeout time.Duration) (*http.Response, error) {
 	w.ctx = req.Context()
 	w.responseTimeout = timeout

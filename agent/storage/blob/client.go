@@ -167,8 +167,8 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 	return n, err
 }
 
-// Fetch passes the metadata and the content of a blob to take, again from the start if the
-// transfer is interrupted. Final errors of this package returned by take end the call.
+// Fetch passes the metadata and the content of a blob to consume, again from the start if the
+// transfer is interrupted. Final errors of this package returned by consume end the call.
 func (c *Client) Fetch(ctx context.Context, name string, consume func(Info, io.Reader) error) error {
 	return c.retry(ctx, "fetch blob "+name, func(ctx context.Context, base string) error {
 		req, err := c.request(ctx, http.MethodGet, base, name, nil)

@@ -6,8 +6,8 @@ import (
 )
 
 // Pacer limits the upload rate. It waits until at least one byte may be sent and returns how
-// many, up to most. It is safe for concurrent use.
-type Pacer func(ctx context.Context, most int) (int, error)
+// many, up to limit. It is safe for concurrent use.
+type Pacer func(ctx context.Context, limit int) (int, error)
 
 type pacerKey struct{}
 

@@ -108,7 +108,7 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 	return read(resp)
 }
 
-// progressReader calls moved whenever bytes are read.
+// progressReader calls onProgress whenever bytes are read.
 type progressReader struct {
 	io.ReadCloser
 	onProgress func()

@@ -11,7 +11,7 @@ import (
 	"bcm/agent"
 )
 
-// formatMark begins the format file and is followed by the version of the store. Without the
+// formatPrefix begins the format file and is followed by the version of the store. Without the
 // file the version is 1.
 const (
 	formatPrefix  = "bcm-storage "

@@ -25,7 +25,7 @@ type ledger struct {
 	writeErr error // first write error
 }
 
-// ledgerMark begins the first line of a ledger and is followed by the version. Without that
+// ledgerPrefix begins the first line of a ledger and is followed by the version. Without that
 // line the version is 1, as written by the first release.
 const (
 	ledgerPrefix  = "#bcm-ledger "

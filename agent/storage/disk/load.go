@@ -126,7 +126,7 @@ func (sp *namespace) removeDamagedFile(name string) {
 	}
 }
 
-// errMisplaced is an errDamaged for a file that is not at the path that its name requires.
+// errMisplaced means that a file is not at the path that its name requires.
 var errMisplaced = fmt.Errorf("%w: no blob of this name belongs here", backend.ErrCorrupt)
 
 // loadHeader reads the header of a file and refuses one at the wrong path.

@@ -36,7 +36,8 @@ func (h header) encode() []byte {
 	return b
 }
 
-// readHeader reads the header of a file with the given size. The error wraps errDamaged if the
+// readHeader reads the header of a file with the given size. The error wraps
+// [backend.ErrCorrupt] if the
 // header is invalid or the size differs.
 func readHeader(r io.Reader, fileSize int64) (header, error) {
 	b := make([]byte, headerSize)

@@ -22,7 +22,7 @@ const checkTimeout = 5 * time.Second
 const parallelSteps = 6
 
 // applySteps carries out steps in order, independent ones in parallel. If a step fails, the
-// others are still tried, unless the server no longer responds. carryOut returns an error for
+// others are still tried, unless the server no longer responds. applySteps returns an error for
 // each step (nil if it was carried out, [errUntried] if it wasn't tried), and whether the server
 // responded to the end.
 func applySteps(

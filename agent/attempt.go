@@ -16,7 +16,81 @@ type job struct {
 	done   chan struct{} // closed once the result is in the journal
 
 	hasCleanup bool // it ends with a cleanup, see [Cleaner]
-	awaited    bool // another order waits for its end; guarded by Agent.following
+	awaited    bool // another order waits for its end; guarded by Agent.reconcileMu
+}
+
+// startAttempt records the start of an attempt and runs it. If this node doesn't have the role, the
+// attempt fails.
+func (a *Agent) startAttempt(work, reporting context.Context, o fsm.Order, before ...record) {
+	entry := record{ID: o.ID, Attempt: o.Attempt}
+	role, ok := a.roles[o.Role]
+	switch {
+	case !ok:
+		entry.Event = finished
+		entry.Outcome = &fsm.Outcome{Status: fsm.Failed, Error: "this node runs without the role " + o.Role}
+	case o.Cancel:
+		entry.Event = finished
+		entry.Outcome = &fsm.Outcome{Status: fsm.Cancelled}
+	default:
+		entry.Event = started
+		if c, ok := role.(Cleaner); ok {
+			entry.Cleanup = c.CleanupOf(o)
+		}
+	}
+
+	if err := a.record(append(before, entry)...); err != nil {
+		return // the agent stops
+	}
+
+	if entry.Event == finished {
+		a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
+		return
+	}
+
+	j := &job{
+		order:      o,
+		role:       role,
+		hasCleanup: entry.Cleanup != nil,
+	}
+
+	ctx := a.register(work, j)
+	a.outbox.addStart(reporting, attemptKey{o.ID, o.Attempt})
+	go a.runJob(ctx, work, reporting, j)
+}
+
+// register adds a job to the running ones and returns its context.
+func (a *Agent) register(work context.Context, j *job) context.Context {
+	ctx, cancel := context.WithCancelCause(work)
+	j.cancel, j.done = cancel, make(chan struct{})
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	a.jobs[j.order.ID] = j
+
+	return ctx
+}
+
+// runJob runs a job, and then starts the orders that have waited for it.
+func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
+	a.runAttempt(ctx, reporting, j)
+
+	a.reconcileMu.Lock()
+	defer a.reconcileMu.Unlock()
+
+	if !j.awaited || work.Err() != nil {
+		return
+	}
+
+	a.mu.Lock()
+	orders := a.newest.Items
+	a.mu.Unlock()
+
+	for _, o := range orders {
+		if !o.Kind.Standing() {
+			a.reconcileOrder(work, reporting, o)
+		}
+	}
 }
 
 // runAttempt runs the order's role, records the result and reports it.
@@ -111,4 +185,17 @@ func resolveStatus(out *fsm.Outcome) bool {
 	}
 
 	return out.Status == fsm.Succeeded || out.Status == fsm.Warning
+}
+
+// runningJobs returns the running attempts.
+func (a *Agent) runningJobs() []*job {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	list := make([]*job, 0, len(a.jobs))
+	for _, j := range a.jobs {
+		list = append(list, j)
+	}
+
+	return list
 }

@@ -11,8 +11,8 @@ import (
 	"bcm/fsm/remote"
 )
 
-// dialForManager connects to a port of a server on behalf of a manager that can't. The address comes
-// from this node's own orders; the port must be that of the API or a data port.
+// dialForManager connects to a port of a server on behalf of a manager that can't. The address
+// comes from this node's own orders; the port must be that of the API or a data port.
 func (r *Role) dialForManager(ctx context.Context, server string, port uint16) (net.Conn, error) {
 	r.mu.Lock()
 	w := r.watches[server]

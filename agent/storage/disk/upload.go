@@ -8,9 +8,7 @@ import (
 	"hash"
 	"io"
 	"os"
-	"path/filepath"
 	"syscall"
-	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -148,8 +146,8 @@ func (s *Store) receive(h header, body io.Reader) (path string, err error) {
 	return f.Name(), nil
 }
 
-// writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at once,
-// and the kernel needs twice as long for pieces of that size.
+// writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
+// once, and the kernel needs twice as long for pieces of that size.
 const writeBufferSize = 512 << 10
 
 // copyChecked copies exactly the number of bytes given in the header and verifies the checksum.
@@ -216,69 +214,6 @@ func (s *Store) publish(o backend.Offer, h header, tmp string) (blob.Info, error
 		Created: h.created,
 		Sum:     h.sum,
 	}, nil
-}
-
-// Delete deletes a blob. The error wraps [blob.ErrYoung] if the blob hasn't reached the minimum
-// age and anyAge is false, and [blob.ErrMissing] if it doesn't exist. Deleting a lost blob
-// gives it up.
-func (s *Store) Delete(ns, name string, anyAge bool) error {
-	if err := checkNames(ns, name); err != nil {
-		return err
-	}
-
-	lock := s.commitLock(ns, name)
-	lock.Lock()
-	defer lock.Unlock()
-
-	e, ok := s.lookup(ns, name)
-	if !ok {
-		return s.forgetLost(ns, name)
-	}
-
-	age := s.clock.age(s.now(), e.created)
-	if age < s.opt.MinAge && !anyAge {
-		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
-			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
-	}
-
-	s.ledger.record('-', ns, name)
-	if err := s.discard(ns, name, e, anyAge); err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
-	s.mu.Lock()
-	s.namespaces[ns].remove(name)
-	s.mu.Unlock()
-
-	return syncDir(s.shard(ns, name))
-}
-
-// makeDir durably creates a shard and its parents.
-func makeDir(dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-
-	ns := filepath.Dir(dir)
-	return errors.Join(syncDir(ns), syncDir(filepath.Dir(ns)))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-	return errors.Join(f.Sync(), f.Close())
-}
-
-func ignoreMissing(err error) error {
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // diskFullError turns the error of a full disk or an exceeded disk quota into [blob.ErrNoRoom].

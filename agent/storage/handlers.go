@@ -103,7 +103,7 @@ func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c blobRequest) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// parseAsOf returns the as_of parameter, zero if there is none. If it is invalid, asOf writes the
+// parseAsOf returns the as_of parameter, zero if there is none. If it is invalid, it writes the
 // response and returns false.
 func (s *Server) parseAsOf(w http.ResponseWriter, r *http.Request) (asOf time.Time, ok bool) {
 	text := r.URL.Query().Get("as_of")

@@ -8,9 +8,9 @@ import (
 
 var errRequestEnded = errors.New("the request has ended")
 
-// revocableBody is the content of a blob while a request sends it. The HTTP transport may continue to
-// read after the request has ended, for instance when the server refuses early or the
-// connection breaks. By then the caller may have reused the memory.
+// revocableBody is the content of a blob while a request sends it. The HTTP transport may continue
+// to read after the request has ended, for instance when the server refuses early or the connection
+// breaks. By then the caller may have reused the memory.
 type revocableBody struct {
 	io.ReadCloser
 	mu      sync.Mutex

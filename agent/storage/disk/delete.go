@@ -1,0 +1,43 @@
+package disk
+
+import (
+	"fmt"
+	"time"
+
+	"bcm/agent/storage/blob"
+)
+
+// Delete deletes a blob. The error wraps [blob.ErrYoung] if the blob hasn't reached the minimum
+// age and anyAge is false, and [blob.ErrMissing] if it doesn't exist. Deleting a lost blob
+// gives it up.
+func (s *Store) Delete(ns, name string, anyAge bool) error {
+	if err := checkNames(ns, name); err != nil {
+		return err
+	}
+
+	lock := s.commitLock(ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	e, ok := s.lookup(ns, name)
+	if !ok {
+		return s.forgetLost(ns, name)
+	}
+
+	age := s.clock.age(s.now(), e.created)
+	if age < s.opt.MinAge && !anyAge {
+		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
+			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
+	}
+
+	s.ledger.record('-', ns, name)
+	if err := s.discard(ns, name, e, anyAge); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	s.mu.Lock()
+	s.namespaces[ns].remove(name)
+	s.mu.Unlock()
+
+	return syncDir(s.shard(ns, name))
+}
