@@ -15,7 +15,7 @@ import (
 	"bcm/fsm/command/tokencmd"
 )
 
-// approvalEnv returns a furnished test environment that requires approvals and has a second
+// approvalEnv returns a populated test environment that requires approvals and has a second
 // administrator.
 func approvalEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)

@@ -255,7 +255,7 @@ func TestGrantsForAllNamespaces(t *testing.T) {
 	}
 }
 
-// maintenanceEnv returns a furnished test environment in which repository r2 is on two storages and
+// maintenanceEnv returns a populated test environment in which repository r2 is on two storages and
 // has one backup.
 func maintenanceEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)

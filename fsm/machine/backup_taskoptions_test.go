@@ -88,7 +88,7 @@ func TestCommandOptions(t *testing.T) {
 	checkInvariants(l)
 }
 
-// retryEnv returns a furnished test environment in which backup "live" belongs to a task with three
+// retryEnv returns a populated test environment in which backup "live" belongs to a task with three
 // attempts.
 func retryEnv(t *testing.T) *testEnv {
 	l := populatedEnv(t)

@@ -59,7 +59,7 @@ func checkInvariants(l *testEnv) {
 	}
 }
 
-// commandCase is a command for a furnished state, with the expected result.
+// commandCase is a command for a populated state, with the expected result.
 type commandCase struct {
 	name string
 	by   string

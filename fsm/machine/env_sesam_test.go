@@ -20,7 +20,7 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// serverEnv returns a furnished test environment with a SEP sesam server that m1 monitors.
+// serverEnv returns a populated test environment with a SEP sesam server that m1 monitors.
 func serverEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
 	l.mustApply("user:adm", &sesamcmd.AddServer{

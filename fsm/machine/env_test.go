@@ -107,7 +107,7 @@ func (l *testEnv) mustApply(by string, cmds ...fsm.Command) {
 	}
 }
 
-// furnishedOnce is the test environment that all furnished ones are copied from.
+// furnishedOnce is the test environment that all populated ones are copied from.
 var furnishedOnce *testEnv
 
 // populatedEnv returns a test environment with some rows of every kind. Its users are named after

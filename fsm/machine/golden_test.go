@@ -52,7 +52,7 @@ type goldenRecord struct {
 	Data  []byte `cbor:"data"`
 }
 
-// eventfulEnv returns a furnished test environment in which all other kinds of commands were used,
+// eventfulEnv returns a populated test environment in which all other kinds of commands were used,
 // too.
 func eventfulEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
