@@ -59,20 +59,20 @@ func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) er
 	return nil
 }
 
-// servers connects the API to SEP sesam servers.
-type servers struct {
+// sesamServers connects the API to SEP sesam servers.
+type sesamServers struct {
 	carrier *forward.Carrier
 	tunnels *tunnel.Hub
 }
 
 // Probe returns the certificate of a server.
-func (servers) Probe(ctx context.Context, address string) (backend.ServerCertificate, error) {
+func (sesamServers) Probe(ctx context.Context, address string) (backend.ServerCertificate, error) {
 	cert, err := rest.Probe(ctx, address)
 	return backend.ServerCertificate(cert), err
 }
 
 // CheckLogin logs in to a server that is not part of the cluster yet.
-func (servers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
+func (sesamServers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 	err := rest.CheckLogin(ctx, to)
 	switch {
 	case err == nil:
@@ -87,18 +87,18 @@ func (servers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 }
 
 // Plain returns a transport that forwards requests unchanged.
-func (s servers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.carrier.To(to) }
+func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.carrier.To(to) }
 
 // Dial opens a connection to a port of a server's host.
-func (s servers) Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error) {
+func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error) {
 	return s.carrier.Dial(ctx, to, address)
 }
 
 // Account returns a transport that sends requests in a session of the account.
-func (s servers) Account(to fsm.ServerAccess) http.RoundTripper { return s.carrier.As(to) }
+func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper { return s.carrier.As(to) }
 
 // Tunnels returns the tunnels through nodes.
-func (s servers) Tunnels() []backend.Tunnel {
+func (s sesamServers) Tunnels() []backend.Tunnel {
 	var all []backend.Tunnel
 	for _, t := range s.tunnels.Stats() {
 		all = append(all, backend.Tunnel(t))
@@ -106,8 +106,8 @@ func (s servers) Tunnels() []backend.Tunnel {
 	return all
 }
 
-// calling returns a function that opens a tunnel connection to a manager.
-func calling(identity *pki.Holder) func(ctx context.Context, manager fsm.Peer) (net.Conn, error) {
+// tunnelDialer returns a function that opens a tunnel connection to a manager.
+func tunnelDialer(identity *pki.Holder) func(ctx context.Context, manager fsm.Peer) (net.Conn, error) {
 	return func(ctx context.Context, manager fsm.Peer) (net.Conn, error) {
 		d := tls.Dialer{Config: identity.ClientTLS(transport.ALPNTunnel, manager.ID)}
 		return d.DialContext(ctx, "tcp", manager.Address)
@@ -117,9 +117,9 @@ func calling(identity *pki.Holder) func(ctx context.Context, manager fsm.Peer) (
 // entranceRetry is the time until the next attempt to open a port that could not be opened.
 const entranceRetry = 10 * time.Second
 
-// entrances configures how the proxy opens ports for servers: on the API's address.
-func (m *manager) entrances() proxy.EntranceConfig {
-	host := endpoint.Host(m.at.API.Listen)
+// entranceConfig configures how the proxy opens ports for servers: on the API's address.
+func (m *manager) entranceConfig() proxy.EntranceConfig {
+	host := endpoint.Host(m.endpoints.API.Listen)
 	return proxy.EntranceConfig{
 		ID:     m.identity.ID(),
 		Shared: m.ports.Sesam,

@@ -26,7 +26,7 @@ import (
 )
 
 func newAgent() *cobra.Command {
-	as := sim.DefaultConfig()
+	behaviour := sim.DefaultConfig()
 	cmd := service.Command("agent", "Run a node agent: a backup manager, a storage, or the agent of a client",
 		`An agent polls the managers for work. It needs a join token for its first start:
 
@@ -43,10 +43,10 @@ command for it.`,
 			}
 
 			if n > 0 {
-				if err := as.Validate(); err != nil {
+				if err := behaviour.Validate(); err != nil {
 					return usage.Errorf("%v", err)
 				}
-				return runSimulated(cmd.Context(), c, n, as, log)
+				return runSimulated(cmd.Context(), c, n, behaviour, log)
 			}
 
 			installed, err := cmd.Flags().GetBool("service")
@@ -61,11 +61,11 @@ command for it.`,
 	f.Bool("service", false,
 		"join, and let the installed service bcm-agent run the node; without such a service, run in the foreground")
 	f.Int("sim", 0, "simulate this many nodes, which store nothing")
-	f.Int64Var(&as.Speed, "sim-speed", as.Speed, "speed of a simulated backup in bytes per second")
-	f.Int64Var(&as.Size, "sim-size", as.Size, "average size of a simulated backup in bytes")
-	f.Float64Var(&as.Spread, "sim-spread", as.Spread, "variation of that size, from 0 to 1")
-	f.Float64Var(&as.Failures, "sim-failures", as.Failures, "share of simulated backups that fail, from 0 to 1")
-	f.DurationVar(&as.Step, "sim-step", as.Step, "interval of progress reports of simulated nodes")
+	f.Int64Var(&behaviour.Speed, "sim-speed", behaviour.Speed, "speed of a simulated backup in bytes per second")
+	f.Int64Var(&behaviour.Size, "sim-size", behaviour.Size, "average size of a simulated backup in bytes")
+	f.Float64Var(&behaviour.Spread, "sim-spread", behaviour.Spread, "variation of that size, from 0 to 1")
+	f.Float64Var(&behaviour.Failures, "sim-failures", behaviour.Failures, "share of simulated backups that fail, from 0 to 1")
+	f.DurationVar(&behaviour.Step, "sim-step", behaviour.Step, "interval of progress reports of simulated nodes")
 
 	return cmd
 }
@@ -73,12 +73,12 @@ command for it.`,
 // node is a node other than a manager: its identity, its connection to the managers and
 // its roles.
 type node struct {
-	cfg      config.Config
-	log      hclog.Logger
-	at       endpoint.Set
-	identity *agent.Identity
-	managers *client.Door
-	parts    *parts
+	cfg        config.Config
+	log        hclog.Logger
+	endpoints  endpoint.Set
+	identity   *agent.Identity
+	managers   *client.Door
+	components *roleComponents
 }
 
 // runAgent runs a node until ctx ends.
@@ -86,9 +86,9 @@ func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
 	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error { return n.run(ctx, p) })
 }
 
-// withNode calls do with the node of a directory, which it lets join the cluster if necessary. It
-// keeps the directory and the ports of the node until do returns.
-func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*node, *endpoint.Ports) error) error {
+// withNode opens the node in the data directory, lets it join the cluster if necessary, and calls
+// use with it. It holds the directory's lock and the ports until use returns.
+func withNode(ctx context.Context, c config.Config, log hclog.Logger, use func(*node, *endpoint.Ports) error) error {
 	if err := config.CheckRoles(c.Roles); err != nil {
 		return err
 	}
@@ -110,16 +110,16 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, do func(*n
 
 	ports.WarnLoopback(log)
 
-	n := &node{cfg: c, log: log, at: ports.At}
-	if err := n.belong(ctx); err != nil {
+	n := &node{cfg: c, log: log, endpoints: ports.At}
+	if err := n.ensureJoined(ctx); err != nil {
 		return err
 	}
 
-	return do(n, ports)
+	return use(n, ports)
 }
 
-// belong lets the node join the grid, or renews its expired certificate.
-func (n *node) belong(ctx context.Context) (err error) {
+// ensureJoined lets the node join the grid, or renews its expired certificate.
+func (n *node) ensureJoined(ctx context.Context) (err error) {
 	if n.identity, err = datadir.OpenIdentity(n.cfg.DataDir, n.cfg.Name); err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (n *node) belong(ctx context.Context) (err error) {
 	case errors.Is(err, pki.ErrNoIdentity):
 		return n.join(ctx)
 	case errors.Is(err, agent.ErrExpired):
-		return n.renewLate(ctx)
+		return n.renewExpired(ctx)
 	case err == nil:
 		n.rejoin(ctx)
 	}
@@ -145,9 +145,9 @@ func (n *node) roles() []string {
 	return n.identity.Holder.Identity().Roles
 }
 
-// patience returns how long a node waits for new orders in one request, and at most between failed
+// pollTimeout returns how long a node waits for new orders in one request, and at most between failed
 // ones. Zero stands for the defaults.
-func patience(roles []string) time.Duration {
+func pollTimeout(roles []string) time.Duration {
 	if slices.Contains(roles, grid.RoleClient) {
 		return grid.ClientWait
 	}
@@ -155,29 +155,29 @@ func patience(roles []string) time.Duration {
 }
 
 // run carries out the managers' orders until ctx ends.
-func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
+func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 	n.managers = client.NewDoor(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
 		if err := n.identity.SetManagers(managers); err != nil {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
 		}
 	})
 
-	n.managers.SetWait(patience(n.roles()))
-	if n.parts, err = newParts(n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
+	n.managers.SetWait(pollTimeout(n.roles()))
+	if n.components, err = newRoleComponents(n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.parts.close()) }()
+	defer func() { err = errors.Join(err, n.components.close()) }()
 
 	a, err := agent.New(agent.Config{
 		Node:       n.identity.ID(),
 		Dir:        filepath.Join(n.cfg.DataDir, "agent"),
 		Cluster:    n.managers,
-		Roles:      n.parts.roles,
+		Roles:      n.components.roles,
 		Log:        n.log.Named("agent"),
-		Facts:      n.facts,
-		ListFolder: n.parts.listFolder,
+		Facts:      n.nodeReport,
+		ListFolder: n.components.listFolder,
 		Leave:      true,
-		RetryMax:   patience(n.roles()),
+		RetryMax:   pollTimeout(n.roles()),
 	})
 	if err != nil {
 		return err
@@ -185,18 +185,18 @@ func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
 
 	go service.LimitAgentGarbage(ctx)
 
-	// after everything that may reject the directory
-	claim, err := agent.NextInstance(n.cfg.DataDir, n.at.Storage.Advertise)
+	// Claim the next instance only after every step that may reject the directory.
+	claim, err := agent.NextInstance(n.cfg.DataDir, n.endpoints.Storage.Advertise)
 	if err != nil {
 		return err
 	}
 
 	n.managers.SetInstance(claim)
-	if err := n.at.Save(n.cfg.DataDir); err != nil {
+	if err := n.endpoints.Save(n.cfg.DataDir); err != nil {
 		return err
 	}
 
-	n.log.Info("serving", "roles", n.roles(), "storage", n.at.Storage.Advertise, "metrics", n.at.Metrics.Advertise)
+	n.log.Info("serving", "roles", n.roles(), "storage", n.endpoints.Storage.Advertise, "metrics", n.endpoints.Metrics.Advertise)
 	service.Ready(n.log)
 
 	// Storages keep serving while runs finish, because other nodes' backups use them.
@@ -219,17 +219,17 @@ func (n *node) run(ctx context.Context, p *endpoint.Ports) (err error) {
 		return n.identity.KeepFresh(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
 
-	if p.Storage != nil && n.parts.server != nil {
-		group.Go(func() error { return n.parts.server.Serve(serving, p.Storage, n.identity.Holder.ServerTLS()) })
+	if ports.Storage != nil && n.components.server != nil {
+		group.Go(func() error { return n.components.server.Serve(serving, ports.Storage, n.identity.Holder.ServerTLS()) })
 	}
 
-	if n.parts.store != nil {
-		group.Go(func() error { return n.parts.store.Maintain(ctx) })
-		group.Go(func() error { return n.parts.housekeeper.Run(ctx) })
+	if n.components.store != nil {
+		group.Go(func() error { return n.components.store.Maintain(ctx) })
+		group.Go(func() error { return n.components.housekeeper.Run(ctx) })
 	}
 
-	if p.Metrics != nil {
-		group.Go(func() error { return serveMetrics(serving, p.Metrics, a, n.parts, n.log) })
+	if ports.Metrics != nil {
+		group.Go(func() error { return serveMetrics(serving, ports.Metrics, a, n.components, n.log) })
 	}
 
 	return group.Wait()
@@ -240,17 +240,17 @@ func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 	return n.managers.Report(ctx, n.identity.ID(), cmd)
 }
 
-func (n *node) facts() gridcmd.ReportNode {
-	at := n.at
-	at.Storage = at.Storage.Follow()
-	at.Metrics = at.Metrics.Follow()
+func (n *node) nodeReport() gridcmd.ReportNode {
+	endpoints := n.endpoints
+	endpoints.Storage = endpoints.Storage.Follow()
+	endpoints.Metrics = endpoints.Metrics.Follow()
 
 	return gridcmd.ReportNode{
 		ID:          n.identity.ID(),
-		Addresses:   at.Addresses(),
+		Addresses:   endpoints.Addresses(),
 		Version:     version,
 		Understands: fsm.Version,
 		Slots:       n.cfg.Slots,
-		Capacity:    n.parts.capacity(),
+		Capacity:    n.components.capacity(),
 	}
 }

@@ -57,15 +57,15 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	name := ""
 	err = withNode(cmd.Context(), c, log, func(n *node, _ *endpoint.Ports) error {
 		if name = n.identity.Name(); n.hasNewToken() {
-			return alreadyNode(name, c.DataDir)
+			return alreadyJoinedError(name, c.DataDir)
 		}
-		return n.at.Save(c.DataDir)
+		return n.endpoints.Save(c.DataDir)
 	})
 
 	if errors.Is(err, agent.ErrLocked) {
-		id, known := datadir.Identity(c.DataDir)
-		if known == nil && id != nil {
-			return alreadyNode(id.Name(), c.DataDir)
+		id, identityErr := datadir.Identity(c.DataDir)
+		if identityErr == nil && id != nil {
+			return alreadyJoinedError(id.Name(), c.DataDir)
 		}
 	}
 
@@ -85,8 +85,8 @@ func joinAsService(cmd *cobra.Command, c config.Config, log hclog.Logger) error 
 	return err
 }
 
-// alreadyNode returns the error for a host that has an agent already.
-func alreadyNode(name, dir string) error {
+// alreadyJoinedError returns the error for a host that has an agent already.
+func alreadyJoinedError(name, dir string) error {
 	return fmt.Errorf(
 		"this host is node %s of the grid already, and the join token was not used; to join as another node, "+
 			"run bcm node remove %s, stop the service %s, and empty %s", name, name, agentService, dir)

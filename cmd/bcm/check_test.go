@@ -13,8 +13,8 @@ import (
 	"bcm/pki"
 )
 
-// checked runs a command in this process.
-func checked(args ...string) (string, error) {
+// runInProcess runs a command in this process.
+func runInProcess(args ...string) (string, error) {
 	root := newRoot()
 	var out bytes.Buffer
 	root.SetOut(&out)
@@ -38,7 +38,7 @@ func TestCheck(t *testing.T) {
 				pki.NewToken(false, strings.Repeat("ab", 32)).String()+",m1")
 		}
 
-		text, err := checked(args...)
+		text, err := runInProcess(args...)
 		bcmtest.Check(t, err)
 		var got struct {
 			Settings []struct {
@@ -73,11 +73,11 @@ func TestCheck(t *testing.T) {
 		}
 	}
 
-	text, err := checked("manager", "--check")
+	text, err := runInProcess("manager", "--check")
 	if err != nil || !strings.Contains(text, "has no cluster yet") || !strings.Contains(text, "no mistakes") {
 		t.Errorf("%v\n%s", err, text)
 	}
-	text, err = checked("agent", "--check")
+	text, err = runInProcess("agent", "--check")
 	if err != nil || !strings.Contains(text, "needs --roles and --join") {
 		t.Errorf("%v\n%s", err, text)
 	}
@@ -115,7 +115,7 @@ func TestCheckFindsMistakes(t *testing.T) {
 			args = append(args, "--data-dir", filepath.Join(dir, "data"))
 		}
 
-		text, err := checked(args...)
+		text, err := runInProcess(args...)
 		if err == nil || exitCode(err) != 2 || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v\n%s", args, err, text)
 		}

@@ -29,14 +29,14 @@ import (
 const (
 	searchInterval = 5 * time.Second  // how often a node checks whether managers answer
 	searchAfter    = 10 * time.Second // how long no manager must have answered before the search begins
-	gossipLimit    = 10 * time.Second
+	gossipTimeout  = 10 * time.Second
 )
 
 // searchManagers searches for other addresses of managers while none answers, until ctx ends.
 func (n *node) searchManagers(ctx context.Context) error {
 	tick := time.NewTicker(searchInterval)
 	defer tick.Stop()
-	quiet := time.Now()
+	lastAnswer := time.Now()
 	for {
 		select {
 		case <-tick.C:
@@ -44,20 +44,20 @@ func (n *node) searchManagers(ctx context.Context) error {
 			return nil
 		}
 
-		if heard := n.managers.Heard(); heard.After(quiet) {
-			quiet = heard
+		if heard := n.managers.Heard(); heard.After(lastAnswer) {
+			lastAnswer = heard
 		}
 
-		if time.Since(quiet) < searchAfter {
+		if time.Since(lastAnswer) < searchAfter {
 			if err := n.identity.SetManagerNames(n.managers.Names()); err != nil {
 				n.log.Warn("saving the managers' names failed", "error", err)
 			}
 			continue
 		}
 
-		places := n.otherAddresses(ctx)
-		n.log.Debug("looking for managers elsewhere", "addresses", places)
-		n.managers.Add(places...)
+		candidates := n.otherAddresses(ctx)
+		n.log.Debug("looking for managers elsewhere", "addresses", candidates)
+		n.managers.Add(candidates...)
 	}
 }
 
@@ -65,7 +65,7 @@ func (n *node) searchManagers(ctx context.Context) error {
 func (n *node) otherAddresses(ctx context.Context) []fsm.Peer {
 	addrs := otherAddresses(n.cfg, n.identity)
 	if n.cfg.Gossip.KeyFile != "" && len(n.cfg.Gossip.Seeds) > 0 {
-		asking, cancel := context.WithTimeout(ctx, gossipLimit)
+		asking, cancel := context.WithTimeout(ctx, gossipTimeout)
 		defer cancel()
 
 		found, err := n.discover(asking, gossip.DiscoverMembers)
@@ -84,11 +84,11 @@ func (n *node) otherAddresses(ctx context.Context) []fsm.Peer {
 	return peers
 }
 
-// discover finds managers by gossip if the node has a gossip key. by is [gossip.Discover]
-// or [gossip.DiscoverMembers].
+// discover finds managers by gossip if the node has a gossip key. search is
+// [gossip.Discover] or [gossip.DiscoverMembers].
 func (n *node) discover(
 	ctx context.Context,
-	by func(context.Context, string, []byte, []string, hclog.Logger) ([]string, error),
+	search func(context.Context, string, []byte, []string, hclog.Logger) ([]string, error),
 ) ([]string, error) {
 	g := n.cfg.Gossip
 	if g.KeyFile == "" {
@@ -104,7 +104,7 @@ func (n *node) discover(
 			"--gossip: the gossip key also needs the address of a manager to start from (host:7445)")
 	}
 
-	return by(ctx, clusterID, key, g.Seeds, n.log.Named("gossip"))
+	return search(ctx, clusterID, key, g.Seeds, n.log.Named("gossip"))
 }
 
 // otherAddresses lists the configured seeds, the host names of known managers, and the hosts of
@@ -125,7 +125,7 @@ func otherAddresses(c config.Config, id *agent.Identity) []string {
 		known = append(known, m.Address)
 	}
 
-	return append(c.SeedAddresses(), onPorts(hosts, known)...)
+	return append(c.SeedAddresses(), candidateAddresses(hosts, known)...)
 }
 
 // saveManagers saves the addresses and names of the other managers for the next start, when the
@@ -141,7 +141,7 @@ func (m *manager) saveManagers(v *fsm.View) error {
 		peers = append(peers, fsm.Peer{ID: n.ID, Address: n.Addresses.Member})
 		names = append(names, n.Name)
 		if c, ok := v.Certificates.Get(n.Certificate); ok {
-			names = append(names, namesIn(c.PEM)...)
+			names = append(names, certificateNames(c.PEM)...)
 		}
 	}
 
@@ -150,9 +150,9 @@ func (m *manager) saveManagers(v *fsm.View) error {
 	return errors.Join(m.identity.SetManagers(peers), m.identity.SetManagerNames(slices.Compact(names)))
 }
 
-// namesIn lists the host names that a certificate is good for.
-func namesIn(text []byte) []string {
-	block, _ := pem.Decode(text)
+// certificateNames lists the host names for which a certificate is valid.
+func certificateNames(certPEM []byte) []string {
+	block, _ := pem.Decode(certPEM)
 	if block == nil {
 		return nil
 	}
@@ -165,9 +165,9 @@ func namesIn(text []byte) []string {
 	return cert.DNSNames
 }
 
-// onPorts combines hosts with all ports that managers had, without the addresses that are known
+// candidateAddresses combines hosts with all ports that managers had, without the addresses that are known
 // already and without this host.
-func onPorts(hosts, known []string) []string {
+func candidateAddresses(hosts, known []string) []string {
 	ports := []string{config.MemberPort}
 	for _, addr := range known {
 		_, port, err := net.SplitHostPort(addr)

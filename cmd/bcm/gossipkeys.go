@@ -18,7 +18,7 @@ const gossipInterval = time.Second
 func (m *manager) syncGossipKeys(ctx context.Context) {
 	tick := time.NewTicker(gossipInterval)
 	defer tick.Stop()
-	var taken []fsm.GossipKey
+	var applied []fsm.GossipKey
 	for {
 		select {
 		case <-tick.C:
@@ -26,7 +26,7 @@ func (m *manager) syncGossipKeys(ctx context.Context) {
 			return
 		}
 
-		err := m.applyGossipKeys(ctx, &taken)
+		err := m.applyGossipKeys(ctx, &applied)
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("applying the cluster's gossip keys failed; retrying", "error", err)
 		}
@@ -36,7 +36,7 @@ func (m *manager) syncGossipKeys(ctx context.Context) {
 // applyGossipKeys applies the gossip keys if they changed, and reports that to the cluster. It
 // saves them first, because the next start needs them. It compares with the state rather
 // than with its own last report, because an older state may have been restored.
-func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) error {
+func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey) error {
 	v, err := m.node.View(ctx, fsm.Local())
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 		return err
 	}
 
-	same := slices.EqualFunc(ring.Keys, *taken, func(a, b fsm.GossipKey) bool { return a.ID == b.ID })
+	same := slices.EqualFunc(ring.Keys, *applied, func(a, b fsm.GossipKey) bool { return a.ID == b.ID })
 	if len(ring.Keys) == 0 || same && ring.Held[me] == ring.Version {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, taken *[]fsm.GossipKey) e
 		return err
 	}
 
-	*taken = ring.Keys
+	*applied = ring.Keys
 	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.HoldGossip{Version: ring.Version})
 	return err
 }

@@ -22,18 +22,18 @@ import (
 
 // httpsPort has what a manager's HTTPS port needs: its certificates and the ACME client.
 type httpsPort struct {
-	front     *httpscert.Front
-	authority *httpscert.Authority // nil without ACME
-	plain     net.Listener         // for http-01; otherwise nil
+	certificates      *httpscert.Front
+	authority         *httpscert.Authority // nil without ACME
+	challengeListener net.Listener         // for http-01; otherwise nil
 }
 
-// openFront loads the HTTPS certificate that was issued or imported for this manager, and
+// openHTTPSPort loads the HTTPS certificate that was issued or imported for this manager, and
 // opens the port for http-01.
-func (m *manager) openFront(ctx context.Context, port string) (err error) {
-	m.https.front, err = httpscert.Open(httpscert.Config{
+func (m *manager) openHTTPSPort(ctx context.Context, port string) (err error) {
+	m.https.certificates, err = httpscert.Open(httpscert.Config{
 		Dir:       filepath.Join(m.cfg.DataDir, "https"),
 		Dial:      port,
-		Advertise: endpoint.Host(m.at.API.Advertise),
+		Advertise: endpoint.Host(m.endpoints.API.Advertise),
 	})
 
 	if err != nil {
@@ -49,7 +49,7 @@ func (m *manager) openFront(ctx context.Context, port string) (err error) {
 	}
 
 	var l net.ListenConfig
-	if m.https.plain, err = l.Listen(ctx, "tcp", c.Listen); err != nil {
+	if m.https.challengeListener, err = l.Listen(ctx, "tcp", c.Listen); err != nil {
 		return fmt.Errorf("https.acme.listen: %w%s", err, endpoint.LowPortHint(err))
 	}
 
@@ -57,8 +57,8 @@ func (m *manager) openFront(ctx context.Context, port string) (err error) {
 }
 
 func (f *httpsPort) close() {
-	if f.plain != nil {
-		f.plain.Close()
+	if f.challengeListener != nil {
+		f.challengeListener.Close()
 	}
 }
 
@@ -81,7 +81,7 @@ func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan)
 		Domains:   c.Domains,
 		Challenge: c.Challenge,
 		CA:        ca,
-		Cluster:   lateCluster{m},
+		Cluster:   lazyCluster{m},
 		Key:       m.key,
 		Log:       m.log.Named("acme"),
 	})
@@ -91,28 +91,28 @@ func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan)
 
 	m.https.authority = a
 	cfg.Tasks["acme"] = a.Run
-	plans["share"] = m.signing(plan.Share)
+	plans["share"] = m.withSigning(plan.Share)
 
 	return nil
 }
 
-// signing adds new certificates to the commands of a plan. Plans are pure functions and
+// withSigning adds new certificates to the commands of a plan. Plans are pure functions and
 // can't generate keys themselves.
-func (m *manager) signing(p plan.Func) cluster.Plan {
-	return func(v *fsm.View, now time.Time) (do []fsm.Command, next time.Time) {
-		do, next = p(v, now)
-		for i, cmd := range do {
+func (m *manager) withSigning(p plan.Func) cluster.Plan {
+	return func(v *fsm.View, now time.Time) (commands []fsm.Command, next time.Time) {
+		commands, next = p(v, now)
+		for i, cmd := range commands {
 			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
-				do[i] = clusterapi.RenewPair(m.api, v, c)
+				commands[i] = clusterapi.RenewPair(m.api, v, c)
 			}
 		}
 
-		return do, next
+		return commands, next
 	}
 }
 
-// tls returns the TLS configuration of the HTTPS port.
-func (m *manager) tls() *tls.Config {
+// tlsConfig returns the TLS configuration of the HTTPS port.
+func (m *manager) tlsConfig() *tls.Config {
 	c := m.identity.Holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 		if m.https.authority != nil {
 			if answer := m.https.authority.Answer(hello); answer != nil {
@@ -120,7 +120,7 @@ func (m *manager) tls() *tls.Config {
 			}
 		}
 
-		return m.https.front.Certificate(hello)
+		return m.https.certificates.Certificate(hello)
 	})
 	if m.cfg.HTTPS.ACME.Challenge == httpscert.TLSALPN01 && m.https.authority != nil {
 		c.NextProtos = append(c.NextProtos, httpscert.ACMEProtocol)
@@ -129,9 +129,9 @@ func (m *manager) tls() *tls.Config {
 	return c
 }
 
-// servePlain answers http-01 challenges until ctx ends.
-func (m *manager) servePlain(ctx context.Context) error {
-	if m.https.plain == nil {
+// serveChallenges answers http-01 challenges until ctx ends.
+func (m *manager) serveChallenges(ctx context.Context) error {
+	if m.https.challengeListener == nil {
 		return nil
 	}
 
@@ -139,16 +139,16 @@ func (m *manager) servePlain(ctx context.Context) error {
 	s.ErrorLog = m.log.Named("acme").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	context.AfterFunc(ctx, func() { s.Close() })
 
-	return ended(s.Serve(m.https.plain))
+	return ignoreServerClosed(s.Serve(m.https.challengeListener))
 }
 
-// lateCluster gives access to [cluster.Node] for components that are created before it.
-type lateCluster struct{ m *manager }
+// lazyCluster gives access to [cluster.Node] for components that are created before it.
+type lazyCluster struct{ m *manager }
 
-func (l lateCluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
+func (l lazyCluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	return l.m.node.View(ctx, f)
 }
 
-func (l lateCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+func (l lazyCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	return l.m.node.Apply(ctx, by, cmd)
 }

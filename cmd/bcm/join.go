@@ -26,8 +26,8 @@ import (
 	"bcm/textfile"
 )
 
-// newNode describes this node to the managers when it joins.
-func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) grid.NewNode {
+// describeNode describes this node to the managers when it joins.
+func describeNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []string) grid.NewNode {
 	return grid.NewNode{
 		ID:          id.ID(),
 		Name:        id.Name(),
@@ -41,19 +41,19 @@ func newNode(c config.Config, at endpoint.Set, id *agent.Identity, roles []strin
 	}
 }
 
-// joinGrid joins the grid with the token and addresses in words, and saves the node's new
+// joinGrid joins the grid with the token and addresses in arguments, and saves the node's new
 // identity. found has further addresses of managers.
 //
 // hosts are the names for the certificate of a manager.
 func joinGrid(
 	ctx context.Context,
-	words []string,
+	arguments []string,
 	id *agent.Identity,
 	self grid.NewNode,
 	found, hosts []string,
 	log hclog.Logger,
 ) (client.Admission, error) {
-	token, addresses, err := client.SplitJoin(words)
+	token, addresses, err := client.SplitJoin(arguments)
 	if err != nil {
 		return client.Admission{}, usage.Errorf("--join: %v", err)
 	}
@@ -108,15 +108,15 @@ func explainTakenName(err error, name string) error {
 // joinError returns the error for a node that did not join, because ctx has ended or the managers
 // refuse it.
 func joinError(ctx context.Context, err error) error {
-	why := fmt.Errorf("joining the grid: %w", err)
+	wrapped := fmt.Errorf("joining the grid: %w", err)
 	if fsm.CodeOf(err) == fsm.Unauthorized { // hides the hint to log in, because the join token was rejected
-		why = fmt.Errorf("joining the grid: %v", err) //nolint:errorlint // wrapping it would show the hint
+		wrapped = fmt.Errorf("joining the grid: %v", err) //nolint:errorlint // wrapping it would show the hint
 	}
 	if ctx.Err() != nil {
-		return why
+		return wrapped
 	}
 
-	return service.Final(why)
+	return service.Final(wrapped)
 }
 
 // join joins the grid with the configured token.
@@ -126,20 +126,20 @@ func (n *node) join(ctx context.Context) error {
 		return err
 	}
 
-	_, err = joinGrid(ctx, n.cfg.Join, n.identity, newNode(n.cfg, n.at, n.identity, n.roles()), found, nil, n.log)
+	_, err = joinGrid(ctx, n.cfg.Join, n.identity, describeNode(n.cfg, n.endpoints, n.identity, n.roles()), found, nil, n.log)
 	return err
 }
 
-// renewLate renews the expired certificate of a node. If no manager can decide yet, for
+// renewExpired renews the expired certificate of a node. If no manager can decide yet, for
 // example because the whole grid is starting, the node starts anyway and asks again
 // later. If the renewal is refused, the node joins again if it has a new join token.
-func (n *node) renewLate(ctx context.Context) error {
+func (n *node) renewExpired(ctx context.Context) error {
 	csr, err := n.identity.Request()
 	if err != nil {
 		return err
 	}
 
-	asking, cancel := context.WithTimeout(ctx, rejoinLimit)
+	asking, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 
 	cert, ca, err := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
@@ -167,20 +167,20 @@ func (n *node) hasNewToken() bool {
 	return err == nil && token != nil && token.ID != n.identity.Token()
 }
 
-// rejoinLimit limits how long a start waits for the node to join again.
-const rejoinLimit = 30 * time.Second
+// rejoinTimeout limits how long a start waits for the node to join again.
+const rejoinTimeout = 30 * time.Second
 
 // rejoin lets a node join again with its old identity if the managers no longer know it: it
 // was removed, or an older snapshot was restored. This needs a new token, so that a removed node
 // does not return with the one that is still in its configuration. If joining fails, the node
 // continues, since it may still belong to the grid.
 func (n *node) rejoin(ctx context.Context) {
-	if !n.hasNewToken() || !n.locksOut(ctx) {
+	if !n.hasNewToken() || !n.isLockedOut(ctx) {
 		return
 	}
 
 	n.log.Warn("the managers no longer know this node; joining again")
-	ctx, cancel := context.WithTimeout(ctx, rejoinLimit)
+	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 
 	if err := n.join(ctx); err != nil {
@@ -188,16 +188,16 @@ func (n *node) rejoin(ctx context.Context) {
 	}
 }
 
-// locksOut reports whether a manager closes the connection of this node after the TLS
+// isLockedOut reports whether a manager closes the connection of this node after the TLS
 // handshake, as managers do for removed nodes. A busy manager closes connections before the
 // handshake.
-func (n *node) locksOut(ctx context.Context) bool {
-	var met atomic.Bool
+func (n *node) isLockedOut(ctx context.Context) bool {
+	var handshakeDone atomic.Bool
 	ctx = httptrace.WithClientTrace(
 		ctx,
 		&httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err == nil {
-				met.Store(true)
+				handshakeDone.Store(true)
 			}
 		}},
 	)
@@ -206,11 +206,11 @@ func (n *node) locksOut(ctx context.Context) bool {
 	defer managers.Refresh()
 
 	_, err := managers.Orders(ctx, n.identity.ID(), 0)
-	return err != nil && met.Load()
+	return err != nil && handshakeDone.Load()
 }
 
-// create creates a cluster with this manager as its first.
-func (m *manager) create() error {
+// createCluster creates a cluster with this manager as its first.
+func (m *manager) createCluster() error {
 	password, generated, err := config.FirstPassword(m.cfg.AdminPassword)
 	if err != nil {
 		return err
@@ -219,14 +219,14 @@ func (m *manager) create() error {
 		m.password = password
 	}
 
-	self := newNode(m.cfg, m.at, m.identity, []string{grid.RoleManager})
-	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.at.CertificateHosts(m.identity.Name()), password)
+	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
+	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.endpoints.CertificateHosts(m.identity.Name()), password)
 }
 
 // join joins an existing cluster as a new manager.
 func (m *manager) join(ctx context.Context) error {
-	self := newNode(m.cfg, m.at, m.identity, []string{grid.RoleManager})
-	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.at.CertificateHosts(m.identity.Name()), m.log)
+	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
+	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.endpoints.CertificateHosts(m.identity.Name()), m.log)
 	if err != nil {
 		return err
 	}

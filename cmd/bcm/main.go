@@ -70,14 +70,14 @@ func newHelp() *cobra.Command {
 		Use:   "help [COMMAND]",
 		Short: "Show the help of a command",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			about, rest, err := cmd.Root().Find(args)
+			topic, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
 				return usage.Errorf("there is no command %q\nSee: %s --help",
-					strings.Join(args, " "), about.CommandPath())
+					strings.Join(args, " "), topic.CommandPath())
 			}
 
-			about.InitDefaultHelpFlag()
-			return about.Help()
+			topic.InitDefaultHelpFlag()
+			return topic.Help()
 		},
 	}
 }
@@ -90,7 +90,7 @@ func newVersion() *cobra.Command {
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asJSON {
-				return json.NewEncoder(cmd.OutOrStdout()).Encode(thisBuild())
+				return json.NewEncoder(cmd.OutOrStdout()).Encode(currentBuild())
 			}
 			_, err := fmt.Fprintln(cmd.OutOrStdout(), "bcm", version)
 			return err
@@ -101,16 +101,16 @@ func newVersion() *cobra.Command {
 	return cmd
 }
 
-// build describes the program's build.
-type build struct {
+// buildInfo describes the program's build.
+type buildInfo struct {
 	Version     string `json:"version"`
 	Go          string `json:"go"`
 	Platform    string `json:"platform"`
 	Understands int    `json:"understands"` // newest supported version of the stored formats
 }
 
-func thisBuild() build {
-	return build{
+func currentBuild() buildInfo {
+	return buildInfo{
 		Version:     version,
 		Go:          runtime.Version(),
 		Platform:    runtime.GOOS + "/" + runtime.GOARCH,

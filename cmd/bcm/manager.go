@@ -49,7 +49,7 @@ It prints the administrator's password and the commands to let the others join. 
 starts only need the data directory.`,
 		true, func(cmd *cobra.Command, c config.Config, log hclog.Logger) error {
 			for {
-				if err := runManager(cmd.Context(), c, log); !errors.Is(err, errMoved) {
+				if err := runManager(cmd.Context(), c, log); !errors.Is(err, errAddressChanged) {
 					return err
 				}
 			}
@@ -61,19 +61,19 @@ starts only need the data directory.`,
 
 // manager is a running manager with its components.
 type manager struct {
-	cfg      config.Config
-	log      hclog.Logger
-	ports    *endpoint.Ports
-	at       endpoint.Set
-	identity *agent.Identity
-	secrets  datadir.Secrets
-	key      pki.Key
-	node     *cluster.Node
-	api      *rest.API
-	carrier  *forward.Carrier
-	tunnels  *tunnel.Hub
-	https    httpsPort
-	password string // of the first administrator, if it was generated
+	cfg       config.Config
+	log       hclog.Logger
+	ports     *endpoint.Ports
+	endpoints endpoint.Set
+	identity  *agent.Identity
+	secrets   datadir.Secrets
+	key       pki.Key
+	node      *cluster.Node
+	api       *rest.API
+	carrier   *forward.Carrier
+	tunnels   *tunnel.Hub
+	https     httpsPort
+	password  string // of the first administrator, if it was generated
 }
 
 // runManager opens all components, serves until ctx ends, and closes them in reverse order.
@@ -97,14 +97,14 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 	defer m.ports.Close()
 
 	m.ports.WarnLoopback(log)
-	m.at = m.ports.At
+	m.endpoints = m.ports.At
 
-	if err := m.openFront(ctx, m.ports.API.Addr().String()); err != nil {
+	if err := m.openHTTPSPort(ctx, m.ports.API.Addr().String()); err != nil {
 		return err
 	}
 	defer m.https.close()
 
-	if err := m.belong(ctx); err != nil {
+	if err := m.ensureMember(ctx); err != nil {
 		return err
 	}
 	if err := m.open(); err != nil {
@@ -114,9 +114,9 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 	return m.run(ctx)
 }
 
-// belong ensures that the directory is that of a manager: it creates or joins a cluster if
+// ensureMember ensures that the directory is that of a manager: it creates or joins a cluster if
 // necessary.
-func (m *manager) belong(ctx context.Context) (err error) {
+func (m *manager) ensureMember(ctx context.Context) (err error) {
 	if m.identity, err = datadir.OpenIdentity(m.cfg.DataDir, m.cfg.Name); err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (m *manager) belong(ctx context.Context) (err error) {
 	case len(m.cfg.Join) > 0:
 		err = m.join(ctx)
 	default:
-		err = m.create()
+		err = m.createCluster()
 	}
 
 	if err != nil {
@@ -142,7 +142,7 @@ func (m *manager) belong(ctx context.Context) (err error) {
 		return err
 	}
 
-	return m.refresh(ctx)
+	return m.refreshCertificate(ctx)
 }
 
 // open opens the state, the raft node and the API.
@@ -158,11 +158,11 @@ func (m *manager) open() error {
 	cfg.Name = member.Name
 	cfg.Cluster = member.Cluster
 	cfg.Network = m.ports.Network()
-	cfg.API = m.at.API.Advertise
-	cfg.Bind = m.at.Member.Listen
-	cfg.Advertise = m.at.Member.Advertise
-	cfg.GossipBind = m.at.Gossip.Listen
-	cfg.GossipAdvertise = m.at.Gossip.Advertise
+	cfg.API = m.endpoints.API.Advertise
+	cfg.Bind = m.endpoints.Member.Listen
+	cfg.Advertise = m.endpoints.Member.Advertise
+	cfg.GossipBind = m.endpoints.Gossip.Listen
+	cfg.GossipAdvertise = m.endpoints.Gossip.Advertise
 	cfg.GossipKeys = m.secrets.GossipKeys
 	cfg.Key = m.key
 	cfg.Identity = m.identity.Holder
@@ -176,13 +176,13 @@ func (m *manager) open() error {
 	cfg.LeaderLease = r.LeaderLease
 	cfg.StableFor, cfg.Reserve, cfg.NodeTimeout = r.StableFor, r.Reserve, m.cfg.NodeTimeout
 
-	signing := map[string]cluster.Plan{"certify": m.signing(plan.Certify)}
+	signing := map[string]cluster.Plan{"certify": m.withSigning(plan.Certify)}
 	if err := m.enableACME(&cfg, signing); err != nil {
 		return err
 	}
 
-	m.copyState(&cfg)
-	m.sendNotifications(&cfg)
+	m.enableStateCopies(&cfg)
+	m.enableNotifications(&cfg)
 	plans := func() map[string]cluster.Plan {
 		all := maps.Clone(signing)
 		for name, p := range plan.AllRetryingWithin(m.cfg.RetryWithin) {
@@ -217,7 +217,7 @@ func (m *manager) open() error {
 		Key:     m.key,
 		Files: browse.New(member.Name, m.identity.Holder, filepath.Join(m.cfg.DataDir, "cache"),
 			m.log.Named("files")),
-		Servers:  servers{m.carrier, m.tunnels},
+		Servers:  sesamServers{m.carrier, m.tunnels},
 		Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
 		Contents: m.kitContents,
 		Late:     m.cfg.LateRenewal,
@@ -239,32 +239,34 @@ func (m *manager) open() error {
 // request reaches a manager that is shutting down.
 func (m *manager) run(ctx context.Context) error {
 	group, serving := errgroup.WithContext(ctx)
-	agreeing, leave := context.WithCancel(context.WithoutCancel(ctx))
-	defer leave()
+	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopRaft()
 
-	agreed := make(chan error, 1)
-	go func() { agreed <- m.node.Run(agreeing) }()
+	raftDone := make(chan error, 1)
+	go func() { raftDone <- m.node.Run(raftCtx) }()
 
 	web := rest.Server(m.api.Handler())
 	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
-	web.TLSConfig = m.tls()
+	web.TLSConfig = m.tlsConfig()
 	web.ErrorLog = m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	nodes := rest.Server(m.api.Agents().Handler())
 	nodes.ErrorLog = web.ErrorLog
-	group.Go(func() error { return ended(web.ServeTLS(m.ports.API, "", "")) })
+	group.Go(func() error { return ignoreServerClosed(web.ServeTLS(m.ports.API, "", "")) })
 	group.Go(func() error {
-		return ended(nodes.Serve(transport.OverTLS(nodes, m.node.Listener(transport.ALPNAgent))))
+		return ignoreServerClosed(nodes.Serve(transport.OverTLS(nodes, m.node.Listener(transport.ALPNAgent))))
 	})
-	late := rest.Server(m.api.Agents().LateRenewals())
-	late.ErrorLog = web.ErrorLog
-	group.Go(func() error { return ended(late.Serve(transport.OverTLS(late, m.node.Listener(transport.ALPNRenew)))) })
-	group.Go(func() error { return m.register(serving) })
+	renewals := rest.Server(m.api.Agents().LateRenewals())
+	renewals.ErrorLog = web.ErrorLog
+	group.Go(func() error {
+		return ignoreServerClosed(renewals.Serve(transport.OverTLS(renewals, m.node.Listener(transport.ALPNRenew))))
+	})
+	group.Go(func() error { return m.reconcileDataDir(serving) })
 	group.Go(func() error { return m.watchAddress(serving) })
 	group.Go(func() error { return m.tunnels.Serve(m.node.Listener(transport.ALPNTunnel)) })
-	group.Go(func() error { return m.servePlain(serving) })
-	group.Go(func() error { return m.begin(serving) })
-	group.Go(func() error { return m.work(serving) })
-	group.Go(func() error { return m.api.Proxy().Entrances(serving, m.entrances()) })
+	group.Go(func() error { return m.serveChallenges(serving) })
+	group.Go(func() error { return m.finishStartup(serving) })
+	group.Go(func() error { return m.runOwnAgent(serving) })
+	group.Go(func() error { return m.api.Proxy().Entrances(serving, m.entranceConfig()) })
 	group.Go(func() error {
 		return m.identity.KeepFresh(serving, renewer{m}, nil, m.log.Named("identity"))
 	})
@@ -272,22 +274,22 @@ func (m *manager) run(ctx context.Context) error {
 	var err error
 	select {
 	case <-serving.Done():
-	case err = <-agreed:
-		agreed <- nil
+	case err = <-raftDone:
+		raftDone <- nil
 		if err == nil {
 			err = errors.New("the raft node stopped")
 		}
 	}
 
-	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
+	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 
-	errShut := errors.Join(shutdown(closing, web), shutdown(closing, nodes), shutdown(closing, late))
+	shutdownErr := errors.Join(shutdown(closing, web), shutdown(closing, nodes), shutdown(closing, renewals))
 	m.carrier.Close(closing)
 	m.tunnels.Close()
-	leave()
+	stopRaft()
 
-	err = errors.Join(err, <-agreed, group.Wait(), errShut)
+	err = errors.Join(err, <-raftDone, group.Wait(), shutdownErr)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -295,7 +297,7 @@ func (m *manager) run(ctx context.Context) error {
 	return err
 }
 
-const closeLimit = 5 * time.Second
+const shutdownTimeout = 5 * time.Second
 
 // shutdown waits for requests to finish, and then closes the remaining connections, such as
 // streams and long polls.
@@ -307,17 +309,17 @@ func shutdown(ctx context.Context, s *http.Server) error {
 	return err
 }
 
-// ended returns nil for the error of a server that was closed on purpose.
-func ended(err error) error {
+// ignoreServerClosed returns nil for the error of a server that was closed on purpose.
+func ignoreServerClosed(err error) error {
 	if errors.Is(err, http.ErrServerClosed) || errors.Is(err, net.ErrClosed) {
 		return nil
 	}
 	return err
 }
 
-// begin commits the first log entry of a new cluster, writes the endpoints file, and prints
+// finishStartup commits the first log entry of a new cluster, writes the endpoints file, and prints
 // the next steps.
-func (m *manager) begin(ctx context.Context) error {
+func (m *manager) finishStartup(ctx context.Context) error {
 	first, err := datadir.PendingCreation(m.cfg.DataDir)
 	if err != nil {
 		return err
@@ -331,16 +333,16 @@ func (m *manager) begin(ctx context.Context) error {
 			return err
 		}
 
-		m.tell(first.Cluster)
+		m.printFirstSteps(first.Cluster)
 	}
 
-	if err := m.at.Save(m.cfg.DataDir); err != nil {
+	if err := m.endpoints.Save(m.cfg.DataDir); err != nil {
 		return err
 	}
 
-	m.log.Info("serving", "api", m.at.API.Advertise, "member", m.at.Member.Advertise, "gossip", m.at.Gossip.Advertise)
+	m.log.Info("serving", "api", m.endpoints.API.Advertise, "member", m.endpoints.Member.Advertise, "gossip", m.endpoints.Gossip.Advertise)
 	service.Ready(m.log)
-	if err := m.keepCA(ctx); err != nil { // in this order, because both write the secrets file
+	if err := m.saveCA(ctx); err != nil { // in this order, because both write the secrets file
 		return err
 	}
 
@@ -348,23 +350,23 @@ func (m *manager) begin(ctx context.Context) error {
 	return nil
 }
 
-// tell prints the credentials and the next steps, once.
-func (m *manager) tell(clusterID string) {
+// printFirstSteps prints the credentials and the next steps, once.
+func (m *manager) printFirstSteps(clusterID string) {
 	fmt.Printf("created cluster %s\n  console   https://%s\n  log in as %s\n",
-		clusterID, m.at.API.Advertise, datadir.Admin)
+		clusterID, m.endpoints.API.Advertise, datadir.Admin)
 	if m.password != "" {
 		fmt.Printf("  password  %s   (shown only once; change it)\n", m.password)
 	}
 
 	fmt.Printf(
 		"next: bcm login %s --addr https://%s --cacert %s\nthen: bcm token create --roles cluster-manager --uses %d\n",
-		datadir.Admin, m.at.API.Advertise,
+		datadir.Admin, m.endpoints.API.Advertise,
 		filepath.Join(m.cfg.DataDir, datadir.IdentityDir, "ca.pem"), max(1, m.cfg.BootstrapExpect-1))
 }
 
-// work runs the manager's own agent. It carries out orders that need no other host, and its
+// runOwnAgent runs the manager's own agent. It carries out orders that need no other host, and its
 // requests show that the manager is alive.
-func (m *manager) work(ctx context.Context) error {
+func (m *manager) runOwnAgent(ctx context.Context) error {
 	local := localCluster{m.node}
 	connector := sesam.New(sesam.Config{
 		Log:  m.log.Named("sesam"),
@@ -373,7 +375,7 @@ func (m *manager) work(ctx context.Context) error {
 			return local.Report(ctx, m.identity.ID(), cmd)
 		},
 		Node: m.identity.ID(),
-		Call: calling(m.identity.Holder),
+		Call: tunnelDialer(m.identity.Holder),
 	})
 	defer connector.Close()
 
@@ -381,9 +383,9 @@ func (m *manager) work(ctx context.Context) error {
 		Node:    m.identity.ID(),
 		Dir:     filepath.Join(m.cfg.DataDir, "agent"),
 		Cluster: local,
-		Roles:   []agent.Role{connector, httpscert.NewRole(m.https.front)},
+		Roles:   []agent.Role{connector, httpscert.NewRole(m.https.certificates)},
 		Log:     m.log.Named("agent"),
-		Facts:   m.facts,
+		Facts:   m.nodeReport,
 	})
 	if err != nil {
 		return err
@@ -394,29 +396,29 @@ func (m *manager) work(ctx context.Context) error {
 	return a.Run(ctx)
 }
 
-func (m *manager) facts() gridcmd.ReportNode {
+func (m *manager) nodeReport() gridcmd.ReportNode {
 	return gridcmd.ReportNode{
 		ID:          m.identity.ID(),
-		Addresses:   m.at.Addresses(),
+		Addresses:   m.endpoints.Addresses(),
 		Version:     version,
 		Understands: fsm.Version,
 		Slots:       m.cfg.Slots,
 	}
 }
 
-// errMoved stops a manager whose host has a new address, so that it restarts with that one.
-var errMoved = errors.New("this host has another address")
+// errAddressChanged stops a manager whose host has a new address, so that it restarts with that one.
+var errAddressChanged = errors.New("this host has another address")
 
-// movedEvery is how often a member checks whether its host still has the advertised address. A
+// addressCheckInterval is how often a member checks whether its host still has the advertised address. A
 // change must be seen twice to count.
-const movedEvery = 5 * time.Second
+const addressCheckInterval = 5 * time.Second
 
-// watchAddress returns errMoved when the host of this manager has another address, and nil
-// when ctx ends.
+// watchAddress returns errAddressChanged when the host of this manager has another address,
+// and nil when ctx ends.
 func (m *manager) watchAddress(ctx context.Context) error {
-	tick := time.NewTicker(movedEvery)
+	tick := time.NewTicker(addressCheckInterval)
 	defer tick.Stop()
-	last := m.at.Member.Advertise
+	last := m.endpoints.Member.Advertise
 	for {
 		select {
 		case <-tick.C:
@@ -424,10 +426,10 @@ func (m *manager) watchAddress(ctx context.Context) error {
 			return nil
 		}
 
-		now := m.at.Member.Follow().Advertise
-		if now != m.at.Member.Advertise && now == last {
-			m.log.Warn("this host has a new address; reopening the ports", "old", m.at.Member.Advertise, "new", now)
-			return errMoved
+		now := m.endpoints.Member.Follow().Advertise
+		if now != m.endpoints.Member.Advertise && now == last {
+			m.log.Warn("this host has a new address; reopening the ports", "old", m.endpoints.Member.Advertise, "new", now)
+			return errAddressChanged
 		}
 
 		last = now

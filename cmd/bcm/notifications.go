@@ -16,8 +16,8 @@ import (
 	"bcm/pki"
 )
 
-// sendNotifications makes the leader tell people about alerts.
-func (m *manager) sendNotifications(cfg *cluster.Config) {
+// enableNotifications makes the leader tell people about alerts.
+func (m *manager) enableNotifications(cfg *cluster.Config) {
 	cfg.Tasks["notifications"] = m.newNotifier().Run
 	cfg.Background = append(cfg.Background, m.watchLeader)
 	cfg.Probe = probe.Handle
@@ -26,7 +26,7 @@ func (m *manager) sendNotifications(cfg *cluster.Config) {
 // newNotifier returns a notifier. It may be created before the API is open.
 func (m *manager) newNotifier() *notify.Notifier {
 	return notify.New(notify.Config{
-		Cluster:    lateCluster{m},
+		Cluster:    lazyCluster{m},
 		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return notificationapi.CurrentAlerts(m.api, v) },
 		Protection: func(v *fsm.View) (notify.Protection, error) { return taskapi.Protection(m.api, v) },
 		Open:       func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },

@@ -37,16 +37,16 @@ func openManagerPorts(ctx context.Context, c config.Config) (*endpoint.Ports, er
 // openAgentPorts opens the ports that the roles of an agent use, and ignores the other addresses.
 func openAgentPorts(ctx context.Context, c config.Config) (*endpoint.Ports, error) {
 	listen := config.Addresses{Metrics: c.Listen.Metrics}
-	if keepsData(c) {
+	if isStorage(c) {
 		listen.Storage = c.Listen.Storage
 	}
 
 	return endpoint.Open(ctx, c.DataDir, listen, c.Advertise, c.AdvertiseHost)
 }
 
-// keepsData reports whether the node is a storage, by its configuration or, if that has no
+// isStorage reports whether the node is a storage, by its configuration or, if that has no
 // roles, by its certificate.
-func keepsData(c config.Config) bool {
+func isStorage(c config.Config) bool {
 	roles := c.Roles
 	id, err := datadir.Identity(c.DataDir)
 	if err == nil && id != nil && len(roles) == 0 {

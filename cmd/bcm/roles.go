@@ -26,8 +26,8 @@ import (
 	"bcm/pki"
 )
 
-// parts are the components of a node's roles; the others are nil.
-type parts struct {
+// roleComponents holds the components of a node's roles. Those of roles that it lacks are nil.
+type roleComponents struct {
 	roles  []agent.Role
 	engine backup.Engine
 	store  *disk.Store
@@ -40,16 +40,16 @@ type parts struct {
 	listFolder func(context.Context, string) fsm.FolderListing
 }
 
-// newParts creates the components for the roles. They use report for observations that no
+// newRoleComponents creates the components for the roles. They use report for observations that no
 // order asked for.
-func newParts(
+func newRoleComponents(
 	roles []string,
 	c config.Config,
 	id *agent.Identity,
 	report func(context.Context, fsm.Command) error,
 	log hclog.Logger,
-) (*parts, error) {
-	p := &parts{log: log}
+) (*roleComponents, error) {
+	p := &roleComponents{log: log}
 	for _, r := range roles {
 		switch r {
 		case grid.RoleBackupManager, grid.RoleClient:
@@ -73,7 +73,7 @@ func newParts(
 				Host:   c.Sesam.Host(),
 				Log:    log.Named("sesam"),
 				Node:   id.ID(),
-				Call:   calling(id.Holder),
+				Call:   tunnelDialer(id.Holder),
 			})
 
 			p.roles = append(p.roles, p.connector)
@@ -116,7 +116,7 @@ func newParts(
 	return p, nil
 }
 
-func (p *parts) close() error {
+func (p *roleComponents) close() error {
 	var errs []error
 	if p.engine != nil {
 		errs = append(errs, p.engine.Close())
@@ -138,7 +138,7 @@ func peerID(c tls.ConnectionState) (string, error) {
 }
 
 // capacity returns the disk usage and the state of a storage.
-func (p *parts) capacity() fsm.Capacity {
+func (p *roleComponents) capacity() fsm.Capacity {
 	if p.store == nil {
 		return fsm.Capacity{}
 	}
@@ -174,7 +174,7 @@ func (p *parts) capacity() fsm.Capacity {
 }
 
 // serveMetrics serves Prometheus metrics until ctx ends.
-func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *parts, log hclog.Logger) error {
+func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *roleComponents, log hclog.Logger) error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(agentMetrics{a, p})
 	mux := http.NewServeMux()
@@ -182,13 +182,13 @@ func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *parts,
 	s := rest.Server(mux)
 	context.AfterFunc(ctx, func() { s.Close() })
 
-	return ended(s.Serve(l))
+	return ignoreServerClosed(s.Serve(l))
 }
 
 // agentMetrics collects an agent's metrics on each scrape.
 type agentMetrics struct {
-	agent *agent.Agent
-	parts *parts
+	agent      *agent.Agent
+	components *roleComponents
 }
 
 func (m agentMetrics) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, out) }
@@ -222,20 +222,20 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		gauge("bcm_agent_runs", "Running backups and jobs, by kind.", float64(n), "kind", string(kind))
 	}
 
-	if m.parts.store == nil {
+	if m.components.store == nil {
 		return
 	}
 
-	u, err := m.parts.store.Usage()
+	u, err := m.components.store.Usage()
 	if err != nil {
-		m.parts.log.Warn("reading the storage usage failed", "error", err)
+		m.components.log.Warn("reading the storage usage failed", "error", err)
 		return
 	}
 
 	gauge("bcm_storage_capacity_bytes", "Size of the disk.", float64(u.Capacity))
 	gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(u.Free))
 	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(u.Used))
-	inodes, err := m.parts.store.Inodes()
+	inodes, err := m.components.store.Inodes()
 	if err == nil && inodes.Total > 0 {
 		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(inodes.Total))
 		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(inodes.Free))

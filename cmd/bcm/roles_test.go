@@ -12,13 +12,13 @@ import (
 	"bcm/fsm/grid"
 )
 
-// named is a role without behaviour.
-type named struct {
+// namedRole is a role without behaviour.
+type namedRole struct {
 	agent.Role
 	name string
 }
 
-func (n named) Name() string { return n.name }
+func (n namedRole) Name() string { return n.name }
 
 // Every kind of job that a node may get has a metric, so that rules and dashboards cover
 // all of them.
@@ -28,9 +28,9 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 		Dir:  t.TempDir(),
 		Log:  hclog.NewNullLogger(),
 		Roles: []agent.Role{
-			named{name: grid.RoleBackupManager},
-			named{name: grid.RoleStorage},
-			named{name: grid.RoleSesam},
+			namedRole{name: grid.RoleBackupManager},
+			namedRole{name: grid.RoleStorage},
+			namedRole{name: grid.RoleSesam},
 		},
 	})
 	if err != nil {
@@ -42,7 +42,7 @@ func TestAgentMetricsCoverAllJobs(t *testing.T) {
 	defer a.Run(ended)
 
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(agentMetrics{a, new(parts)})
+	registry.MustRegister(agentMetrics{a, new(roleComponents)})
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

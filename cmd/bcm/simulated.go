@@ -33,7 +33,7 @@ const simulatedStorage = "simulated.invalid:7446"
 
 // runSimulated runs n simulated nodes in one process, each with its own identity and
 // journal. They are assigned the roles in turn.
-func runSimulated(ctx context.Context, c config.Config, n int, as sim.Config, log hclog.Logger) error {
+func runSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Config, log hclog.Logger) error {
 	if len(c.Roles) == 0 {
 		c.Roles = []string{grid.RoleBackupManager, grid.RoleStorage}
 	}
@@ -47,7 +47,7 @@ func runSimulated(ctx context.Context, c config.Config, n int, as sim.Config, lo
 	}
 	defer lock.Unlock()
 
-	nodes, err := joinSimulated(ctx, c, n, as, log)
+	nodes, err := joinSimulated(ctx, c, n, behaviour, log)
 	if err != nil {
 		return err
 	}
@@ -62,45 +62,45 @@ func runSimulated(ctx context.Context, c config.Config, n int, as sim.Config, lo
 	return group.Wait()
 }
 
-// simulated is one simulated node.
-type simulated struct {
-	cfg      config.Config
-	as       sim.Config
-	log      hclog.Logger
-	identity *agent.Identity
-	storage  *sim.Storage // nil unless the node is a storage
+// simulatedNode is one simulated node.
+type simulatedNode struct {
+	cfg       config.Config
+	behaviour sim.Config
+	log       hclog.Logger
+	identity  *agent.Identity
+	storage   *sim.Storage // nil unless the node is a storage
 }
 
 // joinSimulated lets all nodes join, a few at a time.
-func joinSimulated(ctx context.Context, c config.Config, n int, as sim.Config, log hclog.Logger) ([]*simulated, error) {
-	nodes := make([]*simulated, n)
+func joinSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Config, log hclog.Logger) ([]*simulatedNode, error) {
+	nodes := make([]*simulatedNode, n)
 	group, joining := errgroup.WithContext(ctx)
 	group.SetLimit(maxJoining)
 
 	for i := range n {
-		one := c
-		one.Name = fmt.Sprintf("%s-%04d", c.Name, i+1)
-		one.DataDir = filepath.Join(c.DataDir, one.Name)
-		one.Roles = []string{c.Roles[i%len(c.Roles)]}
-		one.Join = joinWords(c.Join, i)
+		nodeConfig := c
+		nodeConfig.Name = fmt.Sprintf("%s-%04d", c.Name, i+1)
+		nodeConfig.DataDir = filepath.Join(c.DataDir, nodeConfig.Name)
+		nodeConfig.Roles = []string{c.Roles[i%len(c.Roles)]}
+		nodeConfig.Join = joinArguments(c.Join, i)
 
-		s := &simulated{
-			cfg: one,
-			as:  as,
-			log: log.Named(one.Name),
+		s := &simulatedNode{
+			cfg:       nodeConfig,
+			behaviour: behaviour,
+			log:       log.Named(nodeConfig.Name),
 		}
 
 		s.log.SetLevel(hclog.Warn) // a thousand nodes would log too much
 		nodes[i] = s
-		group.Go(func() error { return s.belong(joining) })
+		group.Go(func() error { return s.ensureJoined(joining) })
 	}
 
 	return nodes, group.Wait()
 }
 
-// joinWords returns the words with which simulated node i joins. The agents of clients need a token
+// joinArguments returns the values of --join for simulated node i. The agents of clients need a token
 // each; other nodes share one.
-func joinWords(words []string, i int) []string {
+func joinArguments(words []string, i int) []string {
 	isToken := func(word string) bool { return strings.HasPrefix(word, pki.TokenPrefix) }
 	var tokens []string
 	for _, word := range words {
@@ -116,7 +116,7 @@ func joinWords(words []string, i int) []string {
 	return append(slices.DeleteFunc(slices.Clone(words), isToken), tokens[i%len(tokens)])
 }
 
-func (s *simulated) belong(ctx context.Context) (err error) {
+func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {
 	if s.identity, err = datadir.OpenIdentity(s.cfg.DataDir, s.cfg.Name); err != nil {
 		return err
 	}
@@ -129,29 +129,29 @@ func (s *simulated) belong(ctx context.Context) (err error) {
 		return err
 	}
 
-	self := newNode(s.cfg, endpoint.Set{}, s.identity, s.cfg.Roles)
+	self := describeNode(s.cfg, endpoint.Set{}, s.identity, s.cfg.Roles)
 	self.Addresses = s.addresses()
 	_, err = joinGrid(ctx, s.cfg.Join, s.identity, self, nil, nil, s.log)
 
 	return err
 }
 
-func (s *simulated) addresses() grid.Addresses {
+func (s *simulatedNode) addresses() grid.Addresses {
 	if s.cfg.Roles[0] == grid.RoleStorage {
 		return grid.Addresses{Storage: simulatedStorage}
 	}
 	return grid.Addresses{}
 }
 
-func (s *simulated) run(ctx context.Context) error {
+func (s *simulatedNode) run(ctx context.Context) error {
 	managers := client.NewDoor(s.identity.Holder, s.identity.Managers(), nil)
-	managers.SetWait(patience(s.cfg.Roles))
+	managers.SetWait(pollTimeout(s.cfg.Roles))
 	var roles []agent.Role
 	if s.cfg.Roles[0] == grid.RoleStorage {
-		s.storage = sim.NewStorage(s.as)
+		s.storage = sim.NewStorage(s.behaviour)
 		roles = append(roles, s.storage)
 	} else {
-		roles = append(roles, sim.NewBackup(s.cfg.Roles[0], s.as))
+		roles = append(roles, sim.NewBackup(s.cfg.Roles[0], s.behaviour))
 	}
 
 	a, err := agent.New(agent.Config{
@@ -160,9 +160,9 @@ func (s *simulated) run(ctx context.Context) error {
 		Cluster:  managers,
 		Roles:    roles,
 		Log:      s.log,
-		Facts:    s.facts,
+		Facts:    s.nodeReport,
 		Leave:    true,
-		RetryMax: patience(s.cfg.Roles),
+		RetryMax: pollTimeout(s.cfg.Roles),
 	})
 	if err != nil {
 		return err
@@ -175,7 +175,7 @@ func (s *simulated) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (s *simulated) facts() gridcmd.ReportNode {
+func (s *simulatedNode) nodeReport() gridcmd.ReportNode {
 	f := gridcmd.ReportNode{
 		ID:          s.identity.ID(),
 		Addresses:   s.addresses(),

@@ -42,28 +42,28 @@ func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
 
 	c.Secrets = compact.Bytes()
 	for n := range v.Nodes.All() {
-		at := n.Addresses
-		one := kit.Node{
+		addresses := n.Addresses
+		entry := kit.Node{
 			ID:      n.ID,
 			Name:    n.Name,
 			Roles:   n.Roles,
-			API:     at.API,
-			Storage: at.Storage,
+			API:     addresses.API,
+			Storage: addresses.Storage,
 		}
 		if n.Has(grid.RoleManager) {
-			one.Member, one.Gossip = at.Member, at.Gossip
+			entry.Member, entry.Gossip = addresses.Member, addresses.Gossip
 		}
 
-		c.Nodes = append(c.Nodes, one)
+		c.Nodes = append(c.Nodes, entry)
 	}
 
 	return c, nil
 }
 
-// copyState makes the leader copy the state to storages and rehearse recoveries.
-func (m *manager) copyState(cfg *cluster.Config) {
+// enableStateCopies makes the leader copy the state to storages and rehearse recoveries.
+func (m *manager) enableStateCopies(cfg *cluster.Config) {
 	keeper := statecopy.New(statecopy.Config{
-		Cluster:  lateCluster{m},
+		Cluster:  lazyCluster{m},
 		Key:      m.key,
 		Peers:    agent.NewPeers(m.identity.Holder),
 		Dir:      filepath.Join(m.cfg.DataDir, "state-copies"),

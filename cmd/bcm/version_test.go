@@ -27,11 +27,11 @@ func TestVersion(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 
-	var got build
+	var got buildInfo
 	if err := json.Unmarshal([]byte(say("version", "--json")), &got); err != nil {
 		t.Fatal(err)
 	}
-	if want := (build{version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, fsm.Version}); got != want {
+	if want := (buildInfo{version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, fsm.Version}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -28,8 +28,8 @@ type Files struct {
 	origins func(context.Context, backup.Repo, backup.SnapshotID, string) (backup.Origins, error)
 }
 
-// New limits open repositories and caches: a manager may be asked to read any
-// repository, and needs its memory for other work.
+// New returns a reader of backups. It limits open repositories and caches, because a manager may
+// be asked to read any repository, and needs its memory for other work.
 func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files {
 	engine := kopia.New(kopia.Options{
 		Log:        log,
@@ -57,12 +57,12 @@ func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backen
 
 	entries, err := f.engine.Browse(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
 	if err != nil {
-		return nil, f.problem(err, "folder "+dir)
+		return nil, f.apiError(err, "folder "+dir)
 	}
 
 	origins, err := f.origins(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
 	if err != nil {
-		return nil, f.problem(err, "folder "+dir)
+		return nil, f.apiError(err, "folder "+dir)
 	}
 
 	out := make([]backend.File, 0, len(entries))
@@ -85,20 +85,20 @@ func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snaps
 		return nil, nil
 	}
 	if err != nil {
-		return nil, f.problem(err, "snapshots")
+		return nil, f.apiError(err, "snapshots")
 	}
 
 	out := make([]backend.Snapshot, 0, len(all))
-	for _, one := range all {
+	for _, snapshot := range all {
 		out = append(out, backend.Snapshot{
-			ID:        string(one.ID),
-			Client:    one.Client,
-			Task:      one.Task,
-			Backup:    one.Run,
-			StartedAt: one.Started.UTC(),
-			EndedAt:   one.Ended.UTC(),
-			Files:     one.Files,
-			Bytes:     one.Bytes,
+			ID:        string(snapshot.ID),
+			Client:    snapshot.Client,
+			Task:      snapshot.Task,
+			Backup:    snapshot.Run,
+			StartedAt: snapshot.Started.UTC(),
+			EndedAt:   snapshot.Ended.UTC(),
+			Files:     snapshot.Files,
+			Bytes:     snapshot.Bytes,
 		})
 	}
 
@@ -115,7 +115,7 @@ func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.Read
 	id := backup.SnapshotID(s.Snapshot)
 	states, err := f.engine.History(ctx, repo, []backup.SnapshotID{id}, name)
 	if err != nil {
-		return nil, backend.File{}, f.problem(err, name)
+		return nil, backend.File{}, f.apiError(err, name)
 	}
 	if len(states) == 0 {
 		return nil, backend.File{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", name)
@@ -128,7 +128,7 @@ func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.Read
 
 	r, err := f.engine.Open(ctx, repo, id, name)
 	if err != nil {
-		return nil, backend.File{}, f.problem(err, name)
+		return nil, backend.File{}, f.apiError(err, name)
 	}
 
 	return r, fileOf(e, name), nil
@@ -142,27 +142,27 @@ func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 		return err
 	}
 
-	var visited error
+	var visitErr error
 	err = f.engine.Walk(
 		ctx,
 		repo,
 		backup.SnapshotID(s.Snapshot),
 		name,
 		func(rel string, e backup.Entry, open func() (io.ReadCloser, error)) error {
-			visited = visit(rel, fileOf(e, path.Join(name, rel)), open)
-			return visited
+			visitErr = visit(rel, fileOf(e, path.Join(name, rel)), open)
+			return visitErr
 		},
 	)
-	if visited != nil || err == nil {
-		return visited
+	if visitErr != nil || err == nil {
+		return visitErr
 	}
 
-	return f.problem(err, name)
+	return f.apiError(err, name)
 }
 
 // Find searches backups for a file name.
 func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
-	repo, ids, runs, err := f.shelf(q.In)
+	repo, ids, runs, err := f.resolveBackups(q.In)
 	if err != nil {
 		return backend.FileFindings{}, err
 	}
@@ -174,7 +174,7 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 		Most:      q.Most,
 	})
 	if err != nil {
-		return backend.FileFindings{}, f.problem(err, q.Name)
+		return backend.FileFindings{}, f.apiError(err, q.Name)
 	}
 
 	out := backend.FileFindings{Searched: got.Searched, Partial: got.Partial}
@@ -182,7 +182,7 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 	for _, found := range got.Found {
 		if _, known := origins[found.In]; !known {
 			if origins[found.In], err = f.origins(ctx, repo, found.In, "/"); err != nil {
-				return backend.FileFindings{}, f.problem(err, q.Name)
+				return backend.FileFindings{}, f.apiError(err, q.Name)
 			}
 		}
 
@@ -198,22 +198,22 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 }
 
 // History returns the versions of a path across backups.
-func (f Files) History(ctx context.Context, in []backend.Stored, name string) ([]backend.FileVersion, error) {
-	repo, ids, runs, err := f.shelf(in)
+func (f Files) History(ctx context.Context, backups []backend.Stored, name string) ([]backend.FileVersion, error) {
+	repo, ids, runs, err := f.resolveBackups(backups)
 	if err != nil {
 		return nil, err
 	}
 
 	versions, err := f.engine.History(ctx, repo, ids, name)
 	if err != nil {
-		return nil, f.problem(err, name)
+		return nil, f.apiError(err, name)
 	}
 
 	var out []backend.FileVersion
 	for _, v := range versions {
 		origins, err := f.origins(ctx, repo, v.Snapshots[0], name)
 		if err != nil {
-			return nil, f.problem(err, name)
+			return nil, f.apiError(err, name)
 		}
 
 		row := backend.FileVersion{File: withOrigin(fileOf(v.Entry, name), origins), Object: v.Object}
@@ -227,17 +227,17 @@ func (f Files) History(ctx context.Context, in []backend.Stored, name string) ([
 	return out, nil
 }
 
-// shelf returns the common repository of the backups, their snapshots, and the backup of
+// resolveBackups returns the common repository of the backups, their snapshots, and the backup of
 // each snapshot.
-func (f Files) shelf(
-	in []backend.Stored,
+func (f Files) resolveBackups(
+	backups []backend.Stored,
 ) (repo backup.Repo, ids []backup.SnapshotID, runs map[backup.SnapshotID]string, err error) {
-	if repo, err = f.reach.Repo(in[0].Repository); err != nil {
+	if repo, err = f.reach.Repo(backups[0].Repository); err != nil {
 		return repo, nil, nil, err
 	}
 
-	runs = make(map[backup.SnapshotID]string, len(in))
-	for _, s := range in {
+	runs = make(map[backup.SnapshotID]string, len(backups))
+	for _, s := range backups {
 		id := backup.SnapshotID(s.Snapshot)
 		ids, runs[id] = append(ids, id), s.Backup
 	}
@@ -247,10 +247,10 @@ func (f Files) shelf(
 
 // fileOf describes an entry by the requested path. The path on the client may end in
 // another name than the entry in the backup.
-func fileOf(e backup.Entry, at string) backend.File {
+func fileOf(e backup.Entry, filePath string) backend.File {
 	return backend.File{
-		Name:       path.Base(at),
-		Path:       at,
+		Name:       path.Base(filePath),
+		Path:       filePath,
 		Type:       typeOf(e),
 		Size:       e.Size,
 		Mode:       octal(e.Mode),
@@ -294,9 +294,9 @@ func typeOf(e backup.Entry) string {
 	return "other"
 }
 
-// problem converts an engine's error for the API, and names this manager if its own disk is
+// apiError converts an engine's error for the API, and names this manager if its own disk is
 // the cause.
-func (f Files) problem(err error, name string) error {
+func (f Files) apiError(err error, name string) error {
 	return browseError(backup.OnNode(err, f.node), name)
 }
 

@@ -43,35 +43,35 @@ func TestOctal(t *testing.T) {
 	}
 }
 
-// hosts is an engine for a backup whose only source is the file /etc/hosts.
-type hosts struct{ backup.Engine }
+// hostsEngine is an engine for a backup whose only source is the file /etc/hosts.
+type hostsEngine struct{ backup.Engine }
 
-func (hosts) Browse(_ context.Context, _ backup.Repo, _ backup.SnapshotID, dir string) ([]backup.Entry, error) {
+func (hostsEngine) Browse(_ context.Context, _ backup.Repo, _ backup.SnapshotID, dir string) ([]backup.Entry, error) {
 	if dir != "/" {
 		return nil, backup.ErrNotFound
 	}
 	return []backup.Entry{{Name: "hosts", Size: 5}}, nil
 }
 
-func (hosts) History(_ context.Context, _ backup.Repo, ids []backup.SnapshotID, at string) ([]backup.Version, error) {
+func (hostsEngine) History(_ context.Context, _ backup.Repo, ids []backup.SnapshotID, at string) ([]backup.Version, error) {
 	if at != "/etc/hosts" {
 		return nil, nil
 	}
 	return []backup.Version{{Entry: backup.Entry{Name: "hosts", Size: 5}, Snapshots: ids}}, nil
 }
 
-func (hosts) Open(context.Context, backup.Repo, backup.SnapshotID, string) (io.ReadSeekCloser, error) {
-	return content{strings.NewReader("hello")}, nil
+func (hostsEngine) Open(context.Context, backup.Repo, backup.SnapshotID, string) (io.ReadSeekCloser, error) {
+	return stringContent{strings.NewReader("hello")}, nil
 }
 
-type content struct{ *strings.Reader }
+type stringContent struct{ *strings.Reader }
 
-func (content) Close() error { return nil }
+func (stringContent) Close() error { return nil }
 
 // A file can be opened by its path on the client, even if the backup lacks the folders
 // above it.
 func TestOpenByClientPath(t *testing.T) {
-	f := Files{engine: hosts{}, reach: backup.NewReach(&pki.Holder{}, "")}
+	f := Files{engine: hostsEngine{}, reach: backup.NewReach(&pki.Holder{}, "")}
 	in := backend.Stored{
 		Snapshot:   "s",
 		Repository: fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "n", Address: "a:1"}}},

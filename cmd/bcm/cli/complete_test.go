@@ -22,7 +22,7 @@ var unlisted = []string{"NAME", "FILE", "PATH", "KIND", "TYPE", "HOST:PORT", "RI
 // usage line has a word that the table in command/complete.go lacks.
 func TestArgumentsAreCompleted(t *testing.T) {
 	w := withOneObject(t)
-	leaves(cli.Commands(w.App()), func(cmd *cobra.Command) {
+	forEachLeaf(cli.Commands(w.App()), func(cmd *cobra.Command) {
 		path := strings.Fields(cmd.CommandPath())
 		for i, word := range strings.Fields(cmd.Use)[1:] {
 			if strings.HasPrefix(word, "-") {
@@ -56,7 +56,7 @@ func TestFlagsAreCompleted(t *testing.T) {
 		"credential update --manager",
 	}
 
-	leaves(cli.Commands(w.App()), func(cmd *cobra.Command) {
+	forEachLeaf(cli.Commands(w.App()), func(cmd *cobra.Command) {
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			names := slices.ContainsFunc(nouns, func(noun string) bool {
 				return f.Name == noun ||
@@ -86,11 +86,11 @@ func withOneObject(t *testing.T) *clitest.Harness {
 	return w
 }
 
-// leaves calls do with each command that has no subcommands.
-func leaves(all []*cobra.Command, do func(cmd *cobra.Command)) {
+// forEachLeaf calls do with each command that has no subcommands.
+func forEachLeaf(all []*cobra.Command, do func(cmd *cobra.Command)) {
 	for _, cmd := range all {
 		if cmd.HasSubCommands() {
-			leaves(cmd.Commands(), do)
+			forEachLeaf(cmd.Commands(), do)
 		} else {
 			do(cmd)
 		}

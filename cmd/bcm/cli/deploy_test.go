@@ -10,8 +10,8 @@ import (
 
 const deployed = "../../../deploy"
 
-// tool returns the path of a program, or skips the test if it isn't installed.
-func tool(t *testing.T, name string) string {
+// toolPath returns the path of a program, or skips the test if it isn't installed.
+func toolPath(t *testing.T, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
@@ -29,8 +29,8 @@ func check(t *testing.T, program string, args ...string) {
 	}
 }
 
-// copied writes a file of deploy/ to dir, with some texts replaced.
-func copied(t *testing.T, dir, name string, replace ...string) string {
+// copyDeployFile writes a file of deploy/ to dir, with some texts replaced.
+func copyDeployFile(t *testing.T, dir, name string, replace ...string) string {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(deployed, name))
 	if err != nil {
@@ -48,7 +48,7 @@ func copied(t *testing.T, dir, name string, replace ...string) string {
 
 // promtool accepts the configuration and the alerts, and their tests pass.
 func TestPrometheusFiles(t *testing.T) {
-	promtool := tool(t, "promtool")
+	promtool := toolPath(t, "promtool")
 	dir := t.TempDir()
 	for _, name := range []string{"bcm-token", "bcm-ca.pem"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o600); err != nil {
@@ -56,10 +56,10 @@ func TestPrometheusFiles(t *testing.T) {
 		}
 	}
 
-	copied(t, dir, "prometheus/alerts.yml")
-	check(t, promtool, "check", "config", copied(t, dir, "prometheus/prometheus.yml", "/etc/prometheus", dir))
-	check(t, promtool, "test", "rules", copied(t, dir, "prometheus/alerts_test.yml"),
-		copied(t, dir, "prometheus/alerts_days_test.yml"))
+	copyDeployFile(t, dir, "prometheus/alerts.yml")
+	check(t, promtool, "check", "config", copyDeployFile(t, dir, "prometheus/prometheus.yml", "/etc/prometheus", dir))
+	check(t, promtool, "test", "rules", copyDeployFile(t, dir, "prometheus/alerts_test.yml"),
+		copyDeployFile(t, dir, "prometheus/alerts_days_test.yml"))
 }
 
 // verify checks a unit with systemd. Unknown keys are only warnings there, so any clitest.Result
@@ -75,11 +75,11 @@ func verify(t *testing.T, analyze, unit string) {
 // systemd accepts the units and their drop-ins. The program they start need not be
 // installed.
 func TestUnits(t *testing.T) {
-	analyze := tool(t, "systemd-analyze")
+	analyze := toolPath(t, "systemd-analyze")
 	for _, name := range []string{"bcm-manager.service", "bcm-agent.service"} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			unit := copied(t, dir, "systemd/"+name, "/usr/bin/bcm", "/bin/true")
+			unit := copyDeployFile(t, dir, "systemd/"+name, "/usr/bin/bcm", "/bin/true")
 			verify(t, analyze, unit)
 			extras, err := filepath.Glob(filepath.Join(deployed, "systemd", name+".d", "*.conf"))
 			if err != nil {
@@ -92,7 +92,7 @@ func TestUnits(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				copied(t, beside, "systemd/"+name+".d/"+filepath.Base(extra))
+				copyDeployFile(t, beside, "systemd/"+name+".d/"+filepath.Base(extra))
 				verify(t, analyze, unit)
 			}
 		})

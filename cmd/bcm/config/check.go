@@ -39,15 +39,15 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 		e := json.NewEncoder(out)
 		e.SetIndent("", "  ")
 		return e.Encode(struct {
-			Settings []configured `json:"settings"`
-			Notes    []string     `json:"notes"`
+			Settings []settingOrigin `json:"settings"`
+			Notes    []string        `json:"notes"`
 		}{settings, append([]string{}, notes...)})
 	}
 
 	return printSettings(out, settings, notes)
 }
 
-func printSettings(out io.Writer, settings []configured, notes []string) error {
+func printSettings(out io.Writer, settings []settingOrigin, notes []string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SETTING\tVALUE\tFROM")
 
@@ -77,7 +77,7 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 	errs := []error{c.checkAddresses(), c.checkFiles()}
 	for name, dir := range map[string]string{"data_dir": c.DataDir, "storage.dir": c.Storage.Dir} {
 		if dir != "" {
-			if err := writable(dir); err != nil {
+			if err := checkWritable(dir); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", name, err))
 			}
 		}
@@ -157,8 +157,8 @@ func (c Config) checkFiles() error {
 	return errors.Join(errs...)
 }
 
-// writable returns an error if this user can't write to a directory or create it.
-func writable(dir string) error {
+// checkWritable returns an error if this user can't write to a directory or create it.
+func checkWritable(dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err

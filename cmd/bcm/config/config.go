@@ -36,7 +36,7 @@ type Config struct {
 	LogJSON  bool   `yaml:"log_json"`
 
 	Join            []string `yaml:"join"`             // join tokens and addresses of managers, in any order
-	Seeds           []string `yaml:"seeds"`            // present addresses of managers, if they have changed
+	Seeds           []string `yaml:"seeds"`            // current addresses of managers, for when all have changed
 	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of managers planned for the new cluster
 	AdminPassword   string   `yaml:"admin_password_file"`
 
@@ -58,7 +58,8 @@ type Config struct {
 	HTTPS   HTTPS             `yaml:"https"`
 
 	TrustedProxies []string `yaml:"trusted_proxies"` // addresses and networks of reverse proxies
-	// path below which they serve the console, if they don't remove it from requests
+	// PathPrefix is the path below which the proxies serve the console, if they don't remove it
+	// from requests.
 	PathPrefix string `yaml:"path_prefix"`
 
 	Notifications Notifications `yaml:"notifications"`
@@ -66,7 +67,7 @@ type Config struct {
 	Raft        Raft          `yaml:"raft"`
 	NodeTimeout time.Duration `yaml:"node_timeout"`
 	RetryWithin time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
-	// how long after expiry a node may renew its certificate; 0 for no limit
+	// LateRenewal is how long after expiry a node may renew its certificate; 0 for no limit.
 	LateRenewal time.Duration `yaml:"late_renewal"`
 }
 
@@ -77,7 +78,8 @@ type Addresses struct {
 	Gossip  string `yaml:"gossip"`
 	Storage string `yaml:"storage"`
 	Metrics string `yaml:"metrics"`
-	// of managers: for clients of SEP sesam servers, selected by host name; none by default
+	// Sesam is a manager's port for clients of SEP sesam servers, which select their server by
+	// host name. There is none by default.
 	Sesam string `yaml:"sesam"`
 }
 
@@ -194,8 +196,8 @@ const maxConfig = 1 << 20 // bytes
 // readFile applies a configuration file.
 func (c *Config) readFile(path string) error { return c.readKeys(path, func(string) {}) }
 
-// readKeys is like readFile, and calls set with each key that the file sets.
-func (c *Config) readKeys(path string, set func(key string)) error {
+// readKeys is like readFile, and calls onKey with each key that the file sets.
+func (c *Config) readKeys(path string, onKey func(key string)) error {
 	data, err := textfile.Read(path, maxConfig)
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("configuration: %w; run this as root, or, for the service, give the file to the group bcm",
@@ -214,7 +216,7 @@ func (c *Config) readKeys(path string, set func(key string)) error {
 		if err != nil {
 			return fmt.Errorf("configuration %s is not YAML: %w%s", path, err, syntaxHint(data))
 		}
-		if err := setFields("", &doc, reflect.ValueOf(c).Elem(), set); err != nil {
+		if err := setFields("", &doc, reflect.ValueOf(c).Elem(), onKey); err != nil {
 			return fmt.Errorf("configuration %s: %w", path, err)
 		}
 	}

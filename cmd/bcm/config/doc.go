@@ -2,5 +2,5 @@
 // configuration file and flags. It also checks whether a node can start with it, without
 // writing anything.
 //
-// It may import the packages that check what a setting names, and datadir.
+// It may import the packages that validate the values of settings, and datadir.
 package config

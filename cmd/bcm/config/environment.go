@@ -12,8 +12,8 @@ import (
 )
 
 // readEnvironment applies the variables that replace the defaults of timeouts and pauses, and
-// calls set with the key of each. They also reach managers without a file, as in "bcm dev".
-func (c *Config) readEnvironment(set func(key string)) error {
+// calls onKey with the key of each. They also reach managers without a file, as in "bcm dev".
+func (c *Config) readEnvironment(onKey func(key string)) error {
 	fields := map[string]*time.Duration{
 		"node_timeout":               &c.NodeTimeout,
 		"notifications.check_every":  &c.Notifications.CheckEvery,
@@ -40,7 +40,7 @@ func (c *Config) readEnvironment(set func(key string)) error {
 		}
 
 		*fields[key] = value
-		set(key)
+		onKey(key)
 	}
 
 	return nil

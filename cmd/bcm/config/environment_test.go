@@ -42,8 +42,8 @@ func TestPausesFromEnvironment(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	got = slices.DeleteFunc(got, func(s configured) bool { return !strings.HasPrefix(s.Key, "notifications.") })
-	want := []configured{
+	got = slices.DeleteFunc(got, func(s settingOrigin) bool { return !strings.HasPrefix(s.Key, "notifications.") })
+	want := []settingOrigin{
 		{"notifications.delay", "2s", "environment"},
 		{"notifications.interval", "4s", "file"},
 		{"notifications.check_every", "10s", "default"},

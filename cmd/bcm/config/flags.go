@@ -84,11 +84,11 @@ func Load(cmd *cobra.Command, manager bool) (Config, error) {
 		}
 	}
 
-	over := pflag.NewFlagSet("", pflag.ContinueOnError)
-	bindFlags(over, &c, manager)
+	overrides := pflag.NewFlagSet("", pflag.ContinueOnError)
+	bindFlags(overrides, &c, manager)
 	var errs []error
 	cmd.Flags().Visit(func(given *pflag.Flag) {
-		if to := over.Lookup(given.Name); to != nil {
+		if to := overrides.Lookup(given.Name); to != nil {
 			errs = append(errs, copyFlag(to, given))
 		}
 	})

@@ -18,8 +18,8 @@ func TestFlagsHaveSettings(t *testing.T) {
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		bindFlags(flags, &c, manager)
 		flags.VisitAll(func(f *pflag.Flag) {
-			if !known[keyOf(f.Name)] {
-				t.Errorf("--%s changes %s, which does not exist", f.Name, keyOf(f.Name))
+			if !known[settingForFlag(f.Name)] {
+				t.Errorf("--%s changes %s, which does not exist", f.Name, settingForFlag(f.Name))
 			}
 		})
 	}

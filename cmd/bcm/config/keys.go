@@ -17,9 +17,9 @@ import (
 type section map[string]yaml.Node
 
 // setFields sets the fields of a structure that a section of a configuration file has, and
-// calls set with their keys. Keys without a value are skipped: all that is below them may be
+// calls onKey with their keys. Keys without a value are skipped: everything below them may be
 // commented out. An unknown key leads to an error with the nearest known one.
-func setFields(path string, from *yaml.Node, to reflect.Value, set func(key string)) error {
+func setFields(path string, from *yaml.Node, to reflect.Value, onKey func(key string)) error {
 	var values section
 	if err := decodeSection(strings.TrimSuffix(path, "."), from, &values, to.Type()); err != nil {
 		return err
@@ -39,7 +39,7 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 		case value.ShortTag() == "!!null":
 			continue
 		case field.Kind() == reflect.Struct:
-			if err := setFields(path+key+".", &value, field, set); err != nil {
+			if err := setFields(path+key+".", &value, field, onKey); err != nil {
 				return err
 			}
 			continue
@@ -49,7 +49,7 @@ func setFields(path string, from *yaml.Node, to reflect.Value, set func(key stri
 			return err
 		}
 
-		set(path + key)
+		onKey(path + key)
 	}
 
 	return nil
@@ -68,11 +68,11 @@ func decodeSection(name string, from *yaml.Node, to *section, structure reflect.
 	}
 
 	first := structure.Field(0).Tag.Get("yaml")
-	wrong, _ := errors.AsType[*yaml.TypeError](err)
+	typeErr, _ := errors.AsType[*yaml.TypeError](err)
 
 	switch {
-	case from.Kind == yaml.MappingNode && wrong != nil: // a key appears twice
-		err = errors.New(strings.Join(wrong.Errors, "; "))
+	case from.Kind == yaml.MappingNode && typeErr != nil: // a key appears twice
+		err = errors.New(strings.Join(typeErr.Errors, "; "))
 	case from.Kind == yaml.MappingNode:
 	case name == "":
 		err = fmt.Errorf("line %d: write each setting as key: value, with a space after the colon", from.Line)

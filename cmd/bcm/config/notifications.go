@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Notifications has the pauses of notifications. Those of the leader apply.
+// Notifications configures the timing of notifications. The leader's values apply.
 type Notifications struct {
 	Delay       time.Duration `yaml:"delay"`        // how long an alert must exist, or be gone, before a message
 	Interval    time.Duration `yaml:"interval"`     // between two messages about new alerts to one receiver

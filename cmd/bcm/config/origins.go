@@ -15,15 +15,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// configured is a setting with its origin: default, file, environment or flag.
-type configured struct {
+// settingOrigin is a setting with its origin: default, file, environment or flag.
+type settingOrigin struct {
 	Key   string `json:"key"`
 	Value any    `json:"value"`
 	From  string `json:"from"`
 }
 
 // origins lists all settings with their values and origins.
-func origins(cmd *cobra.Command, c Config) ([]configured, error) {
+func origins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	from := make(map[string]string)
 	if os.Getenv("BCM_DATA_DIR") != "" {
 		from["data_dir"] = "environment"
@@ -43,18 +43,18 @@ func origins(cmd *cobra.Command, c Config) ([]configured, error) {
 		}
 	}
 
-	cmd.Flags().Visit(func(f *pflag.Flag) { from[keyOf(f.Name)] = "flag" })
-	var all []configured
+	cmd.Flags().Visit(func(f *pflag.Flag) { from[settingForFlag(f.Name)] = "flag" })
+	var all []settingOrigin
 	flatten("", reflect.ValueOf(c), func(key string, value any) {
-		all = append(all, configured{key, value, cmp.Or(from[key], "default")})
+		all = append(all, settingOrigin{key, value, cmp.Or(from[key], "default")})
 	})
 
 	return all, nil
 }
 
-// keyOf returns the setting that a flag changes. For other flags, the result is not a
+// settingForFlag returns the setting that a flag changes. For other flags, the result is not a
 // setting.
-func keyOf(flag string) string {
+func settingForFlag(flag string) string {
 	switch flag {
 	case "label":
 		return "labels"

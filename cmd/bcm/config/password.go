@@ -104,7 +104,7 @@ func isAdminPassword(v *fsm.View, file string) bool {
 		return false
 	}
 
-	right, _, err := pki.CheckPassword(admin.Password, password)
+	matches, _, err := pki.CheckPassword(admin.Password, password)
 
-	return err == nil && right
+	return err == nil && matches
 }

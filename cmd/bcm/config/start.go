@@ -40,13 +40,13 @@ func (c Config) CheckStart(manager bool) error {
 		return err
 	}
 
-	begins := err != nil // a manager without a cluster
+	isNew := err != nil // a manager without a cluster
 	id, err := datadir.Identity(c.DataDir)
 	if err != nil {
 		return err
 	}
 
-	if manager && begins {
+	if manager && isNew {
 		if err := checkSecrets(c, id); err != nil {
 			return err
 		}
@@ -120,11 +120,11 @@ func checkNewManager(c Config, token *pki.Token, addresses []string) error {
 		return usage.Errorf("--join: give the address of a manager with the token (host:7443)")
 	}
 
-	return checkRoom(c.DataDir, c.Raft.Reserve)
+	return checkDiskSpace(c.DataDir, c.Raft.Reserve)
 }
 
-// checkRoom returns an error if the disk is too full for a new node.
-func checkRoom(dir string, reserve int64) error {
+// checkDiskSpace returns an error if the disk is too full for a new node.
+func checkDiskSpace(dir string, reserve int64) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return err

@@ -26,11 +26,11 @@ func (c Config) WarnUnused(ctx context.Context, managers interface {
 		orders, err := managers.Orders(ctx, id.ID(), 0)
 		if err == nil {
 			if orders.Settings != nil {
-				for _, d := range c.ignored(id.Name(), *orders.Settings) {
+				for _, d := range c.unusedSettings(id.Name(), *orders.Settings) {
 					log.Warn(
 						"a setting in the configuration differs from the cluster's and is not used",
 						"setting", d.setting,
-						"configured", d.configured, "used", d.used, "remedy", d.change)
+						"configured", d.configured, "used", d.used, "remedy", d.remedy)
 				}
 			}
 
@@ -46,59 +46,59 @@ func (c Config) WarnUnused(ctx context.Context, managers interface {
 }
 
 // difference is a configured setting that is not used, with the remedy.
-type difference struct{ setting, configured, used, change string }
+type difference struct{ setting, configured, used, remedy string }
 
-// ignored lists the configured settings that differ from the cluster's. Settings that are
+// unusedSettings lists the configured settings that differ from the cluster's. Settings that are
 // not configured are skipped.
-func (c Config) ignored(name string, now fsm.NodeSettings) (all []difference) {
+func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []difference) {
 	host, err := os.Hostname()
 	if err == nil && c.Name != name && c.Name != host { // not the default
 		all = append(all, difference{
 			setting:    "name",
 			configured: c.Name,
 			used:       name,
-			change:     "remove the node and let it join again with an empty data directory",
+			remedy:     "remove the node and let it join again with an empty data directory",
 		})
 	}
 
 	update := "bcm node update " + textfile.ShellWord(name)
-	if c.Site != "" && c.Site != now.Site {
+	if c.Site != "" && c.Site != current.Site {
 		all = append(all, difference{
 			setting:    "site",
 			configured: c.Site,
-			used:       now.Site,
-			change:     update + " --site " + textfile.ShellWord(c.Site),
+			used:       current.Site,
+			remedy:     update + " --site " + textfile.ShellWord(c.Site),
 		})
 	}
 
-	if len(c.Labels) > 0 && !maps.Equal(c.Labels, now.Labels) {
+	if len(c.Labels) > 0 && !maps.Equal(c.Labels, current.Labels) {
 		change := update
-		for _, pair := range pairs(c.Labels) {
+		for _, pair := range labelPairs(c.Labels) {
 			change += " --label " + textfile.ShellWord(pair)
 		}
 
 		all = append(all, difference{
 			setting:    "labels",
-			configured: strings.Join(pairs(c.Labels), " "),
-			used:       strings.Join(pairs(now.Labels), " "),
-			change:     change,
+			configured: strings.Join(labelPairs(c.Labels), " "),
+			used:       strings.Join(labelPairs(current.Labels), " "),
+			remedy:     change,
 		})
 	}
 
-	more := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool { return slices.Contains(now.Roles, r) })
-	if len(more) > 0 {
+	extraRoles := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool { return slices.Contains(current.Roles, r) })
+	if len(extraRoles) > 0 {
 		all = append(all, difference{
 			setting:    "roles",
 			configured: strings.Join(c.Roles, ","),
-			used:       strings.Join(now.Roles, ","),
-			change:     "remove the node and let it join again with a token for these roles",
+			used:       strings.Join(current.Roles, ","),
+			remedy:     "remove the node and let it join again with a token for these roles",
 		})
 	}
 
 	return all
 }
 
-func pairs(labels map[string]string) (all []string) {
+func labelPairs(labels map[string]string) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		all = append(all, name+"="+labels[name])
 	}

@@ -36,12 +36,12 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 					setting:    "roles",
 					configured: "backup-manager,backup-storage",
 					used:       "backup-manager",
-					change:     "remove the node and let it join again with a token for these roles",
+					remedy:     "remove the node and let it join again with a token for these roles",
 				},
 			},
 		},
 	} {
-		got := c.c.ignored("n", now)
+		got := c.c.unusedSettings("n", now)
 		if len(got) != len(c.want) {
 			t.Errorf("%s: %+v", name, got)
 			continue
@@ -54,8 +54,8 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 		}
 	}
 
-	got := (Config{Name: "n 1", Site: "a"}).ignored("n 1", now)
-	if len(got) != 1 || got[0].change != "bcm node update 'n 1' --site a" {
+	got := (Config{Name: "n 1", Site: "a"}).unusedSettings("n 1", now)
+	if len(got) != 1 || got[0].remedy != "bcm node update 'n 1' --site a" {
 		t.Errorf("a name with a space: %+v", got)
 	}
 }

@@ -29,7 +29,7 @@ func decodeValue(key string, value yaml.Node, to any) error {
 	}
 
 	if !decodeField(&value, to) {
-		return fmt.Errorf("%s: line %d: write %s", key, line, expected(key, to))
+		return fmt.Errorf("%s: line %d: write %s", key, line, expectedValues(key, to))
 	}
 
 	return nil
@@ -68,8 +68,8 @@ var listExamples = map[string]string{
 	"trusted_proxies":    "[10.0.0.5, 10.1.0.0/24]",
 }
 
-// expected describes the values that a key accepts.
-func expected(key string, field any) string {
+// expectedValues describes the values that a key accepts.
+func expectedValues(key string, field any) string {
 	switch field.(type) {
 	case *time.Duration:
 		return "a duration with its unit, such as 30s, 5m, 12h or 7d"

@@ -9,7 +9,7 @@ import (
 	"bcm/agent"
 )
 
-// IdentityDir has the certificate and the key of a node, below its data directory.
+// IdentityDir is the folder with the certificate and the key of a node, below its data directory.
 const IdentityDir = "identity"
 
 // OpenIdentity opens the identity of a node. A new node gets an ID, and the name.

@@ -23,7 +23,7 @@ type Secrets struct {
 	CAKey         []byte `json:"ca_key,omitempty"`
 }
 
-// SecretsFile has the secrets of the cluster, below the data directory of a manager.
+// SecretsFile is the file with the secrets of the cluster, below the data directory of a manager.
 const SecretsFile = "secrets.json"
 
 func newSecrets() Secrets {
@@ -43,11 +43,13 @@ func (s Secrets) Key() (pki.Key, error) {
 }
 
 // Save writes the secrets to the data directory of a manager.
-func (s Secrets) Save(dir string) error { return secretsIn(dir).Write(s) }
+func (s Secrets) Save(dir string) error { return secretsFileIn(dir).Write(s) }
 
-func secretsIn(dir string) jsonfile.File[Secrets] { return secretsAt(filepath.Join(dir, SecretsFile)) }
+func secretsFileIn(dir string) jsonfile.File[Secrets] {
+	return secretsFileAt(filepath.Join(dir, SecretsFile))
+}
 
-func secretsAt(path string) jsonfile.File[Secrets] {
+func secretsFileAt(path string) jsonfile.File[Secrets] {
 	return jsonfile.File[Secrets]{
 		Path:   path,
 		Mode:   0o600,
@@ -57,7 +59,7 @@ func secretsAt(path string) jsonfile.File[Secrets] {
 
 // LoadSecrets reads the secrets in the data directory of a manager.
 func LoadSecrets(dir string) (Secrets, error) {
-	s, err := secretsIn(dir).Read()
+	s, err := secretsFileIn(dir).Read()
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, fmt.Errorf("the cluster's secrets: %w; copy the file from another manager", err)
 	}
@@ -70,7 +72,7 @@ func LoadSecrets(dir string) (Secrets, error) {
 
 // ReadSecrets reads the secrets of a manager from a copy of its file.
 func ReadSecrets(path string) (Secrets, error) {
-	s, err := secretsAt(path).Read()
+	s, err := secretsFileAt(path).Read()
 	if err == nil {
 		_, err = s.Key()
 	}
@@ -82,4 +84,4 @@ func ReadSecrets(path string) (Secrets, error) {
 }
 
 // DecodeSecrets decodes the contents of a manager's file of secrets.
-func DecodeSecrets(data []byte) (Secrets, error) { return secretsAt(SecretsFile).Decode(data) }
+func DecodeSecrets(data []byte) (Secrets, error) { return secretsFileAt(SecretsFile).Decode(data) }

@@ -14,9 +14,9 @@ import (
 // apiClient is a client with the few API calls that "bcm dev" needs.
 type apiClient struct {
 	*client.Grid
-	ca    []byte
-	base  []string
-	token string
+	ca          []byte
+	managerURLs []string
+	token       string
 }
 
 func newClient(caFile, token string, base ...string) (*apiClient, error) {
@@ -31,7 +31,7 @@ func newClient(caFile, token string, base ...string) (*apiClient, error) {
 
 // configureClient changes the managers and the token to use.
 func (a *apiClient) configureClient(token string, base []string) error {
-	if a.Grid != nil && token == a.token && slices.Equal(base, a.base) {
+	if a.Grid != nil && token == a.token && slices.Equal(base, a.managerURLs) {
 		return nil
 	}
 
@@ -50,7 +50,7 @@ func (a *apiClient) configureClient(token string, base []string) error {
 
 	a.Grid = managers
 	a.token = token
-	a.base = base
+	a.managerURLs = base
 
 	return nil
 }
@@ -62,14 +62,14 @@ func (a *apiClient) login(ctx context.Context, name, password string) (string, e
 	if err != nil {
 		return "", err
 	}
-	if err := a.configureClient(session.Token, a.base); err != nil {
+	if err := a.configureClient(session.Token, a.managerURLs); err != nil {
 		return "", err
 	}
 	if err := a.Ask(ctx, http.MethodPost, "/v1/api-tokens", map[string]any{"name": "bcm dev"}, &token); err != nil {
 		return "", err
 	}
 
-	return token.Token, a.configureClient(token.Token, a.base)
+	return token.Token, a.configureClient(token.Token, a.managerURLs)
 }
 
 func (a *apiClient) joinToken(ctx context.Context, role string, uses int) (string, error) {
@@ -79,8 +79,8 @@ func (a *apiClient) joinToken(ctx context.Context, role string, uses int) (strin
 	return out.Token, err
 }
 
-// healthy returns an error that describes what the grid still lacks.
-func (a *apiClient) healthy(ctx context.Context, voters, nodes int) error {
+// checkHealth returns an error that describes what the grid still lacks.
+func (a *apiClient) checkHealth(ctx context.Context, voters, nodes int) error {
 	var cluster struct {
 		Leader  string
 		Members []struct{ Voter, Healthy bool }

@@ -99,8 +99,8 @@ func (o options) validate() error {
 
 // Generous limits, for busy machines.
 const (
-	startLimit = 2 * time.Minute
-	stopLimit  = 30 * time.Second
+	startTimeout = 2 * time.Minute
+	stopTimeout  = 30 * time.Second
 )
 
 // run starts the grid, prints its addresses, and runs until ctx ends.
@@ -136,7 +136,7 @@ func run(ctx context.Context, o options) (err error) {
 		err = errors.Join(err, g.stopAll())
 	}()
 
-	starting, cancel := context.WithTimeout(ctx, startLimit)
+	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 
 	if err := g.start(starting); err != nil {
@@ -146,12 +146,12 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 
-	if o.demo && g.fresh && o.backupManagers > 0 && o.storages > 0 {
-		if err := g.demo(ctx); err != nil {
+	if o.demo && g.isNew && o.backupManagers > 0 && o.storages > 0 {
+		if err := g.addDemoData(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)
 		}
 	}
 
-	g.tell(os.Stdout)
+	g.printAccess(os.Stdout)
 	return g.watch(ctx)
 }

@@ -12,17 +12,17 @@ import (
 	"bcm/pki"
 )
 
-const demoLimit = 5 * time.Minute
+const demoTimeout = 5 * time.Minute
 
-// demo adds sample objects to a new grid, and backs up a real directory.
-func (g *localGrid) demo(ctx context.Context) error {
-	source, err := demoSource(g.o.dir)
+// addDemoData adds sample objects to a new grid, and backs up a real directory.
+func (g *localGrid) addDemoData(ctx context.Context) error {
+	source, err := demoSource(g.options.dir)
 	if err != nil {
 		return err
 	}
 
 	type object = map[string]any
-	for _, one := range []struct {
+	for _, sample := range []struct {
 		path string
 		body object
 	}{
@@ -52,7 +52,7 @@ func (g *localGrid) demo(ctx context.Context) error {
 		{"/v1/tasks", object{"name": "files", "client": "workstation", "source": object{"paths": []string{source}},
 			"retention": object{"daily": 7, "weekly": 4}, "schedule": "nightly"}},
 	} {
-		if err := g.api.Ask(ctx, http.MethodPost, one.path, one.body, nil); err != nil {
+		if err := g.api.Ask(ctx, http.MethodPost, sample.path, sample.body, nil); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func (g *localGrid) demo(ctx context.Context) error {
 	}
 
 	begun := time.Now()
-	err = poll(ctx, demoLimit, func(ctx context.Context) error {
+	err = poll(ctx, demoTimeout, func(ctx context.Context) error {
 		if err := g.api.Ask(ctx, http.MethodGet, "/v1/backups/"+b.ID, nil, &b); err != nil {
 			return err
 		}
@@ -75,7 +75,7 @@ func (g *localGrid) demo(ctx context.Context) error {
 		case "succeeded", "warning":
 			return nil
 		case "failed", "cancelled":
-			return permanent{fmt.Errorf("backup %s is %s: %s", b.ID, b.Status, b.Error)}
+			return permanentError{fmt.Errorf("backup %s is %s: %s", b.ID, b.Status, b.Error)}
 		}
 
 		return fmt.Errorf("backup %s is %s", b.ID, b.Status)

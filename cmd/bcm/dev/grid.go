@@ -23,18 +23,18 @@ import (
 
 // localGrid is the grid of a running "bcm dev".
 type localGrid struct {
-	o     options
-	fresh bool // created by this process
-	state State
-	api   *apiClient
+	options options
+	isNew   bool // created by this process
+	state   State
+	api     *apiClient
 
 	mu    sync.Mutex
-	ended chan string // nodes whose process has exited
+	exits chan string // nodes whose process has exited
 }
 
 // openGrid loads the grid in the directory, or plans a new one.
 func openGrid(o options) (*localGrid, error) {
-	g := &localGrid{o: o, ended: make(chan string, 512)}
+	g := &localGrid{options: o, exits: make(chan string, 512)}
 	state, err := LoadState(o.dir)
 	switch {
 	case err == nil:
@@ -50,7 +50,7 @@ func openGrid(o options) (*localGrid, error) {
 			o.dir)
 	}
 
-	g.fresh = true
+	g.isNew = true
 	g.state.Password = pki.NewBearer("")
 	return g, g.plan()
 }
@@ -59,10 +59,10 @@ func openGrid(o options) (*localGrid, error) {
 func (g *localGrid) plan() error {
 	add := func(kind, name string, roles []string, args ...string) {
 		if kind != "sesam" {
-			args = append([]string{kind, "--name", name, "--log-level", g.o.logLevel}, args...)
+			args = append([]string{kind, "--name", name, "--log-level", g.options.logLevel}, args...)
 		}
 
-		args = append(args, "--data-dir", filepath.Join(g.o.dir, name))
+		args = append(args, "--data-dir", filepath.Join(g.options.dir, name))
 		g.state.Nodes = append(g.state.Nodes, &Node{
 			Name:  name,
 			Kind:  kind,
@@ -71,11 +71,11 @@ func (g *localGrid) plan() error {
 		})
 	}
 
-	anyPort := net.JoinHostPort(g.o.host, "0")
-	for i := range g.o.managers {
+	anyPort := net.JoinHostPort(g.options.host, "0")
+	for i := range g.options.managers {
 		api := anyPort
-		if g.o.apiPort != 0 {
-			api = net.JoinHostPort(g.o.host, strconv.Itoa(g.o.apiPort+10*i))
+		if g.options.apiPort != 0 {
+			api = net.JoinHostPort(g.options.host, strconv.Itoa(g.options.apiPort+10*i))
 		}
 
 		args := []string{
@@ -83,7 +83,7 @@ func (g *localGrid) plan() error {
 			"--listen-sesam", anyPort, "--stable-for", "1s",
 		}
 		if i == 0 {
-			args = append(args, "--bootstrap-expect", fmt.Sprint(g.o.managers),
+			args = append(args, "--bootstrap-expect", fmt.Sprint(g.options.managers),
 				"--admin-password-file", g.passwordFile())
 		}
 
@@ -93,11 +93,11 @@ func (g *localGrid) plan() error {
 	node := func(name, role string) {
 		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
 	}
-	for i := range g.o.backupManagers {
+	for i := range g.options.backupManagers {
 		node(fmt.Sprintf("backup-%d", i+1), grid.RoleBackupManager)
 	}
 
-	for i := range g.o.storages {
+	for i := range g.options.storages {
 		node(fmt.Sprintf("storage-%d", i+1), grid.RoleStorage)
 	}
 
@@ -105,7 +105,7 @@ func (g *localGrid) plan() error {
 		return nil
 	}
 
-	for i := range g.o.sesam {
+	for i := range g.options.sesam {
 		name := fmt.Sprintf("sesam-%d", i+1)
 		args, err := g.addSesam(name, anyPort)
 		if err != nil {
@@ -128,11 +128,11 @@ func hasSesamsim() bool {
 	return err == nil
 }
 
-func (g *localGrid) passwordFile() string { return filepath.Join(g.o.dir, "admin-password") }
+func (g *localGrid) passwordFile() string { return filepath.Join(g.options.dir, "admin-password") }
 
 // start starts all nodes and waits until the grid is healthy.
 func (g *localGrid) start(ctx context.Context) error {
-	if !g.fresh {
+	if !g.isNew {
 		return g.resume(ctx)
 	}
 	if err := agent.WriteFile(g.passwordFile(), []byte(g.state.Password+"\n"), 0o600); err != nil {
@@ -159,7 +159,7 @@ func (g *localGrid) start(ctx context.Context) error {
 // resume starts the nodes of an existing grid. Nodes that still run, because an
 // earlier "bcm dev" was killed, are stopped first.
 func (g *localGrid) resume(ctx context.Context) error {
-	if err := endNodes(g.state.Nodes); err != nil {
+	if err := stopNodes(g.state.Nodes); err != nil {
 		return err
 	}
 
@@ -167,7 +167,7 @@ func (g *localGrid) resume(ctx context.Context) error {
 		if err := g.launch(m); err != nil {
 			return err
 		}
-		if err := g.state.Save(g.o.dir); err != nil { // so that a later cleanup finds the process
+		if err := g.state.Save(g.options.dir); err != nil { // so that a later cleanup finds the process
 			return err
 		}
 	}
@@ -178,21 +178,21 @@ func (g *localGrid) resume(ctx context.Context) error {
 // awaitFirstManager waits for the first manager and logs in.
 func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	var at endpoint.Set
-	err := poll(ctx, startLimit, func(context.Context) (err error) {
+	err := poll(ctx, startTimeout, func(context.Context) (err error) {
 		if !first.Runs() {
-			return permanent{
-				fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogEnd(first.Dir(g.o.dir))),
+			return permanentError{
+				fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogEnd(first.Dir(g.options.dir))),
 			}
 		}
 
-		at, err = first.Endpoints(g.o.dir)
+		at, err = first.Endpoints(g.options.dir)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 
-	err = poll(ctx, startLimit, func(ctx context.Context) error { return g.copyCA(first) })
+	err = poll(ctx, startTimeout, func(ctx context.Context) error { return g.copyCA(first) })
 	if err != nil {
 		return err
 	}
@@ -200,17 +200,17 @@ func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 		return err
 	}
 
-	return poll(ctx, startLimit, func(ctx context.Context) error {
+	return poll(ctx, startTimeout, func(ctx context.Context) error {
 		token, err := g.api.login(ctx, datadir.Admin, g.state.Password)
 		g.state.Token = token
 		return err
 	})
 }
 
-func (g *localGrid) caFile() string { return filepath.Join(g.o.dir, "ca.pem") }
+func (g *localGrid) caFile() string { return filepath.Join(g.options.dir, "ca.pem") }
 
 func (g *localGrid) copyCA(first *Node) error {
-	data, err := os.ReadFile(filepath.Join(first.Dir(g.o.dir), datadir.IdentityDir, "ca.pem"))
+	data, err := os.ReadFile(filepath.Join(first.Dir(g.options.dir), datadir.IdentityDir, "ca.pem"))
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (g *localGrid) startRest(ctx context.Context) error {
 	for _, m := range g.state.Nodes[1:] {
 		var join []string
 		if m.Kind != "sesam" {
-			join = []string{tokens[m.Roles[0]], strings.TrimPrefix(g.api.base[0], "https://")}
+			join = []string{tokens[m.Roles[0]], strings.TrimPrefix(g.api.managerURLs[0], "https://")}
 		}
 		if err := g.launch(m, join...); err != nil {
 			return err
@@ -257,7 +257,7 @@ func (g *localGrid) launch(m *Node, join ...string) error {
 		return fmt.Errorf("%s is already running, pid %d; stop it first", m.Name, m.PID)
 	}
 
-	cmd, err := m.launch(g.o.dir, join...)
+	cmd, err := m.launch(g.options.dir, join...)
 	if err != nil {
 		return err
 	}
@@ -271,16 +271,16 @@ func (g *localGrid) reap(name string, cmd *exec.Cmd) {
 	if err := cmd.Wait(); err != nil {
 		why = err.Error()
 	}
-	g.ended <- fmt.Sprintf("%s (pid %d): %s", name, cmd.Process.Pid, why)
+	g.exits <- fmt.Sprintf("%s (pid %d): %s", name, cmd.Process.Pid, why)
 }
 
 // awaitHealth waits until all managers vote and all nodes are online.
 func (g *localGrid) awaitHealth(ctx context.Context) error {
-	return poll(ctx, startLimit, func(ctx context.Context) error {
+	return poll(ctx, startTimeout, func(ctx context.Context) error {
 		for _, m := range g.state.Nodes {
 			if !m.Runs() {
-				return permanent{
-					fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogEnd(m.Dir(g.o.dir))),
+				return permanentError{
+					fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogEnd(m.Dir(g.options.dir))),
 				}
 			}
 		}
@@ -289,7 +289,7 @@ func (g *localGrid) awaitHealth(ctx context.Context) error {
 			return err
 		}
 
-		return g.api.healthy(ctx, g.count("manager"), g.count("manager")+g.count("agent"))
+		return g.api.checkHealth(ctx, g.count("manager"), g.count("manager")+g.count("agent"))
 	})
 }
 
@@ -312,7 +312,7 @@ func (g *localGrid) findManagers() error {
 			continue
 		}
 
-		e, err := m.Endpoints(g.o.dir)
+		e, err := m.Endpoints(g.options.dir)
 		if err != nil {
 			return err
 		}
@@ -348,9 +348,9 @@ func LogEnd(dir string) string {
 func (g *localGrid) watch(ctx context.Context) error {
 	for {
 		select {
-		case what := <-g.ended:
+		case what := <-g.exits:
 			name, _, _ := strings.Cut(what, " ")
-			fmt.Printf("%s; to start it again: bcm dev restart %s --data-dir %s\n", what, name, g.o.dir)
+			fmt.Printf("%s; to start it again: bcm dev restart %s --data-dir %s\n", what, name, g.options.dir)
 		case <-ctx.Done():
 			return nil
 		}
@@ -360,7 +360,7 @@ func (g *localGrid) watch(ctx context.Context) error {
 // stopAll stops all nodes, including those that "bcm dev restart" started.
 func (g *localGrid) stopAll() error {
 	nodes := slices.Clone(g.state.Nodes)
-	if state, err := LoadState(g.o.dir); err == nil {
+	if state, err := LoadState(g.options.dir); err == nil {
 		for _, m := range state.Nodes {
 			if !slices.ContainsFunc(nodes, func(here *Node) bool { return here.PID == m.PID }) {
 				nodes = append(nodes, m)
@@ -368,18 +368,18 @@ func (g *localGrid) stopAll() error {
 		}
 	}
 
-	return endNodes(nodes)
+	return stopNodes(nodes)
 }
 
-// endNodes stops processes and waits until they exit: nodes first, then managers.
-func endNodes(nodes []*Node) error {
+// stopNodes stops processes and waits until they exit: nodes first, then managers.
+func stopNodes(nodes []*Node) error {
 	var errs []error
 	for _, managers := range []bool{false, true} {
 		var wg sync.WaitGroup
 		results := make([]error, len(nodes))
 		for i, m := range slices.Backward(nodes) {
 			if (m.Kind == "manager") == managers {
-				wg.Go(func() { results[i] = m.End(stopLimit) })
+				wg.Go(func() { results[i] = m.End(stopTimeout) })
 			}
 		}
 

@@ -167,9 +167,9 @@ func (m *Node) Runs() bool {
 	return err == nil && strings.Contains(string(line), strings.Join(m.Args, "\x00"))
 }
 
-// gone returns nil once nothing is left of a killed process. For a moment it still holds
+// checkExited returns nil once nothing is left of a killed process. For a moment it still holds
 // its directory and ports.
-func (m *Node) gone() error {
+func (m *Node) checkExited() error {
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.PID))
 	if len(stat) == 0 {
 		return nil // there is no such process
@@ -202,7 +202,7 @@ func (m *Node) End(limit time.Duration) error {
 		}
 	}
 
-	return poll(context.Background(), limit, func(context.Context) error { return m.gone() })
+	return poll(context.Background(), limit, func(context.Context) error { return m.checkExited() })
 }
 
 func ignoreGone(err error) error {
@@ -242,7 +242,7 @@ func restartNode(ctx context.Context, dir, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := m.End(stopLimit); err != nil {
+	if err := m.End(stopTimeout); err != nil {
 		return err
 	}
 
@@ -258,10 +258,10 @@ func restartNode(ctx context.Context, dir, name string) error {
 	}
 
 	if m.Kind != "sesam" {
-		err = poll(ctx, startLimit, func(context.Context) error {
+		err = poll(ctx, startTimeout, func(context.Context) error {
 			select {
 			case err := <-ended:
-				return permanent{fmt.Errorf("%s exited immediately: %w; see %s/log", name, err, m.Dir(dir))}
+				return permanentError{fmt.Errorf("%s exited immediately: %w; see %s/log", name, err, m.Dir(dir))}
 			default:
 			}
 
@@ -281,11 +281,11 @@ func restartNode(ctx context.Context, dir, name string) error {
 	return nil
 }
 
-// permanent marks an error that ends polling.
-type permanent struct{ error }
+// permanentError marks an error that ends polling.
+type permanentError struct{ error }
 
-// poll calls ask until it succeeds or the limit is reached. It then returns the last error.
-func poll(ctx context.Context, limit time.Duration, ask func(context.Context) error) error {
+// poll calls check until it succeeds or the limit is reached. It then returns the last error.
+func poll(ctx context.Context, limit time.Duration, check func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
@@ -293,11 +293,11 @@ func poll(ctx context.Context, limit time.Duration, ask func(context.Context) er
 	defer tick.Stop()
 
 	for {
-		err := ask(ctx)
+		err := check(ctx)
 		if err == nil {
 			return nil
 		}
-		if p, ok := errors.AsType[permanent](err); ok {
+		if p, ok := errors.AsType[permanentError](err); ok {
 			return p.error
 		}
 

@@ -22,7 +22,7 @@ func TestStoppedNodeIsGone(t *testing.T) {
 	defer func() { _ = cmd.Process.Kill() }() // in case it did not exit
 
 	m := &Node{Name: "large", Args: args, PID: cmd.Process.Pid}
-	bcmtest.Check(t, poll(t.Context(), startLimit, func(context.Context) error {
+	bcmtest.Check(t, poll(t.Context(), startTimeout, func(context.Context) error {
 		var size, resident int
 		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", m.PID))
 		_, scanned := fmt.Sscan(string(data), &size, &resident)

@@ -62,7 +62,7 @@ func (g *localGrid) publish() error {
 
 	for _, m := range g.state.Nodes {
 		if m.Kind == "sesam" {
-			s, err := m.readySesam(g.o.dir)
+			s, err := m.readSesamInfo(g.options.dir)
 			if err != nil {
 				return err
 			}
@@ -71,12 +71,12 @@ func (g *localGrid) publish() error {
 			continue
 		}
 
-		e, err := m.Endpoints(g.o.dir)
+		e, err := m.Endpoints(g.options.dir)
 		if err != nil {
 			return err
 		}
 
-		id, err := m.nodeID(g.o.dir)
+		id, err := m.nodeID(g.options.dir)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (g *localGrid) publish() error {
 			Name:    m.Name,
 			ID:      id,
 			PID:     m.PID,
-			DataDir: m.Dir(g.o.dir),
+			DataDir: m.Dir(g.options.dir),
 		}
 
 		if m.Kind == "manager" {
@@ -98,7 +98,7 @@ func (g *localGrid) publish() error {
 		f.Nodes = append(f.Nodes, row)
 	}
 
-	return errors.Join(g.state.Save(g.o.dir), f.save(g.o.dir))
+	return errors.Join(g.state.Save(g.options.dir), f.save(g.options.dir))
 }
 
 func (f File) save(dir string) error {
@@ -140,12 +140,12 @@ func PublishPIDs(dir string, state State) error {
 	return f.save(dir)
 }
 
-// tell prints all addresses and credentials.
-func (g *localGrid) tell(w io.Writer) {
+// printAccess prints all addresses and credentials.
+func (g *localGrid) printAccess(w io.Writer) {
 	fmt.Fprintf(w, "\nthe grid is healthy\n\n")
 	for _, m := range g.state.Nodes {
 		where := strings.Join(m.Roles, ", ")
-		e, err := m.Endpoints(g.o.dir)
+		e, err := m.Endpoints(g.options.dir)
 		if err == nil && m.Kind == "manager" {
 			where = "https://" + e.API.Advertise
 		}
@@ -165,6 +165,6 @@ func (g *localGrid) tell(w io.Writer) {
     export BCM_ADDR=%s BCM_CACERT=%s BCM_TOKEN=%s
 
 Press Ctrl-C to stop the grid.
-`, g.api.base[0], datadir.Admin, g.state.Password, g.caFile(), filepath.Join(g.o.dir, FileName),
-		strings.Join(g.api.base, ","), g.caFile(), g.state.Token)
+`, g.api.managerURLs[0], datadir.Admin, g.state.Password, g.caFile(), filepath.Join(g.options.dir, FileName),
+		strings.Join(g.api.managerURLs, ","), g.caFile(), g.state.Token)
 }

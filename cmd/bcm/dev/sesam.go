@@ -25,8 +25,8 @@ const (
 // addSesam defines a simulated SEP sesam server. It keeps its port, data and certificate,
 // so that the grid can connect to it after a restart.
 func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
-	dir := filepath.Join(g.o.dir, name)
-	if err := writeSesamPair(dir, name, g.o.host); err != nil {
+	dir := filepath.Join(g.options.dir, name)
+	if err := writeSesamCertificate(dir, name, g.options.host); err != nil {
 		return nil, err
 	}
 
@@ -42,16 +42,16 @@ func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 	}, nil
 }
 
-// writeSesamPair creates a certificate for a simulated server, signed by a CA of its own
+// writeSesamCertificate creates a certificate for a simulated server, signed by a CA of its own
 // that nobody trusts.
-func writeSesamPair(dir, name, host string) error {
+func writeSesamCertificate(dir, name, host string) error {
 	now := time.Now()
 	own, err := pki.NewCA(name, now)
 	if err != nil {
 		return err
 	}
 
-	p, err := own.NewPair([]string{name, "localhost", host}, now, sesamPairLife)
+	p, err := own.NewPair([]string{name, "localhost", host}, now, sesamCertificateLife)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func writeSesamPair(dir, name, host string) error {
 		agent.WriteFile(filepath.Join(dir, sesamKey), p.KeyPEM(), 0o600))
 }
 
-const sesamPairLife = 365 * 24 * time.Hour
+const sesamCertificateLife = 365 * 24 * time.Hour
 
 // registerSesam adds the simulated servers to the grid.
 func (g *localGrid) registerSesam(ctx context.Context) error {
@@ -75,8 +75,8 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 
 		var s FileServer
 		var shown rest.Certificate
-		err := poll(ctx, startLimit, func(ctx context.Context) (err error) {
-			if s, err = m.readySesam(g.o.dir); err == nil {
+		err := poll(ctx, startTimeout, func(ctx context.Context) (err error) {
+			if s, err = m.readSesamInfo(g.options.dir); err == nil {
 				shown, err = rest.Probe(ctx, s.URL)
 			}
 			return err
@@ -104,8 +104,8 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 	return nil
 }
 
-// readySesam reads the address and credentials of a simulated server.
-func (m *Node) readySesam(grid string) (FileServer, error) {
+// readSesamInfo reads the address and credentials of a simulated server.
+func (m *Node) readSesamInfo(grid string) (FileServer, error) {
 	var s FileServer
 	data, err := os.ReadFile(filepath.Join(m.Dir(grid), "ready.json"))
 	if err != nil {

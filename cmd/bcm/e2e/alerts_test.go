@@ -18,21 +18,21 @@ import (
 	"bcm/testenv"
 )
 
-// hook is a webhook that records its messages.
-type hook struct {
+// webhookReceiver is a webhook that records its messages.
+type webhookReceiver struct {
 	*httptest.Server
-	mu  sync.Mutex
-	got []hookMessage
+	mu       sync.Mutex
+	received []webhookMessage
 }
 
-// hookMessage is a message that arrived at a [hook].
-type hookMessage struct {
+// webhookMessage is a message that arrived at a [webhookReceiver].
+type webhookMessage struct {
 	id, kind, text string
 	alerts         []string // ids
 }
 
-func newHook(t *testing.T) *hook {
-	h := new(hook)
+func newWebhookReceiver(t *testing.T) *webhookReceiver {
+	h := new(webhookReceiver)
 	h.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var body struct {
 			Type string
@@ -45,7 +45,7 @@ func newHook(t *testing.T) *hook {
 			t.Error(err)
 		}
 
-		m := hookMessage{id: r.Header.Get("webhook-id"), kind: body.Type, text: body.Data.Text}
+		m := webhookMessage{id: r.Header.Get("webhook-id"), kind: body.Type, text: body.Data.Text}
 		for _, a := range body.Data.Alerts {
 			m.alerts = append(m.alerts, a.ID)
 		}
@@ -53,7 +53,7 @@ func newHook(t *testing.T) *hook {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 
-		h.got = append(h.got, m)
+		h.received = append(h.received, m)
 	}))
 	t.Cleanup(h.Close)
 
@@ -62,13 +62,13 @@ func newHook(t *testing.T) *hook {
 
 // messages returns the messages of a type. A message that arrived twice with the same id, because
 // a leader died after its delivery, counts once; repeated is the number of alerts in the others.
-func (h *hook) messages(kind string) (all []hookMessage, repeated int) {
+func (h *webhookReceiver) messages(kind string) (all []webhookMessage, repeated int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, m := range h.got {
+	for _, m := range h.received {
 		switch {
 		case m.kind != kind:
-		case slices.ContainsFunc(all, func(before hookMessage) bool { return before.id == m.id }):
+		case slices.ContainsFunc(all, func(before webhookMessage) bool { return before.id == m.id }):
 			repeated += len(m.alerts)
 		default:
 			all = append(all, m)
@@ -78,8 +78,8 @@ func (h *hook) messages(kind string) (all []hookMessage, repeated int) {
 	return all, repeated
 }
 
-// told returns how many messages of a type mention each alert.
-func (h *hook) told(kind string) map[string]int {
+// countByAlert returns how many messages of a type mention each alert.
+func (h *webhookReceiver) countByAlert(kind string) map[string]int {
 	count := make(map[string]int)
 	all, _ := h.messages(kind)
 	for _, m := range all {
@@ -102,7 +102,7 @@ type simulation struct {
 func (g *testGrid) simulate(name string, nodes int, role string, failures int) *simulation {
 	g.t.Helper()
 	var token struct{ Token string }
-	g.must(http.MethodPost, "/v1/join-tokens", object{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &token)
+	g.mustCall(http.MethodPost, "/v1/join-tokens", object{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &token)
 	s := &simulation{
 		g: g,
 		args: []string{
@@ -131,7 +131,7 @@ func (g *testGrid) simulate(name string, nodes int, role string, failures int) *
 	s.start()
 	g.eventually("the simulated nodes are online", func() error {
 		var list struct{ Total int }
-		g.must(http.MethodGet, "/v1/nodes?status=online&limit=1&role="+role, nil, &list)
+		g.mustCall(http.MethodGet, "/v1/nodes?status=online&limit=1&role="+role, nil, &list)
 		if list.Total < nodes {
 			return fmt.Errorf("%d nodes are online, want %d", list.Total, nodes)
 		}
@@ -170,7 +170,7 @@ func (g *testGrid) awaitTotal(path string, want int) {
 
 	g.eventually(path, func() error {
 		var list struct{ Total int }
-		g.must(http.MethodGet, path+"&limit=1", nil, &list)
+		g.mustCall(http.MethodGet, path+"&limit=1", nil, &list)
 		if list.Total != want {
 			return fmt.Errorf("got %d items, want %d", list.Total, want)
 		}
@@ -179,8 +179,8 @@ func (g *testGrid) awaitTotal(path string, want int) {
 	})
 }
 
-// each calls do for the numbers from begin to end-1, several at a time.
-func (g *testGrid) each(begin, end int, do func(i int) error) {
+// forEach calls do for the numbers from begin to end-1, several at a time.
+func (g *testGrid) forEach(begin, end int, do func(i int) error) {
 	g.t.Helper()
 	var group errgroup.Group
 	group.SetLimit(8)
@@ -203,19 +203,19 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 	g := newNotifyingGrid(t, time.Second, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	g.simulate("storage", 2, "backup-storage", 0)
 	g.simulate("backup", 4, "backup-manager", 1)
-	h := newHook(t)
-	g.must(http.MethodPost, "/v1/receivers",
+	h := newWebhookReceiver(t)
+	g.mustCall(http.MethodPost, "/v1/receivers",
 		object{"name": "ops", "type": "webhook", "url": h.URL, "alerts": []string{"backup_failed"}}, nil)
 	name := func(i int) string { return fmt.Sprintf("task-%d", i) }
 
 	fail := func(begin, end int) {
 		t.Helper()
-		g.each(begin, end, func(i int) error { return g.backUpNew(name(i)) })
+		g.forEach(begin, end, func(i int) error { return g.backUpNew(name(i)) })
 	}
 
 	solve := func(begin, end int) {
 		t.Helper()
-		g.each(begin, end, func(i int) error {
+		g.forEach(begin, end, func(i int) error {
 			return g.call(http.MethodPatch, "/v1/tasks/"+name(i), object{"enabled": false}, nil)
 		})
 	}
@@ -226,11 +226,11 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 	g.failover() // perhaps before the delivery is recorded
 
 	// The receiver pauses, so that some problems end before their first message on any machine.
-	g.must(http.MethodPatch, "/v1/receivers/ops", object{"enabled": false}, nil)
+	g.mustCall(http.MethodPatch, "/v1/receivers/ops", object{"enabled": false}, nil)
 	fail(first, tasks)
 	g.awaitTotal("/v1/backups?status=failed", tasks)
 	solve(tasks-brief, tasks)
-	g.must(http.MethodPatch, "/v1/receivers/ops", object{"enabled": true}, nil)
+	g.mustCall(http.MethodPatch, "/v1/receivers/ops", object{"enabled": true}, nil)
 
 	g.failover()
 	h.await(g, "alert", tasks-brief)
@@ -240,9 +240,9 @@ func TestAlertsWhileLeadersAreKilled(t *testing.T) {
 	for _, kind := range []string{"alert", "resolved"} {
 		all, repeated := h.messages(kind)
 		t.Logf("%s: %d alerts in %d messages; %d alerts arrived again with the id of an earlier message",
-			kind, len(h.told(kind)), len(all), repeated)
+			kind, len(h.countByAlert(kind)), len(all), repeated)
 
-		for id, n := range h.told(kind) {
+		for id, n := range h.countByAlert(kind) {
 			if n != 1 {
 				t.Errorf("%s: %d messages mention %s", kind, n, id)
 			}
@@ -274,10 +274,10 @@ func TestStorageOfManyClientsDies(t *testing.T) {
 	g := newNotifyingGrid(t, delay, "--demo=false", "--backup-managers", "0", "--storages", "0")
 	storage := g.simulate("storage", 1, "backup-storage", 0)
 	g.simulate("backup", 2, "backup-manager", 0)
-	g.each(0, clients, func(i int) error { return g.backUpNew(fmt.Sprintf("web-%03d", i)) })
+	g.forEach(0, clients, func(i int) error { return g.backUpNew(fmt.Sprintf("web-%03d", i)) })
 	g.awaitTotal("/v1/backups?status=succeeded&status=warning", clients)
-	h := newHook(t)
-	g.must(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": h.URL}, nil)
+	h := newWebhookReceiver(t)
+	g.mustCall(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": h.URL}, nil)
 	storage.stop(syscall.SIGKILL)
 	h.await(g, "alert", 1)
 	storage.start()
@@ -292,10 +292,10 @@ func TestStorageOfManyClientsDies(t *testing.T) {
 }
 
 // await waits until messages of a type have mentioned a number of alerts.
-func (h *hook) await(g *testGrid, kind string, alerts int) {
+func (h *webhookReceiver) await(g *testGrid, kind string, alerts int) {
 	g.t.Helper()
 	g.eventually("messages of type "+kind, func() error {
-		if n := len(h.told(kind)); n != alerts {
+		if n := len(h.countByAlert(kind)); n != alerts {
 			return fmt.Errorf("%d alerts arrived, want %d", n, alerts)
 		}
 		return nil

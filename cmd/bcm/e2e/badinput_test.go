@@ -22,8 +22,8 @@ import (
 	"bcm/testenv"
 )
 
-// says runs the program until it exits, and returns its exit code and output.
-func says(t *testing.T, args ...string) (int, string) {
+// runToExit runs the program until it exits, and returns its exit code and output.
+func runToExit(t *testing.T, args ...string) (int, string) {
 	t.Helper()
 	program := binary(t) // building it may take longer than a command should
 	ctx, cancel := context.WithTimeout(t.Context(), timeLimit)
@@ -167,7 +167,7 @@ func TestInvalidInput(t *testing.T) {
 		"no grid":    {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			code, out := says(t, c.args...)
+			code, out := runToExit(t, c.args...)
 			if code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
@@ -189,8 +189,8 @@ func TestInvalidInput(t *testing.T) {
 	}
 }
 
-// member creates the data directory of a node that has joined a cluster.
-func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
+// newMemberDir creates the data directory of a node that has joined a cluster.
+func newMemberDir(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 	t.Helper()
 	dir = t.TempDir()
 	id, err := agent.OpenIdentity(filepath.Join(dir, datadir.IdentityDir), "n")
@@ -217,18 +217,18 @@ func member(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 func TestForeignDirectories(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	node, _ := member(t, pki.Agent)
+	node, _ := newMemberDir(t, pki.Agent)
 	other, err := pki.NewCA("c2", time.Now())
 	check(t, err)
 	foreign := pki.NewToken(false, other.Pin()).String()
-	newer, _ := member(t, pki.Agent)
+	newer, _ := newMemberDir(t, pki.Agent)
 	editJSON(t, filepath.Join(newer, datadir.IdentityDir, "node.json"), func(f map[string]any) { f["format"] = 99 })
 	newerMetadata := t.TempDir()
 	check(t, raftstore.Create(newerMetadata, raftstore.Metadata{Cluster: "c1", ID: "n1", Name: "m"}))
 	editJSON(t, filepath.Join(newerMetadata, "cluster.json"), func(f map[string]any) { f["format"] = 99 })
 	metadata := t.TempDir()
 	check(t, raftstore.Create(metadata, raftstore.Metadata{Cluster: "c1", ID: "n1", Name: "m"}))
-	journal, _ := member(t, pki.Agent)
+	journal, _ := newMemberDir(t, pki.Agent)
 	bcmtest.WriteFile(t, filepath.Join(journal, "agent", "journal"), "bcm-journal 2\n")
 
 	for name, c := range map[string]struct {
@@ -265,7 +265,7 @@ func TestForeignDirectories(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := bcmtest.Contents(t, c.dir)
-			code, out := says(t, append(c.args, "--data-dir", c.dir)...)
+			code, out := runToExit(t, append(c.args, "--data-dir", c.dir)...)
 			if code != 1 {
 				t.Errorf("exit code %d, want 1", code)
 			}
@@ -307,7 +307,7 @@ func TestPortInUse(t *testing.T) {
 	for _, flag := range []string{"--listen-api", "--listen-member", "--listen-gossip"} {
 		t.Run(flag, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
-			code, out := says(t, append(
+			code, out := runToExit(t, append(
 				[]string{"manager", "--data-dir", dir, "--bootstrap-expect", "1"},
 				anyPorts(flag, taken)...,
 			)...)
@@ -324,8 +324,8 @@ func TestPortInUse(t *testing.T) {
 		})
 	}
 
-	dir, _ := member(t, pki.Agent)
-	code, out := says(t, "agent", "--data-dir", dir, "--roles", "backup-storage", "--listen-storage", taken)
+	dir, _ := newMemberDir(t, pki.Agent)
+	code, out := runToExit(t, "agent", "--data-dir", dir, "--roles", "backup-storage", "--listen-storage", taken)
 	if code != 1 || !strings.Contains(out, taken) || !strings.Contains(out, "--listen-storage") {
 		t.Errorf("agent: exit code %d; output:\n%s", code, out)
 	}
@@ -335,12 +335,12 @@ func TestPortInUse(t *testing.T) {
 func TestDirectoryInUse(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	dir, _ := member(t, pki.Agent)
+	dir, _ := newMemberDir(t, pki.Agent)
 	lock, err := agent.LockDir(dir)
 	check(t, err)
 	defer lock.Unlock()
 
-	code, out := says(t, "agent", "--data-dir", dir, "--listen-storage", "127.0.0.1:0")
+	code, out := runToExit(t, "agent", "--data-dir", dir, "--listen-storage", "127.0.0.1:0")
 	if code != 1 || !strings.Contains(out, "in use") || !strings.Contains(out, dir) {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}
@@ -351,7 +351,7 @@ func TestFullDisk(t *testing.T) {
 	t.Parallel() // mostly waits
 
 	dir := smallDisk(t, "8m")
-	code, out := says(t, append(
+	code, out := runToExit(t, append(
 		[]string{"manager", "--data-dir", filepath.Join(dir, "m"), "--bootstrap-expect", "1"},
 		anyPorts()...,
 	)...)

@@ -100,8 +100,8 @@ func (g *testGrid) callOne(ctx context.Context, base, id, method, path string, i
 	return json.Unmarshal(data, out)
 }
 
-// must is like call, but an error fails the test.
-func (g *testGrid) must(method, path string, in, out any) {
+// mustCall is like call, but an error fails the test.
+func (g *testGrid) mustCall(method, path string, in, out any) {
 	g.t.Helper()
 	if err := g.call(method, path, in, out); err != nil {
 		g.t.Fatalf("%s %s: %v", method, path, err)

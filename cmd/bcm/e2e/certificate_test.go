@@ -21,8 +21,8 @@ import (
 // shownCertificate is a certificate as the API returns it.
 type shownCertificate struct{ ID, Status, Fingerprint, Error string }
 
-// certificateIs waits until a certificate has the status.
-func (g *testGrid) certificateIs(id, status string) (c shownCertificate) {
+// awaitCertificateStatus waits until a certificate has the status.
+func (g *testGrid) awaitCertificateStatus(id, status string) (c shownCertificate) {
 	g.t.Helper()
 	g.eventually("certificate "+id+" is "+status, func() error {
 		if err := g.call(http.MethodGet, "/v1/certificates/"+id, nil, &c); err != nil {
@@ -38,9 +38,9 @@ func (g *testGrid) certificateIs(id, status string) (c shownCertificate) {
 	return c
 }
 
-// portShows returns the fingerprint of the certificate that a server presents for a host
+// presentedFingerprint returns the fingerprint of the certificate that a server presents for a host
 // name.
-func portShows(t *testing.T, address, name string) string {
+func presentedFingerprint(t *testing.T, address, name string) string {
 	t.Helper()
 	u, err := url.Parse(address)
 	check(t, err)
@@ -69,14 +69,14 @@ func testManagerCertificate(t *testing.T, g *testGrid, _ string) {
 		if out, err := g.run("cert", "import", m.Name, "--cert", cert, "--key", key); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		if portShows(t, m.URL, name) != pair.Fingerprint() || portShows(t, m.URL, "") == pair.Fingerprint() {
+		if presentedFingerprint(t, m.URL, name) != pair.Fingerprint() || presentedFingerprint(t, m.URL, "") == pair.Fingerprint() {
 			t.Errorf("%s has another certificate for the name, or uses this one for all names", m.Name)
 		}
 	}
 
 	g.kill("manager-2")
 	g.restart("manager-2")
-	if got := portShows(t, g.member("manager-2").URL, name); got != pair.Fingerprint() {
+	if got := presentedFingerprint(t, g.member("manager-2").URL, name); got != pair.Fingerprint() {
 		t.Errorf("after the restart it presents %s", got)
 	}
 
@@ -123,7 +123,7 @@ exec %s reload --data-dir %s
 	stop := g.agent(append(words, "--join",
 		g.token(1, "sesam-server")+","+strings.TrimPrefix(g.file.Managers[0].URL, "https://"))...)
 	g.statusOf(host, "online")
-	g.must(http.MethodPatch, "/v1/nodes/"+server, object{"via": host}, nil)
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+server, object{"via": host}, nil)
 	var first shownCertificate
 	g.eventually("the server accepts certificates", func() error {
 		return g.call(http.MethodPost, "/v1/certificates", object{"node": server}, &first)
@@ -131,7 +131,7 @@ exec %s reload --data-dir %s
 
 	served := func(id string) string {
 		t.Helper()
-		c := g.certificateIs(id, "active")
+		c := g.awaitCertificateStatus(id, "active")
 		is, err := rest.Probe(t.Context(), g.file.Sesam[0].URL)
 		check(t, err)
 
@@ -182,7 +182,7 @@ exec %s reload --data-dir %s
 
 	bcmtest.WriteFile(t, slow, "")
 	var second shownCertificate
-	g.must(http.MethodPost, "/v1/certificates/"+first.ID+"/rotate", nil, &second)
+	g.mustCall(http.MethodPost, "/v1/certificates/"+first.ID+"/rotate", nil, &second)
 	g.eventually("the installation has started", func() error {
 		_, err := os.Stat(begun)
 		return err
@@ -196,7 +196,7 @@ exec %s reload --data-dir %s
 		t.Error("after the agent was killed, the certificate was not installed")
 	}
 
-	g.must(http.MethodPatch, "/v1/nodes/"+server, object{"via": ""}, nil)
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+server, object{"via": ""}, nil)
 	stop(syscall.SIGTERM)
 	g.eventually("the agent is gone", func() error {
 		if err := g.call(http.MethodDelete, "/v1/nodes/"+host+"?force=true", nil, nil); err != nil {

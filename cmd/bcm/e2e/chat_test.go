@@ -185,7 +185,7 @@ func TestMassFailureReachesChats(t *testing.T) {
 	}
 
 	began := time.Now()
-	g.each(0, tasks, func(i int) error { return g.backUpNew(fmt.Sprint("task_", i)) })
+	g.forEach(0, tasks, func(i int) error { return g.backUpNew(fmt.Sprint("task_", i)) })
 	g.awaitTotal("/v1/backups?status=failed", tasks)
 	failed := time.Now()
 
@@ -210,7 +210,7 @@ func TestMassFailureReachesChats(t *testing.T) {
 	// Telegram's deleted chat is tried again, without the other one.
 	g.eventually("a second attempt", func() error {
 		var list struct{ Items []struct{ Attempts int } }
-		g.must(http.MethodGet, "/v1/notifications?status=queued", nil, &list)
+		g.mustCall(http.MethodGet, "/v1/notifications?status=queued", nil, &list)
 		if len(list.Items) == 0 || list.Items[0].Attempts < 2 {
 			return fmt.Errorf("got %+v, want two attempts", list.Items)
 		}

@@ -22,17 +22,17 @@ import (
 	"bcm/cmd/bcm/datadir"
 )
 
-// enrolled is a machine that backs itself up: its agent, and the directory of its files.
-type enrolled struct {
+// enrolledMachine is a machine that backs itself up: its agent, and the directory of its files.
+type enrolledMachine struct {
 	*testGrid
 	data, files string
 	start       func() (stop func(syscall.Signal))
 }
 
 // enrol enrols a machine with the command that the cluster prints for it.
-func (g *testGrid) enrol(name string) *enrolled {
+func (g *testGrid) enrol(name string) *enrolledMachine {
 	g.t.Helper()
-	e := &enrolled{
+	e := &enrolledMachine{
 		testGrid: g,
 		data:     filepath.Join(g.t.TempDir(), "data"),
 		files:    filepath.Join(g.t.TempDir(), "files"),
@@ -63,7 +63,7 @@ func TestClientBacksItselfUp(t *testing.T) {
 	g := newTestGrid(t, fewManagers, "--demo=false", "--backup-managers", "1", "--storages", "2")
 	web, db := g.enrol("web"), g.enrol("db")
 	var clients struct{ Total int }
-	if g.must(http.MethodGet, "/v1/clients", nil, &clients); clients.Total != 0 {
+	if g.mustCall(http.MethodGet, "/v1/clients", nil, &clients); clients.Total != 0 {
 		t.Errorf("there are %d clients before any has joined", clients.Total)
 	}
 
@@ -81,7 +81,7 @@ func TestClientBacksItselfUp(t *testing.T) {
 	kept := filepath.Join(t.TempDir(), "kept")
 	check(t, os.Rename(web.files, kept))
 	var job shownRun
-	g.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore", object{"origin": true}, &job)
+	g.mustCall(http.MethodPost, "/v1/backups/"+b.ID+"/restore", object{"origin": true}, &job)
 
 	if r := g.waitFor("/v1/restores/"+job.ID, "succeeded"); r.Node != "web" {
 		t.Errorf("the files were restored by %s", r.Node)
@@ -112,11 +112,11 @@ func TestClientBacksItselfUp(t *testing.T) {
 
 // testAgentCalls makes every call that there is with the certificate of a client's agent. It reads,
 // changes and deletes nothing of others, and nothing that is kept of its own.
-func testAgentCalls(t *testing.T, e *enrolled, b shownRun) {
+func testAgentCalls(t *testing.T, e *enrolledMachine, b shownRun) {
 	id, err := datadir.Identity(e.data)
 	check(t, err)
 	peers := agent.NewPeers(id.Holder)
-	before := e.everything()
+	before := e.clusterContents()
 	e.callManager(t, id)
 	e.callMemberPort(t, id)
 
@@ -127,9 +127,9 @@ func testAgentCalls(t *testing.T, e *enrolled, b shownRun) {
 		}
 	}
 
-	e.must(http.MethodGet, "/v1/nodes?role=backup-storage", nil, &storages)
+	e.mustCall(http.MethodGet, "/v1/nodes?role=backup-storage", nil, &storages)
 	var repositories struct{ Items []struct{ ID, Name string } }
-	e.must(http.MethodGet, "/v1/repositories", nil, &repositories)
+	e.mustCall(http.MethodGet, "/v1/repositories", nil, &repositories)
 
 	if len(storages.Items) != 2 || len(repositories.Items) != 2 {
 		t.Fatalf("%+v, %+v", storages, repositories)
@@ -154,20 +154,20 @@ func testAgentCalls(t *testing.T, e *enrolled, b shownRun) {
 		}
 	}
 
-	if after := e.everything(); after != before {
+	if after := e.clusterContents(); after != before {
 		t.Errorf("the calls have changed the cluster from\n%s\nto\n%s", before, after)
 	}
 
 	restored := filepath.Join(t.TempDir(), "restored")
 	var job shownRun
-	e.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
+	e.mustCall(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
 		object{"node": "backup-1", "target": restored, "path": e.files}, &job)
 	e.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(t, e.files, restored)
 }
 
-// everything returns what the cluster has, without what changes by itself.
-func (e *enrolled) everything() string {
+// clusterContents returns what the cluster has, without what changes by itself.
+func (e *enrolledMachine) clusterContents() string {
 	e.t.Helper()
 	var all []string
 	for _, noun := range []string{
@@ -175,7 +175,7 @@ func (e *enrolled) everything() string {
 		"repositories", "backups", "receivers", "settings",
 	} {
 		var list json.RawMessage
-		e.must(http.MethodGet, "/v1/"+noun, nil, &list)
+		e.mustCall(http.MethodGet, "/v1/"+noun, nil, &list)
 		var items struct{ Items []map[string]any }
 		if err := json.Unmarshal(list, &items); err != nil {
 			e.t.Fatal(err)
@@ -205,7 +205,7 @@ func request(t *testing.T, c *http.Client, method, url, body string) int {
 
 // callManager calls all routes of a manager's HTTPS API. Only those that are open to everybody
 // answer.
-func (e *enrolled) callManager(t *testing.T, id *agent.Identity) {
+func (e *enrolledMachine) callManager(t *testing.T, id *agent.Identity) {
 	out, err := e.testGrid.run("openapi")
 	check(t, err)
 	var doc struct {
@@ -253,7 +253,7 @@ func pemOf(id *agent.Identity) []byte {
 
 // callMemberPort connects to a manager with each protocol of the members. A manager ends all but
 // those for agents without an answer.
-func (e *enrolled) callMemberPort(t *testing.T, id *agent.Identity) {
+func (e *enrolledMachine) callMemberPort(t *testing.T, id *agent.Identity) {
 	for _, m := range id.Managers() {
 		for _, alpn := range []string{
 			transport.ALPNRaft, transport.ALPNRPC, transport.ALPNTunnel, transport.ALPNStanding,

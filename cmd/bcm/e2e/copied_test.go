@@ -49,7 +49,7 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 	var listed struct {
 		Items []struct{ ID, Status string }
 	}
-	g.must(http.MethodGet, "/v1/backups?lost=true", nil, &listed)
+	g.mustCall(http.MethodGet, "/v1/backups?lost=true", nil, &listed)
 
 	if len(listed.Items) != 1 || listed.Items[0].ID != lost.ID || listed.Items[0].Status != "succeeded" {
 		t.Errorf("listed as lost: %+v", listed.Items)
@@ -57,7 +57,7 @@ func TestRestoredAndCopiedStorage(t *testing.T) {
 
 	bcmtest.WriteFile(t, filepath.Join(source, "third"), "written after the image was put back")
 	g.restoreEqual(g.waitFor(g.backup(task), "succeeded"), source)
-	g.misses(lost)
+	g.wantReportedLost(lost)
 
 	copied := filepath.Join(t.TempDir(), "copied")
 
@@ -99,15 +99,15 @@ func (g *testGrid) alert(kind string) (text string) {
 	return text
 }
 
-// misses checks that a full verification reports the lost backup.
-func (g *testGrid) misses(lost shownRun) {
+// wantReportedLost checks that a full verification reports the lost backup.
+func (g *testGrid) wantReportedLost(lost shownRun) {
 	g.t.Helper()
 	var job struct {
 		ID, Status string
 		Damaged    []string `json:"damaged_backups"`
 	}
 
-	g.must(http.MethodPost, "/v1/repositories/"+lost.Repository+"/verify", nil, &job)
+	g.mustCall(http.MethodPost, "/v1/repositories/"+lost.Repository+"/verify", nil, &job)
 	path := "/v1/jobs/" + job.ID
 	g.eventually("the verification finishes", func() error {
 		if err := g.call(http.MethodGet, path, nil, &job); err != nil {

@@ -108,11 +108,11 @@ func (c *sesamClient) clients(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// way returns one of the ways to reach a server, and the server's fingerprint.
-func (g *testGrid) way(server, way string) (w proxy.Way, fingerprint string) {
+// wayToServer returns one of the ways to reach a server, and the server's fingerprint.
+func (g *testGrid) wayToServer(server, way string) (w proxy.Way, fingerprint string) {
 	g.t.Helper()
 	var n struct{ Server sesamapi.SesamServer }
-	g.must(http.MethodGet, "/v1/nodes/"+server, nil, &n)
+	g.mustCall(http.MethodGet, "/v1/nodes/"+server, nil, &n)
 	i := slices.IndexFunc(n.Server.Ways, func(w proxy.Way) bool { return w.Way == way })
 	if i < 0 {
 		g.t.Fatalf("no way %s to %s: %+v", way, server, n.Server.Ways)
@@ -129,7 +129,7 @@ func TestEntrances(t *testing.T) {
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "2")
 	first, ctx := g.file.Sesam[0], t.Context()
 
-	byName, fingerprint := g.way(first.Name, "sni")
+	byName, fingerprint := g.wayToServer(first.Name, "sni")
 	if len(byName.At) != len(g.file.Managers) {
 		t.Fatalf("%+v", byName)
 	}
@@ -147,13 +147,13 @@ func TestEntrances(t *testing.T) {
 	}
 
 	entrance := testenv.ReservePort(t, g.host)
-	g.must(http.MethodPatch, "/v1/nodes/"+first.Name, object{"entrances": []object{{"listen": entrance.Port()}}}, nil)
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+first.Name, object{"entrances": []object{{"listen": entrance.Port()}}}, nil)
 	byPort := g.sesamClient("https://"+entrance.String(), fingerprint)
 	g.eventually("a port is open", func() error { return byPort.login(ctx, first) })
 	holder := ""
 
 	g.eventually("one manager has the port, and the others report that", func() error {
-		w, _ := g.way(first.Name, "port")
+		w, _ := g.wayToServer(first.Name, "port")
 		if len(w.Closed) != len(g.file.Managers)-1 {
 			return fmt.Errorf("%+v", w)
 		}
@@ -197,11 +197,11 @@ func TestAssignedServers(t *testing.T) {
 
 	g := newTestGrid(t, "--backup-managers", "0", "--storages", "0", "--demo=false", "--sesam", "2")
 	ctx := t.Context()
-	g.must(http.MethodPost, "/v1/clients", object{"name": "told"}, nil)
+	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "told"}, nil)
 
 	for _, m := range g.file.Managers {
 		for _, s := range g.file.Sesam {
-			g.must(http.MethodPut, "/v1/assignments/told", object{"server": s.Name}, nil)
+			g.mustCall(http.MethodPut, "/v1/assignments/told", object{"server": s.Name}, nil)
 			sesamCall(t, s, http.MethodPost, "/sep/api/v2/clients/create",
 				object{"name": "only-" + s.Name + "-" + m.Name}, nil)
 			c := &sesamClient{base: m.URL + "/sesam/-/told", http: g.http} // followers redirect this to the leader
@@ -242,7 +242,7 @@ func (g *testGrid) basicLoginSurvivesFailover(server dev.FileServer, bases ...st
 
 	leader := g.leader()
 	g.kill(leader)
-	check(g.t, askAll(g.others(leader)))
+	check(g.t, askAll(g.otherManagers(leader)))
 }
 
 func (g *testGrid) askWithBasic(server dev.FileServer, address string) error {

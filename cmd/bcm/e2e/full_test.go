@@ -69,7 +69,7 @@ func TestDiskFillsUp(t *testing.T) {
 	})
 
 	var clients struct{ Total int }
-	g.must(http.MethodGet, "/v1/clients", nil, &clients)
+	g.mustCall(http.MethodGet, "/v1/clients", nil, &clients)
 	out, err := g.run("client", "add", "full")
 	if err == nil || !strings.Contains(out, "less than 256 MiB free") {
 		t.Errorf("the command line: %v; output:\n%s", err, out)
@@ -78,7 +78,7 @@ func TestDiskFillsUp(t *testing.T) {
 	check(t, os.Remove(filler))
 	g.eventually("writes are accepted again", func() error { return write("after-" + pki.NewID()) })
 	before := clients.Total
-	g.must(http.MethodGet, "/v1/clients", nil, &clients)
+	g.mustCall(http.MethodGet, "/v1/clients", nil, &clients)
 
 	if clients.Total != before+1 {
 		t.Errorf("%d clients, %d before there was space again: a rejected write took effect", clients.Total, before)

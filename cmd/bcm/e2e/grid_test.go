@@ -21,7 +21,7 @@ var sourceFiles = testenv.Size(250, 2000)
 // gridPart is one of several tests that share a cluster and a source directory.
 type gridPart struct {
 	name string
-	do   func(*testing.T, *testGrid, string)
+	run  func(*testing.T, *testGrid, string)
 }
 
 // Tests of a cluster without failures.
@@ -64,7 +64,7 @@ func runOnOneCluster(t *testing.T, parts []gridPart, args ...string) {
 			outer := g.t
 			g.t = t
 			defer func() { g.t = outer }()
-			part.do(t, g, source)
+			part.run(t, g, source)
 		})
 		if !ok {
 			return // further tests would fail for the same reason
@@ -91,7 +91,7 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	}
 
 	var session struct{ Token string }
-	g.must(http.MethodPost, "/v1/login", object{"name": g.file.Admin.Name, "password": g.file.Admin.Password}, &session)
+	g.mustCall(http.MethodPost, "/v1/login", object{"name": g.file.Admin.Name, "password": g.file.Admin.Password}, &session)
 	if session.Token == "" {
 		t.Error("no token for the password printed")
 	}
@@ -119,7 +119,7 @@ func testRestore(t *testing.T, g *testGrid, source string) {
 
 	g.restoreEqual(b, source)
 	var files struct{ Items []struct{ Name, Type string } }
-	g.must(http.MethodGet, path+"/files?path=/", nil, &files)
+	g.mustCall(http.MethodGet, path+"/files?path=/", nil, &files)
 	names := make(map[string]string)
 	for _, f := range files.Items {
 		names[f.Name] = f.Type
@@ -136,7 +136,7 @@ func (g *testGrid) restoreEqual(b shownRun, source string) {
 	g.t.Helper()
 	target := filepath.Join(g.t.TempDir(), "target")
 	var job shownRun
-	g.must(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
+	g.mustCall(http.MethodPost, "/v1/backups/"+b.ID+"/restore",
 		object{"path": source, "node": "backup-2", "target": target}, &job)
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(g.t, source, target)
@@ -183,8 +183,8 @@ func (g *testGrid) slowTask(gate string) string {
 	// Random data can't be compressed, so the storages receive data all the time.
 	const loop = `while [ ! -e %s ]; do head -c 300000 /dev/urandom || exit; sleep %v; done; head -c %d /dev/urandom`
 	script := fmt.Sprintf(loop, gate, testenv.Size(0.3, 0.05), testenv.Size(2_000_000, 20_000_000))
-	g.must(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
-	g.must(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
+	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
+	g.mustCall(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"command": []string{"sh", "-c", script}, "name": "noise.bin"}}, nil)
 
 	return "task-" + id
@@ -214,7 +214,7 @@ func testStorageKilled(t *testing.T, g *testGrid, _ string) {
 	path := g.backup(g.slowTask(gate))
 	g.awaitData(path)
 	var shown struct{ Storages []string }
-	g.must(http.MethodGet, path, nil, &shown)
+	g.mustCall(http.MethodGet, path, nil, &shown)
 
 	if len(shown.Storages) == 0 {
 		t.Fatal("the backup names no storage")
@@ -261,7 +261,7 @@ func testBackupManagerKilled(t *testing.T, g *testGrid, _ string) {
 	var events struct {
 		Items []struct{ Action string }
 	}
-	g.must(http.MethodGet, "/v1/events?q="+b.ID, nil, &events)
+	g.mustCall(http.MethodGet, "/v1/events?q="+b.ID, nil, &events)
 
 	seen := make(map[string]int)
 	for _, e := range events.Items {
@@ -309,7 +309,7 @@ func testManagersKilled(t *testing.T, g *testGrid, _ string) {
 	var names []string
 	for i := range 40 {
 		name := fmt.Sprintf("survivor-%d", i)
-		g.must(http.MethodPost, "/v1/clients", object{"name": name}, nil)
+		g.mustCall(http.MethodPost, "/v1/clients", object{"name": name}, nil)
 		names = append(names, name)
 	}
 
@@ -320,11 +320,11 @@ func testManagersKilled(t *testing.T, g *testGrid, _ string) {
 
 	g.leader()
 	for _, name := range names {
-		g.must(http.MethodGet, "/v1/clients/"+name+"?consistent=true", nil, nil)
+		g.mustCall(http.MethodGet, "/v1/clients/"+name+"?consistent=true", nil, nil)
 	}
 
 	g.sameDigests()
-	g.must(http.MethodPost, "/v1/clients", object{"name": "after-all"}, nil)
+	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "after-all"}, nil)
 }
 
 // A cluster that was stopped starts again from its directory.
@@ -343,7 +343,7 @@ func testRestart(t *testing.T, g *testGrid, source string) {
 		t.Error("the administrator changed")
 	}
 
-	g.must(http.MethodGet, "/v1/clients/after-all?consistent=true", nil, nil)
+	g.mustCall(http.MethodGet, "/v1/clients/after-all?consistent=true", nil, nil)
 	b := g.waitFor(g.backup(g.newTask(source)), "succeeded")
 	g.restoreEqual(b, source)
 }

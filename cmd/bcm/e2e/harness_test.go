@@ -313,7 +313,7 @@ func (g *testGrid) leader() string {
 	return c.Leader
 }
 
-// others returns all managers except one.
-func (g *testGrid) others(name string) []dev.FileNode {
+// otherManagers returns all managers except one.
+func (g *testGrid) otherManagers(name string) []dev.FileNode {
 	return slices.DeleteFunc(slices.Clone(g.file.Managers), func(m dev.FileNode) bool { return m.Name == name })
 }

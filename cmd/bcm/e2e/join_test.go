@@ -51,7 +51,7 @@ func TestJoining(t *testing.T) {
 func (g *testGrid) token(uses int, roles ...string) string {
 	g.t.Helper()
 	var out struct{ Token string }
-	g.must(http.MethodPost, "/v1/join-tokens", object{"roles": roles, "ttl": "1h", "uses": uses}, &out)
+	g.mustCall(http.MethodPost, "/v1/join-tokens", object{"roles": roles, "ttl": "1h", "uses": uses}, &out)
 	return out.Token
 }
 
@@ -119,7 +119,7 @@ func testGossip(t *testing.T, g *testGrid) {
 		}
 	}
 
-	code, out := says(t, append([]string{"agent"}, args("nobody", first)...)...)
+	code, out := runToExit(t, append([]string{"agent"}, args("nobody", first)...)...)
 	if code != 2 || !strings.Contains(out, "join token") {
 		t.Errorf("without a token: exit code %d; output:\n%s", code, out)
 	}
@@ -246,9 +246,9 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 	unknown := pki.NewToken(false, parsed.Pin).String()
 	foreign := pki.NewToken(false, strings.Repeat("cd", 32)).String()
 	var revoked struct{ ID, Token string }
-	g.must("POST", "/v1/join-tokens",
+	g.mustCall("POST", "/v1/join-tokens",
 		object{"roles": []string{grid.RoleBackupManager}, "ttl": "1h", "uses": 1}, &revoked)
-	g.must("DELETE", "/v1/join-tokens/"+revoked.ID, nil, nil)
+	g.mustCall("DELETE", "/v1/join-tokens/"+revoked.ID, nil, nil)
 
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, c := range []struct {
@@ -260,7 +260,7 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 		{"for another role", good, grid.RoleStorage, []string{grid.RoleStorage}},
 		{"of another cluster", foreign, grid.RoleBackupManager, []string{"does not match the pin"}},
 	} {
-		code, out := says(t, "agent", "--data-dir", dir, "--roles", c.role, "--listen-storage",
+		code, out := runToExit(t, "agent", "--data-dir", dir, "--roles", c.role, "--listen-storage",
 			"127.0.0.1:0", "--join", c.token+","+address)
 		if code != 1 {
 			t.Errorf("%s: exit code %d", c.name, code)
@@ -308,7 +308,7 @@ func testJoinAgain(t *testing.T, g *testGrid) {
 	stop(syscall.SIGTERM)
 	g.statusOf("prodigal", "left")
 
-	g.must(http.MethodDelete, "/v1/nodes/prodigal?force=true", nil, nil)
+	g.mustCall(http.MethodDelete, "/v1/nodes/prodigal?force=true", nil, nil)
 	written := filepath.Join(dir, endpoint.File) // written after joining, or after continuing without it
 	check(t, os.Remove(written))
 	stop = start(old)
@@ -327,9 +327,9 @@ func testJoinAgain(t *testing.T, g *testGrid) {
 	g.statusOf("prodigal", "online")
 	var job shownRun
 	target := filepath.Join(t.TempDir(), "target")
-	g.must(http.MethodPost, path+"/restore", object{"path": "/", "node": "prodigal", "target": target}, &job)
+	g.mustCall(http.MethodPost, path+"/restore", object{"path": "/", "node": "prodigal", "target": target}, &job)
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 	sameTree(t, source, target)
 	stop(syscall.SIGTERM)
-	g.must(http.MethodDelete, "/v1/nodes/prodigal?force=true", nil, nil)
+	g.mustCall(http.MethodDelete, "/v1/nodes/prodigal?force=true", nil, nil)
 }

@@ -21,7 +21,7 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 
-	h := newHandbook(t, "recovery-kit.md", fewManagers)
+	h := newManualEnv(t, "recovery-kit.md", fewManagers)
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
@@ -36,9 +36,9 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 	})
 
 	bcmtest.WriteFile(t, filepath.Join(h.dir, "passphrase"), "four words make sense\n")
-	h.do("Set the passphrase")
-	h.do("Rehearse a recovery")
-	h.do("Save a recovery kit")
+	h.runSection("Set the passphrase")
+	h.runSection("Rehearse a recovery")
+	h.runSection("Save a recovery kit")
 	testCopiesAreReported(t, h.testGrid)
 	testInvalidKits(t, h)
 
@@ -46,12 +46,12 @@ func TestRecoveryKitAsInTheManual(t *testing.T) {
 		h.lose(m.Name)
 	}
 
-	h.do("Recover from a storage")
+	h.runSection("Recover from a storage")
 	h.healthy(1)
 	h.restored(backup, source)
 
 	h.lose("manager-1")
-	h.do("Recover from a recovery kit")
+	h.runSection("Recover from a recovery kit")
 	h.healthy(1)
 	h.restored(backup, source)
 }
@@ -66,13 +66,13 @@ func testCopiesAreReported(t *testing.T, g *testGrid) {
 		Rehearsal struct{ OK bool }
 	}
 
-	g.must(http.MethodGet, "/v1/cluster/state-copies", nil, &s)
+	g.mustCall(http.MethodGet, "/v1/cluster/state-copies", nil, &s)
 	if s.Status != "good" || !s.Rehearsal.OK || len(s.Newest.Storages) != 1 {
 		t.Errorf("%+v", s)
 	}
 
 	var events struct{ Items []json.RawMessage }
-	g.must(http.MethodGet, "/v1/events?action=recovery.kit", nil, &events)
+	g.mustCall(http.MethodGet, "/v1/events?action=recovery.kit", nil, &events)
 	if len(events.Items) != 1 {
 		t.Errorf("the audit trail has %d events about recovery kits", len(events.Items))
 	}
@@ -82,7 +82,7 @@ func testCopiesAreReported(t *testing.T, g *testGrid) {
 }
 
 // testInvalidKits checks that invalid input is reported and changes nothing.
-func testInvalidKits(t *testing.T, h *handbook) {
+func testInvalidKits(t *testing.T, h *manualEnv) {
 	t.Helper()
 	kit := filepath.Join(h.dir, "bcm.kit")
 	phrase := filepath.Join(h.dir, "passphrase")
@@ -127,7 +127,7 @@ func testInvalidKits(t *testing.T, h *handbook) {
 		{"--snapshot " + kit + " --kit " + kit, 2, "give one of"},
 		{"--passphrase-file " + phrase, 2, "--passphrase-file needs"},
 	} {
-		code, out := says(t, append([]string{"manager", "recover", "--data-dir", fresh}, strings.Fields(c.args)...)...)
+		code, out := runToExit(t, append([]string{"manager", "recover", "--data-dir", fresh}, strings.Fields(c.args)...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d; output:\n%s", c.args, code, out)
 		}
@@ -136,7 +136,7 @@ func testInvalidKits(t *testing.T, h *handbook) {
 		}
 	}
 
-	code, out := says(t, "manager", "recover", "--data-dir", used, "--kit", kit, "--passphrase-file", phrase)
+	code, out := runToExit(t, "manager", "recover", "--data-dir", used, "--kit", kit, "--passphrase-file", phrase)
 	if code != 1 || !strings.Contains(out, "already exists") {
 		t.Errorf("a directory in use: exit code %d; output:\n%s", code, out)
 	}

@@ -40,7 +40,7 @@ func TestLeaderKilledInABackup(t *testing.T) {
 	// The bandwidth limit spreads the data over the kills. The command after it keeps the backup
 	// running on a machine where the kills take longer.
 	running := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "running"), "")
-	g.must(http.MethodPatch, "/v1/tasks/"+task, object{
+	g.mustCall(http.MethodPatch, "/v1/tasks/"+task, object{
 		"bandwidth": []object{{"rate": testenv.Size(300_000, 600_000)}},
 		"post":      []string{"sh", "-c", `while [ -e "$0" ]; do sleep 0.2; done`, running},
 	}, nil)
@@ -63,7 +63,7 @@ func TestLeaderKilledInABackup(t *testing.T) {
 	for range trials {
 		gaps = append(gaps, g.failover())
 		var r shownRun
-		g.must(http.MethodGet, path+"?consistent=true", nil, &r) // a restarted manager may lag
+		g.mustCall(http.MethodGet, path+"?consistent=true", nil, &r) // a restarted manager may lag
 
 		if r.Status == "running" {
 			during++
@@ -96,7 +96,7 @@ func TestLeaderKilledInABackup(t *testing.T) {
 func (g *testGrid) failover() time.Duration {
 	g.t.Helper()
 	leader := g.leader()
-	left := g.others(leader)
+	left := g.otherManagers(leader)
 	begin := time.Now()
 	g.kill(leader)
 

@@ -18,16 +18,16 @@ import (
 // smallestGrid has the arguments for a grid of one manager.
 var smallestGrid = []string{"--demo=false", "--managers", "1", "--backup-managers", "0", "--storages", "0"}
 
-// failures records errors instead of failing the test.
-type failures struct {
+// failureRecorder records errors instead of failing the test.
+type failureRecorder struct {
 	testing.TB
 	text lockedBuffer
 }
 
-func (f *failures) Errorf(format string, args ...any) { fmt.Fprintf(&f.text, format, args...) }
+func (f *failureRecorder) Errorf(format string, args ...any) { fmt.Fprintf(&f.text, format, args...) }
 
 // expect checks that the failure is short and has all parts.
-func (f *failures) expect(parts ...string) {
+func (f *failureRecorder) expect(parts ...string) {
 	f.Helper()
 
 	got := f.text.String()
@@ -46,7 +46,7 @@ func (f *failures) expect(parts ...string) {
 func TestLostNodeFailsTest(t *testing.T) {
 	t.Parallel()
 
-	failed := &failures{TB: t}
+	failed := &failureRecorder{TB: t}
 	g := plannedGrid(t)
 	g.monitor = newMonitor(failed)
 	g.startForTest(smallestGrid...)
@@ -74,7 +74,7 @@ func TestProblemsOfProcessesFailTest(t *testing.T) {
 		"data race": {"seq 100; echo 'WARNING: DATA RACE'; seq 100; exec sleep 600", ":\nWARNING: DATA RACE"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			failed := &failures{TB: t}
+			failed := &failureRecorder{TB: t}
 
 			t.Run("monitored", func(t *testing.T) {
 				failed.TB = t
@@ -100,7 +100,7 @@ func TestKilledTestLeavesNoProcess(t *testing.T) {
 	const victimVariable = "BCM_TEST_TO_BE_KILLED"
 	if os.Getenv(victimVariable) != "" {
 		g := newTestGrid(t, smallestGrid...)
-		dir, _ := member(t, pki.Agent)
+		dir, _ := newMemberDir(t, pki.Agent)
 		extra := g.monitor.start(t, "extra", g.command("agent", "--data-dir", dir, "--listen-storage", g.host+":0"))
 
 		fmt.Println("pids:", g.dev.cmd.Process.Pid, g.member("manager-1").PID, extra.cmd.Process.Pid)

@@ -30,14 +30,14 @@ func TestMailAboutFailedBackup(t *testing.T) {
 		"--password-file", filepath.Join(server.dir, "password"), "--ca", filepath.Join(server.dir, "certificate.pem"))
 	run("receiver", "create", "ops", "--email", "ops@example.org", "--alert", "backup_failed")
 
-	if l := server.take(g); l.subject() != "bcm: test message" {
+	if l := server.takeMail(g); l.subject() != "bcm: test message" {
 		t.Errorf("the first e-mail is %q", l.subject())
 	}
 
 	server.stop()
 	source := filepath.Join(t.TempDir(), "source")
-	g.must(http.MethodPost, "/v1/clients", object{"name": "web-1"}, nil)
-	g.must(http.MethodPost, "/v1/tasks",
+	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "web-1"}, nil)
+	g.mustCall(http.MethodPost, "/v1/tasks",
 		object{"name": "web-1-files", "client": "web-1", "source": object{"paths": []string{source}}}, nil)
 	g.waitFor(g.backup("web-1-files"), "failed")
 
@@ -45,7 +45,7 @@ func TestMailAboutFailedBackup(t *testing.T) {
 		var list struct {
 			Items []struct{ Status, Error string }
 		}
-		g.must(http.MethodGet, "/v1/notifications?status=queued", nil, &list)
+		g.mustCall(http.MethodGet, "/v1/notifications?status=queued", nil, &list)
 
 		if len(list.Items) != 1 || !strings.Contains(list.Items[0].Error, server.address) {
 			return fmt.Errorf("the notifications are %+v", list.Items)
@@ -55,7 +55,7 @@ func TestMailAboutFailedBackup(t *testing.T) {
 	})
 
 	server.start()
-	l := server.take(g)
+	l := server.takeMail(g)
 	const about = "web-1-files"
 	if !strings.HasPrefix(l.subject(), "bcm: critical: ") ||
 		!strings.Contains(l.subject(), about) ||
@@ -72,7 +72,7 @@ func TestMailAboutFailedBackup(t *testing.T) {
 	check(t, os.Mkdir(source, 0o755))
 	makeTree(t, source, 10, 1)
 	g.waitFor(g.backup("web-1-files"), "succeeded")
-	l = server.take(g)
+	l = server.takeMail(g)
 	if !strings.HasPrefix(l.subject(), "bcm: solved: ") || !strings.Contains(l.text, about) {
 		t.Errorf("after the next backup, %q arrives:\n%s", l.subject(), l.text)
 	}

@@ -57,7 +57,7 @@ func TestMailToListWithDeletedAddress(t *testing.T) {
 	g.waitFor(g.backup(g.newTask(filepath.Join(t.TempDir(), "missing"))), "failed")
 	g.eventually("three attempts", func() error {
 		var list struct{ Items []struct{ Attempts int } }
-		g.must(http.MethodGet, "/v1/notifications", nil, &list)
+		g.mustCall(http.MethodGet, "/v1/notifications", nil, &list)
 		if len(list.Items) != 1 || list.Items[0].Attempts < 3 {
 			return fmt.Errorf("got %+v, want one notification with three attempts", list.Items)
 		}

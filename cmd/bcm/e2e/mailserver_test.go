@@ -199,14 +199,14 @@ func (s *mailServer) log() string {
 	return all.String()
 }
 
-// letter is an e-mail as it arrived.
-type letter struct {
+// receivedMail is an e-mail as it arrived.
+type receivedMail struct {
 	*mail.Msg
 	text, html string
 }
 
-// take waits for one e-mail, removes it from the maildir and returns it.
-func (s *mailServer) take(g *testGrid) (l letter) {
+// takeMail waits for one e-mail, removes it from the maildir and returns it.
+func (s *mailServer) takeMail(g *testGrid) (l receivedMail) {
 	g.t.Helper()
 	inbox := filepath.Join(s.dir, "mail", "new")
 	g.eventually("an e-mail arrives", func() error {
@@ -244,7 +244,7 @@ func (s *mailServer) take(g *testGrid) (l letter) {
 }
 
 // subject returns the subject line.
-func (l letter) subject() string {
+func (l receivedMail) subject() string {
 	encoded := strings.Join(l.GetGenHeader(mail.HeaderSubject), "\n")
 	text, err := new(mime.WordDecoder).DecodeHeader(encoded)
 	if err != nil {

@@ -21,11 +21,11 @@ type monitor struct {
 	cancel context.CancelCauseFunc
 
 	mu        sync.Mutex
-	processes []*watched
+	processes []*watchedProcess
 }
 
-// watched is a process that a [monitor] knows.
-type watched struct {
+// watchedProcess is a process that a [monitor] knows.
+type watchedProcess struct {
 	name   string
 	pid    int
 	log    func() string
@@ -75,7 +75,7 @@ func (m *monitor) watch(name string, pid int, log func() string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	m.processes = append(m.processes, &watched{name: name, pid: pid, log: log})
+	m.processes = append(m.processes, &watchedProcess{name: name, pid: pid, log: log})
 }
 
 // expectEnd allows a process to end from now on. It must not have ended before.
@@ -102,7 +102,7 @@ func (m *monitor) awaitEnd(name string, pid int) error {
 	})
 }
 
-func (m *monitor) checkAlive(p *watched) {
+func (m *monitor) checkAlive(p *watchedProcess) {
 	if !p.mayEnd && !bcmtest.Alive(p.pid) {
 		m.fail(p, "ended unexpectedly")
 	}
@@ -120,7 +120,7 @@ func (m *monitor) checkLogs() {
 	}
 }
 
-func (m *monitor) fail(p *watched, problem string) {
+func (m *monitor) fail(p *watchedProcess, problem string) {
 	if m.ctx.Err() != nil {
 		return
 	}

@@ -22,22 +22,22 @@ const toldWithin = 3 * time.Minute
 // patientRaft keeps a busy machine from causing elections.
 var patientRaft = []string{"BCM_RAFT_HEARTBEAT=2s", "BCM_RAFT_ELECTION=2s", "BCM_RAFT_LEADER_LEASE=2s"}
 
-// outage is a grid with the default timing. Its only storage, its only backup manager, the agent of
+// outageEnv is a grid with the default timing. Its only storage, its only backup manager, the agent of
 // a client and the leader of its three managers run on a far host.
-type outage struct {
+type outageEnv struct {
 	*testGrid
 	far       farHost
 	first     *process // the manager that answers the test
-	hook      *hook
+	hook      *webhookReceiver
 	args      map[string][]string // of the far nodes, by name
 	processes map[string]*process
 }
 
-func newOutage(t *testing.T) *outage {
+func newOutageEnv(t *testing.T) *outageEnv {
 	g := plannedGrid(t)
 	g.monitor = newMonitor(t)
 	g.variables = patientRaft
-	o := &outage{testGrid: g, far: newFarHost(t, g.monitor), processes: make(map[string]*process)}
+	o := &outageEnv{testGrid: g, far: newFarHost(t, g.monitor), processes: make(map[string]*process)}
 	o.startFirst()
 
 	join := func(role, name, host string) []string {
@@ -67,8 +67,8 @@ func newOutage(t *testing.T) *outage {
 	g.waitFor(g.backup("web"), "succeeded")
 	g.eventually("there is no alert", o.noAlerts)
 
-	o.hook = newHook(t)
-	g.must(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": o.hook.URL}, nil)
+	o.hook = newWebhookReceiver(t)
+	g.mustCall(http.MethodPost, "/v1/receivers", object{"name": "ops", "type": "webhook", "url": o.hook.URL}, nil)
 	g.mustRun("operator", "raft", "transfer-leadership", "chief")
 	g.eventually("there is no alert", o.noAlerts)
 
@@ -76,7 +76,7 @@ func newOutage(t *testing.T) *outage {
 }
 
 // startFirst creates the cluster and logs in. "bcm dev" would only listen on loopback addresses.
-func (o *outage) startFirst() {
+func (o *outageEnv) startFirst() {
 	dir := filepath.Join(o.t.TempDir(), "first")
 	o.first = o.monitor.start(o.t, "first", o.command("manager", "--bootstrap-expect", "3", "--name", "first",
 		"--stable-for", "1s", "--advertise-host", nearAddress, "--data-dir", dir))
@@ -87,7 +87,7 @@ func (o *outage) startFirst() {
 	o.http = o.client()
 
 	var session struct{ Token string }
-	o.must(http.MethodPost, "/v1/login", object{"name": datadir.Admin, "password": password}, &session)
+	o.mustCall(http.MethodPost, "/v1/login", object{"name": datadir.Admin, "password": password}, &session)
 	o.file.Admin.Token = session.Token
 }
 
@@ -104,7 +104,7 @@ func (g *testGrid) mustRun(args ...string) string {
 }
 
 // startAll starts the far nodes and waits until they are online.
-func (o *outage) startAll() {
+func (o *outageEnv) startAll() {
 	for name, args := range o.args {
 		o.processes[name] = o.monitor.start(o.t, name, o.far.command(o.command(args...)))
 	}
@@ -115,18 +115,18 @@ func (o *outage) startAll() {
 }
 
 // endAll ends the far nodes. The agents go first, so that they can sign off.
-func (o *outage) endAll(signal syscall.Signal) {
+func (o *outageEnv) endAll(signal syscall.Signal) {
 	for _, name := range []string{"web", "worker", "vault", "chief"} {
 		o.processes[name].stop(signal)
 	}
 }
 
 // noAlerts returns an error if there are alerts other than notices.
-func (o *outage) noAlerts() error {
+func (o *outageEnv) noAlerts() error {
 	var list struct {
 		Items []struct{ Severity, Text string }
 	}
-	o.must(http.MethodGet, "/v1/alerts", nil, &list)
+	o.mustCall(http.MethodGet, "/v1/alerts", nil, &list)
 
 	for _, a := range list.Items {
 		if a.Severity != "notice" {
@@ -138,7 +138,7 @@ func (o *outage) noAlerts() error {
 }
 
 // wantHarms waits for the messages about all far nodes, which went away at some time.
-func (o *outage) wantHarms(since time.Time) {
+func (o *outageEnv) wantHarms(since time.Time) {
 	o.awaitTexts(since,
 		"critical: The only copy for web is on vault",
 		"critical: No backups run, because no backup manager is available: worker",
@@ -152,7 +152,7 @@ func (o *outage) wantHarms(since time.Time) {
 }
 
 // awaitTexts waits until the messages contain each text once.
-func (o *outage) awaitTexts(since time.Time, texts ...string) {
+func (o *outageEnv) awaitTexts(since time.Time, texts ...string) {
 	check(o.t, poll(o.monitor.ctx, toldWithin-time.Since(since), func(context.Context) error {
 		all, _ := o.hook.messages("alert")
 		for _, want := range texts {
@@ -168,11 +168,11 @@ func (o *outage) awaitTexts(since time.Time, texts ...string) {
 }
 
 // wantSilence waits until any message about an outage is overdue, and checks that none was queued.
-func (o *outage) wantSilence(since time.Time) {
+func (o *outageEnv) wantSilence(since time.Time) {
 	<-time.After(toldWithin - time.Since(since))
 
 	var list struct{ Items []struct{ Subject string } }
-	if o.must(http.MethodGet, "/v1/notifications", nil, &list); len(list.Items) > 0 {
+	if o.mustCall(http.MethodGet, "/v1/notifications", nil, &list); len(list.Items) > 0 {
 		o.t.Errorf("got the messages %v, want none", list.Items)
 	}
 
@@ -182,40 +182,40 @@ func (o *outage) wantSilence(since time.Time) {
 // reboot is how long the far host takes to start again.
 const reboot = 2 * time.Minute
 
-var outages = map[string]func(o *outage, began time.Time){
-	"SIGTERM": func(o *outage, began time.Time) {
+var outages = map[string]func(o *outageEnv, began time.Time){
+	"SIGTERM": func(o *outageEnv, began time.Time) {
 		o.endAll(syscall.SIGTERM)
 		o.wantHarms(began)
 	},
-	"SIGKILL": func(o *outage, began time.Time) {
+	"SIGKILL": func(o *outageEnv, began time.Time) {
 		o.endAll(syscall.SIGKILL)
 		o.wantHarms(began)
 	},
-	"SIGSTOP": func(o *outage, began time.Time) {
+	"SIGSTOP": func(o *outageEnv, began time.Time) {
 		defer o.endAll(syscall.SIGKILL)
 		for _, p := range o.processes {
 			check(o.t, p.cmd.Process.Signal(syscall.SIGSTOP))
 		}
 		o.wantHarms(began)
 	},
-	"cut_network": func(o *outage, began time.Time) {
+	"cut_network": func(o *outageEnv, began time.Time) {
 		defer o.endAll(syscall.SIGKILL)
 		o.far.unplug(o.t)
 		o.wantHarms(began)
 	},
-	"lost_majority": func(o *outage, began time.Time) {
+	"lost_majority": func(o *outageEnv, began time.Time) {
 		o.endAll(syscall.SIGKILL)
 		o.first.stop(syscall.SIGKILL)
 		o.awaitTexts(began, "critical: spare has had no leader")
 	},
-	"maintenance": func(o *outage, began time.Time) {
+	"maintenance": func(o *outageEnv, began time.Time) {
 		for name := range o.args {
-			o.must(http.MethodPatch, "/v1/nodes/"+name, object{"mode": "maintenance"}, nil)
+			o.mustCall(http.MethodPatch, "/v1/nodes/"+name, object{"mode": "maintenance"}, nil)
 		}
 		o.endAll(syscall.SIGKILL)
 		o.wantSilence(began)
 	},
-	"upgrade_and_reboot": func(o *outage, _ time.Time) {
+	"upgrade_and_reboot": func(o *outageEnv, _ time.Time) {
 		o.endAll(syscall.SIGTERM)
 		o.startAll()
 
@@ -226,7 +226,7 @@ var outages = map[string]func(o *outage, began time.Time){
 		o.startAll()
 		o.wantSilence(began)
 	},
-	"power_cut": func(o *outage, began time.Time) {
+	"power_cut": func(o *outageEnv, began time.Time) {
 		o.endAll(syscall.SIGKILL)
 		<-time.After(reboot - time.Since(began))
 		o.startAll()
@@ -247,7 +247,7 @@ func TestOutages(t *testing.T) {
 		running.Go(func() {
 			t.Run(name, func(t *testing.T) {
 				if inOwnNetwork(t) {
-					o := newOutage(t)
+					o := newOutageEnv(t)
 					happen(o, time.Now())
 				}
 			})

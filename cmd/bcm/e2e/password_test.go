@@ -18,9 +18,9 @@ import (
 const resetTo = "Birnbaum Wolke sieben 2"
 
 // testResetPassword resets passwords as the manual says, and then at the leader and at a follower.
-func testResetPassword(t *testing.T, h *handbook) {
+func testResetPassword(t *testing.T, h *manualEnv) {
 	h.typed = resetTo + "\n" + resetTo + "\n"
-	h.do("Reset a password")
+	h.runSection("Reset a password")
 	h.typed = ""
 
 	if _, err := h.login("admin", resetTo); err != nil {
@@ -28,7 +28,7 @@ func testResetPassword(t *testing.T, h *handbook) {
 	}
 
 	leader := h.leader()
-	for i, manager := range []string{leader, h.others(leader)[0].Name} {
+	for i, manager := range []string{leader, h.otherManagers(leader)[0].Name} {
 		testResetLockedUser(t, h.testGrid, manager, fmt.Sprint("ada-", i))
 	}
 
@@ -53,7 +53,7 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 	const forgotten = "Sommer Regen 18 am Meer"
 
 	dir := g.member(manager).DataDir
-	g.must(http.MethodPost, "/v1/users", object{"name": user, "password": forgotten}, nil)
+	g.mustCall(http.MethodPost, "/v1/users", object{"name": user, "password": forgotten}, nil)
 
 	session, err := g.login(user, forgotten)
 	check(t, err)
@@ -82,7 +82,7 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 	}
 
 	var events json.RawMessage
-	g.must(http.MethodGet, "/v1/events?action=user.update&limit=1", nil, &events)
+	g.mustCall(http.MethodGet, "/v1/events?action=user.update&limit=1", nil, &events)
 
 	for _, want := range []string{`"system:reset-password@` + manager + `"`, `"` + user + `"`} {
 		if !strings.Contains(string(events), want) {
@@ -90,7 +90,7 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 		}
 	}
 
-	g.must(http.MethodPatch, "/v1/users/"+user, object{"enabled": false}, nil)
+	g.mustCall(http.MethodPatch, "/v1/users/"+user, object{"enabled": false}, nil)
 	_, out := runReset(t, dir, user, forgotten)
 
 	_, err = g.login(user, forgotten)
@@ -100,7 +100,7 @@ func testResetLockedUser(t *testing.T, g *testGrid, manager, user string) {
 }
 
 // testResetAtLostManager checks the message for a directory that is empty.
-func testResetAtLostManager(t *testing.T, h *handbook, manager string) {
+func testResetAtLostManager(t *testing.T, h *manualEnv, manager string) {
 	const want = "is not the directory of a manager"
 
 	code, out := runReset(t, h.member(manager).DataDir, "admin", resetTo)
@@ -145,7 +145,7 @@ func runReset(t *testing.T, dir, user, password string) (code int, output string
 
 	file := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "password"), password+"\n")
 
-	return says(t, "manager", "reset-password", user, "--data-dir", dir, "--password-file", file)
+	return runToExit(t, "manager", "reset-password", user, "--data-dir", dir, "--password-file", file)
 }
 
 // login tries once to log in at the first manager, and returns the token of the session.

@@ -56,7 +56,7 @@ func testPrometheus(t *testing.T, g *testGrid, source string) {
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
-		g.eventually(name+" is there", func() error { return p.has(name) })
+		g.eventually(name+" is there", func() error { return p.checkMetric(name) })
 	}
 
 	g.eventually("all alerts are evaluated", p.rules)
@@ -160,8 +160,8 @@ func (p *scraper) scrapes(g *testGrid) error {
 	return nil
 }
 
-// has returns an error if a metric doesn't exist.
-func (p *scraper) has(name string) error {
+// checkMetric returns an error if a metric doesn't exist.
+func (p *scraper) checkMetric(name string) error {
 	var found struct {
 		Data struct{ Result []any }
 	}

@@ -92,7 +92,7 @@ func TestRecoverRefuses(t *testing.T) {
 		"an agent in the way": {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},
 		"no such manager":     {append(rebuild(fresh, snapshot, secret), "--name", "manager-9"), 2, "manager-1"},
 	} {
-		code, out := says(t, append([]string{"manager", "recover"}, c.args...)...)
+		code, out := runToExit(t, append([]string{"manager", "recover"}, c.args...)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d, want %d and %q; output:\n%s", name, code, c.code, c.says, out)
 		}
@@ -119,7 +119,7 @@ func TestRecoverReleasedManager(t *testing.T) {
 
 func testRecoverReleasedManager(t *testing.T, version released.Version) {
 	dir := filepath.Join(version.Unpack(t), "grid", "manager-2")
-	code, out := says(t, "manager", "recover", "--data-dir", dir, "--yes")
+	code, out := runToExit(t, "manager", "recover", "--data-dir", dir, "--yes")
 	if code != 0 ||
 		!strings.Contains(out, "manager-2 is the only manager now") ||
 		!strings.Contains(out, "bcm manager --join bcm1-m-") {

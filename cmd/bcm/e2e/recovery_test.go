@@ -20,9 +20,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handbook runs the commands of a page of the manual exactly as written, with a simulated
+// manualEnv runs the commands of a page of the manual exactly as written, with a simulated
 // host for each manager.
-type handbook struct {
+type manualEnv struct {
 	*testGrid
 	page string
 	dir  string // the working directory, with fake system commands
@@ -53,12 +53,12 @@ esac
 `
 )
 
-func newHandbook(t *testing.T, page, managers string) *handbook {
+func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 	t.Helper()
 	g := newTestGrid(t, managers, "--backup-managers", "1", "--storages", "1", "--demo=false")
 	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
 	check(t, err)
-	h := &handbook{testGrid: g, page: string(data), dir: t.TempDir()}
+	h := &manualEnv{testGrid: g, page: string(data), dir: t.TempDir()}
 	check(t, os.WriteFile(filepath.Join(h.dir, "sudo"), []byte(sudoCommand), 0o700))
 	check(t, os.WriteFile(filepath.Join(h.dir, "systemctl"), []byte(systemctlCommand), 0o700))
 	check(t, os.Symlink(g.bin, filepath.Join(h.dir, "bcm")))
@@ -85,9 +85,9 @@ func newHandbook(t *testing.T, page, managers string) *handbook {
 	return h
 }
 
-func (h *handbook) host(name string) string { return filepath.Join(h.dir, "hosts", name) }
+func (h *manualEnv) host(name string) string { return filepath.Join(h.dir, "hosts", name) }
 
-func (h *handbook) pid(name string) int {
+func (h *manualEnv) pid(name string) int {
 	data, err := os.ReadFile(filepath.Join(h.host(name), "service.pid"))
 	check(h.t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(data)))
@@ -96,7 +96,7 @@ func (h *handbook) pid(name string) int {
 }
 
 // lose kills managers and deletes their data directories.
-func (h *handbook) lose(names ...string) {
+func (h *manualEnv) lose(names ...string) {
 	h.t.Helper()
 	for _, name := range names {
 		h.monitor.expectEnd(h.pid(name))
@@ -113,7 +113,7 @@ func (h *handbook) lose(names ...string) {
 	}
 }
 
-func (h *handbook) stopServices() {
+func (h *manualEnv) stopServices() {
 	for _, m := range h.file.Managers {
 		pid := h.pid(m.Name)
 		h.monitor.expectEnd(pid)
@@ -126,13 +126,13 @@ func (h *handbook) stopServices() {
 	h.monitor.checkLogs()
 }
 
-// block is a code block of a page, and the host to run it on.
-type block struct{ at, text string }
+// codeBlock is a code block of a page, and the host to run it on.
+type codeBlock struct{ host, text string }
 
 var blocks = regexp.MustCompile("(?s)```sh\n# (.*?)\n(.*?)```")
 
 // section returns the code blocks below a heading.
-func (h *handbook) section(heading string) (all []block) {
+func (h *manualEnv) section(heading string) (all []codeBlock) {
 	h.t.Helper()
 	_, text, ok := strings.Cut(h.page, "\n## "+heading+"\n")
 	if !ok {
@@ -143,7 +143,7 @@ func (h *handbook) section(heading string) (all []block) {
 	for _, m := range blocks.FindAllStringSubmatch(text, -1) {
 		for _, one := range strings.Split("# "+m[1]+"\n"+m[2], "\n# ") { // a block may continue on another host
 			at, commands, _ := strings.Cut(strings.TrimPrefix(one, "# "), "\n")
-			all = append(all, block{at, commands})
+			all = append(all, codeBlock{at, commands})
 		}
 	}
 
@@ -152,15 +152,15 @@ func (h *handbook) section(heading string) (all []block) {
 
 var joinWords = regexp.MustCompile(`--join (bcm1-[^,\s]+),([^,\s]+)`)
 
-// do runs all blocks of a section, and answers its prompts.
-func (h *handbook) do(heading string) {
+// runSection runs all blocks of a section, and answers its prompts.
+func (h *manualEnv) runSection(heading string) {
 	h.t.Helper()
 	for _, b := range h.section(heading) {
 		host := "manager-1"
-		if name, ok := strings.CutPrefix(b.at, "on "); ok {
+		if name, ok := strings.CutPrefix(b.host, "on "); ok {
 			host = name
-		} else if b.at != "anywhere, logged in" {
-			h.t.Fatalf("a block is for %q", b.at)
+		} else if b.host != "anywhere, logged in" {
+			h.t.Fatalf("a block is for %q", b.host)
 		}
 
 		text := strings.NewReplacer(
@@ -187,7 +187,7 @@ func (h *handbook) do(heading string) {
 		out, err := cmd.CombinedOutput()
 		check(h.t, errors.Join(terminal.Close(), answer.Close()))
 		if err != nil {
-			h.t.Fatalf("%s, %s: %v\n%s\n%s", heading, b.at, err, text, excerpt(string(out)))
+			h.t.Fatalf("%s, %s: %v\n%s\n%s", heading, b.host, err, text, excerpt(string(out)))
 		}
 		if strings.Contains(text, "systemctl start") {
 			h.monitor.watch(host, h.pid(host), logFile(filepath.Join(h.host(host), "service.log")))
@@ -199,7 +199,7 @@ func (h *handbook) do(heading string) {
 	}
 }
 
-func (h *handbook) addresses() string {
+func (h *manualEnv) addresses() string {
 	var urls []string
 	for _, m := range h.file.Managers {
 		urls = append(urls, m.URL)
@@ -224,7 +224,7 @@ func openTerminal(t *testing.T, typed string) (terminal, keyboard *os.File) {
 }
 
 // healthy waits until this number of managers and all nodes are online.
-func (h *handbook) healthy(managers int) {
+func (h *manualEnv) healthy(managers int) {
 	h.t.Helper()
 	h.eventually(fmt.Sprintf("%d managers and all nodes are online", managers), func() error {
 		var list struct {
@@ -251,7 +251,7 @@ func (h *handbook) healthy(managers int) {
 }
 
 // restored checks that a backup can be restored and equals its source.
-func (h *handbook) restored(backup, source string) {
+func (h *manualEnv) restored(backup, source string) {
 	h.t.Helper()
 	target := h.t.TempDir()
 	out, err := h.run("backup", "restore", backup, "--node", h.file.Nodes[0].Name, "--target", target, "--wait")
@@ -267,7 +267,7 @@ func (h *handbook) restored(backup, source string) {
 func TestRecoveryAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	h := newHandbook(t, "recovery.md", "--managers=3")
+	h := newManualEnv(t, "recovery.md", "--managers=3")
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "what must not be lost\n")
 	backup := strings.TrimPrefix(h.backup(h.newTask(source)), "/v1/backups/")
@@ -278,22 +278,22 @@ func TestRecoveryAsInTheManual(t *testing.T) {
 	h.lose("manager-3")
 	h.statusOf("manager-3", "offline")
 	testResetAtLostManager(t, h, "manager-3")
-	h.do("Replace a manager")
+	h.runSection("Replace a manager")
 	h.healthy(3)
 
 	h.lose("manager-2", "manager-3")
-	h.do("Go on with one manager")
+	h.runSection("Go on with one manager")
 	h.healthy(2)
 	h.restored(backup, source)
 
-	h.do("Before anything is lost")
+	h.runSection("Before anything is lost")
 	h.lose("manager-1", "manager-2")
-	h.do("Rebuild a manager")
+	h.runSection("Rebuild a manager")
 	h.healthy(1)
 	h.restored(backup, source)
 
 	h.newTask(source)
-	h.do("Restore a snapshot")
+	h.runSection("Restore a snapshot")
 	h.healthy(1)
 	h.restored(backup, source)
 }

@@ -56,8 +56,8 @@ func testReleasedData(t *testing.T, version released.Version) {
 	g.sameRows(filepath.Join(root, "users.json"), "/v1/users/", "sync")
 	g.sameRows(filepath.Join(root, "backups.json"), "/v1/backups/")
 	var groups, acls struct{ Items []struct{ ID string } }
-	g.must(http.MethodGet, "/v1/groups?predefined=false", nil, &groups)
-	g.must(http.MethodGet, "/v1/acls", nil, &acls)
+	g.mustCall(http.MethodGet, "/v1/groups?predefined=false", nil, &groups)
+	g.mustCall(http.MethodGet, "/v1/acls", nil, &acls)
 
 	if len(groups.Items) == 0 || len(acls.Items) == 0 {
 		t.Errorf("groups %+v, access lists %+v", groups, acls)
@@ -82,7 +82,7 @@ func (g *testGrid) removeReceivers(file string) {
 	g.sameRows(file, "/v1/receivers/")
 
 	for _, r := range readRows(g.t, file) {
-		g.must(http.MethodDelete, fmt.Sprint("/v1/receivers/", r["id"]), nil, nil)
+		g.mustCall(http.MethodDelete, fmt.Sprint("/v1/receivers/", r["id"]), nil, nil)
 	}
 }
 
@@ -113,7 +113,7 @@ func (g *testGrid) restoresReleased(task, path, node, want string) {
 	target := filepath.Join(g.t.TempDir(), "target")
 	request := object{"path": path, "node": node, "target": target}
 	var job shownRun
-	g.must(http.MethodPost, "/v1/backups/"+g.newestOf(task)+"/restore", request, &job)
+	g.mustCall(http.MethodPost, "/v1/backups/"+g.newestOf(task)+"/restore", request, &job)
 	g.waitFor("/v1/restores/"+job.ID, "succeeded")
 
 	if out, err := exec.Command("diff", "-r", "--no-dereference", want, target).CombinedOutput(); err != nil {
@@ -257,7 +257,7 @@ func (g *testGrid) newestOf(task string) string {
 	var backups struct {
 		Items []struct{ ID, Task, Status string }
 	}
-	g.must(http.MethodGet, "/v1/backups?limit=1000&sort=-created_at&status=succeeded", nil, &backups)
+	g.mustCall(http.MethodGet, "/v1/backups?limit=1000&sort=-created_at&status=succeeded", nil, &backups)
 
 	for _, b := range backups.Items {
 		if b.Task == task {

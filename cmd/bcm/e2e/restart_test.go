@@ -104,7 +104,7 @@ func testReplacedManager(t *testing.T, g *testGrid) {
 	refused := func(name, part string) {
 		t.Helper()
 		begin := time.Now()
-		code, out := says(t, args(name)...)
+		code, out := runToExit(t, args(name)...)
 		if code != 1 || !strings.Contains(out, part) {
 			t.Errorf("exit code %d after %v; output:\n%s", code, time.Since(begin), out)
 		}
@@ -199,10 +199,10 @@ func testRemovedWhileAway(t *testing.T, g *testGrid) {
 	m := g.member("backup-2")
 	g.kill("backup-2")
 	g.statusOf("backup-2", "offline")
-	g.must("DELETE", "/v1/nodes/backup-2", nil, nil)
+	g.mustCall("DELETE", "/v1/nodes/backup-2", nil, nil)
 	endCertificate(t, filepath.Join(g.dir, "manager-1"), m.DataDir)
 
-	code, out := says(t, "agent", "--data-dir", m.DataDir, "--listen-storage", g.host+":0")
+	code, out := runToExit(t, "agent", "--data-dir", m.DataDir, "--listen-storage", g.host+":0")
 	if code != 1 || !strings.Contains(out, "was removed from it") || !strings.Contains(out, "bcm token create") {
 		t.Errorf("exit code %d; output:\n%s", code, out)
 	}

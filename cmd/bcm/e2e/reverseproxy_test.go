@@ -68,14 +68,14 @@ func TestReverseProxiesAsInTheManual(t *testing.T) {
 				t.Skipf("SKIPPED: %s was not found; install it to run this test", c.program)
 			}
 
-			p := m.behind(t, strings.Replace(c.around, "EXAMPLE", c.example, 1), program, c.args)
+			p := m.startProxy(t, strings.Replace(c.around, "EXAMPLE", c.example, 1), program, c.args)
 			p.login()
 			p.avoidsLostManager()
 			p.page()
 			p.redirectsWithoutSlash()
 			p.seesPerson()
-			p.calls()
-			p.streams()
+			p.checkCalls()
+			p.checkStream()
 
 			t.Run("browser", func(t *testing.T) {
 				testenv.Long(t, "Chromium needs more CPU than several grids")
@@ -113,8 +113,8 @@ func startProxiedManager(t *testing.T, configuration string) proxiedManager {
 	}
 }
 
-// proxied is a browser that knows only the address of the proxy.
-type proxied struct {
+// proxiedBrowser is a browser that knows only the address of the proxy.
+type proxiedBrowser struct {
 	*testing.T
 	proxiedManager
 	url    string
@@ -124,8 +124,8 @@ type proxied struct {
 // person is the address of the browser. It differs from that of the proxy.
 const person = "127.8.7.6"
 
-// behind starts a reverse proxy with an example of the manual on a free port.
-func (m proxiedManager) behind(t *testing.T, config, program string, args []string) *proxied {
+// startProxy starts a reverse proxy with an example of the manual on a free port.
+func (m proxiedManager) startProxy(t *testing.T, config, program string, args []string) *proxiedBrowser {
 	t.Helper()
 	dir, host := t.TempDir(), ownHost()
 	address := testenv.ReservePort(t, host).String()
@@ -171,7 +171,7 @@ func (m proxiedManager) behind(t *testing.T, config, program string, args []stri
 	}
 	t.Cleanup(transport.CloseIdleConnections)
 
-	p := &proxied{
+	p := &proxiedBrowser{
 		T:              t,
 		proxiedManager: m,
 		url:            "https://example.com:" + address[len(host)+1:] + "/backup",
@@ -210,7 +210,7 @@ func writePair(t *testing.T, dir string) *x509.CertPool {
 }
 
 // send sends a request as the console does, and returns the response with its body.
-func (p *proxied) send(method, url, body string, want int) (*http.Response, string) {
+func (p *proxiedBrowser) send(method, url, body string, want int) (*http.Response, string) {
 	p.Helper()
 	r, err := http.NewRequestWithContext(p.Context(), method, url, strings.NewReader(body))
 	check(p.T, err)
@@ -234,7 +234,7 @@ func (p *proxied) send(method, url, body string, want int) (*http.Response, stri
 }
 
 // page loads the page for a deep address, and its files.
-func (p *proxied) page() {
+func (p *proxiedBrowser) page() {
 	p.Helper()
 	_, page := p.send(http.MethodGet, p.url+"/nodes/x/objects", "", 200)
 	links := regexp.MustCompile(`(?:src|href)="(/[^"]+)"`).FindAllStringSubmatch(page, -1)
@@ -252,7 +252,7 @@ func (p *proxied) page() {
 }
 
 // redirectsWithoutSlash loads the console under its path without the final slash.
-func (p *proxied) redirectsWithoutSlash() {
+func (p *proxiedBrowser) redirectsWithoutSlash() {
 	p.Helper()
 
 	if resp, _ := p.send(http.MethodGet, p.url, "", 200); resp.Request.URL.Path != "/backup/" {
@@ -262,7 +262,7 @@ func (p *proxied) redirectsWithoutSlash() {
 
 // avoidsLostManager sends so many requests that a careless proxy would choose the lost manager for
 // some. They have a body, because Caddy only repeats requests without one.
-func (p *proxied) avoidsLostManager() {
+func (p *proxiedBrowser) avoidsLostManager() {
 	p.Helper()
 
 	for range 30 {
@@ -270,7 +270,7 @@ func (p *proxied) avoidsLostManager() {
 	}
 }
 
-func (p *proxied) login() {
+func (p *proxiedBrowser) login() {
 	p.Helper()
 	body, err := json.Marshal(object{"name": "admin", "password": p.password})
 	check(p.T, err)
@@ -283,7 +283,7 @@ func (p *proxied) login() {
 }
 
 // seesPerson checks that the audit trail has the address of the person, not that of the proxy.
-func (p *proxied) seesPerson() {
+func (p *proxiedBrowser) seesPerson() {
 	p.Helper()
 	_, events := p.send(http.MethodGet, p.url+"/v1/events?action=session.create&limit=1", "", 200)
 	if !strings.Contains(events, `"from `+person+`"`) {
@@ -291,8 +291,8 @@ func (p *proxied) seesPerson() {
 	}
 }
 
-// calls creates an object, follows the answer to it, and downloads a file.
-func (p *proxied) calls() {
+// checkCalls creates an object, follows the answer to it, and downloads a file.
+func (p *proxiedBrowser) checkCalls() {
 	p.Helper()
 	resp, _ := p.send(http.MethodPost, p.url+"/v1/clients",
 		`{"name":"`+strings.ReplaceAll(p.Name(), "/", "-")+`"}`, 201)
@@ -305,8 +305,8 @@ func (p *proxied) calls() {
 	}
 }
 
-// streams waits for the first event of the stream, which a buffering proxy would hold back.
-func (p *proxied) streams() {
+// checkStream waits for the first event of the stream, which a buffering proxy would hold back.
+func (p *proxiedBrowser) checkStream() {
 	p.Helper()
 	ctx, cancel := context.WithTimeout(p.Context(), 20*time.Second)
 	defer cancel()
@@ -324,7 +324,7 @@ func (p *proxied) streams() {
 }
 
 // browser uses the console in Chromium.
-func (p *proxied) browser() {
+func (p *proxiedBrowser) browser() {
 	p.Helper()
 	if _, err := exec.LookPath("chromium"); err != nil {
 		p.Skip("SKIPPED: chromium was not found; install it to run this test")

@@ -45,8 +45,8 @@ func (g *testGrid) waitFor(path string, states ...string) (r shownRun) {
 func (g *testGrid) newTask(source string) string {
 	g.t.Helper()
 	id := pki.NewID()[:8]
-	g.must(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
-	g.must(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
+	g.mustCall(http.MethodPost, "/v1/clients", object{"name": "client-" + id}, nil)
+	g.mustCall(http.MethodPost, "/v1/tasks", object{"name": "task-" + id, "client": "client-" + id,
 		"source": object{"paths": []string{source}}}, nil)
 
 	return "task-" + id
@@ -56,6 +56,6 @@ func (g *testGrid) newTask(source string) string {
 func (g *testGrid) backup(task string) (path string) {
 	g.t.Helper()
 	var b shownRun
-	g.must(http.MethodPost, "/v1/backups", object{"task": task}, &b)
+	g.mustCall(http.MethodPost, "/v1/backups", object{"task": task}, &b)
 	return "/v1/backups/" + b.ID
 }

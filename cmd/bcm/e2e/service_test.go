@@ -22,7 +22,7 @@ import (
 func TestService(t *testing.T) {
 	t.Parallel()
 
-	dir, _ := member(t, pki.Agent)
+	dir, _ := newMemberDir(t, pki.Agent)
 	path := bcmtest.WriteFile(t, filepath.Join(t.TempDir(), "bcm.yaml"),
 		"log_level: error\nlisten:\n  storage: 127.0.0.1:0\n")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{

@@ -44,8 +44,8 @@ func sesamCall(t *testing.T, s dev.FileServer, method, path string, in, out any)
 	}
 }
 
-// inStep waits until n managed servers are in step and have all passwords.
-func (g *testGrid) inStep(what string, n int) {
+// awaitInSync waits until n managed servers are in step and have all passwords.
+func (g *testGrid) awaitInSync(what string, n int) {
 	g.t.Helper()
 	g.eventually(what, func() error {
 		var status struct {
@@ -85,17 +85,17 @@ func TestServersStayInStep(t *testing.T) {
 		})
 	}
 
-	g.inStep("all servers are managed", servers)
+	g.awaitInSync("all servers are managed", servers)
 	password := pki.NewBearer("") + "-Aa1"
 	begun := time.Now()
-	g.must(http.MethodPost, "/v1/users",
+	g.mustCall(http.MethodPost, "/v1/users",
 		object{"name": "first", "password": password, "groups": []string{"Operators"}}, nil)
-	g.inStep("a new user is on all servers", servers)
+	g.awaitInSync("a new user is on all servers", servers)
 	t.Logf("a new user was on %d servers after %v", servers, time.Since(begun).Round(time.Millisecond))
 
 	dead := ""
 	for i := range users {
-		g.must(http.MethodPost, "/v1/users",
+		g.mustCall(http.MethodPost, "/v1/users",
 			object{"name": fmt.Sprint("u", i), "password": password, "groups": []string{"Backup users"}}, nil)
 
 		switch i {
@@ -108,7 +108,7 @@ func TestServersStayInStep(t *testing.T) {
 	}
 
 	g.restart(g.file.Sesam[0].Name)
-	g.inStep("all servers are in step again", servers)
+	g.awaitInSync("all servers are in step again", servers)
 	check(t, g.read())
 
 	for _, s := range g.file.Sesam {
@@ -139,8 +139,8 @@ func TestServersStayInStep(t *testing.T) {
 func (g *testGrid) throughNode(server string) {
 	g.t.Helper()
 	first := g.leader()
-	via := g.others(first)[0].Name
-	g.must(http.MethodPatch, "/v1/nodes/"+server, object{"via": via}, nil)
+	via := g.otherManagers(first)[0].Name
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+server, object{"via": via}, nil)
 
 	ask := func() error {
 		var clients []any
@@ -154,7 +154,7 @@ func (g *testGrid) throughNode(server string) {
 
 	g.eventually(via+" has one tunnel, to the leader", func() error {
 		var node struct{ Tunnels []string }
-		g.must(http.MethodGet, "/v1/nodes/"+via, nil, &node)
+		g.mustCall(http.MethodGet, "/v1/nodes/"+via, nil, &node)
 		if g.leader() == first && !slices.Equal(node.Tunnels, []string{first}) {
 			return fmt.Errorf("got tunnels to %v, want %s", node.Tunnels, first)
 		}

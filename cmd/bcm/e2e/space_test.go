@@ -17,13 +17,13 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 	g := newTestGrid(t, "--managers", "1", "--storages", "1", "--sesam", "0")
 	for _, name := range []string{"small", "big"} {
 		g.storageWith(name, filepath.Join(disks, name), "storage: {keep_deleted: 1s, min_age: 1s}")
-		g.prints("", "node update "+name+" --label disk="+name)
+		g.awaitOutput("", "node update "+name+" --label disk="+name)
 	}
 
 	source := t.TempDir()
 	makeTree(t, source, 20, 1)
-	g.prints("", "client add web --storage-label disk=small --quota 3kB")
-	g.prints("", "task add web --client web --path "+source)
+	g.awaitOutput("", "client add web --storage-label disk=small --quota 3kB")
+	g.awaitOutput("", "task add web --client web --path "+source)
 
 	failed := g.waitFor(g.backup("web"), "failed")
 	const plain = "no room on the storage: the data does not fit into the quota of the repository; raise the quota"
@@ -34,12 +34,12 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 		t.Errorf("got alert %q, want the next step to raise the quota", text)
 	}
 
-	g.prints("", "repository update web --quota 0")
+	g.awaitOutput("", "repository update web --quota 0")
 	backup := g.waitFor(g.backup("web"), "succeeded")
-	g.prints(`Used:? +\d`, "repository show web")
+	g.awaitOutput(`Used:? +\d`, "repository show web")
 
 	snapshot := filepath.Join(disks, "state")
-	g.prints("", "operator snapshot save "+snapshot)
+	g.awaitOutput("", "operator snapshot save "+snapshot)
 
 	for _, move := range []struct{ from, command string }{
 		{"small", "client update web --storage-label disk=big"},
@@ -50,7 +50,7 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 			t.Fatalf("%s has no data before the move", move.from)
 		}
 
-		g.prints("", move.command)
+		g.awaitOutput("", move.command)
 		g.eventually(move.from+" is empty", func() error {
 			if left, _ := filepath.Glob(blobs); len(left) > 0 {
 				shown, _ := g.run("repository", "show", "web")
@@ -64,8 +64,8 @@ func TestMovedDataFreesItsSpace(t *testing.T) {
 	g.waitFor(g.backup("web"), "succeeded")
 }
 
-// prints repeats a command until it succeeds with output that matches a pattern.
-func (g *testGrid) prints(pattern, command string) {
+// awaitOutput repeats a command until it succeeds with output that matches a pattern.
+func (g *testGrid) awaitOutput(pattern, command string) {
 	g.t.Helper()
 
 	g.eventually("bcm "+command, func() error {

@@ -22,7 +22,7 @@ func TestNewClusterKeepsForeignSecrets(t *testing.T) {
 	check(t, err)
 	halfway := filepath.Join(home, "halfway")
 
-	code, out := says(t, "manager", "recover", "--data-dir", halfway, "--snapshot", snapshot,
+	code, out := runToExit(t, "manager", "recover", "--data-dir", halfway, "--snapshot", snapshot,
 		"--secrets", filepath.Join(saved, datadir.SecretsFile))
 	if code != 0 {
 		t.Fatalf("exit code %d; output:\n%s", code, out)
@@ -35,7 +35,7 @@ func TestNewClusterKeepsForeignSecrets(t *testing.T) {
 
 	for _, dir := range []string{halfway, alone} {
 		before := bcmtest.Contents(t, dir)
-		code, out := says(t, append(
+		code, out := runToExit(t, append(
 			[]string{"manager", "--data-dir", dir, "--bootstrap-expect", "1"},
 			anyPorts()...,
 		)...)

@@ -43,11 +43,11 @@ func TestStorageFailures(t *testing.T) {
 
 	copier := filepath.Join(t.TempDir(), "copier")
 	stop := g.slowStorage("copier", copier)
-	g.must(http.MethodPatch, "/v1/clients/"+client, object{"copies": 2}, nil)
-	g.copying(client)
+	g.mustCall(http.MethodPatch, "/v1/clients/"+client, object{"copies": 2}, nil)
+	g.awaitCopyStart(client)
 	stop(syscall.SIGKILL)
 	g.slowStorage("copier", copier)
-	job := g.copying(client)
+	job := g.awaitCopyStart(client)
 	g.kill("storage-1")
 	g.restart("storage-1")
 	g.awaitCopies(client, "storage-1", "copier")
@@ -58,7 +58,7 @@ func TestStorageFailures(t *testing.T) {
 	}
 
 	g.slowStorage("heir", filepath.Join(t.TempDir(), "heir"))
-	g.drained("storage-1")
+	g.drain("storage-1")
 	g.awaitCopies(client, "copier", "heir")
 	g.kill("storage-1")
 	g.statusOf("storage-1", "offline")
@@ -93,8 +93,8 @@ func (g *testGrid) storageWith(name, dir, yaml string) (stop func(syscall.Signal
 	return stop
 }
 
-// copying waits until a copy of a client's data has started.
-func (g *testGrid) copying(client string) (job shownRun) {
+// awaitCopyStart waits until a copy of a client's data has started.
+func (g *testGrid) awaitCopyStart(client string) (job shownRun) {
 	g.t.Helper()
 	g.eventually("a copy has started", func() error {
 		var jobs struct{ Items []shownRun }
@@ -136,10 +136,10 @@ func (g *testGrid) awaitCopies(client string, storages ...string) {
 	})
 }
 
-// drained drains a node and waits until nothing is left on it.
-func (g *testGrid) drained(node string) {
+// drain drains a node and waits until nothing is left on it.
+func (g *testGrid) drain(node string) {
 	g.t.Helper()
-	g.must(http.MethodPost, "/v1/nodes/"+node+"/drain", nil, nil)
+	g.mustCall(http.MethodPost, "/v1/nodes/"+node+"/drain", nil, nil)
 	g.awaitDrained(node)
 }
 
@@ -165,7 +165,7 @@ func testDrainBackupManager(t *testing.T, g *testGrid) {
 	task := g.slowTask(gate)
 	path := g.backup(task)
 	first := g.awaitData(path)
-	g.must(http.MethodPost, "/v1/nodes/"+first.Node+"/drain", nil, nil)
+	g.mustCall(http.MethodPost, "/v1/nodes/"+first.Node+"/drain", nil, nil)
 
 	other := g.awaitData(g.backup(g.slowTask(gate)))
 	if other.Node == first.Node {

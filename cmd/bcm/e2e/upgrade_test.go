@@ -34,14 +34,14 @@ func TestUpgrade(t *testing.T) {
 	t.Run("managers first", func(t *testing.T) {
 		t.Parallel()
 
-		u := newUpgrade(t, old)
+		u := newUpgradeEnv(t, old)
 		u.replace("manager-1", u.new)
 		u.replace("manager-1", old) // downgrade
 		u.replace(managers[0], u.new)
 		u.replace(managers[1], u.new)
 		u.oldClients()
 		u.replace(managers[2], u.new)
-		u.raised()
+		u.awaitNewestFormat()
 
 		for _, name := range agents {
 			u.replace(name, u.new)
@@ -54,7 +54,7 @@ func TestUpgrade(t *testing.T) {
 	t.Run("agents first", func(t *testing.T) {
 		t.Parallel()
 
-		u := newUpgrade(t, old)
+		u := newUpgradeEnv(t, old)
 		for _, name := range agents {
 			u.replace(name, u.new)
 		}
@@ -66,13 +66,13 @@ func TestUpgrade(t *testing.T) {
 			u.replace(name, u.new)
 		}
 
-		u.raised()
+		u.awaitNewestFormat()
 		u.finish()
 	})
 }
 
-// upgrade is a cluster of the released version under load.
-type upgrade struct {
+// upgradeEnv is a cluster of the released version under load.
+type upgradeEnv struct {
 	*testGrid
 	old, new string
 	source   string // of the backups
@@ -87,11 +87,11 @@ type upgrade struct {
 	differed string   // the first reported difference between managers
 }
 
-func newUpgrade(t *testing.T, old string) *upgrade {
+func newUpgradeEnv(t *testing.T, old string) *upgradeEnv {
 	t.Helper()
 	g := &testGrid{t: t, bin: old, dir: filepath.Join(t.TempDir(), "grid")}
 	g.startForTest("--demo=false")
-	u := &upgrade{
+	u := &upgradeEnv{
 		testGrid: g,
 		old:      old,
 		new:      binary(t),
@@ -102,8 +102,8 @@ func newUpgrade(t *testing.T, old string) *upgrade {
 	check(t, os.Mkdir(u.source, 0o755))
 	makeTree(t, u.source, 200, 3)
 	task := g.newTask(u.source)
-	g.must(http.MethodPost, "/v1/schedules", object{"name": "each-minute", "cron": "* * * * *"}, nil)
-	g.must(http.MethodPatch, "/v1/tasks/"+g.newTask(u.source), object{"schedule": "each-minute"}, nil)
+	g.mustCall(http.MethodPost, "/v1/schedules", object{"name": "each-minute", "cron": "* * * * *"}, nil)
+	g.mustCall(http.MethodPatch, "/v1/tasks/"+g.newTask(u.source), object{"schedule": "each-minute"}, nil)
 	u.first = g.waitFor(g.backup(task), "succeeded")
 	u.long = g.backup(g.slowTask(u.gate))
 	g.awaitData(u.long)
@@ -124,7 +124,7 @@ func newUpgrade(t *testing.T, old string) *upgrade {
 }
 
 // write creates clients continuously.
-func (u *upgrade) write(ctx context.Context, g *testGrid) {
+func (u *upgradeEnv) write(ctx context.Context, g *testGrid) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for i := 0; ctx.Err() == nil; i++ {
@@ -140,7 +140,7 @@ func (u *upgrade) write(ctx context.Context, g *testGrid) {
 }
 
 // backUp runs short backups one after the other.
-func (u *upgrade) backUp(task string) func(context.Context, *testGrid) {
+func (u *upgradeEnv) backUp(task string) func(context.Context, *testGrid) {
 	return func(ctx context.Context, g *testGrid) {
 		for ctx.Err() == nil {
 			var b shownRun
@@ -169,7 +169,7 @@ func (u *upgrade) backUp(task string) func(context.Context, *testGrid) {
 }
 
 // compare checks whether any manager reports that another one's state differs.
-func (u *upgrade) compare(ctx context.Context, g *testGrid) {
+func (u *upgradeEnv) compare(ctx context.Context, g *testGrid) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for ctx.Err() == nil {
@@ -197,7 +197,7 @@ func (u *upgrade) compare(ctx context.Context, g *testGrid) {
 }
 
 // launch restarts a member with another program. It returns the process and its exit.
-func (u *upgrade) launch(name, program string) (*dev.Node, <-chan error) {
+func (u *upgradeEnv) launch(name, program string) (*dev.Node, <-chan error) {
 	u.t.Helper()
 	state, err := dev.LoadState(u.dir)
 	check(u.t, err)
@@ -216,7 +216,7 @@ func (u *upgrade) launch(name, program string) (*dev.Node, <-chan error) {
 
 // replace restarts a member with another program, and waits until the next one may be
 // replaced.
-func (u *upgrade) replace(name, program string) {
+func (u *upgradeEnv) replace(name, program string) {
 	u.t.Helper()
 	m, _ := u.launch(name, program)
 	u.watch(name)
@@ -224,12 +224,12 @@ func (u *upgrade) replace(name, program string) {
 		if _, err := m.Endpoints(u.dir); err != nil {
 			return err
 		}
-		return u.steady()
+		return u.checkFaultTolerant()
 	})
 }
 
-// steady returns an error if the cluster can't tolerate the loss of a process.
-func (u *upgrade) steady() error {
+// checkFaultTolerant returns an error if the cluster can't tolerate the loss of a process.
+func (u *upgradeEnv) checkFaultTolerant() error {
 	var c struct {
 		Members   []struct{ Voter, Healthy bool }
 		Tolerance int `json:"failure_tolerance"`
@@ -253,8 +253,8 @@ func (u *upgrade) steady() error {
 	return nil
 }
 
-// raised waits until the newest version of the stored formats is in use.
-func (u *upgrade) raised() {
+// awaitNewestFormat waits until the newest version of the stored formats is in use.
+func (u *upgradeEnv) awaitNewestFormat() {
 	u.t.Helper()
 	u.eventually("the new formats are in use", func() error {
 		var c struct {
@@ -273,7 +273,7 @@ func (u *upgrade) raised() {
 
 // refusesDowngrade checks that the old program now refuses to start, with advice, and does no
 // harm.
-func (u *upgrade) refusesDowngrade(name string) {
+func (u *upgradeEnv) refusesDowngrade(name string) {
 	u.t.Helper()
 	m, ended := u.launch(name, u.old)
 	select {
@@ -294,7 +294,7 @@ func (u *upgrade) refusesDowngrade(name string) {
 }
 
 // oldClients runs commands of the old program, which is an old API client.
-func (u *upgrade) oldClients() {
+func (u *upgradeEnv) oldClients() {
 	u.t.Helper()
 	u.bin = u.old
 	for _, args := range []string{
@@ -317,14 +317,14 @@ func (u *upgrade) oldClients() {
 	}
 }
 
-func (u *upgrade) taskOf(b shownRun) string {
+func (u *upgradeEnv) taskOf(b shownRun) string {
 	var shown struct{ Task string }
-	u.must(http.MethodGet, "/v1/backups/"+b.ID, nil, &shown)
+	u.mustCall(http.MethodGet, "/v1/backups/"+b.ID, nil, &shown)
 	return shown.Task
 }
 
 // finish ends the load and checks the results.
-func (u *upgrade) finish() {
+func (u *upgradeEnv) finish() {
 	u.t.Helper()
 	check(u.t, os.WriteFile(u.gate, nil, 0o600))
 	long := u.waitFor(u.long, "succeeded")
@@ -336,9 +336,9 @@ func (u *upgrade) finish() {
 	}
 
 	u.sameDigests()
-	u.allWritten()
+	u.wantAllWrites()
 	u.ranOnce(append(u.runs, long.ID, u.first.ID))
 	u.restoreEqual(u.first, u.source)
-	u.manual()
+	u.followManual()
 	u.t.Logf("%d writes, %d backups; the long one took %d attempts", len(u.written), len(u.runs), long.Attempt)
 }

@@ -13,8 +13,8 @@ import (
 	"bcm/pki"
 )
 
-// allWritten checks that every manager has all acknowledged writes.
-func (u *upgrade) allWritten() {
+// wantAllWrites checks that every manager has all acknowledged writes.
+func (u *upgradeEnv) wantAllWrites() {
 	u.t.Helper()
 	for _, m := range u.file.Managers {
 		have := make(map[string]bool)
@@ -45,12 +45,12 @@ func (u *upgrade) allWritten() {
 // ranOnce checks that each backup has one result and one snapshot, and that no planned time
 // ran twice. A node repeats a report if the response was lost; that changes nothing, and
 // its event has no detail.
-func (u *upgrade) ranOnce(runs []string) {
+func (u *upgradeEnv) ranOnce(runs []string) {
 	u.t.Helper()
 	var backups struct {
 		Items []struct{ ID, Task, Repository, Slot string }
 	}
-	u.must(http.MethodGet, "/v1/backups?limit=1000", nil, &backups)
+	u.mustCall(http.MethodGet, "/v1/backups?limit=1000", nil, &backups)
 	slots := make(map[string]int)
 	snapshots := make(map[string]int)
 
@@ -70,7 +70,7 @@ func (u *upgrade) ranOnce(runs []string) {
 
 	for r := range repositories {
 		var all struct{ Items []struct{ Backup string } }
-		u.must(http.MethodGet, "/v1/repositories/"+r+"/snapshots", nil, &all)
+		u.mustCall(http.MethodGet, "/v1/repositories/"+r+"/snapshots", nil, &all)
 		for _, s := range all.Items {
 			snapshots[s.Backup]++
 		}
@@ -80,7 +80,7 @@ func (u *upgrade) ranOnce(runs []string) {
 		var events struct {
 			Items []struct{ Action, Result, Detail string }
 		}
-		u.must(http.MethodGet, "/v1/events?limit=1000&q="+id, nil, &events)
+		u.mustCall(http.MethodGet, "/v1/events?limit=1000&q="+id, nil, &events)
 
 		finished := 0
 		for _, e := range events.Items {
@@ -96,9 +96,9 @@ func (u *upgrade) ranOnce(runs []string) {
 	}
 }
 
-// manual runs the commands of the manual's page on upgrades word for word, except those
+// followManual runs the commands of the manual's page on upgrades word for word, except those
 // that need root.
-func (u *upgrade) manual() {
+func (u *upgradeEnv) followManual() {
 	u.t.Helper()
 	text, err := os.ReadFile("../../../docs/upgrading.md")
 	check(u.t, err)

@@ -20,7 +20,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	kopia, err := rival.BuildKopia(t.Context(), binary(t))
 	check(t, err)
 
-	h := newHandbook(t, "without-bcm.md", "--managers=1")
+	h := newManualEnv(t, "without-bcm.md", "--managers=1")
 	source := t.TempDir()
 	bcmtest.WriteFile(t, filepath.Join(source, "notes"), "the first version\n")
 	bcmtest.WriteFile(t, filepath.Join(source, "folder", "large"), strings.Repeat("0123456789", 1<<20))
@@ -44,7 +44,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 	run("operator state-copies set --passphrase-file " + passphrase)
 	run("operator state-copies copy")
 
-	h.do("Save the passwords")
+	h.runSection("Save the passwords")
 	h.stop()
 	testInvalidPasswordSources(t, h)
 
@@ -68,7 +68,7 @@ func TestReadingWithoutBcmAsInTheManual(t *testing.T) {
 }
 
 // runOnStorage runs commands of the manual with the files of storage-1, and returns their output.
-func runOnStorage(h *handbook, commands string) string {
+func runOnStorage(h *manualEnv, commands string) string {
 	h.t.Helper()
 
 	commands = strings.ReplaceAll(commands, "/var/lib/bcm-agent", filepath.Join(h.testGrid.dir, "storage-1"))
@@ -87,7 +87,7 @@ func runOnStorage(h *handbook, commands string) string {
 }
 
 // testInvalidPasswordSources checks that invalid input is explained, and that no table is printed.
-func testInvalidPasswordSources(t *testing.T, h *handbook) {
+func testInvalidPasswordSources(t *testing.T, h *manualEnv) {
 	t.Helper()
 
 	kit := filepath.Join(h.dir, "bcm.kit")
@@ -103,7 +103,7 @@ func testInvalidPasswordSources(t *testing.T, h *handbook) {
 		{"--kit " + kit + " --passphrase-file " + wrong, 1, "the passphrase is wrong"},
 		{"--kit " + wrong + " --passphrase-file " + wrong, 1, "this is not a recovery kit"},
 	} {
-		code, out := says(t, strings.Fields("manager repository-passwords "+c.args)...)
+		code, out := runToExit(t, strings.Fields("manager repository-passwords "+c.args)...)
 		if code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, "PASSWORD") {
 			t.Errorf("%q: exit code %d and output %q, want %d and %q", c.args, code, out, c.code, c.want)
 		}

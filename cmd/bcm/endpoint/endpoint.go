@@ -19,7 +19,7 @@ type Endpoint struct {
 	Listen    string `json:"listen"`
 	Advertise string `json:"advertise"`
 
-	found bool // the advertised host was detected, not configured
+	detected bool // the advertised host was detected, not configured
 }
 
 // Set has the ports of a node; unused ones are empty. They are saved in its
@@ -35,7 +35,7 @@ type Set struct {
 	PID     int      `json:"pid"`
 }
 
-// File has the ports of a node, below its data directory.
+// File is the file with the ports of a node, below its data directory.
 const File = "endpoints.json"
 
 // Save writes the ports to the data directory, for the next start and for other programs.
@@ -68,10 +68,10 @@ func resolve(host, port, advertise, advertiseHost string) (Endpoint, error) {
 	}
 
 	if toHost == "" {
-		if toHost, err = reachable(host); err != nil {
+		if toHost, err = reachableHost(host); err != nil {
 			return Endpoint{}, err
 		}
-		out.found = toHost != host
+		out.detected = toHost != host
 	}
 
 	out.Advertise = net.JoinHostPort(toHost, toPort)

@@ -16,7 +16,7 @@ import (
 // the address itself and the host no longer has it.
 func (e Endpoint) Follow() Endpoint {
 	host, port, err := net.SplitHostPort(e.Advertise)
-	if err != nil || !e.found || isOwn(host) {
+	if err != nil || !e.detected || isLocalAddress(host) {
 		return e
 	}
 
@@ -25,7 +25,7 @@ func (e Endpoint) Follow() Endpoint {
 		return e
 	}
 
-	now, err := reachable(listen)
+	now, err := reachableHost(listen)
 	if err != nil {
 		return e // there may be none for a moment
 	}
@@ -34,8 +34,8 @@ func (e Endpoint) Follow() Endpoint {
 	return e
 }
 
-// isOwn reports whether this host has the address.
-func isOwn(host string) bool {
+// isLocalAddress reports whether this host has the address.
+func isLocalAddress(host string) bool {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		return true // unknown: assume no change
@@ -52,9 +52,9 @@ func isOwn(host string) bool {
 	return false
 }
 
-// reachable returns the host under which others reach a listener on host: host itself, or
+// reachableHost returns the host under which others reach a listener on host: host itself, or
 // this host's address if it listens on all.
-func reachable(host string) (string, error) {
+func reachableHost(host string) (string, error) {
 	ip := net.ParseIP(host)
 	if host != "" && (ip == nil || !ip.IsUnspecified()) {
 		return host, nil
@@ -82,7 +82,7 @@ func ownAddress(ipv4 bool) (string, error) {
 
 	var found, shown []string
 	for _, it := range all {
-		if it.Flags&net.FlagUp == 0 || it.Flags&net.FlagLoopback != 0 || forContainers(it.Name) {
+		if it.Flags&net.FlagUp == 0 || it.Flags&net.FlagLoopback != 0 || isVirtualInterface(it.Name) {
 			continue
 		}
 
@@ -106,9 +106,9 @@ func ownAddress(ipv4 bool) (string, error) {
 		strings.Join(shown, ", "))
 }
 
-// forContainers reports whether an interface belongs to a container engine or hypervisor,
+// isVirtualInterface reports whether an interface belongs to a container engine or hypervisor,
 // judging by its name.
-func forContainers(name string) bool {
+func isVirtualInterface(name string) bool {
 	return slices.ContainsFunc(
 		[]string{
 			"docker", "br-", "veth", "cni", "flannel", "cali", "cilium", "lxc", "lxdbr", "incusbr", "virbr", "vnet",
@@ -126,20 +126,20 @@ func addressOf(it net.Interface, ipv4 bool) net.IP {
 		return nil // the interface has just disappeared
 	}
 
-	var six net.IP
-	passing := temporaryAddresses()
+	var ipv6 net.IP
+	temporary := temporaryAddresses()
 	for _, a := range addrs {
 		n, ok := a.(*net.IPNet)
 		switch {
 		case !ok || !n.IP.IsGlobalUnicast():
 		case n.IP.To4() != nil:
 			return n.IP
-		case six == nil && !ipv4 && !passing[hex.EncodeToString(n.IP.To16())]:
-			six = n.IP
+		case ipv6 == nil && !ipv4 && !temporary[hex.EncodeToString(n.IP.To16())]:
+			ipv6 = n.IP
 		}
 	}
 
-	return six
+	return ipv6
 }
 
 // Flags of IPv6 addresses and of routes, from Linux's if_addr.h and route.h.
@@ -152,15 +152,15 @@ const (
 // temporaryAddresses lists, in hexadecimal, IPv6 addresses that are not permanent, such as
 // privacy addresses, which change daily.
 func temporaryAddresses() map[string]bool {
-	passing := make(map[string]bool)
+	temporary := make(map[string]bool)
 	for _, f := range procTable("/proc/thread-self/net/if_inet6", 6) {
 		flags, err := strconv.ParseUint(f[4], 16, 32)
 		if err == nil && flags&addressTemporary != 0 {
-			passing[f[0]] = true
+			temporary[f[0]] = true
 		}
 	}
 
-	return passing
+	return temporary
 }
 
 // defaultInterfaces names the interfaces with a default route, the preferred one first;
@@ -186,7 +186,7 @@ func defaultInterfaces() []string {
 		}
 	}
 
-	four := len(found)
+	ipv4Routes := len(found)
 	for _, f := range procTable("/proc/thread-self/net/ipv6_route", 10) {
 		if strings.Trim(f[0], "0") == "" && f[1] == "00" {
 			add(f[9], f[8], f[5], 16)
@@ -194,8 +194,8 @@ func defaultInterfaces() []string {
 	}
 
 	byMetric := func(a, b route) int { return cmp.Compare(a.metric, b.metric) }
-	slices.SortStableFunc(found[:four], byMetric)
-	slices.SortStableFunc(found[four:], byMetric)
+	slices.SortStableFunc(found[:ipv4Routes], byMetric)
+	slices.SortStableFunc(found[ipv4Routes:], byMetric)
 	names := make([]string, len(found))
 	for i, r := range found {
 		names[i] = r.name

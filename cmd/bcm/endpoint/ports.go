@@ -46,8 +46,8 @@ func Open(ctx context.Context, dir string, listen, advertise config.Addresses, a
 		{"sesam", listen.Sesam, advertise.Sesam, saved.Sesam, &p.At.Sesam, &p.Sesam, nil},
 	}
 
-	for _, one := range openingOrder(all) {
-		if err := one.open(ctx, advertiseHost); err != nil {
+	for _, next := range openingOrder(all) {
+		if err := next.open(ctx, advertiseHost); err != nil {
 			p.Close()
 			return nil, err
 		}

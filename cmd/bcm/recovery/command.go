@@ -69,11 +69,11 @@ copies its state there. Both open with a passphrase:
 				return err
 			}
 
-			name := "" // its default, the host's name, chooses no manager
+			name := "" // the default, which is the host name, must not select a manager
 			if cmd.Flags().Changed("name") {
 				name = c.Name
 			}
-			if err := ownUser(c.DataDir); err != nil {
+			if err := checkOwner(c.DataDir); err != nil {
 				return err
 			}
 
@@ -108,7 +108,7 @@ copies its state there. Both open with a passphrase:
 // recoverSurvivor makes a stopped manager the only one of its cluster.
 func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error {
 	if _, err := raftstore.Load(c.DataDir); errors.Is(err, raftstore.ErrNoMember) {
-		return noSurvivor(c.DataDir)
+		return noSurvivorError(c.DataDir)
 	} else if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 			c.DataDir)
 	}
 
-	s, err := raftstore.OpenSurvivor(c.DataDir, quiet(c))
+	s, err := raftstore.OpenSurvivor(c.DataDir, quietLogger(c))
 	if err != nil {
 		return err
 	}
@@ -145,9 +145,9 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 	return nil
 }
 
-// ownUser refuses to run as root in the directory of another user: the manager could not
+// checkOwner refuses to run as root in the directory of another user: the manager could not
 // read the new files.
-func ownUser(dir string) error {
+func checkOwner(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}
@@ -174,15 +174,15 @@ func ownUser(dir string) error {
 		dir, name, name)
 }
 
-// quiet returns a logger for errors only, because the command prints its progress itself.
-func quiet(c config.Config) hclog.Logger {
+// quietLogger returns a logger for errors only, because the command prints its progress itself.
+func quietLogger(c config.Config) hclog.Logger {
 	log := service.NewLog(c, os.Stderr)
 	log.SetLevel(hclog.Error)
 	return log
 }
 
-// noSurvivor explains why a directory is not that of a manager.
-func noSurvivor(dir string) error {
+// noSurvivorError explains why a directory is not that of a manager.
+func noSurvivorError(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("there is no manager to recover: %w", err)
 	}
@@ -214,27 +214,27 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 
 	out = rebuilt{
 		Manager: *self,
-		Lost:    managersBut(v, self.ID),
+		Lost:    managersExcept(v, self.ID),
 		Newest:  v.At.Time(),
 		Join:    pki.NewToken(true, pin),
 	}
 
-	there := answering(cmd.Context(), id, out.Lost)
+	running := reachableManagers(cmd.Context(), id, out.Lost)
 	voters := 0
-	for _, m := range append(there, *self) {
+	for _, m := range append(running, *self) {
 		if slices.Contains(s.Voters, m.ID) {
 			voters++
 		}
 	}
 
-	if len(there) > 0 && voters > len(s.Voters)/2 {
+	if len(running) > 0 && voters > len(s.Voters)/2 {
 		return out, fmt.Errorf(
 			"nothing has to be recovered: with this manager, %d of %d are available, "+
 				"which is a majority (running: %s). Start this manager. "+
-				"To continue without the others nevertheless, stop them first", voters, len(s.Voters), nodeNames(there))
+				"To continue without the others nevertheless, stop them first", voters, len(s.Voters), nodeNames(running))
 	}
 
-	warnSurvivor(cmd.ErrOrStderr(), s, out, there)
+	warnSurvivor(cmd.ErrOrStderr(), s, out, running)
 	if err := command.New().Confirm(cmd, yes, "make %s the only manager of the cluster and remove the others: %s",
 		self.Name, cmp.Or(nodeNames(out.Lost), "none")); err != nil {
 		return out, err
@@ -245,7 +245,7 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 }
 
 // warnSurvivor explains what may be lost.
-func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []grid.Node) {
+func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, running []grid.Node) {
 	fmt.Fprintf(w, "The newest change that %s has is of %s.\n",
 		out.Manager.Name, out.Newest.Format(time.DateTime+" MST"))
 	fmt.Fprint(w,
@@ -258,14 +258,14 @@ func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, there []grid.
 		fmt.Fprintf(w, "WARNING: %s was a non-voter: its state may be much older than that of the others.\n",
 			out.Manager.Name)
 	}
-	if len(there) > 0 {
+	if len(running) > 0 {
 		fmt.Fprintf(w, "WARNING: still running: %s. Stop each of them now, and let it join again afterwards.\n",
-			nodeNames(there))
+			nodeNames(running))
 	}
 }
 
-// answering lists the managers that can be reached.
-func answering(ctx context.Context, id *agent.Identity, managers []grid.Node) (there []grid.Node) {
+// reachableManagers lists the managers that can be reached.
+func reachableManagers(ctx context.Context, id *agent.Identity, managers []grid.Node) (running []grid.Node) {
 	const limit = 3 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -283,12 +283,12 @@ func answering(ctx context.Context, id *agent.Identity, managers []grid.Node) (t
 
 	for range managers {
 		if m := <-found; m != nil {
-			there = append(there, *m)
+			running = append(running, *m)
 		}
 	}
 
-	slices.SortFunc(there, func(a, b grid.Node) int { return strings.Compare(a.Name, b.Name) })
-	return there
+	slices.SortFunc(running, func(a, b grid.Node) int { return strings.Compare(a.Name, b.Name) })
+	return running
 }
 
 // recoverLost rebuilds a manager after all were lost.
@@ -317,7 +317,7 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from source, name strin
 		Sesam:  c.Advertise.Sesam,
 	}
 
-	out, err := from.rebuild(c.DataDir, quiet(c))
+	out, err := from.rebuild(c.DataDir, quietLogger(c))
 	if err != nil {
 		return err
 	}
@@ -332,7 +332,7 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from source, name strin
 	return nil
 }
 
-// printNextSteps prints the next steps.
+// printNextSteps prints how to start the recovered manager, and how to let others join.
 func printNextSteps(w io.Writer, dir string, out rebuilt) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

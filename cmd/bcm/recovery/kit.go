@@ -41,7 +41,7 @@ func (f *kitFlags) given() bool { return f.file != "" || f.storage != "" || f.pa
 func (f *kitFlags) open(cmd *cobra.Command) (*openedKit, error) {
 	unlock := passphraseUnlocker(cmd, f.passphrase)
 	if f.file != "" {
-		return openWhole(f.file, unlock)
+		return openVerified(f.file, unlock)
 	}
 
 	return newestCopy(f.storage, unlock, cmd.ErrOrStderr())
@@ -175,7 +175,7 @@ func copiesIn(dir string) (paths []string, err error) {
 
 // newestCopy opens the newest intact copy of the state below a directory. It reports
 // damaged copies and skips them.
-func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), say io.Writer) (*openedKit, error) {
+func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), warnings io.Writer) (*openedKit, error) {
 	paths, err := copiesIn(dir)
 	if err != nil {
 		return nil, err
@@ -186,7 +186,7 @@ func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), say io.Writ
 	}
 
 	for _, path := range slices.Backward(paths) {
-		k, err := openWhole(path, unlock)
+		k, err := openVerified(path, unlock)
 		if err == nil {
 			return k, nil
 		}
@@ -197,15 +197,15 @@ func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), say io.Writ
 			return nil, err
 		}
 
-		fmt.Fprintf(say, "WARNING: skipping a copy: %v\n", err)
+		fmt.Fprintf(warnings, "WARNING: skipping a copy: %v\n", err)
 	}
 
 	return nil, fmt.Errorf("all copies of the state in %s are damaged; try another storage", dir)
 }
 
-// openWhole is like openKit, but reads the kit to its end first: damage is found before
+// openVerified is like openKit, but reads the kit to its end first: damage is found before
 // anything is written.
-func openWhole(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, error) {
+func openVerified(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, error) {
 	k, err := openKit(path, unlock)
 	if err != nil {
 		return nil, err

@@ -94,12 +94,12 @@ func (s source) rebuild(dir string, log hclog.Logger) (rebuilt, error) {
 	return out, nil
 }
 
-// madeByRebuild lists the files and directories that a rebuild writes.
-var madeByRebuild = []string{datadir.IdentityDir, datadir.SecretsFile, endpoint.File, "snapshots", "cluster.json"}
+// rebuiltFiles lists the files and directories that a rebuild writes.
+var rebuiltFiles = []string{datadir.IdentityDir, datadir.SecretsFile, endpoint.File, "snapshots", "cluster.json"}
 
 // checkUnused returns an error if a directory contains files of a node.
 func checkUnused(dir string) error {
-	for _, name := range madeByRebuild {
+	for _, name := range rebuiltFiles {
 		path := filepath.Join(dir, name)
 		if _, err := os.Stat(path); err == nil {
 			return fmt.Errorf("%s already exists and is not overwritten; use an empty directory", path)
@@ -114,7 +114,7 @@ func checkUnused(dir string) error {
 // discard removes the files of a failed rebuild.
 func discard(dir string) error {
 	var errs []error
-	for _, name := range madeByRebuild {
+	for _, name := range rebuiltFiles {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
 	}
 	return errors.Join(errs...)
@@ -229,7 +229,7 @@ func (s source) write(
 
 	out = rebuilt{
 		Manager: old,
-		Lost:    managersBut(state.Now(), old.ID),
+		Lost:    managersExcept(state.Now(), old.ID),
 		Newest:  state.Now().At.Time(),
 		Join:    pki.NewToken(true, ca.Pin()),
 	}
@@ -264,15 +264,15 @@ func (s source) write(
 // endpoints returns the ports of the lost manager with the addresses of the new one.
 func (s source) endpoints(old grid.Node) (at endpoint.Set) {
 	for _, one := range []struct {
-		to        *endpoint.Endpoint
-		was, will string
+		to                   *endpoint.Endpoint
+		previous, configured string
 	}{
 		{&at.API, old.Addresses.API, s.Addresses.API},
 		{&at.Member, old.Addresses.Member, s.Addresses.Member},
 		{&at.Gossip, old.Addresses.Gossip, s.Addresses.Gossip},
 		{&at.Sesam, old.Addresses.Sesam, s.Addresses.Sesam},
 	} {
-		advertise := cmp.Or(one.will, one.was)
+		advertise := cmp.Or(one.configured, one.previous)
 		if _, port, err := net.SplitHostPort(advertise); err == nil {
 			*one.to = endpoint.Endpoint{Listen: ":" + port, Advertise: advertise}
 		}
@@ -297,8 +297,8 @@ func joinToken(t pki.Token, lost int) *tokencmd.CreateToken {
 	}
 }
 
-// managersBut lists the managers in a state except one.
-func managersBut(v *fsm.View, id string) (all []grid.Node) {
+// managersExcept lists the managers in a state except one.
+func managersExcept(v *fsm.View, id string) (all []grid.Node) {
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		if m.ID != id {
 			all = append(all, *m)

@@ -59,14 +59,14 @@ func NewRehearseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return rehearseHere(args[0], args[1], func(l kit.Lock) (*kit.Key, error) { return l.With(string(secret)) })
+			return rehearseInProcess(args[0], args[1], func(l kit.Lock) (*kit.Key, error) { return l.With(string(secret)) })
 		},
 	}
 }
 
-// rehearseHere recovers a manager in a new directory, and checks the state that it would start
+// rehearseInProcess recovers a manager in a new directory, and checks the state that it would start
 // with.
-func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) error {
+func rehearseInProcess(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) error {
 	k, err := openKit(path, unlock)
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) err
 		return err
 	}
 
-	made, err := from.rebuild(dir, hclog.NewNullLogger())
+	recovered, err := from.rebuild(dir, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func rehearseHere(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) err
 	if err != nil {
 		return fmt.Errorf("the state of the recovered manager: %w", err)
 	}
-	if v.Digest() != made.State.Digest() {
+	if v.Digest() != recovered.State.Digest() {
 		return errors.New("the state on the recovered manager's disk differs from the one that was written")
 	}
 

@@ -12,7 +12,7 @@ import (
 	"bcm/cmd/bcm/config"
 )
 
-// explain adds to an error of the file system what to do about it.
+// explain adds a remedy to an error of the file system.
 func explain(c config.Config, err error) error {
 	file, ok := errors.AsType[*fs.PathError](err)
 	if !ok {
@@ -50,9 +50,9 @@ func within(dir, path string) bool {
 }
 
 func userName() string {
-	is, err := user.Current()
+	current, err := user.Current()
 	if err != nil {
 		return fmt.Sprint(os.Geteuid())
 	}
-	return is.Username
+	return current.Username
 }

@@ -11,25 +11,25 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// remindEvery is the interval at which a persistent warning is logged again.
-const remindEvery = time.Hour
+// reminderInterval is the interval at which a persistent warning is logged again.
+const reminderInterval = time.Hour
 
 // logFilter limits repeated warnings and errors in the log: each is written once, and then
 // once an hour while it persists. Otherwise, a loop that retries every second would fill
 // the log. At level debug, everything is written.
 type logFilter struct {
 	io.Writer
-	journal bool // the writer is systemd's journal
-	all     func() bool
-	said    *logdedup.Repeats // by the line's text
+	journal    bool // the writer is systemd's journal
+	unfiltered func() bool
+	repeats    *logdedup.Repeats // by the line's text
 }
 
 func newLogFilter(out io.Writer) *logFilter {
 	return &logFilter{
-		Writer:  out,
-		journal: isJournal(out),
-		all:     func() bool { return false },
-		said:    logdedup.NewRepeats(remindEvery),
+		Writer:     out,
+		journal:    isJournal(out),
+		unfiltered: func() bool { return false },
+		repeats:    logdedup.NewRepeats(reminderInterval),
 	}
 }
 
@@ -39,8 +39,8 @@ var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)|:\d+->|\
 
 // LevelWrite implements [hclog.LevelWriter], which receives whole lines.
 func (r *logFilter) LevelWrite(level hclog.Level, line []byte) (int, error) {
-	if level >= hclog.Warn && !r.all() {
-		if _, due := r.said.Due(varying.ReplaceAllString(string(line), ""), time.Now()); !due {
+	if level >= hclog.Warn && !r.unfiltered() {
+		if _, due := r.repeats.Due(varying.ReplaceAllString(string(line), ""), time.Now()); !due {
 			return len(line), nil
 		}
 	}
@@ -63,6 +63,6 @@ func NewLog(c config.Config, to io.Writer) hclog.Logger {
 		DisableTime: out.journal && !c.LogJSON, // the journal shows its own time
 	})
 
-	out.all = log.IsDebug
+	out.unfiltered = log.IsDebug
 	return log
 }

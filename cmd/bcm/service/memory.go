@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// garbageLimit limits garbage to a part of the live heap once the heap is larger than free. By
-// default, Go allows as much garbage as live data.
+// garbageLimit limits garbage to a part of the live heap once the heap is larger than minLimit.
+// By default, Go allows as much garbage as live data.
 type garbageLimit struct {
-	free int64
-	part uint64 // divides the live heap
+	minLimit int64
+	divisor  uint64 // divides the live heap
 }
 
 // Agents share their host with the data that they back up, so their limit is lower.
@@ -25,7 +25,7 @@ var (
 // GOMEMLIMIT, if set, takes precedence.
 func LimitManagerGarbage(ctx context.Context) { limitGarbage(ctx, managerGarbage) }
 
-// LimitAgentGarbage does the same for an agent.
+// LimitAgentGarbage is like [LimitManagerGarbage], with the lower limit of an agent.
 func LimitAgentGarbage(ctx context.Context) { limitGarbage(ctx, agentGarbage) }
 
 func limitGarbage(ctx context.Context, allowed garbageLimit) {
@@ -57,5 +57,5 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 // each change interrupts the program.
 func (g garbageLimit) total(inUse uint64) int64 {
 	const step = 16 << 20
-	return max(g.free, int64((inUse+inUse/g.part)/step+1)*step)
+	return max(g.minLimit, int64((inUse+inUse/g.divisor)/step+1)*step)
 }

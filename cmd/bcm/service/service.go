@@ -101,22 +101,22 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 	defer cancel()
 
 	go onHangup(ctx, hangup, cmd, manager, log)
-	told := make(chan struct{})
-	untold := context.AfterFunc(cmd.Context(), func() {
-		defer close(told)
+	notified := make(chan struct{})
+	cancelNotification := context.AfterFunc(cmd.Context(), func() {
+		defer close(notified)
 		notifySystemd(log, "STOPPING=1")
 	})
 	defer func() {
-		if !untold() {
-			<-told // otherwise the process might exit before the notification
+		if !cancelNotification() {
+			<-notified // otherwise the process might exit before the notification
 		}
 	}()
 
 	return run()
 }
 
-// Final returns an error of the configuration, which starting again does not solve. systemd shows
-// such an error at once, instead of starting the service every two seconds.
+// Final marks an error as one that a restart does not solve. systemd then reports the failure at
+// once, instead of restarting the service every two seconds.
 func Final(err error) error {
 	if os.Getenv("NOTIFY_SOCKET") == "" {
 		return err

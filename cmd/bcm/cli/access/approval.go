@@ -32,9 +32,9 @@ func approvals(a *command.App) *cobra.Command {
 			Path:   approvalPath,
 			Fields: approvalFields,
 		}),
-		decide(a, "grant", "Grant a change that another user requested; it is made immediately",
+		approvalDecision(a, "grant", "Grant a change that another user requested; it is made immediately",
 			"granted; the change was made"),
-		decide(a, "deny", "Deny a requested change, or withdraw your own request", "denied"),
+		approvalDecision(a, "deny", "Deny a requested change, or withdraw your own request", "denied"),
 	)
 }
 
@@ -71,7 +71,7 @@ func approvalFields(a *command.App, p client.Approval) []format.Field {
 	}
 }
 
-func decide(a *command.App, verb, short, done string) *cobra.Command {
+func approvalDecision(a *command.App, verb, short, done string) *cobra.Command {
 	var r command.Output
 	cmd := &cobra.Command{
 		Use:   verb + " APPROVAL",

@@ -39,7 +39,7 @@ The exit code is 3 if the user does not have the right.`,
 				return err
 			}
 
-			return explained(cmd, data, asJSON)
+			return printExplanation(cmd, data, asJSON)
 		},
 	}
 
@@ -48,7 +48,7 @@ The exit code is 3 if the user does not have the right.`,
 	return cmd
 }
 
-func explained(cmd *cobra.Command, data []byte, asJSON bool) error {
+func printExplanation(cmd *cobra.Command, data []byte, asJSON bool) error {
 	var x client.Explanation
 	if err := command.Unmarshal(data, &x); err != nil {
 		return err

@@ -82,12 +82,12 @@ func rightsShort(rights []string) string {
 }
 
 // rightsLong lists all rights.
-func rightsLong(rights []string, between string) string {
+func rightsLong(rights []string, separator string) string {
 	words := slices.Clone(rights)
 	if i := slices.Index(words, string(access.All)); i >= 0 {
 		words[i] = "all"
 	}
-	return strings.Join(words, between)
+	return strings.Join(words, separator)
 }
 
 func groupFields(a *command.App, g client.Group) []format.Field {

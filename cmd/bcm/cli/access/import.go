@@ -66,8 +66,8 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 	}
 
 	splitGroups(cmd.Context(), g, all)
-	made := []json.RawMessage{}
-	var broken error // the error that stopped the import
+	created := []json.RawMessage{}
+	var fatalErr error // the error that stopped the import
 	for i, r := range createUsers(cmd.Context(), g, all) {
 		n := all[i]
 		switch {
@@ -75,10 +75,10 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 			if !asJSON {
 				fmt.Fprintf(cmd.OutOrStdout(), "line %d: user %s is created\n", n.line, format.Line(n.Name))
 			}
-			made = append(made, r.made)
+			created = append(created, r.user)
 		case command.Unreachable(r.err) || cmd.Context().Err() != nil:
-			if broken == nil {
-				broken = fmt.Errorf("line %d, user %s: %w", n.line, n.Name, r.err)
+			if fatalErr == nil {
+				fatalErr = fmt.Errorf("line %d, user %s: %w", n.line, n.Name, r.err)
 			}
 		default:
 			fmt.Fprintf(cmd.ErrOrStderr(), "line %d: user %s is not created: %s\n",
@@ -86,17 +86,17 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 		}
 	}
 
-	if broken != nil {
-		return fmt.Errorf("%w; %d of %d users are created", broken, len(made), len(all))
+	if fatalErr != nil {
+		return fmt.Errorf("%w; %d of %d users are created", fatalErr, len(created), len(all))
 	}
 
 	if asJSON {
-		if err := format.JSON(cmd.OutOrStdout(), made); err != nil {
+		if err := format.JSON(cmd.OutOrStdout(), created); err != nil {
 			return err
 		}
 	}
 
-	if refused := len(all) - len(made); refused > 0 {
+	if refused := len(all) - len(created); refused > 0 {
 		return fmt.Errorf("%d of %d users of %s are not created", refused, len(all), file)
 	}
 
@@ -139,7 +139,7 @@ const importsAtOnce = 16
 
 // creation is the result of creating one user.
 type creation struct {
-	made json.RawMessage
+	user json.RawMessage
 	err  error
 }
 
@@ -169,12 +169,12 @@ func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.
 		}
 
 		for i, answer := range answers {
-			one := <-answer
+			result := <-answer
 			cause := context.Cause(ctx)
-			if one.err != nil && cause != nil {
-				one.err = cause
+			if result.err != nil && cause != nil {
+				result.err = cause
 			}
-			if !yield(i, one) {
+			if !yield(i, result) {
 				return
 			}
 		}

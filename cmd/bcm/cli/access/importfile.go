@@ -70,11 +70,11 @@ func usersOfJSON(text []byte) (all []importedUser, err error) {
 		}
 	}
 
-	line, at := 1, 0
+	line, offset := 1, 0
 	for d.More() {
 		start := len(text) - len(bytes.TrimLeft(text[d.InputOffset():], ", \t\n"))
-		line = line + bytes.Count(text[at:start], []byte("\n"))
-		at = start
+		line = line + bytes.Count(text[offset:start], []byte("\n"))
+		offset = start
 		n := importedUser{line: line}
 		if err := d.Decode(&n); err != nil {
 			return nil, fmt.Errorf("line %d: %w", n.line, err)
@@ -106,7 +106,7 @@ func usersOfCSV(text []byte) (all []importedUser, err error) {
 	for _, row := range t {
 		n := importedUser{Groups: []string{}, line: row.line}
 		for column, cell := range row.cells {
-			if err := n.set(column, cell); err != nil {
+			if err := n.setField(column, cell); err != nil {
 				return nil, fmt.Errorf("line %d: %w", row.line, err)
 			}
 		}
@@ -117,8 +117,8 @@ func usersOfCSV(text []byte) (all []importedUser, err error) {
 	return all, nil
 }
 
-// set sets the field for a column.
-func (n *importedUser) set(column, cell string) error {
+// setField sets the field for a column.
+func (n *importedUser) setField(column, cell string) error {
 	switch column {
 	case "name":
 		n.Name = strings.TrimSpace(cell)
@@ -132,12 +132,12 @@ func (n *importedUser) set(column, cell string) error {
 		n.Groups = append(n.Groups, splitList(cell, ";\n")...)
 	case "enabled":
 		word := strings.ToLower(strings.TrimSpace(cell))
-		yes := slices.Contains(yesWords, word)
-		if !yes && !slices.Contains(noWords, word) && word != "" {
+		enabled := slices.Contains(yesWords, word)
+		if !enabled && !slices.Contains(noWords, word) && word != "" {
 			return fmt.Errorf("enabled must be true or false, not %q", cell)
 		}
 		if word != "" {
-			n.Enabled = &yes
+			n.Enabled = &enabled
 		}
 	}
 

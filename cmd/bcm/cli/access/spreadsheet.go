@@ -28,7 +28,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 	r.Comma = comma
 	r.FieldsPerRecord = -1 // checked below, with a clearer message
 
-	head, err := readHead(r, known)
+	head, err := readHeadings(r, known)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func findTable(text string, known []string) (table string, comma rune) {
 		}
 	}
 
-	return text, separator(text) // readHead says what is wrong
+	return text, detectSeparator(text) // readHeadings reports the error
 }
 
 // maxTitleLines is how far down in a file the headings may be.
@@ -134,33 +134,33 @@ func columnName(heading string) string {
 	return cmp.Or(columnAliases[bare], bare)
 }
 
-// separator detects the separator: usually the most frequent one in the first line that has
+// detectSeparator detects the separator: usually the most frequent one in the first line that has
 // any.
-func separator(text string) rune {
+func detectSeparator(text string) rune {
 	for line := range strings.Lines(text) {
-		between, ok := strings.CutPrefix(strings.TrimSpace(line), "sep=")
-		if ok && len(between) == 1 { // a hint for Excel
-			return rune(between[0])
+		candidate, ok := strings.CutPrefix(strings.TrimSpace(line), "sep=")
+		if ok && len(candidate) == 1 { // a hint for Excel
+			return rune(candidate[0])
 		}
 
-		most := ','
-		for _, between := range ";\t" {
-			if strings.Count(line, string(between)) > strings.Count(line, string(most)) {
-				most = between
+		mostFrequent := ','
+		for _, candidate := range ";\t" {
+			if strings.Count(line, string(candidate)) > strings.Count(line, string(mostFrequent)) {
+				mostFrequent = candidate
 			}
 		}
 
-		if strings.ContainsRune(line, most) {
-			return most
+		if strings.ContainsRune(line, mostFrequent) {
+			return mostFrequent
 		}
 	}
 
 	return ','
 }
 
-// readHead returns the column names, or none if there is no table. Lines with at most one
+// readHeadings returns the column names, or none if there is no table. Lines with at most one
 // cell above them are skipped.
-func readHead(r *csv.Reader, known []string) ([]string, error) {
+func readHeadings(r *csv.Reader, known []string) ([]string, error) {
 	var head []string
 	for filled := 0; filled < 2; {
 		var err error

@@ -161,9 +161,9 @@ pass it in BCM_TOKEN or an Authorization header.`,
 	return cmd
 }
 
-// made is a new token: a [client.MadeJoinToken], or a [client.MadeAPIToken], which has no
+// createdToken is a new token: a [client.MadeJoinToken], or a [client.MadeAPIToken], which has no
 // command.
-type made struct {
+type createdToken struct {
 	ID        string    `json:"id"`
 	Token     string    `json:"token"`
 	Command   string    `json:"command"`
@@ -191,7 +191,7 @@ func createJoinToken(
 		body["ttl"] = "1h0m0s"
 	}
 
-	m, err := makeToken(a, cmd, false, body, r)
+	m, err := createToken(a, cmd, false, body, r)
 	if m == nil || err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, us
 	}
 
 	body.AddFlag(cmd, "user", "user", user)
-	m, err := makeToken(a, cmd, true, body, r)
+	m, err := createToken(a, cmd, true, body, r)
 	if m == nil || err != nil {
 		return err
 	}
@@ -230,9 +230,9 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, us
 	return nil
 }
 
-// makeToken creates a token. It returns nil if it has already printed the result, with
+// createToken creates a token. It returns nil if it has already printed the result, with
 // --json or -q.
-func makeToken(a *command.App, cmd *cobra.Command, api bool, body command.Changes, r *command.Output) (*made, error) {
+func createToken(a *command.App, cmd *cobra.Command, api bool, body command.Changes, r *command.Output) (*createdToken, error) {
 	data, err := a.Send(cmd, "POST", tokenPath(api), body)
 	if err != nil {
 		return nil, err
@@ -241,7 +241,7 @@ func makeToken(a *command.App, cmd *cobra.Command, api bool, body command.Change
 		return nil, format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
 
-	m := new(made)
+	m := new(createdToken)
 	if err := command.Unmarshal(data, m); err != nil {
 		return nil, err
 	}

@@ -207,11 +207,11 @@ func userUpdate(a *command.App) *cobra.Command {
 // originsText returns the origins of a row: the cluster or, for a row that only servers
 // have, the servers. Of more than three it names the first.
 func originsText(origin string, all []string) string {
-	const most = 3
+	const maxListed = 3
 	if slices.Contains(all, access.OriginCluster) || len(all) < 2 {
 		return origin
 	}
-	if len(all) > most {
+	if len(all) > maxListed {
 		return fmt.Sprintf("%s and %d more", all[0], len(all)-1)
 	}
 

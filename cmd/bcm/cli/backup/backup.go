@@ -70,11 +70,11 @@ func backups(a *command.App) *cobra.Command {
 			Path:     backupPath,
 			Short:    "Delete a backup and its data",
 			Question: "delete backup %s and its data",
-			Warn:     lastOfClient,
+			Warn:     lastBackupsWarning,
 		}),
 	)
 
-	cmd.AddCommand(protectors(a)...)
+	cmd.AddCommand(protectionCommands(a)...)
 	return cmd
 }
 
@@ -86,8 +86,8 @@ func anomalyText(b client.Backup) string {
 	return format.Value(b.Anomaly) + "\nif this is expected: bcm backup accept " + b.Id
 }
 
-// lastOfClient returns a warning if refs are all the restorable backups of a client.
-func lastOfClient(cmd *cobra.Command, g *command.Grid, refs []string) (string, error) {
+// lastBackupsWarning returns a warning if refs are all the restorable backups of a client.
+func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (string, error) {
 	b, _, err := command.Decode[client.Backup](g.Call(cmd.Context(), "GET", backupPath(refs[0]), nil, nil))
 	if err != nil {
 		return "", err
@@ -138,16 +138,16 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 			State: true,
 		},
 		{Title: "node", Of: func(b client.Backup) string { return b.Node }},
-		{Title: "started", Of: func(b client.Backup) string { return a.Ago(started(b)) }},
+		{Title: "started", Of: func(b client.Backup) string { return a.Ago(startTime(b)) }},
 		{
 			Title: "duration",
-			Of:    func(b client.Backup) string { return took(b, a.Now()) },
+			Of:    func(b client.Backup) string { return durationText(b, a.Now()) },
 			Right: true,
 		},
 		{
 			Title: "files",
 			Of: func(b client.Backup) string {
-				n, _ := amount(b)
+				n, _ := processedAmount(b)
 				return format.NonZero(n, format.Count)
 			},
 			Right: true,
@@ -155,7 +155,7 @@ func backupColumns(a *command.App) []format.Column[client.Backup] {
 		{
 			Title: "size",
 			Of: func(b client.Backup) string {
-				_, n := amount(b)
+				_, n := processedAmount(b)
 				return format.NonZero(n, format.Size)
 			},
 			Right: true,
@@ -183,16 +183,16 @@ func backupState(b client.Backup) string {
 	return b.Status
 }
 
-// amount returns how many files and bytes a backup has processed.
-func amount(b client.Backup) (files, bytes int64) {
+// processedAmount returns how many files and bytes a backup has processed.
+func processedAmount(b client.Backup) (files, bytes int64) {
 	if b.Progress != nil {
 		return b.Progress.Files, b.Progress.Bytes
 	}
 	return b.Stats.Files, b.Stats.Bytes
 }
 
-// took returns how long a backup took, or has been running.
-func took(b client.Backup, now time.Time) string {
+// durationText returns how long a backup took, or has been running.
+func durationText(b client.Backup, now time.Time) string {
 	if b.StartedAt == nil {
 		return ""
 	}
@@ -206,8 +206,8 @@ func took(b client.Backup, now time.Time) string {
 	return format.Took(now.Sub(*b.StartedAt))
 }
 
-// started returns when a backup started, or when it was queued if it hasn't.
-func started(b client.Backup) time.Time {
+// startTime returns when a backup started, or when it was queued if it hasn't.
+func startTime(b client.Backup) time.Time {
 	if b.StartedAt != nil {
 		return *b.StartedAt
 	}
@@ -220,9 +220,9 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		attempt = strconv.Itoa(int(b.Attempt))
 	}
 
-	doing := ""
+	progressText := ""
 	if b.Progress != nil {
-		doing = b.Progress.Phase + ": " + progress.Text(b.Progress)
+		progressText = b.Progress.Phase + ": " + progress.Text(b.Progress)
 	}
 
 	figures := ""
@@ -231,15 +231,15 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 	}
 
 	stored := ""
-	read := figures
-	wrong := format.Value(b.Error)
-	warned := format.NonZero(b.Stats.Warnings, format.Count)
+	processed := figures
+	errorText := format.Value(b.Error)
+	warnings := format.NonZero(b.Stats.Warnings, format.Count)
 	switch fsm.Status(b.Status) {
 	case fsm.Succeeded:
-		stored, read = figures, ""
+		stored, processed = figures, ""
 	case fsm.Warning: // the API returns the first warning as the error
-		stored, read = figures, ""
-		wrong, warned = "", strings.TrimSuffix(warned+": "+wrong, ": ")
+		stored, processed = figures, ""
+		errorText, warnings = "", strings.TrimSuffix(warnings+": "+errorText, ": ")
 	}
 
 	lost := ""
@@ -257,15 +257,15 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Node", b.Node},
 		{"Storages", strings.Join(b.Storages, ", ")},
 		{"Attempt", attempt},
-		{"Progress", doing},
+		{"Progress", progressText},
 		{"Waits for", waitText(a, b.WaitsFor)},
 		{"Stored", stored},
 		{"Unusual", anomalyText(b)},
-		{"Protected", protection(a, b)},
+		{"Protected", protectionText(a, b)},
 		{"Restore tested", a.Time(format.Value(b.RestoreTestedAt))},
-		{"Processed", read},
-		{"Warnings", warned},
-		{"Error", wrong},
+		{"Processed", processed},
+		{"Warnings", warnings},
+		{"Error", errorText},
 		{"Next attempt", a.Time(format.Value(b.RetryAt))},
 		{"Queued", a.Time(b.CreatedAt)},
 		{"Started", a.Time(format.Value(b.StartedAt))},
@@ -290,16 +290,16 @@ func Run(a *command.App, use, short string) *cobra.Command {
 	var r command.Output
 	var source SourceFlags
 	var commands CommandFlags
-	var of, level string
+	var clientName, level string
 	var wait, complete bool
-	ofSource := strings.Contains(use, "[")
+	acceptsSource := strings.Contains(use, "[")
 
 	cmd := &cobra.Command{
 		Use:   use,
 		Short: short,
 		Args:  usage.Args(strings.Fields(use)[1]),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := runBody(cmd, args, of, &source)
+			body, err := runBody(cmd, args, clientName, &source)
 			if err != nil {
 				return err
 			}
@@ -313,9 +313,9 @@ func Run(a *command.App, use, short string) *cobra.Command {
 		},
 	}
 
-	if ofSource {
+	if acceptsSource {
 		cmd.Example = "  bcm backup run web-data --wait\n  bcm backup run --client web-1 --path /srv/data"
-		cmd.Flags().StringVar(&of, "client", "", "client to back up, for a backup without a task")
+		cmd.Flags().StringVar(&clientName, "client", "", "client to back up, for a backup without a task")
 		source.Flags(cmd)
 		commands.Flags(cmd)
 	}
@@ -333,24 +333,24 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 also if any file was skipped")
 }
 
-func runBody(cmd *cobra.Command, args []string, of string, flags *SourceFlags) (command.Changes, error) {
+func runBody(cmd *cobra.Command, args []string, clientName string, flags *SourceFlags) (command.Changes, error) {
 	source, given, err := flags.Source(cmd)
 	WarnOfExcludes(cmd, fsm.Source{}, source)
 
 	switch {
 	case err != nil:
 		return nil, err
-	case len(args) == 1 && (given || of != ""):
+	case len(args) == 1 && (given || clientName != ""):
 		return nil, usage.Errorf(
 			"%s: a task defines its own client and source; give either the task, or --client and --path",
 			cmd.CommandPath())
 	case len(args) == 1:
 		return command.Changes{"task": args[0]}, nil
-	case of == "" || !given:
+	case clientName == "" || !given:
 		return nil, usage.Errorf("%s needs a task, or --client and --path\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
 	}
 
-	return command.Changes{"client": of, "source": source}, nil
+	return command.Changes{"client": clientName, "source": source}, nil
 }
 
 func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, complete bool, r *command.Output) error {
@@ -371,13 +371,13 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(queued.ID))
 	}
 
-	f := backupRun(queued.ID)
+	f := watchedBackup(queued.ID)
 	f.Complete = complete
 	return progress.Follow(a, cmd, g, f, r)
 }
 
-// backupRun describes a backup for [progress.Follow].
-func backupRun(id string) progress.Watched {
+// watchedBackup describes a backup for [progress.Follow].
+func watchedBackup(id string) progress.Watched {
 	return progress.Watched{
 		What: "backup",
 		ID:   id,
@@ -403,7 +403,7 @@ func backupWatch(a *command.App) *cobra.Command {
 				return err
 			}
 
-			f := backupRun(args[0])
+			f := watchedBackup(args[0])
 			f.Complete = complete
 			return progress.Follow(a, cmd, g, f, &r)
 		},

@@ -50,7 +50,7 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 				cmd.CommandPath(), name)
 		}
 
-		value, err := secretOf(a, cmd, name)
+		value, err := readSecret(a, cmd, name)
 		if err != nil {
 			return err
 		}
@@ -79,8 +79,8 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 	return nil
 }
 
-// secretOf reads the value of a secret from the environment, or asks for it.
-func secretOf(a *command.App, cmd *cobra.Command, name string) (string, error) {
+// readSecret reads the value of a secret from the environment, or asks for it.
+func readSecret(a *command.App, cmd *cobra.Command, name string) (string, error) {
 	if value := a.Env(name); value != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "using %s from the environment as a secret\n", format.Line(name))
 		return value, nil

@@ -70,12 +70,12 @@ func drillColumns(a *command.App) []format.Column[client.Job] {
 			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
 			Right: true,
 		},
-		{Title: "signature", Of: func(j client.Job) string { return signature(j.Report) }},
+		{Title: "signature", Of: func(j client.Job) string { return signatureStatus(j.Report) }},
 	}
 }
 
-// signature reports whether the node's signature of a drill report is valid.
-func signature(r *client.DrillReport) string {
+// signatureStatus reports whether the node's signature of a drill report is valid.
+func signatureStatus(r *client.DrillReport) string {
 	switch {
 	case r == nil:
 		return ""
@@ -114,7 +114,7 @@ func drillFields(a *command.App, j client.Job) []format.Field {
 		format.Field{"Mismatches", format.NonZero(r.Mismatches, format.Count)},
 		format.Field{"Snapshot", r.Snapshot},
 		format.Field{"Tested", a.Time(r.At)},
-		format.Field{"Signature", signature(r)})
+		format.Field{"Signature", signatureStatus(r)})
 }
 
 func backupDrill(a *command.App) *cobra.Command {

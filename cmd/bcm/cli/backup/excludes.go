@@ -14,7 +14,7 @@ import (
 // WarnOfExcludes prints a warning for each exclude that probably doesn't do what was meant. old is
 // the source before a change, or empty.
 func WarnOfExcludes(cmd *cobra.Command, old, source fsm.Source) {
-	before, now := wholePaths(old), wholePaths(source)
+	before, now := fullPathExcludes(old), fullPathExcludes(source)
 
 	for _, pattern := range source.Exclude {
 		advice := exclude.Advice(pattern)
@@ -32,8 +32,8 @@ func WarnOfExcludes(cmd *cobra.Command, old, source fsm.Source) {
 	}
 }
 
-// wholePaths returns the excludes of a source that are whole paths.
-func wholePaths(s fsm.Source) []string {
+// fullPathExcludes returns the excludes of a source that are full paths rather than relative patterns.
+func fullPathExcludes(s fsm.Source) []string {
 	var roots []exclude.Root
 	for _, p := range slices.Concat(s.Paths, s.As) {
 		roots = append(roots, exclude.Root{Path: path.Clean(p)})

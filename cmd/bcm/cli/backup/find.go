@@ -18,13 +18,13 @@ import (
 
 // searchFlags select the backups to search.
 type searchFlags struct {
-	of, task, from, to string
-	output             command.Output
+	client, task, from, to string
+	output                 command.Output
 }
 
 func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 	f := cmd.Flags()
-	f.StringVar(&s.of, "client", "", "client whose backups to search")
+	f.StringVar(&s.client, "client", "", "client whose backups to search")
 	f.StringVar(&s.task, "task", "", "only search backups of this task")
 	f.StringVar(&s.from, "from", "",
 		"only search backups started at or after this time: 2026-01-31, RFC 3339, or an age such as 24h or 7d")
@@ -33,12 +33,12 @@ func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 	command.JSONFlag(cmd, &s.output.JSON)
 }
 
-// ask sends a search request for the client's backups.
-func (s *searchFlags) ask(a *command.App, cmd *cobra.Command, what string, query url.Values) ([]byte, error) {
+// search sends a search request for the client's backups.
+func (s *searchFlags) search(a *command.App, cmd *cobra.Command, what string, query url.Values) ([]byte, error) {
 	if err := usage.NeedFlags(cmd, "client"); err != nil {
 		return nil, err
 	}
-	if err := s.span(a, query); err != nil {
+	if err := s.addTimeRange(a, query); err != nil {
 		return nil, err
 	}
 	if s.task != "" {
@@ -50,11 +50,11 @@ func (s *searchFlags) ask(a *command.App, cmd *cobra.Command, what string, query
 		return nil, err
 	}
 
-	return g.Call(cmd.Context(), "GET", command.Path("clients", s.of, what), query, nil)
+	return g.Call(cmd.Context(), "GET", command.Path("clients", s.client, what), query, nil)
 }
 
-// span adds the time range to a query.
-func (s *searchFlags) span(a *command.App, query url.Values) error {
+// addTimeRange adds the time range to a query.
+func (s *searchFlags) addTimeRange(a *command.App, query url.Values) error {
 	for name, text := range map[string]string{"from": s.from, "to": s.to} {
 		if text == "" {
 			continue
@@ -88,16 +88,16 @@ the other until it has found --limit files, and says which ones it hasn't search
 			if limit < 1 || limit > command.MaxPage {
 				return usage.Errorf("--limit %d: must be between 1 and %d", limit, command.MaxPage)
 			}
-			if s.of == "" {
+			if s.client == "" {
 				return s.findAnywhere(a, cmd, args[0], limit)
 			}
 
-			data, err := s.ask(a, cmd, "files", url.Values{"name": {args[0]}, "limit": {strconv.Itoa(limit)}})
+			data, err := s.search(a, cmd, "files", url.Values{"name": {args[0]}, "limit": {strconv.Itoa(limit)}})
 			if err != nil {
 				return err
 			}
 
-			return s.found(a, cmd, data)
+			return s.printMatches(a, cmd, data)
 		},
 	}
 
@@ -106,8 +106,8 @@ the other until it has found --limit files, and says which ones it hasn't search
 	return cmd
 }
 
-// found prints the matches, and notes if there may be more.
-func (s *searchFlags) found(a *command.App, cmd *cobra.Command, data []byte) error {
+// printMatches prints the matches, and notes if there may be more.
+func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []byte) error {
 	if s.output.JSON {
 		return format.JSON(cmd.OutOrStdout(), json.RawMessage(data))
 	}
@@ -184,7 +184,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 		Example: "  bcm backup history /etc/hosts --client web-1",
 		Args:    usage.Args("PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, _, err := command.Decode[command.Page](s.ask(a, cmd, "history", url.Values{"path": {args[0]}}))
+			p, _, err := command.Decode[command.Page](s.search(a, cmd, "history", url.Values{"path": {args[0]}}))
 			if err != nil {
 				return err
 			}
@@ -202,7 +202,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 				err = fsm.Errorf(fsm.NotFound,
 					"no searched backup of client %s has %s; search by a part of its name: "+
 						"bcm backup find NAME --client %[1]s",
-					s.of, args[0])
+					s.client, args[0])
 			}
 
 			return err

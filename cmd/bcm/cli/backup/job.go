@@ -92,9 +92,9 @@ func jobState(j client.Job) string {
 }
 
 func jobFields(a *command.App, j client.Job) []format.Field {
-	doing, figures := "", ""
+	progressText, figures := "", ""
 	if j.Progress != nil {
-		doing = j.Progress.Phase + ": " + progress.Text(j.Progress)
+		progressText = j.Progress.Phase + ": " + progress.Text(j.Progress)
 	}
 	if j.Stats.Files > 0 {
 		figures = progress.Summary(j.Stats, format.Value(j.StartedAt), format.Value(j.FinishedAt))
@@ -115,7 +115,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 		{"As of", a.Time(format.Value(j.AsOf))},
 		{"Damaged backups", strings.Join(format.Value(j.DamagedBackups), ", ")},
 		{"Requested by", j.By},
-		{"Progress", doing},
+		{"Progress", progressText},
 		{"Processed", figures},
 		{"Warnings", format.NonZero(j.Stats.Warnings, format.Count)},
 		{"Error", format.Value(j.Error)},

@@ -16,19 +16,19 @@ import (
 )
 
 func backupLog(a *command.App) *cobra.Command {
-	cmd := logOf(a, "backup", "backups")
+	cmd := logCommand(a, "backup", "backups")
 	cmd.Short = "Show the log of a backup: its attempts, its result and all skipped files"
 	return cmd
 }
 
 func jobLog(a *command.App) *cobra.Command {
-	cmd := logOf(a, "job", "jobs")
+	cmd := logCommand(a, "job", "jobs")
 	cmd.Short = "Show the log of a job, such as the files that a restore could not restore"
 	return cmd
 }
 
-// logOf returns the command that shows the log of a backup or job.
-func logOf(a *command.App, noun, path string) *cobra.Command {
+// logCommand returns the command that shows the log of a backup or job.
+func logCommand(a *command.App, noun, path string) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:  "log " + strings.ToUpper(noun),

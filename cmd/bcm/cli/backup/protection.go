@@ -10,9 +10,9 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// protectors returns the commands that protect a backup from deletion.
-func protectors(a *command.App) []*cobra.Command {
-	set := func(use, short string, body command.Changes, done string) *cobra.Command {
+// protectionCommands returns the commands that protect a backup from deletion.
+func protectionCommands(a *command.App) []*cobra.Command {
+	setter := func(use, short string, body command.Changes, done string) *cobra.Command {
 		cmd := command.Set(a, command.Setter{
 			Use:   use + " BACKUP",
 			Short: short,
@@ -26,10 +26,10 @@ func protectors(a *command.App) []*cobra.Command {
 	}
 
 	return []*cobra.Command{
-		set("pin", "Keep a backup for good: it never expires and can't be deleted",
+		setter("pin", "Keep a backup for good: it never expires and can't be deleted",
 			command.Changes{"pinned": true}, "pinned"),
-		set("unpin", "Let a backup expire again", command.Changes{"pinned": false}, "no longer pinned"),
-		set("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}}, "no longer on hold"),
+		setter("unpin", "Let a backup expire again", command.Changes{"pinned": false}, "no longer pinned"),
+		setter("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}}, "no longer on hold"),
 		backupHold(a), backupAccept(a),
 	}
 }
@@ -95,8 +95,8 @@ func backupHold(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// protection describes what protects a backup from deletion.
-func protection(a *command.App, b client.Backup) string {
+// protectionText describes what protects a backup from deletion.
+func protectionText(a *command.App, b client.Backup) string {
 	var parts []string
 	if b.Pinned {
 		parts = append(parts, "pinned")

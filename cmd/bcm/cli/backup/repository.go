@@ -57,7 +57,7 @@ func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 		{Title: "copies", Of: copiesLine},
 		{
 			Title: "size",
-			Of:    func(r client.Repository) string { return format.NonZero(largest(r), format.Size) },
+			Of:    func(r client.Repository) string { return format.NonZero(largestCopySize(r), format.Size) },
 			Right: true,
 		},
 		{
@@ -92,8 +92,8 @@ func quotaLine(r client.Repository) string {
 	}
 }
 
-// largest returns the size of the largest copy. Older managers send only the sizes of the copies.
-func largest(r client.Repository) int64 {
+// largestCopySize returns the size of the largest copy. Older managers send only the sizes of the copies.
+func largestCopySize(r client.Repository) int64 {
 	n := r.Used
 	for _, c := range r.Copies {
 		n = max(n, c.Bytes)
@@ -106,7 +106,7 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		{"Name", r.Name},
 		{"ID", r.Id},
 		{"Clients", strings.Join(r.Clients, ", ")},
-		{"Used", format.NonZero(largest(r), format.Size)},
+		{"Used", format.NonZero(largestCopySize(r), format.Size)},
 		{"Quota", quotaLine(r)},
 		{"Origin", format.Origin(r.Origin, r.Stale)},
 		{"Changed", a.Time(r.UpdatedAt)},
@@ -125,18 +125,18 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 
 // copyLine describes one copy.
 func copyLine(a *command.App, c client.Copy) string {
-	said := []string{c.State}
+	parts := []string{c.State}
 	if c.Blobs > 0 {
-		said = append(said, fmt.Sprintf("%s in %s", format.Size(c.Bytes), format.Plural(c.Blobs, "blob")))
+		parts = append(parts, fmt.Sprintf("%s in %s", format.Size(c.Bytes), format.Plural(c.Blobs, "blob")))
 	}
 	if n := format.Value(c.DeletedBytes); n > 0 {
-		said = append(said, format.Size(n)+" deleted but still kept")
+		parts = append(parts, format.Size(n)+" deleted but still kept")
 	}
 	if c.AsOf != nil {
-		said = append(said, "as of "+a.Time(*c.AsOf))
+		parts = append(parts, "as of "+a.Time(*c.AsOf))
 	}
 	if c.ScrubbedAt != nil {
-		said = append(said, "last scrubbed "+a.Ago(*c.ScrubbedAt))
+		parts = append(parts, "last scrubbed "+a.Ago(*c.ScrubbedAt))
 	}
 
 	for _, n := range []struct {
@@ -148,15 +148,15 @@ func copyLine(a *command.App, c client.Copy) string {
 		{format.Value(c.Extra), "no longer on the source"},
 	} {
 		if n.n > 0 {
-			said = append(said, format.Plural(n.n, "blob")+" "+n.what)
+			parts = append(parts, format.Plural(n.n, "blob")+" "+n.what)
 		}
 	}
 
 	if why := format.Value(c.Error); why != "" {
-		said = append(said, "the last job failed: "+why)
+		parts = append(parts, "the last job failed: "+why)
 	}
 
-	return strings.Join(said, ", ")
+	return strings.Join(parts, ", ")
 }
 
 func repositoryUpdate(a *command.App) *cobra.Command {
@@ -207,7 +207,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			body.AddFlag(cmd, "give-up", "give_up", giveUp)
 
 			if giveUp {
-				if err := mayGiveUp(a, cmd, yes, args[0]); err != nil {
+				if err := confirmGiveUp(a, cmd, yes, args[0]); err != nil {
 					return err
 				}
 			}
@@ -285,9 +285,9 @@ the deletion with --trim.`,
 	return cmd
 }
 
-// mayGiveUp asks for confirmation before a repository's lost data is given up, and lists
+// confirmGiveUp asks for confirmation before a repository's lost data is given up, and lists
 // the affected backups.
-func mayGiveUp(a *command.App, cmd *cobra.Command, yes bool, repository string) error {
+func confirmGiveUp(a *command.App, cmd *cobra.Command, yes bool, repository string) error {
 	if yes {
 		return nil
 	}
@@ -310,15 +310,15 @@ func mayGiveUp(a *command.App, cmd *cobra.Command, yes bool, repository string) 
 		return err
 	}
 
-	hit := "it is unknown which backups are affected: verify the repository first"
+	affected := "it is unknown which backups are affected: verify the repository first"
 	if i := slices.IndexFunc(jobs.Items, func(j client.Job) bool { return j.Backup == "" }); i >= 0 {
 		j := jobs.Items[i]
-		hit = fmt.Sprintf("no backup is affected (verified %s)", a.Ago(format.Value(j.FinishedAt)))
+		affected = fmt.Sprintf("no backup is affected (verified %s)", a.Ago(format.Value(j.FinishedAt)))
 		if damaged := format.Value(j.DamagedBackups); len(damaged) > 0 {
-			hit = fmt.Sprintf("affected backups (verified %s): %s",
+			affected = fmt.Sprintf("affected backups (verified %s): %s",
 				a.Ago(format.Value(j.FinishedAt)), strings.Join(damaged, ", "))
 		}
 	}
 
-	return a.Confirm(cmd, yes, "give up the lost data of repository %s (%s)", repository, hit)
+	return a.Confirm(cmd, yes, "give up the lost data of repository %s (%s)", repository, affected)
 }

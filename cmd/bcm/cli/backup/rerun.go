@@ -59,18 +59,18 @@ repeat the last backup of each task where it failed.`,
 	return cmd
 }
 
-// rerun repeats one backup. of describes it in the message, and may be empty.
-func rerun(cmd *cobra.Command, g *command.Grid, id, of string, r *command.Output) error {
-	made, data, err := command.Decode[client.Backup](g.Call(cmd.Context(), "POST",
+// rerun repeats one backup. description names it in the message, and may be empty.
+func rerun(cmd *cobra.Command, g *command.Grid, id, description string, r *command.Output) error {
+	repeated, data, err := command.Decode[client.Backup](g.Call(cmd.Context(), "POST",
 		command.Path("backups", id, "rerun"), nil, nil))
 	if err != nil {
 		return err
 	}
-	if of == "" {
-		of = "backup " + id
+	if description == "" {
+		description = "backup " + id
 	}
 
-	return r.Write(cmd, data, "%s is repeated as backup %s", of, made.Id)
+	return r.Write(cmd, data, "%s is repeated as backup %s", description, repeated.Id)
 }
 
 // rerunFailed repeats the last backup of each task if it failed. It skips tasks that are
@@ -86,7 +86,7 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		return err
 	}
 
-	seen, again := make(map[string]bool), 0
+	seen, repeated := make(map[string]bool), 0
 	for _, row := range rows.Items {
 		var b client.Backup
 		if err := command.Unmarshal(row, &b); err != nil {
@@ -112,10 +112,10 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 			return err
 		}
 
-		again++
+		repeated++
 	}
 
-	if again == 0 && !r.JSON && !r.Quiet {
+	if repeated == 0 && !r.JSON && !r.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), "there is nothing to repeat: no task's last backup failed")
 	}
 

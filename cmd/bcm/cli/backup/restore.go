@@ -66,7 +66,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
 				What:       what,
 				Path:       path,
 				Collection: "restores",
-			}, body, wait, &r, w.done)
+			}, body, wait, &r, w.resultText)
 		},
 	}
 
@@ -154,13 +154,13 @@ func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path str
 
 	body["node"] = run.Node
 	return a.Confirm(cmd, false, "remove %s and replace %s on %s",
-		format.Plural(changed(run, result.RemovedFile), "item"),
-		format.Plural(changed(run, result.ReplacedFile), "file"),
+		format.Plural(countChanges(run, result.RemovedFile), "item"),
+		format.Plural(countChanges(run, result.ReplacedFile), "file"),
 		run.Node)
 }
 
-// changed returns the number of changes of one kind.
-func changed(j progress.Run, kind result.ChangeKind) int64 {
+// countChanges returns the number of changes of one kind.
+func countChanges(j progress.Run, kind result.ChangeKind) int64 {
 	for _, c := range j.Changes {
 		if c.Kind == string(kind) {
 			return c.Count
@@ -201,8 +201,8 @@ func (w *restoreFlags) preview(j progress.Run) string {
 	return text
 }
 
-// done describes what a restore did, or would do.
-func (w *restoreFlags) done(j progress.Run) string {
+// resultText describes what a restore did, or would do.
+func (w *restoreFlags) resultText(j progress.Run) string {
 	if w.dryRun {
 		return w.preview(j)
 	}
@@ -211,13 +211,13 @@ func (w *restoreFlags) done(j progress.Run) string {
 	if n := format.Value(j.Stats.Skipped); n > 0 {
 		text += fmt.Sprintf("; %s existed and were not changed (see --overwrite)", format.Count(n))
 	}
-	if n := changed(j, result.SameFile); n > 0 {
+	if n := countChanges(j, result.SameFile); n > 0 {
 		text += fmt.Sprintf("; %s existed and were identical", format.Count(n))
 	}
-	if n := changed(j, result.RemovedFile); n > 0 {
+	if n := countChanges(j, result.RemovedFile); n > 0 {
 		text += "; removed " + format.Plural(n, "item")
 	}
-	if n := changed(j, result.KeptFile); n > 0 {
+	if n := countChanges(j, result.KeptFile); n > 0 {
 		text += fmt.Sprintf("; kept %s that the backup left out", format.Plural(n, "item"))
 	}
 

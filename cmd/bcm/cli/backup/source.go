@@ -51,7 +51,7 @@ func (s *SourceFlags) Given(cmd *cobra.Command) bool {
 	return slices.ContainsFunc(names, cmd.Flags().Changed)
 }
 
-// Complete reports whether the flags leave nothing of an existing source.
+// Complete reports whether the flags replace an existing source completely.
 func (s *SourceFlags) Complete() bool { return s.file != "" && (s.shell != "" || len(s.command) > 0) }
 
 // Source returns the source that the flags describe, and whether any were set.

@@ -12,14 +12,14 @@ import (
 )
 
 func backupVerify(a *command.App) *cobra.Command {
-	cmd := verify(a, "backup", "backups")
+	cmd := verifyCommand(a, "backup", "backups")
 	cmd.Annotations = command.Names{"BACKUP": "restorable backup"}
 	cmd.Short = "Verify that the data of a backup is readable"
 	return cmd
 }
 
 func repositoryVerify(a *command.App) *cobra.Command {
-	cmd := verify(a, "repository", "repositories")
+	cmd := verifyCommand(a, "repository", "repositories")
 	cmd.Short = "Verify that all data of a repository is readable"
 	cmd.Long = `Verify that all data of a repository is readable. With --percent 0, only check that it is
 complete. If data is missing or damaged, "bcm job show" of the verification lists the
@@ -28,8 +28,8 @@ backups that can't be restored completely.`
 	return cmd
 }
 
-// verify returns the command that verifies a backup or a repository.
-func verify(a *command.App, noun, path string) *cobra.Command {
+// verifyCommand returns the command that verifies a backup or a repository.
+func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 	var r command.Output
 	var node string
 	var percent int

@@ -42,12 +42,12 @@ type Harness struct {
 	Secrets  []string // typed without echo
 	Stdin    string
 
-	mu      sync.Mutex          // guards answers and Requests
-	answers map[string][]answer // by method and path; the last one repeats
+	mu        sync.Mutex            // guards answers and Requests
+	responses map[string][]response // by method and path; the last one repeats
 }
 
-// answer is a response of the manager.
-type answer struct {
+// response is a response of the manager.
+type response struct {
 	status int
 	body   string
 }
@@ -56,9 +56,9 @@ type answer struct {
 func New(t *testing.T) *Harness {
 	t.Helper()
 	w := &Harness{
-		t:       t,
-		answers: make(map[string][]answer),
-		Config:  t.TempDir(),
+		t:         t,
+		responses: make(map[string][]response),
+		Config:    t.TempDir(),
 	}
 
 	w.Server = httptest.NewUnstartedServer(http.HandlerFunc(w.serve))
@@ -78,7 +78,7 @@ func New(t *testing.T) *Harness {
 
 // On adds a response to a request. Several responses to the same request are sent in order.
 func (w *Harness) On(request string, status int, body string) *Harness {
-	w.answers[request] = append(w.answers[request], answer{status, body})
+	w.responses[request] = append(w.responses[request], response{status, body})
 	return w
 }
 
@@ -93,17 +93,17 @@ func (w *Harness) serve(out http.ResponseWriter, r *http.Request) {
 		w.t.Error(err)
 	}
 
-	ask := r.Method + " " + r.URL.RequestURI()
+	logged := r.Method + " " + r.URL.RequestURI()
 	if len(body) > 0 {
-		ask += " " + string(body)
+		logged += " " + string(body)
 	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	w.Requests = append(w.Requests, ask)
+	w.Requests = append(w.Requests, logged)
 	request := r.Method + " " + r.URL.EscapedPath()
-	script := w.answers[request]
+	script := w.responses[request]
 	if len(script) == 0 {
 		out.Header().Set("Content-Type", "application/problem+json")
 		out.WriteHeader(http.StatusNotFound)
@@ -114,7 +114,7 @@ func (w *Harness) serve(out http.ResponseWriter, r *http.Request) {
 
 	a := script[0]
 	if len(script) > 1 {
-		w.answers[request] = script[1:]
+		w.responses[request] = script[1:]
 	}
 
 	kind := "application/json"

@@ -29,18 +29,18 @@ func alertList(a *command.App) *cobra.Command {
 		Columns: alertColumns,
 		ID:      func(w client.Alert) string { return w.Object.Id },
 		Desired: func(all []client.Alert) error {
-			wrong := 0
+			problems := 0
 			for _, w := range all {
 				if w.Severity != "notice" {
-					wrong++
+					problems++
 				}
 			}
 
-			if wrong == 0 {
+			if problems == 0 {
 				return nil
 			}
 
-			return usage.Unmetf("%s", format.Plural(wrong, "alert"))
+			return usage.Unmetf("%s", format.Plural(problems, "alert"))
 		},
 	}
 

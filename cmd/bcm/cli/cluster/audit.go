@@ -22,7 +22,7 @@ func audit(a *command.App) *cobra.Command {
 			Path:    command.Path("events"),
 			Columns: eventColumns,
 			ID:      func(e client.Event) string { return e.Id },
-			Note:    auditReach,
+			Note:    printAuditCoverage,
 			Filters: []command.Filter{
 				{
 					Name: "by",
@@ -49,9 +49,9 @@ func audit(a *command.App) *cobra.Command {
 	)
 }
 
-// auditReach prints how far back the audit trail goes, because older events are deleted.
+// printAuditCoverage prints how far back the audit trail goes, because older events are deleted.
 // Managers of older versions don't support this.
-func auditReach(cmd *cobra.Command, g *command.Grid) {
+func printAuditCoverage(cmd *cobra.Command, g *command.Grid) {
 	type part struct {
 		Since *time.Time `json:"since"`
 		Full  bool       `json:"full"`
@@ -63,7 +63,7 @@ func auditReach(cmd *cobra.Command, g *command.Grid) {
 		return
 	}
 
-	tell := func(who string, r part) {
+	printCoverage := func(who string, r part) {
 		if r.Since == nil {
 			return
 		}
@@ -77,8 +77,8 @@ func auditReach(cmd *cobra.Command, g *command.Grid) {
 			who, r.Since.UTC().Format(time.RFC3339), full)
 	}
 
-	tell("people", reach.People)
-	tell("nodes and plans", reach.Grid)
+	printCoverage("people", reach.People)
+	printCoverage("nodes and plans", reach.Grid)
 }
 
 func eventColumns(*command.App) []format.Column[client.Event] {

@@ -124,7 +124,7 @@ A manager uses it for the host names it contains, and its own certificate for al
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := command.Changes{"node": args[0]}
 			body.AddFlag(cmd, "host", "hosts", hosts)
-			return install(a, cmd, command.Path("certificates"), body, wait, &r)
+			return installCertificate(a, cmd, command.Path("certificates"), body, wait, &r)
 		},
 	}
 
@@ -163,7 +163,7 @@ automatically: import a new one in time.`,
 				body[name] = text
 			}
 
-			return install(a, cmd, command.Path("certificates"), body, wait, &r)
+			return installCertificate(a, cmd, command.Path("certificates"), body, wait, &r)
 		},
 	}
 
@@ -184,7 +184,7 @@ func certRotate(a *command.App) *cobra.Command {
 		Short: "Replace an HTTPS certificate and its key now, for the same host names",
 		Args:  usage.Args("CERTIFICATE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return install(a, cmd, command.Path("certificates", args[0], "rotate"), nil, wait, &r)
+			return installCertificate(a, cmd, command.Path("certificates", args[0], "rotate"), nil, wait, &r)
 		},
 	}
 
@@ -209,8 +209,8 @@ func readPEM(cmd *cobra.Command, file string) (string, error) {
 	return string(text), nil
 }
 
-// install requests a certificate and, if wait is set, waits until the node uses it.
-func install(
+// installCertificate requests a certificate and, if wait is set, waits until the node uses it.
+func installCertificate(
 	a *command.App,
 	cmd *cobra.Command,
 	path string,
@@ -239,7 +239,7 @@ func install(
 		return r.Write(cmd, data, "certificate %s is being installed on %s", c.Id, c.Node)
 	}
 
-	said := ""
+	lastDelay := ""
 	err = a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
 		if data, err = g.Call(cmd.Context(), "GET", command.Path("certificates", c.Id), nil, nil); err != nil {
 			return false, err
@@ -251,10 +251,10 @@ func install(
 			return true, nil
 		}
 
-		why := installationDelay(cmd.Context(), g, c.Node)
-		if why != "" && why != said {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%s; the certificate will be installed afterwards\n", format.Line(why))
-			said = why
+		delay := installationDelay(cmd.Context(), g, c.Node)
+		if delay != "" && delay != lastDelay {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s; the certificate will be installed afterwards\n", format.Line(delay))
+			lastDelay = delay
 		}
 
 		return false, nil

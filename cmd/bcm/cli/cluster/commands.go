@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands of this area.
+// Commands returns the commands for nodes, certificates, managers, settings, alerts and auditing.
 func Commands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{nodes(a), certificates(a), operator(a), settingsCommands(a), alerts(a), audit(a)}
 }

@@ -61,7 +61,7 @@ type diagnosticRequest struct {
 	query      url.Values
 }
 
-func diagnosticRequests(span time.Duration) []diagnosticRequest {
+func diagnosticRequests(duration time.Duration) []diagnosticRequest {
 	profile := command.Path("cluster", "profile")
 	return []diagnosticRequest{
 		{"cluster.json", command.Path("cluster"), nil},
@@ -88,7 +88,7 @@ func diagnosticRequests(span time.Duration) []diagnosticRequest {
 		{
 			file:  "cpu.pprof",
 			path:  profile,
-			query: url.Values{"of": {"cpu"}, "for": {span.String()}},
+			query: url.Values{"of": {"cpu"}, "for": {duration.String()}},
 		},
 		{
 			file:  logFile,
@@ -101,7 +101,7 @@ func diagnosticRequests(span time.Duration) []diagnosticRequest {
 const logFile = "log.txt" // endless, so it is read for as long as the CPU profile takes
 
 func operatorDebug(a *command.App) *cobra.Command {
-	var span time.Duration
+	var duration time.Duration
 	cmd := &cobra.Command{
 		Use:   "debug [FILE]",
 		Short: "Collect diagnostic data of all managers: state, metrics, profiles and logs",
@@ -110,8 +110,8 @@ and profiles, and its log during the collection. Passwords, keys and tokens are 
 included; names of nodes, clients and tasks are.`,
 		Args: usage.Args("[FILE]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if span <= 0 || span > time.Minute {
-				return usage.Errorf("--for: %v must be more than 0 and at most 1m", span)
+			if duration <= 0 || duration > time.Minute {
+				return usage.Errorf("--for: %v must be more than 0 and at most 1m", duration)
 			}
 
 			g, err := a.Grid()
@@ -126,12 +126,12 @@ included; names of nodes, clients and tasks are.`,
 			}
 
 			b := &bundle{files: make(map[string][]byte)}
-			var asked sync.WaitGroup
+			var requests sync.WaitGroup
 			for _, m := range c.Members {
-				asked.Go(func() { gather(cmd.Context(), a, b, g, m.Name, span) })
+				requests.Go(func() { collectDiagnostics(cmd.Context(), a, b, g, m.Name, duration) })
 			}
 
-			asked.Wait()
+			requests.Wait()
 			if err := cmd.Context().Err(); err != nil {
 				return err
 			}
@@ -145,7 +145,7 @@ included; names of nodes, clients and tasks are.`,
 		},
 	}
 
-	cmd.Flags().DurationVar(&span, "for", 5*time.Second, "duration of CPU profiles and logs")
+	cmd.Flags().DurationVar(&duration, "for", 5*time.Second, "duration of CPU profiles and logs")
 	return cmd
 }
 
@@ -156,7 +156,7 @@ type bundle struct {
 	failed []error
 }
 
-func (b *bundle) put(name string, data []byte, err error) {
+func (b *bundle) add(name string, data []byte, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(data) > 0 {
@@ -167,42 +167,42 @@ func (b *bundle) put(name string, data []byte, err error) {
 	}
 }
 
-// gather sends all requests to one manager concurrently.
-func gather(ctx context.Context, a *command.App, b *bundle, g *command.Grid, manager string, span time.Duration) {
-	one, err := g.Manager(ctx, manager)
+// collectDiagnostics sends all requests to one manager concurrently.
+func collectDiagnostics(ctx context.Context, a *command.App, b *bundle, g *command.Grid, manager string, duration time.Duration) {
+	single, err := g.Manager(ctx, manager)
 	if err != nil {
-		b.put(manager, nil, err)
+		b.add(manager, nil, err)
 		return
 	}
 
-	one.Retry = 0 // don't retry: an unreachable manager is a finding
-	if _, err := one.Call(ctx, "GET", "/livez", nil, nil); err != nil {
-		b.put(manager, nil, err)
+	single.Retry = 0 // don't retry: an unreachable manager is a finding
+	if _, err := single.Call(ctx, "GET", "/livez", nil, nil); err != nil {
+		b.add(manager, nil, err)
 		return
 	}
 
-	var asked sync.WaitGroup
-	for _, q := range diagnosticRequests(span) {
-		asked.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, span+30*time.Second)
+	var requests sync.WaitGroup
+	for _, q := range diagnosticRequests(duration) {
+		requests.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, duration+30*time.Second)
 			defer cancel()
 
 			name := manager + "/" + q.file
-			res, err := one.Open(ctx, "GET", q.path, q.query, nil)
+			res, err := single.Open(ctx, "GET", q.path, q.query, nil)
 			r, ok := errors.AsType[*client.Refusal](err)
 			if ok && r.Text != "" {
-				b.put(name, []byte(r.Text), nil) // the reasons why it is not ready
+				b.add(name, []byte(r.Text), nil) // the reasons why it is not ready
 				return
 			}
 
 			if err != nil {
-				b.put(name, nil, err)
+				b.add(name, nil, err)
 				return
 			}
 			defer res.Body.Close()
 
 			if q.file == logFile {
-				defer time.AfterFunc(span, cancel).Stop()
+				defer time.AfterFunc(duration, cancel).Stop()
 			}
 
 			data, err := io.ReadAll(res.Body)
@@ -210,11 +210,11 @@ func gather(ctx context.Context, a *command.App, b *bundle, g *command.Grid, man
 				err = nil
 			}
 
-			b.put(name, data, err)
+			b.add(name, data, err)
 		})
 	}
 
-	asked.Wait()
+	requests.Wait()
 }
 
 // save writes the archive and lists what is missing.

@@ -82,31 +82,31 @@ func nodeColumns(a *command.App) []format.Column[client.Node] {
 		{Title: "version", Of: func(n client.Node) string { return n.Version }},
 		{
 			Title: "running",
-			Of:    func(n client.Node) string { return runs(n, "%d/%d") },
+			Of:    func(n client.Node) string { return runningText(n, "%d/%d") },
 			Right: true,
 		},
-		{Title: "last seen", Of: func(n client.Node) string { return seen(a, n) }},
+		{Title: "last seen", Of: func(n client.Node) string { return lastSeenText(a, n) }},
 	}
 }
 
-// seen returns when an offline node was last online.
-func seen(a *command.App, n client.Node) string {
+// lastSeenText returns when an offline node was last online.
+func lastSeenText(a *command.App, n client.Node) string {
 	if n.Status == string(grid.Online) || n.Status == string(grid.Degraded) {
 		return "now"
 	}
 	return a.Ago(format.Value(n.LastSeen))
 }
 
-// runs returns the number of running backups and jobs of a backup manager, and its maximum.
-func runs(n client.Node, format string) string {
+// runningText returns the number of running backups and jobs of a backup manager, and its maximum.
+func runningText(n client.Node, format string) string {
 	if !slices.Contains(n.Roles, grid.RoleBackupManager) {
 		return ""
 	}
 	return fmt.Sprintf(format, n.Running, n.Slots)
 }
 
-// stores returns how much data a storage has.
-func stores(n client.Node) string {
+// storageText returns how much data a storage has.
+func storageText(n client.Node) string {
 	if n.Capacity.Total == 0 {
 		return ""
 	}
@@ -125,13 +125,13 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Labels", format.Labels(n.Labels)},
 		{"Address", n.Address},
 		{"Version", n.Version},
-		{"Running", runs(n, "%d of %d")},
+		{"Running", runningText(n, "%d of %d")},
 		{"Backups written at once", format.AtMost(n.Parallel)},
-		{"Storage", stores(n)},
+		{"Storage", storageText(n)},
 		{"Old copies", a.OldCopies(format.Value(n.OldCopies)...)},
-		{"Last seen", seen(a, n)},
+		{"Last seen", lastSeenText(a, n)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
-		{"Certificate", until(a, format.Value(n.CertificateNotAfter))},
+		{"Certificate", validUntilText(a, format.Value(n.CertificateNotAfter))},
 		{"Joined", a.Time(n.CreatedAt)},
 	}, sesam.ServerFields(n)...)
 }
@@ -144,7 +144,7 @@ func modeText(n client.Node) string {
 	return n.Mode
 }
 
-func until(a *command.App, t time.Time) string {
+func validUntilText(a *command.App, t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
@@ -166,7 +166,7 @@ server itself (standalone), or the cluster (managed). To preview what managed wo
 change, run: bcm sync diff NODE`,
 		Args: usage.Args("NODE", "MODE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if known := append(modes(), masters()...); !slices.Contains(known, args[1]) {
+			if known := append(modes(), clusterModes()...); !slices.Contains(known, args[1]) {
 				return usage.Errorf("mode %q is not one of %s", args[1], strings.Join(known, ", "))
 			}
 			if args[1] != string(sesamstate.Managed) &&
@@ -175,7 +175,7 @@ change, run: bcm sync diff NODE`,
 			}
 
 			body := command.Changes{"mode": args[1]}
-			if slices.Contains(masters(), args[1]) {
+			if slices.Contains(clusterModes(), args[1]) {
 				body = command.Changes{"cluster_mode": args[1]}
 				body.AddFlag(cmd, "take-over", "take_over", takeOver)
 				body.AddFlag(cmd, "drift", "drift_policy", policy)
@@ -205,8 +205,10 @@ change, run: bcm sync diff NODE`,
 	return cmd
 }
 
-// masters returns the cluster modes of a SEP sesam server.
-func masters() []string { return []string{string(sesamstate.Standalone), string(sesamstate.Managed)} }
+// clusterModes returns the cluster modes of a SEP sesam server.
+func clusterModes() []string {
+	return []string{string(sesamstate.Standalone), string(sesamstate.Managed)}
+}
 
 func nodeLimit(a *command.App) *cobra.Command {
 	var r command.Output
@@ -267,7 +269,7 @@ bcm node impact NODE`,
 			}
 
 			if wait {
-				if err := drained(a, cmd, g, args[0]); err != nil {
+				if err := awaitDrained(a, cmd, g, args[0]); err != nil {
 					return err
 				}
 				return r.Write(cmd, data, "node %s is drained: nothing runs on it, and it has no data", args[0])
@@ -283,9 +285,9 @@ bcm node impact NODE`,
 	return cmd
 }
 
-// drained waits until a node has nothing left, and prints what is left whenever that
+// awaitDrained waits until a node has nothing left, and prints what is left whenever that
 // changes.
-func drained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
+func awaitDrained(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
 	last := ""
 	return a.Poll(cmd.Context(), cmd.ErrOrStderr(), func() (bool, error) {
 		n, _, err := g.Node(cmd.Context(), ref)
@@ -345,7 +347,7 @@ func nodeRemove(a *command.App) *cobra.Command {
 			if !force {
 				return nil
 			}
-			return mayLose(a, cmd, g, ref)
+			return confirmDataLoss(a, cmd, g, ref)
 		},
 	})
 
@@ -354,8 +356,8 @@ func nodeRemove(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// mayLose asks the user to type the node's name if its removal would lose data.
-func mayLose(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
+// confirmDataLoss asks the user to type the node's name if its removal would lose data.
+func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
 	i, _, err := command.Decode[client.Impact](g.Call(cmd.Context(), "GET",
 		command.Path("nodes", ref, "impact"), nil, nil))
 	if err != nil {

@@ -59,7 +59,7 @@ func raftPeers(a *command.App) *cobra.Command {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s may be lost now; term %d\n",
 				format.Plural(int(c.FailureTolerance), "manager"), c.Term)
 			if c.FormatVersion > 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), formatWords(c))
+				fmt.Fprintln(cmd.ErrOrStderr(), formatVersionText(c))
 			}
 
 			return nil
@@ -71,9 +71,9 @@ func raftPeers(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// formatWords describes the version of the stored formats in use, and which managers delay
+// formatVersionText describes the version of the stored formats in use, and which managers delay
 // a newer one.
-func formatWords(c client.ClusterState) string {
+func formatVersionText(c client.ClusterState) string {
 	newest := c.FormatVersion
 	for _, m := range c.Members {
 		newest = max(newest, m.Understands)

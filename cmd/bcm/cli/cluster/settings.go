@@ -45,21 +45,21 @@ type settings struct {
 func settingFields(_ *command.App, s settings) []format.Field {
 	m := s.Maintenance
 	return []format.Field{
-		{"Prune repositories", every(m.PruneEvery)},
-		{"Verify repositories", every(m.VerifyEvery)},
+		{"Prune repositories", intervalText(m.PruneEvery)},
+		{"Verify repositories", intervalText(m.VerifyEvery)},
 		{"Data read per verification", format.Count(m.VerifyPercent) + " %"},
-		{"Restore drills", every(m.DrillEvery)},
+		{"Restore drills", intervalText(m.DrillEvery)},
 		{"Files per restore drill", format.Count(m.DrillFiles)},
-		{"Scrub storages", every(m.ScrubEvery)},
+		{"Scrub storages", intervalText(m.ScrubEvery)},
 		{"Destructive changes", map[bool]string{true: "need approval", false: "need no approval"}[s.Approval.Required]},
 		{"Certificates renewed at once", format.Count(s.Renewal.Percent) + " % of the servers"},
-		{"Audit trail of users", kept(s.Audit.Keep)},
+		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
 }
 
-// kept formats how long something is kept, or returns "-" if an older manager doesn't
+// retentionText formats how long something is kept, or returns "-" if an older manager doesn't
 // report it.
-func kept(text string) string {
+func retentionText(text string) string {
 	d, err := usage.Duration(text)
 	if err != nil || d == 0 {
 		return "-"
@@ -67,8 +67,8 @@ func kept(text string) string {
 	return "kept for " + format.Plural(int64(d/(24*time.Hour)), "day")
 }
 
-// every formats how often something happens.
-func every(text string) string {
+// intervalText formats how often something happens.
+func intervalText(text string) string {
 	d, err := usage.Duration(text)
 	switch {
 	case err != nil:
@@ -95,7 +95,7 @@ func settingsSet(a *command.App) *cobra.Command {
 		Example: "  bcm settings set --drill-every 1d --drill-files 50\n  bcm settings set --approval-required",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			upkeep := make(command.Changes)
+			maintenance := make(command.Changes)
 			audit := make(command.Changes)
 			body := make(command.Changes)
 
@@ -103,10 +103,10 @@ func settingsSet(a *command.App) *cobra.Command {
 				flag, name, text string
 				to               command.Changes
 			}{
-				{"prune-every", "prune_every", s.prune, upkeep},
-				{"verify-every", "verify_every", s.verify, upkeep},
-				{"drill-every", "drill_every", s.drill, upkeep},
-				{"scrub-every", "scrub_every", s.scrub, upkeep},
+				{"prune-every", "prune_every", s.prune, maintenance},
+				{"verify-every", "verify_every", s.verify, maintenance},
+				{"drill-every", "drill_every", s.drill, maintenance},
+				{"scrub-every", "scrub_every", s.scrub, maintenance},
 				{"audit-keep", "keep", s.audit, audit},
 			} {
 				if !cmd.Flags().Changed(f.flag) {
@@ -121,10 +121,10 @@ func settingsSet(a *command.App) *cobra.Command {
 				f.to[f.name] = d.String()
 			}
 
-			upkeep.AddFlag(cmd, "verify-percent", "verify_percent", s.percent)
-			upkeep.AddFlag(cmd, "drill-files", "drill_files", s.files)
-			if len(upkeep) > 0 {
-				body["maintenance"] = upkeep
+			maintenance.AddFlag(cmd, "verify-percent", "verify_percent", s.percent)
+			maintenance.AddFlag(cmd, "drill-files", "drill_files", s.files)
+			if len(maintenance) > 0 {
+				body["maintenance"] = maintenance
 			}
 
 			body.AddFlag(cmd, "approval-required", "approval", command.Changes{"required": s.approval})

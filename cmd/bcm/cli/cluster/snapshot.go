@@ -60,8 +60,8 @@ that answers, which may lack the newest changes.`,
 	}
 }
 
-// snapshot describes a file with the cluster's state.
-type snapshot struct {
+// snapshotInfo describes a file with the cluster's state.
+type snapshotInfo struct {
 	Cluster string         `json:"cluster"`
 	Index   uint64         `json:"index"`
 	At      time.Time      `json:"at"`
@@ -70,8 +70,8 @@ type snapshot struct {
 	order   []string
 }
 
-func describe(v *fsm.View) snapshot {
-	s := snapshot{
+func describeSnapshot(v *fsm.View) snapshotInfo {
+	s := snapshotInfo{
 		Index:  v.Index,
 		At:     v.At.Time(),
 		Digest: v.Digest(),
@@ -122,7 +122,7 @@ func snapshotInspect(a *command.App) *cobra.Command {
 				return err
 			}
 
-			s := describe(v)
+			s := describeSnapshot(v)
 			if asJSON {
 				return format.JSON(cmd.OutOrStdout(), s)
 			}

@@ -52,13 +52,13 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 	fields := []format.Field{
 		{"Status", s.Status},
 		{"Passphrase set", instant(s.PassphraseAt)},
-		{"Copied", every(s.Every)},
+		{"Copied", intervalText(s.Every)},
 		{
 			Name: "Kept",
 			Value: fmt.Sprintf("the newest %d, and one a day for %s",
 				s.KeepLast, format.Plural(int(s.KeepDaily), "day")),
 		},
-		{"Rehearsed", every(s.RehearseEvery)},
+		{"Rehearsed", intervalText(s.RehearseEvery)},
 	}
 	if c := s.Newest; c != nil {
 		fields = append(fields, format.Field{"Newest copy", a.Time(c.StoredAt)}, format.Field{"Name", c.Name},
@@ -69,11 +69,11 @@ func stateCopiesFields(a *command.App, s client.StateCopies) []format.Field {
 	}
 
 	if r := s.Rehearsal; r != nil {
-		said := "a manager can be recovered"
+		result := "a manager can be recovered"
 		if r.Error != nil {
-			said = "failed: " + *r.Error
+			result = "failed: " + *r.Error
 		}
-		fields = append(fields, format.Field{"Last rehearsal", a.Time(r.At)}, format.Field{"Result", said})
+		fields = append(fields, format.Field{"Last rehearsal", a.Time(r.At)}, format.Field{"Result", result})
 	}
 
 	return fields
@@ -198,17 +198,17 @@ func stateCopiesRehearse(a *command.App) *cobra.Command {
 // is done. result returns the message for success, or the error.
 func stateCopiesNow(
 	a *command.App,
-	what, short string,
+	action, short string,
 	result func(client.StateCopies) (done, wrong string),
 ) *cobra.Command {
 	return &cobra.Command{
-		Use:   what,
+		Use:   action,
 		Short: short,
 		Args:  usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, _, err := command.Decode[client.StateCopies](a.Send(cmd, "PATCH", stateCopiesPath,
-				command.Changes{what: true}))
-			for err == nil && (what == "copy" && s.CopyWanted || what == "rehearse" && s.RehearsalWanted) {
+				command.Changes{action: true}))
+			for err == nil && (action == "copy" && s.CopyWanted || action == "rehearse" && s.RehearsalWanted) {
 				select {
 				case <-time.After(a.PollInterval):
 				case <-cmd.Context().Done():
@@ -224,7 +224,7 @@ func stateCopiesNow(
 
 			done, wrong := result(s)
 			if wrong != "" {
-				return fmt.Errorf("%s: %s", what, wrong)
+				return fmt.Errorf("%s: %s", action, wrong)
 			}
 
 			fmt.Fprintln(cmd.OutOrStdout(), format.Line(done))

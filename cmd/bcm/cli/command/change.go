@@ -87,7 +87,7 @@ type Removal struct {
 	Warn func(cmd *cobra.Command, g *Grid, refs []string) (string, error)
 	// Check is an additional check before each deletion; may be nil.
 	Check func(cmd *cobra.Command, g *Grid, ref string) error
-	// Remains says what stays of an object. It is called before the deletion; may be nil.
+	// Remains describes what an object leaves behind. It is called before the deletion; may be nil.
 	Remains func(cmd *cobra.Command, g *Grid, ref string) string
 }
 

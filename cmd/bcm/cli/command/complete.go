@@ -27,7 +27,7 @@ type noun struct {
 var nouns = map[string]noun{
 	"approval":          {path: "approvals", query: "status=pending"},
 	"backup":            {path: "backups"},
-	"active backup":     {path: "backups", query: active},
+	"active backup":     {path: "backups", query: activeQuery},
 	"restorable backup": {path: "backups", query: "status=succeeded&status=warning"},
 	"certificate":       {path: "certificates"},
 	"client":            {path: "clients"},
@@ -35,7 +35,7 @@ var nouns = map[string]noun{
 	"drill":             {path: "drills"},
 	"group":             {path: "groups"},
 	"job":               {path: "jobs"},
-	"active job":        {path: "jobs", query: active},
+	"active job":        {path: "jobs", query: activeQuery},
 	"receiver":          {path: "receivers"},
 	"repository":        {path: "repositories"},
 	"schedule":          {path: "schedules"},
@@ -52,18 +52,18 @@ var nouns = map[string]noun{
 	"origin":         {path: "nodes", query: "role=sesam-server"},
 }
 
-// active selects backups and jobs that have not ended.
-const active = "status=queued&status=assigned&status=running&status=interrupted"
+// activeQuery selects backups and jobs that have not ended.
+const activeQuery = "status=queued&status=assigned&status=running&status=interrupted"
 
 // maxSuggestions bounds the number of suggestions.
 const maxSuggestions = "200"
 
-// Names are the annotations of a command whose arguments name something else than the usage
-// line says: {"BACKUP": "active backup"}.
+// Names are annotations that set the noun to complete for an argument, if it differs from the
+// word in the usage line: {"BACKUP": "active backup"}.
 type Names = map[string]string
 
-// FlagNames says what a flag names, if that is something else than the flag is called. A word
-// that is not in the table, such as "account", turns completion off.
+// FlagNames sets the noun to complete for a flag, if it differs from the flag's name. A noun that
+// is not in the table, such as "account", turns completion off.
 func FlagNames(cmd *cobra.Command, flag, noun string) {
 	must(cmd.Flags().SetAnnotation(flag, nounAnnotation, []string{noun}))
 }

@@ -1,5 +1,5 @@
-// Package command has what the commands of all areas share: the connection to a grid,
-// lists and objects and changes of them, questions to the user, and shell completion.
+// Package command provides the parts that the commands of all areas share: the connection to a
+// grid, generic commands that list, show and change objects, prompts, and shell completion.
 //
 // [App] is the environment of a command, such as variables, terminal and clock. [App.Grid]
 // returns a client for the grid that flags, variables or the last login select.

@@ -23,7 +23,7 @@ func Download(cmd *cobra.Command, g *Grid, path string, query url.Values, to str
 		return err
 	}
 
-	content := &resumed{
+	content := &resumableBody{
 		ctx:    cmd.Context(),
 		grid:   g,
 		path:   path,
@@ -87,31 +87,31 @@ func Replace(path string, from io.Reader, check func(f *os.File) error) (n int64
 // maxResumes is how often in a row a download is resumed without receiving any data.
 const maxResumes = 10
 
-// resumed is a response body that survives broken connections: it continues at the same
+// resumableBody is a response body that survives broken connections: it continues at the same
 // position with any manager that responds. Responses without an ETag, such as archives,
 // can't be resumed.
-type resumed struct {
-	ctx    context.Context
-	grid   *Grid
-	path   string
-	query  url.Values
-	body   io.ReadCloser
-	etag   string
-	length int64 // of the whole file; -1 if unknown
-	at     int64 // bytes read so far
-	tries  int   // since data was last received
+type resumableBody struct {
+	ctx      context.Context
+	grid     *Grid
+	path     string
+	query    url.Values
+	body     io.ReadCloser
+	etag     string
+	length   int64 // of the whole file; -1 if unknown
+	offset   int64 // bytes read so far
+	attempts int   // since data was last received
 }
 
-func (r *resumed) Read(p []byte) (int, error) {
+func (r *resumableBody) Read(p []byte) (int, error) {
 	for {
 		n, err := r.body.Read(p)
-		r.at += int64(n)
+		r.offset += int64(n)
 		if n > 0 {
-			r.tries = 0
+			r.attempts = 0
 			return n, nil // the next call returns the error again
 		}
 
-		if r.at == r.length { // with HTTP/2, the connection can still break before the response ends
+		if r.offset == r.length { // with HTTP/2, the connection can still break before the response ends
 			return 0, io.EOF
 		}
 
@@ -129,19 +129,19 @@ func (r *resumed) Read(p []byte) (int, error) {
 }
 
 // resume requests the rest of the file, with several attempts.
-func (r *resumed) resume(why error) error {
-	for ; r.tries < maxResumes; r.tries++ {
+func (r *resumableBody) resume(cause error) error {
+	for ; r.attempts < maxResumes; r.attempts++ {
 		select {
 		case <-time.After(r.grid.Pause):
 		case <-r.ctx.Done():
 			return r.ctx.Err()
 		}
 
-		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.at, r.etag)
+		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.offset, r.etag)
 		if err != nil {
-			why = r.grid.networkError(r.ctx, err)
-			if !Temporary(why) {
-				return why
+			cause = r.grid.networkError(r.ctx, err)
+			if !Temporary(cause) {
+				return cause
 			}
 			continue
 		}
@@ -154,15 +154,15 @@ func (r *resumed) resume(why error) error {
 		_ = r.body.Close() // the connection is broken
 		r.body = res.Body
 		if res.StatusCode == http.StatusOK { // the manager sends the whole file again
-			if _, err := io.CopyN(io.Discard, r.body, r.at); err != nil {
-				why = err
+			if _, err := io.CopyN(io.Discard, r.body, r.offset); err != nil {
+				cause = err
 				continue
 			}
 		}
 
-		r.tries++
+		r.attempts++
 		return nil
 	}
 
-	return fmt.Errorf("the download was interrupted after %s: %w", format.Size(r.at), why)
+	return fmt.Errorf("the download was interrupted after %s: %w", format.Size(r.offset), cause)
 }

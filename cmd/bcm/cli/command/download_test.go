@@ -12,8 +12,8 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-// broken serves a file, and interrupts the first responses after a few bytes.
-func broken(content, etag string, ranges bool) http.Handler {
+// interruptingHandler serves a file, and interrupts the first responses after a few bytes.
+func interruptingHandler(content, etag string, ranges bool) http.Handler {
 	calls := 0
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		calls++
@@ -27,20 +27,20 @@ func broken(content, etag string, ranges bool) http.Handler {
 			r.Header.Del("Range")
 		}
 		if calls < 4 {
-			w = &cut{w, 3 * calls}
+			w = &truncatingWriter{w, 3 * calls}
 		}
 
 		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(content))
 	})
 }
 
-// cut closes the connection after a number of bytes.
-type cut struct {
+// truncatingWriter closes the connection after a number of bytes.
+type truncatingWriter struct {
 	http.ResponseWriter
 	left int
 }
 
-func (c *cut) Write(p []byte) (int, error) {
+func (c *truncatingWriter) Write(p []byte) (int, error) {
 	if len(p) > c.left {
 		_, _ = c.ResponseWriter.Write(p[:c.left])
 		_ = http.NewResponseController(c.ResponseWriter).Flush()
@@ -64,7 +64,7 @@ func TestDownloadResumes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := clitest.New(t)
-			w.Real = broken(content, c.etag, c.ranges)
+			w.Real = interruptingHandler(content, c.etag, c.ranges)
 			to := filepath.Join(t.TempDir(), "file")
 			got := w.Run("backup", "files", "b1", "/f", "--get", to)
 

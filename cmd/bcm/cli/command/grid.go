@@ -93,7 +93,7 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 	}
 
 	t := g.target
-	if t.addrs, err = addresses(n.Address); err != nil {
+	if t.addrs, err = parseAddresses(n.Address); err != nil {
 		return nil, err
 	}
 
@@ -114,8 +114,8 @@ func Path(parts ...string) string {
 	var b strings.Builder
 	b.WriteString("/v1")
 
-	for _, one := range parts {
-		b.WriteString("/" + url.PathEscape(one))
+	for _, part := range parts {
+		b.WriteString("/" + url.PathEscape(part))
 	}
 
 	return b.String()
@@ -125,7 +125,7 @@ func Path(parts ...string) string {
 // while the managers elect a leader, which is safe because a request that failed as
 // unavailable was not carried out.
 func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
-	_, once := body.(io.Reader)
+	_, isStream := body.(io.Reader)
 	for waited := time.Duration(0); ; waited += g.Pause {
 		res, err := g.managers.Call(ctx, method, path, query, body)
 		if err == nil {
@@ -136,7 +136,7 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		if refusal != nil && refusal.Err.Code == fsm.Unavailable && refusal.RetryAfter > longestElection {
 			return nil, refusal // the majority of managers is lost
 		}
-		if once || waited >= g.Retry || fsm.CodeOf(err) != fsm.Unavailable || errors.Is(err, ctx.Err()) {
+		if isStream || waited >= g.Retry || fsm.CodeOf(err) != fsm.Unavailable || errors.Is(err, ctx.Err()) {
 			return nil, g.networkError(ctx, err)
 		}
 

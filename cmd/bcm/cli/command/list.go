@@ -42,7 +42,7 @@ type Filter struct {
 	Name   string
 	Usage  string
 	Values []string // values for completion
-	Names  string   // what it names, if that is something else than the flag is called
+	Names  string   // noun to complete, if it differs from the flag's name
 	YesNo  bool     // takes true or false
 	Time   bool     // takes a time or an age
 }
@@ -71,9 +71,9 @@ type listOptions struct {
 	limit        int
 }
 
-// most returns the maximum number of rows, or 0 for all. With --json or -q the default is
+// rowLimit returns the maximum number of rows, or 0 for all. With --json or -q the default is
 // all, so that scripts don't mistake a part for the whole.
-func (o listOptions) most(cmd *cobra.Command) int {
+func (o listOptions) rowLimit(cmd *cobra.Command) int {
 	if (o.JSON || o.Quiet) && !cmd.Flags().Changed("limit") {
 		return 0
 	}
@@ -98,10 +98,10 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 				return err
 			}
 			if l.Desired == nil && (o.JSON || o.Quiet) {
-				return l.stream(cmd, g, l.at(args), query, o)
+				return l.stream(cmd, g, l.requestPath(args), query, o)
 			}
 
-			rows, err := g.Rows(cmd.Context(), l.at(args), query, o.most(cmd))
+			rows, err := g.Rows(cmd.Context(), l.requestPath(args), query, o.rowLimit(cmd))
 			if err != nil {
 				return err
 			}
@@ -120,27 +120,27 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 	JSONFlag(cmd, &o.JSON)
 	f.BoolVarP(&o.Quiet, "quiet", "q", false, "print only IDs")
 	f.StringVar(&o.search, "search", "", "only rows with this text in their name, ID or other text fields")
-	f.SetNormalizeFunc(searched)
+	f.SetNormalizeFunc(normalizeSearchFlag)
 	f.StringVar(&o.sort, "sort", "", "sort by these fields, separated by commas; a minus in front reverses the order")
 	f.IntVar(&o.limit, "limit", DefaultLimit, "maximum number of rows; 0 for all, the default with --json and -q")
 
-	for _, one := range l.Filters {
-		one.add(cmd)
+	for _, filter := range l.Filters {
+		filter.add(cmd)
 	}
 
 	return cmd
 }
 
-// searched accepts --q for --search, because the API's parameter is called q.
-func searched(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+// normalizeSearchFlag accepts --q for --search, because the API's parameter is called q.
+func normalizeSearchFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	if name == "q" {
 		name = "search"
 	}
 	return pflag.NormalizedName(name)
 }
 
-// at returns the path of the listing, below the object in args if it takes one.
-func (l Listing[T]) at(args []string) string {
+// requestPath returns the path of the listing, below the object in args if it takes one.
+func (l Listing[T]) requestPath(args []string) string {
 	if l.PathOf != nil {
 		return l.PathOf()
 	}
@@ -186,7 +186,7 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 	}
 
 	for _, f := range l.Filters {
-		values, err := f.given(a, cmd)
+		values, err := f.queryValues(a, cmd)
 		if err != nil {
 			return nil, err
 		}
@@ -198,8 +198,8 @@ func (l Listing[T]) query(a *App, cmd *cobra.Command, o listOptions) (url.Values
 	return query, nil
 }
 
-// given returns the filter's values in the form that the API takes.
-func (f Filter) given(a *App, cmd *cobra.Command) ([]string, error) {
+// queryValues returns the filter's values in the form that the API takes.
+func (f Filter) queryValues(a *App, cmd *cobra.Command) ([]string, error) {
 	if !cmd.Flags().Changed(f.Name) {
 		return nil, nil
 	}
@@ -227,7 +227,7 @@ func (f Filter) given(a *App, cmd *cobra.Command) ([]string, error) {
 // Rows reads pages until it has limit rows, or all if limit is 0.
 func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit int) (Page, error) {
 	var all Page
-	err := g.pages(ctx, path, query, limit, func(p Page) error {
+	err := g.forEachPage(ctx, path, query, limit, func(p Page) error {
 		all.Items = append(all.Items, p.Items...)
 		all.Total, all.Next = p.Total, p.Next
 		return nil
@@ -236,25 +236,25 @@ func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit in
 	return all, err
 }
 
-// pages calls do with each page, up to limit rows in all; 0 means no limit.
-func (g *Grid) pages(ctx context.Context, path string, query url.Values, limit int, do func(Page) error) error {
-	for had := 0; ; {
-		ask := MaxPage
+// forEachPage calls visit with each page, up to limit rows in all; 0 means no limit.
+func (g *Grid) forEachPage(ctx context.Context, path string, query url.Values, limit int, visit func(Page) error) error {
+	for received := 0; ; {
+		pageSize := MaxPage
 		if limit > 0 {
-			ask = min(limit-had, MaxPage)
+			pageSize = min(limit-received, MaxPage)
 		}
 
-		query.Set("limit", strconv.Itoa(ask))
+		query.Set("limit", strconv.Itoa(pageSize))
 		p, _, err := Decode[Page](g.Call(ctx, "GET", path, query, nil))
 		if err != nil {
 			return err
 		}
-		if err := do(p); err != nil {
+		if err := visit(p); err != nil {
 			return err
 		}
 
-		had += len(p.Items)
-		if p.Next == "" || limit > 0 && had >= limit {
+		received += len(p.Items)
+		if p.Next == "" || limit > 0 && received >= limit {
 			return nil
 		}
 
@@ -267,7 +267,7 @@ func (g *Grid) pages(ctx context.Context, path string, query url.Values, limit i
 func (l Listing[T]) stream(cmd *cobra.Command, g *Grid, path string, query url.Values, o listOptions) error {
 	out := bufio.NewWriter(cmd.OutOrStdout())
 	rows := 0
-	err := g.pages(cmd.Context(), path, query, o.most(cmd), func(p Page) error {
+	err := g.forEachPage(cmd.Context(), path, query, o.rowLimit(cmd), func(p Page) error {
 		for _, item := range p.Items {
 			if err := l.streamRow(out, o, item, rows == 0); err != nil {
 				return err

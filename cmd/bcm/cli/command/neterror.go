@@ -51,8 +51,8 @@ func (g *Grid) networkError(ctx context.Context, err error) error {
 		text += "\n  " + host + ": " + e.Err.Error()
 	}
 
-	hint := hintOf(err)
-	if hint == "" && g.target.guessed {
+	hint := certificateHint(err)
+	if hint == "" && g.target.isDefault {
 		hint = "\nName the managers with --addr or BCM_ADDR, or log in: bcm login --addr https://HOST:7443"
 	}
 
@@ -68,8 +68,8 @@ func urlErrors(err error) []*url.Error {
 	var found []*url.Error
 	switch e := err.(type) { //nolint:errorlint // as above
 	case interface{ Unwrap() []error }:
-		for _, one := range e.Unwrap() {
-			found = append(found, urlErrors(one)...)
+		for _, wrapped := range e.Unwrap() {
+			found = append(found, urlErrors(wrapped)...)
 		}
 	case interface{ Unwrap() error }:
 		return urlErrors(e.Unwrap())
@@ -78,8 +78,8 @@ func urlErrors(err error) []*url.Error {
 	return found
 }
 
-// hintOf suggests a remedy for certificate errors.
-func hintOf(err error) string {
+// certificateHint suggests a remedy for certificate errors.
+func certificateHint(err error) string {
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, host := errors.AsType[x509.HostnameError](err)
 	switch {
@@ -95,34 +95,34 @@ func hintOf(err error) string {
 // Temporary reports whether a call may succeed a little later: no manager answers at the
 // moment, or there is no leader.
 func Temporary(err error) bool {
-	return Unreachable(err) && hintOf(err) == "" || fsm.CodeOf(err) == fsm.Unavailable
+	return Unreachable(err) && certificateHint(err) == "" || fsm.CodeOf(err) == fsm.Unavailable
 }
 
-// patience bounds how long a waiting command continues while no manager answers. It is much
+// maxOutage bounds how long a waiting command continues while no manager answers. It is much
 // longer than an election.
-const patience = 2 * time.Minute
+const maxOutage = 2 * time.Minute
 
-// Poll calls look at intervals until it reports done. It tolerates temporary errors for a
+// Poll calls check at intervals until it reports done. It tolerates temporary errors for a
 // while, because managers may fail over in the meantime.
-func (a *App) Poll(ctx context.Context, errs io.Writer, look func() (done bool, err error)) error {
+func (a *App) Poll(ctx context.Context, errs io.Writer, check func() (done bool, err error)) error {
 	tick := time.NewTicker(a.PollInterval)
 	defer tick.Stop()
-	var silent time.Time
+	var outageStart time.Time
 	for {
-		done, err := look()
+		done, err := check()
 		switch {
 		case err == nil && done:
 			return nil
 		case err == nil:
-			silent = time.Time{}
+			outageStart = time.Time{}
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case !Temporary(err):
 			return err
-		case silent.IsZero():
-			silent = a.Now()
+		case outageStart.IsZero():
+			outageStart = a.Now()
 			fmt.Fprintln(errs, "no manager is responding; retrying")
-		case a.Now().Sub(silent) > patience:
+		case a.Now().Sub(outageStart) > maxOutage:
 			return err
 		}
 

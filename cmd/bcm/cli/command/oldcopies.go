@@ -8,7 +8,7 @@ import (
 	"bcm/cmd/bcm/cli/format"
 )
 
-// OldCopies says how much space old copies take, and when it comes back.
+// OldCopies describes how much space old copies take, and when it will be freed.
 func (a *App) OldCopies(all ...client.OldCopies) string {
 	var texts []string
 	for _, o := range all {

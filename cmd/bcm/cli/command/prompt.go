@@ -57,14 +57,14 @@ func (a *App) Ask(cmd *cobra.Command, question string) (string, error) {
 // question.
 func readLine(r io.Reader) (string, error) {
 	var b strings.Builder
-	one := make([]byte, 1)
+	buffer := make([]byte, 1)
 	for b.Len() < 4096 {
-		n, err := r.Read(one)
+		n, err := r.Read(buffer)
 		if n == 1 {
-			if one[0] == '\n' {
+			if buffer[0] == '\n' {
 				return b.String(), nil
 			}
-			b.WriteByte(one[0])
+			b.WriteByte(buffer[0])
 		}
 
 		if errors.Is(err, io.EOF) && b.Len() > 0 {
@@ -93,17 +93,17 @@ func PasswordFlag(cmd *cobra.Command, file *string) {
 
 // Password reads a password from a file or standard input, or asks for it, twice if it is
 // new. There is no flag for the password itself, because other users could see it.
-func (a *App) Password(cmd *cobra.Command, file, question string, fresh bool) (string, error) {
+func (a *App) Password(cmd *cobra.Command, file, question string, isNew bool) (string, error) {
 	switch {
 	case file == "-":
-		return passwordIn(cmd.InOrStdin(), "standard input", fresh)
+		return readPassword(cmd.InOrStdin(), "standard input", isNew)
 	case file != "":
 		f, err := os.Open(file)
 		if err != nil {
 			return "", fmt.Errorf("reading the password: %w", err)
 		}
 		defer f.Close()
-		return passwordIn(f, file, fresh)
+		return readPassword(f, file, isNew)
 	case !a.IsTerminal(cmd.InOrStdin()):
 		flag := "password-file"
 		for _, other := range []string{"secret-file", "passphrase-file"} {
@@ -118,12 +118,12 @@ func (a *App) Password(cmd *cobra.Command, file, question string, fresh bool) (s
 			cmd.CommandPath(), flag, flag)
 	}
 
-	first, err := a.secret(cmd, question)
-	if err != nil || !fresh {
+	first, err := a.askSecret(cmd, question)
+	if err != nil || !isNew {
 		return first, err
 	}
 
-	second, err := a.secret(cmd, "Repeat: ")
+	second, err := a.askSecret(cmd, "Repeat: ")
 	if err != nil {
 		return "", err
 	}
@@ -134,7 +134,7 @@ func (a *App) Password(cmd *cobra.Command, file, question string, fresh bool) (s
 	return first, nil
 }
 
-func (a *App) secret(cmd *cobra.Command, question string) (string, error) {
+func (a *App) askSecret(cmd *cobra.Command, question string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), question)
 	text, err := a.ReadSecret(cmd.InOrStdin())
 	fmt.Fprintln(cmd.ErrOrStderr())
@@ -149,16 +149,16 @@ func (a *App) secret(cmd *cobra.Command, question string) (string, error) {
 	return string(text), nil
 }
 
-// passwordIn reads a password from the first line of a file. A new one must not begin or
+// readPassword reads a password from the first line of a file. A new one must not begin or
 // end with a space, because people who read the file would not see it.
-func passwordIn(r io.Reader, name string, fresh bool) (string, error) {
+func readPassword(r io.Reader, name string, isNew bool) (string, error) {
 	text, err := textfile.FirstLine(r, name)
 	switch {
 	case errors.Is(err, textfile.ErrEmpty):
 		return "", usage.Errorf("%s has no password in its first line", name)
 	case err != nil:
 		return "", fmt.Errorf("reading the password: %w", err)
-	case fresh && text != strings.TrimSpace(text):
+	case isNew && text != strings.TrimSpace(text):
 		return "", usage.Errorf("the password in %s begins or ends with a space; remove it", name)
 	}
 

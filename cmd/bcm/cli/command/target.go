@@ -19,13 +19,13 @@ import (
 
 // target is the grid to connect to, and the credentials.
 type target struct {
-	addrs   []string // URLs of managers
-	guessed bool     // addrs is only the default
-	token   string
-	ca      []byte // PEM; nil for the system's certificate authorities
-	public  bool   // trust the system's certificate authorities as well
-	cert    string // files with a client certificate and its key
-	key     string
+	addrs     []string // URLs of managers
+	isDefault bool     // addrs is only the default
+	token     string
+	ca        []byte // PEM; nil for the system's certificate authorities
+	public    bool   // trust the system's certificate authorities as well
+	cert      string // files with a client certificate and its key
+	key       string
 }
 
 // localAddr is the default address of a manager on this machine.
@@ -34,7 +34,7 @@ const localAddr = "https://127.0.0.1:7443"
 // target selects the grid by flags, environment variables or the session of bcm login,
 // in this order. The token and the CA of a session are only used for its own grid.
 func (a *App) target() (target, error) {
-	kept, err := a.kept()
+	stored, err := a.storedSession()
 	if err != nil {
 		return target{}, err
 	}
@@ -43,23 +43,23 @@ func (a *App) target() (target, error) {
 	if (t.cert == "") != (t.key == "") {
 		return target{}, usage.Errorf("BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together, but only one is set")
 	}
-	if t.addrs, err = addresses(cmp.Or(a.addr, a.Env("BCM_ADDR"))); err != nil {
+	if t.addrs, err = parseAddresses(cmp.Or(a.addr, a.Env("BCM_ADDR"))); err != nil {
 		return target{}, err
 	}
 
 	t.token = cmp.Or(a.token, a.Env("BCM_TOKEN"))
 	if len(t.addrs) == 0 {
-		t.addrs = kept.Addr
+		t.addrs = stored.Addr
 	}
 
-	if same(t.addrs, kept.Addr) {
-		t.token = cmp.Or(t.token, kept.Token)
+	if isSubset(t.addrs, stored.Addr) {
+		t.token = cmp.Or(t.token, stored.Token)
 		// since login, a manager may have got a certificate of a public authority
-		t.ca, t.public = []byte(kept.CA), true
+		t.ca, t.public = []byte(stored.CA), true
 	}
 
 	if len(t.addrs) == 0 {
-		t.addrs, t.guessed = []string{localAddr}, true
+		t.addrs, t.isDefault = []string{localAddr}, true
 	}
 
 	if file := cmp.Or(a.cacert, a.Env("BCM_CACERT")); file != "" {
@@ -72,9 +72,9 @@ func (a *App) target() (target, error) {
 	return t, nil
 }
 
-// kept returns the stored access to a grid: that of bcm dev if BCM_DATA_DIR has one,
+// storedSession returns the stored access to a grid: that of bcm dev if BCM_DATA_DIR has one,
 // otherwise that of the last login.
-func (a *App) kept() (session, error) {
+func (a *App) storedSession() (session, error) {
 	if dir := a.Env("BCM_DATA_DIR"); dir != "" {
 		path := filepath.Join(dir, "dev.json")
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
@@ -119,15 +119,15 @@ func devSession(path string) (session, error) {
 	return s, nil
 }
 
-// addresses parses a comma-separated list of manager addresses.
-func addresses(list string) ([]string, error) {
+// parseAddresses parses a comma-separated list of manager addresses.
+func parseAddresses(list string) ([]string, error) {
 	var addrs []string
-	for one := range strings.SplitSeq(list, ",") {
-		if one = strings.TrimRight(strings.TrimSpace(one), "/"); one == "" {
+	for addr := range strings.SplitSeq(list, ",") {
+		if addr = strings.TrimRight(strings.TrimSpace(addr), "/"); addr == "" {
 			continue
 		}
 
-		full, err := address(one)
+		full, err := parseAddress(addr)
 		if err != nil {
 			return nil, err
 		}
@@ -138,9 +138,10 @@ func addresses(list string) ([]string, error) {
 	return addrs, nil
 }
 
-func same(addrs, kept []string) bool {
-	for _, one := range addrs {
-		if !slices.Contains(kept, one) {
+// isSubset reports whether all addresses are among the stored ones.
+func isSubset(addrs, stored []string) bool {
+	for _, addr := range addrs {
+		if !slices.Contains(stored, addr) {
 			return false
 		}
 	}
@@ -148,22 +149,22 @@ func same(addrs, kept []string) bool {
 	return true
 }
 
-// address returns the URL of a manager. It accepts a URL, host and port, or just a host,
+// parseAddress returns the URL of a manager. It accepts a URL, host and port, or just a host,
 // for which it adds the API's default port.
-func address(one string) (string, error) {
-	bare := !strings.Contains(one, "://")
+func parseAddress(addr string) (string, error) {
+	bare := !strings.Contains(addr, "://")
 	if bare {
-		one = "https://" + one
+		addr = "https://" + addr
 	}
 
-	u, err := url.Parse(one)
+	u, err := url.Parse(addr)
 	switch {
 	case err != nil:
-		return "", usage.Errorf("manager %q is not an address: %v", one, err)
+		return "", usage.Errorf("manager %q is not an address: %v", addr, err)
 	case u.Scheme != "https":
-		return "", usage.Errorf("manager %q: only https is supported", one)
+		return "", usage.Errorf("manager %q: only https is supported", addr)
 	case u.Hostname() == "" || u.Path != "" || u.RawQuery != "" || u.User != nil:
-		return "", usage.Errorf("manager %q is not an address; write it as https://host:7443", one)
+		return "", usage.Errorf("manager %q is not an address; write it as https://host:7443", addr)
 	}
 
 	if bare && u.Port() == "" {

@@ -23,14 +23,14 @@ func Ago(t, now time.Time) string {
 	case d.Abs() < time.Second:
 		return "now"
 	case d < 0:
-		return "in " + short(-d)
+		return "in " + largestUnit(-d)
 	}
 
-	return short(d) + " ago"
+	return largestUnit(d) + " ago"
 }
 
-// short formats a duration in its largest unit.
-func short(d time.Duration) string {
+// largestUnit formats a duration in its largest unit.
+func largestUnit(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d < time.Minute:

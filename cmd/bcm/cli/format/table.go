@@ -18,8 +18,8 @@ type Column[T any] struct {
 	State bool               // a status, shown in colour
 }
 
-// plain is a table style without borders, easy to read and to split with awk.
-func plain() table.Style {
+// plainStyle is a table style without borders, easy to read and to split with awk.
+func plainStyle() table.Style {
 	return table.Style{
 		Name: "plain",
 		Box:  table.BoxStyle{PaddingRight: "  ", UnfinishedRow: "…"},
@@ -33,7 +33,7 @@ func plain() table.Style {
 // Table prints rows as a table.
 func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) error {
 	out := table.NewWriter()
-	out.SetStyle(plain())
+	out.SetStyle(plainStyle())
 	out.SuppressTrailingSpaces()
 	head := make(table.Row, 0, len(columns))
 
@@ -57,7 +57,7 @@ func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) erro
 		for _, c := range columns {
 			cell := cmp.Or(Line(c.Of(r)), "-")
 			if c.State && colours {
-				cell = paint(cell)
+				cell = colourStatus(cell)
 			}
 			cells = append(cells, cell)
 		}
@@ -74,10 +74,10 @@ type Field = struct{ Name, Value string }
 
 // Fields prints fields, one per line, without the empty ones.
 func Fields(w io.Writer, fields []Field) error {
-	wide := 0
+	width := 0
 	for _, f := range fields {
 		if f.Value != "" {
-			wide = max(wide, len(f.Name))
+			width = max(width, len(f.Name))
 		}
 	}
 
@@ -86,8 +86,8 @@ func Fields(w io.Writer, fields []Field) error {
 		if f.Value == "" {
 			continue
 		}
-		b.WriteString(f.Name + strings.Repeat(" ", wide-len(f.Name)+2))
-		b.WriteString(strings.ReplaceAll(Clean(f.Value), "\n", "\n"+strings.Repeat(" ", wide+2)) + "\n")
+		b.WriteString(f.Name + strings.Repeat(" ", width-len(f.Name)+2))
+		b.WriteString(strings.ReplaceAll(Clean(f.Value), "\n", "\n"+strings.Repeat(" ", width+2)) + "\n")
 	}
 
 	_, err := io.WriteString(w, b.String())
@@ -102,9 +102,9 @@ func JSON(w io.Writer, v any) error {
 	return out.Encode(v)
 }
 
-// paint colours a status: green for good, cyan for in progress, yellow for attention, red
+// colourStatus colours a status: green for good, cyan for in progress, yellow for attention, red
 // for failed.
-func paint(s string) string {
+func colourStatus(s string) string {
 	word, _, _ := strings.Cut(s, " ")
 	var colour string
 	switch word {

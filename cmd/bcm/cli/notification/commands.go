@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands of this area.
+// Commands returns the commands for receivers, notifications and the mail server.
 func Commands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{receivers(a), notifications(a), mailServer(a)}
 }

@@ -41,14 +41,14 @@ func receivers(a *command.App) *cobra.Command {
 
 func receiverPath(ref string) string { return command.Path("receivers", ref) }
 
-// place returns where the notifications of a receiver go.
-func place(r client.Receiver) string { return strings.Join(append(r.To, r.Url), " ") }
+// destination returns where the notifications of a receiver go.
+func destination(r client.Receiver) string { return strings.Join(append(r.To, r.Url), " ") }
 
 func receiverColumns(*command.App) []format.Column[client.Receiver] {
 	return []format.Column[client.Receiver]{
 		{Title: "name", Of: func(r client.Receiver) string { return r.Name }},
 		{Title: "type", Of: func(r client.Receiver) string { return r.Type }},
-		{Title: "sent to", Of: func(r client.Receiver) string { return strings.TrimSpace(place(r)) }},
+		{Title: "sent to", Of: func(r client.Receiver) string { return strings.TrimSpace(destination(r)) }},
 		{Title: "severity", Of: func(r client.Receiver) string { return r.Severity }},
 		{Title: "hours", Of: func(r client.Receiver) string { return r.Hours }},
 		{Title: "report", Of: func(r client.Receiver) string { return r.ReportAt }},

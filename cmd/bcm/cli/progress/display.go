@@ -46,15 +46,15 @@ func (noProgress) end()       {}
 
 // progressLines prints a line whenever the state changes, and the progress at intervals.
 type progressLines struct {
-	out  io.Writer
-	what string
-	now  func() time.Time
-	last string
-	at   time.Time
+	out       io.Writer
+	what      string
+	now       func() time.Time
+	lastState string
+	printedAt time.Time
 }
 
-// linesEvery is the interval between progress lines.
-const linesEvery = 10 * time.Second
+// lineInterval is the interval between progress lines.
+const lineInterval = 10 * time.Second
 
 func (l *progressLines) update(r Run) {
 	state := stateOf(r)
@@ -62,11 +62,11 @@ func (l *progressLines) update(r Run) {
 	if p != nil && r.Status == fsm.Running {
 		state += ", " + format.Line(p.Phase)
 	}
-	if state == l.last && (r.Progress == nil || r.Status != fsm.Running || l.now().Sub(l.at) < linesEvery) {
+	if state == l.lastState && (r.Progress == nil || r.Status != fsm.Running || l.now().Sub(l.printedAt) < lineInterval) {
 		return
 	}
 
-	l.last, l.at = state, l.now()
+	l.lastState, l.printedAt = state, l.now()
 	if r.Progress != nil && r.Status == fsm.Running {
 		state += ": " + Text(r.Progress)
 	}
@@ -109,8 +109,8 @@ func Text(p *client.Progress) string {
 	}
 
 	parts = append(parts,
-		of(format.Count(p.Files), format.Count(p.TotalFiles), p.TotalFiles)+" files",
-		of(format.Size(p.Bytes), format.Size(p.TotalBytes), p.TotalBytes))
+		doneOfTotal(format.Count(p.Files), format.Count(p.TotalFiles), p.TotalFiles)+" files",
+		doneOfTotal(format.Size(p.Bytes), format.Size(p.TotalBytes), p.TotalBytes))
 	if p.Rate > 0 {
 		parts = append(parts, format.Size(p.Rate)+"/s")
 	}
@@ -121,7 +121,7 @@ func Text(p *client.Progress) string {
 	return strings.Join(parts, ", ")
 }
 
-func of(done, total string, known int64) string {
+func doneOfTotal(done, total string, known int64) string {
 	if known == 0 {
 		return done
 	}

@@ -79,11 +79,11 @@ func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *c
 		}
 	}
 
-	return f.verdict(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
+	return f.printResult(cmd.OutOrStdout(), last, o.JSON || o.Quiet)
 }
 
-// verdict prints the result of a run, or returns an error if it failed.
-func (f Watched) verdict(out io.Writer, r Run, silent bool) error {
+// printResult prints the result of a run, or returns an error if it failed.
+func (f Watched) printResult(out io.Writer, r Run, silent bool) error {
 	switch r.Status {
 	case fsm.Succeeded:
 		if !silent {
@@ -94,7 +94,7 @@ func (f Watched) verdict(out io.Writer, r Run, silent bool) error {
 		if !silent {
 			fmt.Fprintf(out, "%s\nwith %s: %s%s\n",
 				format.Clean(f.Done(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"),
-				format.Line(r.Error), f.listed(r))
+				format.Line(r.Error), f.logHint(r))
 		}
 
 		if f.Complete {
@@ -109,11 +109,11 @@ func (f Watched) verdict(out io.Writer, r Run, silent bool) error {
 		why = ": " + format.Line(r.Error)
 	}
 
-	return usage.Unmetf("%s %s: %s%s%s", f.What, f.ID, r.Status, why, f.listed(r))
+	return usage.Unmetf("%s %s: %s%s%s", f.What, f.ID, r.Status, why, f.logHint(r))
 }
 
-// listed names the command that shows all warnings, if there are several.
-func (f Watched) listed(r Run) string {
+// logHint returns a hint at the command that shows all warnings, if there are several.
+func (f Watched) logHint(r Run) string {
 	switch {
 	case r.Stats.Warnings < 2:
 		return ""

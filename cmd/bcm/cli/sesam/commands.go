@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Commands returns the commands of this area, except those of [NodeCommands].
+// Commands returns the commands for syncing and for credentials. See also [NodeCommands].
 func Commands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{syncs(a), credentials(a)}
 }

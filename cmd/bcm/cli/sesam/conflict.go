@@ -96,7 +96,7 @@ func factsText(kind string, f *client.SyncFact) string {
 }
 
 func syncResolve(a *command.App) *cobra.Command {
-	var take string
+	var origin string
 	var r command.Output
 	cmd := &cobra.Command{
 		Use:   "resolve KIND NAME --take ORIGIN",
@@ -105,7 +105,7 @@ func syncResolve(a *command.App) *cobra.Command {
   bcm sync resolve acl clients/web-1 --take cluster`,
 		Args: usage.Args("KIND", "NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if take == "" {
+			if origin == "" {
 				return usage.Errorf("%s: --take is needed: cluster, or the name of the server whose version is right",
 					cmd.CommandPath())
 			}
@@ -113,17 +113,17 @@ func syncResolve(a *command.App) *cobra.Command {
 			data, err := a.Send(cmd, "POST", command.Path("sync", "conflicts", "resolve"), command.Changes{
 				"kind": args[0],
 				"name": args[1],
-				"take": take,
+				"take": origin,
 			})
 			if err != nil {
 				return err
 			}
 
-			return r.Write(cmd, data, "%s %s now has the version of %s", args[0], args[1], take)
+			return r.Write(cmd, data, "%s %s now has the version of %s", args[0], args[1], origin)
 		},
 	}
 
-	cmd.Flags().StringVar(&take, "take", "", "origin with the right version: cluster, or the name of a server")
+	cmd.Flags().StringVar(&origin, "take", "", "origin with the right version: cluster, or the name of a server")
 	r.Flags(cmd)
 	return cmd
 }

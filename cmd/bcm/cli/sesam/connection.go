@@ -16,8 +16,8 @@ import (
 
 // connectionFlags change how the cluster connects to a SEP sesam server.
 type connectionFlags struct {
-	address, user, file, fingerprint, via string
-	password, trust, yes                  bool
+	address, user, passwordFile, fingerprint, via string
+	password, trust, yes                          bool
 }
 
 func (in *connectionFlags) flags(cmd *cobra.Command) {
@@ -25,7 +25,7 @@ func (in *connectionFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&in.address, "address", "", "URL of a SEP sesam server, such as https://HOST:11401")
 	f.StringVar(&in.user, "user", "", "account on the server; needs all rights")
 	f.BoolVar(&in.password, "password", false, "ask for the account's password")
-	command.PasswordFlag(cmd, &in.file)
+	command.PasswordFlag(cmd, &in.passwordFile)
 	f.BoolVar(&in.trust, "trust", false, "show the server's present certificate and ask whether to trust it")
 	f.StringVar(&in.fingerprint, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
 	f.StringVar(&in.via, "via", "", "ID or name of the node that connects to the server; '' for any manager")
@@ -34,8 +34,8 @@ func (in *connectionFlags) flags(cmd *cobra.Command) {
 	command.FlagNames(cmd, "via", "node")
 }
 
-// into adds the values of the flags to a request body.
-func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, body command.Changes) error {
+// addTo adds the values of the flags to a request body.
+func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string, body command.Changes) error {
 	body.AddFlag(cmd, "address", "address", in.address)
 	body.AddFlag(cmd, "user", "user", in.user)
 	body.AddFlag(cmd, "fingerprint", "fingerprint", in.fingerprint)
@@ -60,7 +60,7 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 			address = n.Server.Address
 		}
 
-		fingerprint, err := trust(a, cmd, address, in.yes)
+		fingerprint, err := confirmCertificate(a, cmd, address, in.yes)
 		if err != nil {
 			return err
 		}
@@ -68,8 +68,8 @@ func (in *connectionFlags) into(a *command.App, cmd *cobra.Command, ref string, 
 		body["fingerprint"] = fingerprint
 	}
 
-	if in.password || in.file != "" {
-		password, err := a.Password(cmd, in.file, "Password of the account on the server: ", false)
+	if in.password || in.passwordFile != "" {
+		password, err := a.Password(cmd, in.passwordFile, "Password of the account on the server: ", false)
 		if err != nil {
 			return err
 		}
@@ -104,11 +104,11 @@ code is 3 if the connection fails.`,
 			}
 
 			body := make(command.Changes)
-			if err := in.into(a, cmd, args[0], body); err != nil {
+			if err := in.addTo(a, cmd, args[0], body); err != nil {
 				return err
 			}
 
-			enters := len(body) > 0
+			changesConnection := len(body) > 0
 			body.AddFlag(cmd, "site", "site", site)
 			pairs, err := usage.Pairs("label", labels)
 			if err != nil {
@@ -116,7 +116,7 @@ code is 3 if the connection fails.`,
 			}
 
 			body.AddFlag(cmd, "label", "labels", pairs)
-			if !enters || !wait {
+			if !changesConnection || !wait {
 				return a.Update(cmd, command.Path("nodes", args[0]), body, &r, "node "+args[0])
 			}
 
@@ -174,7 +174,7 @@ func sameConnection(a, b *client.SesamServer) bool {
 // awaitServer waits until the cluster has tested the new connection to the server in data, and
 // reports the result. If the connection is the same as before, it reports the present
 // status.
-func awaitServer(a *command.App, cmd *cobra.Command, data []byte, before bool, r *command.Output) error {
+func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool, r *command.Output) error {
 	var n client.Node
 	if err := command.Unmarshal(data, &n); err != nil {
 		return err
@@ -196,7 +196,7 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, before bool, r
 		}
 
 		n, data = now, answer
-		return n.Index > changed || before && n.Status != string(grid.Joining), nil
+		return n.Index > changed || unchanged && n.Status != string(grid.Joining), nil
 	})
 
 	switch {

@@ -44,7 +44,7 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 			body := make(command.Changes)
 			body.AddFlag(cmd, "passthrough", "passthrough", through)
 			body.AddFlag(cmd, "sni", "sni", name)
-			opened, err := entrancesOf(ports)
+			opened, err := parseEntrances(ports)
 			if err != nil {
 				return err
 			}
@@ -84,23 +84,23 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 	return cmd
 }
 
-// entrancesOf parses ports in the form LISTEN or LISTEN:TO.
-func entrancesOf(texts []string) ([]client.Entrance, error) {
+// parseEntrances parses ports in the form LISTEN or LISTEN:TO.
+func parseEntrances(texts []string) ([]client.Entrance, error) {
 	all := []client.Entrance{}
 	for _, text := range texts {
 		if text == "" {
 			continue // --port "" closes all
 		}
 
-		listen, to, leads := strings.Cut(text, ":")
+		listen, to, hasTarget := strings.Cut(text, ":")
 		var e client.Entrance
 		var err error
-		if e.Listen, err = portOf(listen); err != nil {
+		if e.Listen, err = parsePort(listen); err != nil {
 			return nil, usage.Errorf("--port %q: write it as LISTEN or LISTEN:TO, such as 18401 or 11000:11000", text)
 		}
 
-		if leads {
-			n, err := portOf(to)
+		if hasTarget {
+			n, err := parsePort(to)
 			if err != nil {
 				return nil, usage.Errorf("--port %q: write it as LISTEN or LISTEN:TO, such as 18401 or 11000:11000",
 					text)
@@ -115,7 +115,7 @@ func entrancesOf(texts []string) ([]client.Entrance, error) {
 	return all, nil
 }
 
-func portOf(text string) (int64, error) { return strconv.ParseInt(text, 10, 32) }
+func parsePort(text string) (int64, error) { return strconv.ParseInt(text, 10, 32) }
 
 // wayTitle returns the label of one way to reach a server.
 func wayTitle(w client.Way, ports []client.Entrance) string {

@@ -20,10 +20,10 @@ import (
 
 // serverFlags describe a SEP sesam server to add.
 type serverFlags struct {
-	roles                                 []string
-	address, user, file, trust, via, site string
-	labels                                []string
-	passThrough, yes                      bool
+	roles                                               []string
+	address, user, passwordFile, fingerprint, via, site string
+	labels                                              []string
+	passThrough, yes                                    bool
 }
 
 func (in *serverFlags) flags(cmd *cobra.Command) {
@@ -31,12 +31,12 @@ func (in *serverFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&in.roles, "roles", nil, "sesam-server")
 	f.StringVar(&in.address, "address", "", "URL of the server, such as https://HOST:11401")
 	f.StringVar(&in.user, "user", "", "account on the server; needs all rights")
-	f.StringVar(&in.trust, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
+	f.StringVar(&in.fingerprint, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
 	f.StringVar(&in.via, "via", "", "ID or name of the node that connects to the server (default: any manager)")
 	f.StringVar(&in.site, "site", "", "site of the server")
 	f.StringSliceVar(&in.labels, "label", nil, "label as name=value; may be repeated")
 	f.BoolVar(&in.passThrough, "passthrough", false, "let the server's own clients connect through the managers")
-	command.PasswordFlag(cmd, &in.file)
+	command.PasswordFlag(cmd, &in.passwordFile)
 	command.YesFlag(cmd, &in.yes)
 	command.FlagNames(cmd, "via", "node")
 }
@@ -76,14 +76,14 @@ bcm node update NAME`,
 				return err
 			}
 
-			fingerprint := in.trust
+			fingerprint := in.fingerprint
 			if fingerprint == "" {
-				if fingerprint, err = trust(a, cmd, in.address, in.yes); err != nil {
+				if fingerprint, err = confirmCertificate(a, cmd, in.address, in.yes); err != nil {
 					return err
 				}
 			}
 
-			password, err := a.Password(cmd, in.file, fmt.Sprintf("Password of %s on the server: ", in.user), false)
+			password, err := a.Password(cmd, in.passwordFile, fmt.Sprintf("Password of %s on the server: ", in.user), false)
 			if err != nil {
 				return err
 			}
@@ -119,8 +119,8 @@ bcm node update NAME`,
 	return cmd
 }
 
-// trust shows a server's certificate and asks the user whether to trust it.
-func trust(a *command.App, cmd *cobra.Command, address string, yes bool) (fingerprint string, err error) {
+// confirmCertificate shows a server's certificate and asks the user whether to trust it.
+func confirmCertificate(a *command.App, cmd *cobra.Command, address string, yes bool) (fingerprint string, err error) {
 	cert, _, err := command.Decode[client.ServerCertificate](a.Send(cmd, "POST",
 		command.Path("nodes", "probe"), command.Changes{"address": address}))
 	if err != nil {

@@ -21,11 +21,11 @@ var ordinals = []struct {
 	nth  int
 }{{"first", 1}, {"second", 2}, {"third", 3}, {"fourth", 4}, {"fifth", 5}, {"last", -1}}
 
-// rulesOf parses the rules of a calendar.
-func rulesOf(texts []string) ([]fsm.Rule, error) {
+// parseRules parses the rules of a calendar.
+func parseRules(texts []string) ([]fsm.Rule, error) {
 	rules := make([]fsm.Rule, 0, len(texts))
 	for _, text := range texts {
-		r, ok := ruleOf(strings.Fields(closeUp(strings.ToLower(text))))
+		r, ok := parseRule(strings.Fields(normalizeLists(strings.ToLower(text))))
 		if !ok {
 			return nil, usage.Errorf("--on %q: write it as 'daily 02:30', 'mon-fri 18:00', 'mon,fri 18:00 22:00', "+
 				"'day 15 02:30', 'last day 23:00' or 'first sun 02:30'", text)
@@ -45,8 +45,8 @@ func rulesOf(texts []string) ([]fsm.Rule, error) {
 	return rules, nil
 }
 
-// ruleOf parses one rule: days, followed by times of day.
-func ruleOf(words []string) (r fsm.Rule, ok bool) {
+// parseRule parses one rule: days, followed by times of day.
+func parseRule(words []string) (r fsm.Rule, ok bool) {
 	split := slices.IndexFunc(words, func(w string) bool { return strings.Contains(w, ":") })
 	if split < 1 {
 		return r, false
@@ -73,7 +73,7 @@ func ruleOf(words []string) (r fsm.Rule, ok bool) {
 		r.Day = n
 		return r, err == nil && n != 0
 	case len(days) == 1 && days[0] != "daily":
-		r.Weekdays = weekdaysOf(days[0])
+		r.Weekdays = expandWeekdays(days[0])
 	default:
 		return r, false
 	}
@@ -93,8 +93,8 @@ var (
 	clockTime = regexp.MustCompile(`^(\d\d?)(:\d\d)(:00)?$`)
 )
 
-// closeUp removes the spaces inside lists and ranges, and writes all ranges with a hyphen.
-func closeUp(text string) string {
+// normalizeLists removes the spaces inside lists and ranges, and writes all ranges with a hyphen.
+func normalizeLists(text string) string {
 	return rangeDash.ReplaceAllString(listComma.ReplaceAllString(text, ","), "-")
 }
 
@@ -108,9 +108,9 @@ func timeOfDay(text string) string {
 	return strings.Repeat("0", 2-len(parts[1])) + parts[1] + parts[2]
 }
 
-// weekdaysOf expands a list of weekdays and ranges, such as monday,fri-sun. It leaves unknown words
+// expandWeekdays expands a list of weekdays and ranges, such as monday,fri-sun. It leaves unknown words
 // for the API to refuse.
-func weekdaysOf(list string) (days []string) {
+func expandWeekdays(list string) (days []string) {
 	names := calendar.Weekdays()
 
 	for item := range strings.SplitSeq(list, ",") {
@@ -145,7 +145,7 @@ func weekdayNumber(word string) int {
 	return -1
 }
 
-// ruleText formats a rule so that ruleOf can parse it.
+// ruleText formats a rule so that parseRule can parse it.
 func ruleText(r client.Rule) string {
 	days := "daily"
 	weekdays := strings.Join(format.Value(r.Weekdays), ",")

@@ -26,7 +26,7 @@ func TestRulesAsPeopleWriteThem(t *testing.T) {
 	} {
 		var got string
 
-		rules, err := rulesOf([]string{text})
+		rules, err := parseRules([]string{text})
 		if err == nil {
 			r := rules[0]
 			got = fmt.Sprint(r.Weekdays, r.Nth, r.Day, r.At)
@@ -57,7 +57,7 @@ func TestLimitsAsPeopleWriteThem(t *testing.T) {
 			Zone: "Etc/GMT-1",
 		},
 	} {
-		got, err := limitsOf([]string{text})
+		got, err := parseLimits([]string{text})
 		if err != nil || got[0] != want {
 			t.Errorf("%q: got %+v and %v, want %+v", text, got, err, want)
 		}

@@ -91,7 +91,7 @@ func (c *clientFlags) body(cmd *cobra.Command) (command.Changes, error) {
 		return nil, err
 	}
 
-	return body, c.placement.into(body, cmd)
+	return body, c.placement.addTo(body, cmd)
 }
 
 func clientAdd(a *command.App) *cobra.Command {

@@ -38,7 +38,7 @@ func (e *enrollFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&e.zone, "zone", "", "time zone of the schedule nightly, if it is created (default: yours)")
 	f.StringVar(&e.task.schedule, "schedule", "",
 		"schedule of the task (default: nightly, which is created if there is none)")
-	e.task.keepFlags(cmd)
+	e.task.addRetentionFlags(cmd)
 	f.StringVar(&e.task.name, "task", "", "name of the task (default: that of the client)")
 	f.BoolVar(&e.noTask, "no-task", false, "create no task")
 	f.StringVar(&e.node, "node", "", "name of the new node (default: that of the client)")
@@ -57,7 +57,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes,
 	task.AddFlag(cmd, "exclude-snapshots", "exclude_snapshots", e.excludeSnapshots)
 	task.AddFlag(cmd, "schedule", "schedule", e.task.schedule)
 
-	for _, k := range e.task.keeps() {
+	for _, k := range e.task.retentionFlags() {
 		task.AddFlag(cmd, k.flag, "retention", e.task.keep)
 	}
 

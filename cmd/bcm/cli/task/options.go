@@ -17,20 +17,20 @@ import (
 
 // taskOptionFlags are the flags for the options of a task.
 type taskOptionFlags struct {
-	labels, limits, pre, post []string
-	priority                  int8
-	retries                   int32
-	most, pause, timeout, age string
+	labels, limits, pre, post               []string
+	priority                                int8
+	retries                                 int32
+	maxRuntime, retryPause, timeout, maxAge string
 }
 
 func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringSliceVar(&c.labels, "label", nil, `label as name=value; may be repeated; "" removes all`)
 	f.Int8Var(&c.priority, "priority", 0, "queued backups with a higher priority start first; -100 to 100")
-	f.StringVar(&c.most, "max-runtime", "",
+	f.StringVar(&c.maxRuntime, "max-runtime", "",
 		`stop a backup after this time and mark it as failed, such as 6h; "" for no limit`)
 	f.Int32Var(&c.retries, "retry", 0, "maximum number of attempts, including the first one")
-	f.StringVar(&c.pause, "retry-pause", "",
+	f.StringVar(&c.retryPause, "retry-pause", "",
 		"delay before the second attempt; doubles with each further one (default 1m)")
 	f.StringArrayVar(&c.limits, "limit", nil,
 		`bandwidth limit per second, optionally for some hours: `+
@@ -41,7 +41,7 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f.StringArrayVar(&c.post, "post", nil,
 		`command to run after the backup, even if it failed; repeat for arguments; "" for none`)
 	f.StringVar(&c.timeout, "command-timeout", "", "time limit for each of --pre and --post (default 10m)")
-	f.StringVar(&c.age, "max-age", "",
+	f.StringVar(&c.maxAge, "max-age", "",
 		`raise an alert when the newest good backup is older than this, such as 26h or 8d; `+
 			`"" to derive it from the schedule`)
 }
@@ -55,32 +55,32 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 
 	body.AddFlag(cmd, "label", "labels", pairs)
 	body.AddFlag(cmd, "priority", "priority", c.priority)
-	body.AddFlag(cmd, "max-runtime", "max_runtime", c.most)
+	body.AddFlag(cmd, "max-runtime", "max_runtime", c.maxRuntime)
 
 	if cmd.Flags().Changed("retry-pause") && !cmd.Flags().Changed("retry") {
 		return usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
 	}
 
-	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.retries, Pause: optional(c.pause)})
-	limits, err := limitsOf(c.limits)
+	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.retries, Pause: optional(c.retryPause)})
+	limits, err := parseLimits(c.limits)
 	if err != nil {
 		return err
 	}
 
 	body.AddFlag(cmd, "limit", "bandwidth", limits)
-	body.AddFlag(cmd, "pre", "pre", wordsOf(c.pre))
-	body.AddFlag(cmd, "post", "post", wordsOf(c.post))
+	body.AddFlag(cmd, "pre", "pre", commandArguments(c.pre))
+	body.AddFlag(cmd, "post", "post", commandArguments(c.post))
 	body.AddFlag(cmd, "command-timeout", "command_timeout", c.timeout)
 
-	if c.age != "" {
-		age, err := usage.Duration(c.age)
+	if c.maxAge != "" {
+		age, err := usage.Duration(c.maxAge)
 		if err != nil {
-			return usage.Errorf("--max-age %q: write a duration such as 26h or 8d", c.age)
+			return usage.Errorf("--max-age %q: write a duration such as 26h or 8d", c.maxAge)
 		}
-		c.age = age.String()
+		c.maxAge = age.String()
 	}
 
-	body.AddFlag(cmd, "max-age", "max_age", c.age)
+	body.AddFlag(cmd, "max-age", "max_age", c.maxAge)
 	return nil
 }
 
@@ -92,19 +92,19 @@ func optional(text string) *string {
 	return &text
 }
 
-// wordsOf returns a command and its arguments. One empty word means no command.
-func wordsOf(words []string) []string {
+// commandArguments returns a command and its arguments. One empty word means no command.
+func commandArguments(words []string) []string {
 	if len(words) == 1 && words[0] == "" {
 		return []string{}
 	}
 	return words
 }
 
-// limitsOf parses bandwidth limits: a rate, optionally hours, optionally their time zone.
-func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
+// parseLimits parses bandwidth limits: a rate, optionally hours, optionally their time zone.
+func parseLimits(texts []string) ([]fsm.Bandwidth, error) {
 	limits := []fsm.Bandwidth{}
 	for _, text := range texts {
-		words := strings.Fields(spacedUnit.ReplaceAllString(closeUp(text), "$1$2"))
+		words := strings.Fields(spacedUnit.ReplaceAllString(normalizeLists(text), "$1$2"))
 		if len(words) == 0 {
 			continue
 		}
@@ -127,7 +127,7 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 			limit.Zone = words[2]
 		}
 
-		limit.From, limit.To = hoursOf(limit.From, limit.To)
+		limit.From, limit.To = normalizeHours(limit.From, limit.To)
 		limits = append(limits, limit)
 	}
 
@@ -137,8 +137,8 @@ func limitsOf(texts []string) ([]fsm.Bandwidth, error) {
 // spacedUnit matches a number at the start of a text, a space, and the first letter of a unit.
 var spacedUnit = regexp.MustCompile(`^\s*([\d.]+)\s+([A-Za-z])`)
 
-// hoursOf returns the hours of a limit as the API expects them. They are empty for the whole day.
-func hoursOf(from, to string) (string, string) {
+// normalizeHours returns the hours of a limit as the API expects them. They are empty for the whole day.
+func normalizeHours(from, to string) (string, string) {
 	from, to = timeOfDay(from), timeOfDay(to)
 	if from == startOfDay && to == endOfDay {
 		return "", ""
@@ -147,7 +147,7 @@ func hoursOf(from, to string) (string, string) {
 	return strings.Replace(from, endOfDay, startOfDay, 1), strings.Replace(to, endOfDay, startOfDay, 1)
 }
 
-// bandwidthText formats limits so that limitsOf can parse them.
+// bandwidthText formats limits so that parseLimits can parse them.
 func bandwidthText(limits []client.Bandwidth) string {
 	texts := make([]string, 0, len(limits))
 	for _, l := range limits {

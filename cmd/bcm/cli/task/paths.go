@@ -18,8 +18,8 @@ import (
 // pathsTimeout is how long "task add" waits for the check of all paths.
 const pathsTimeout = 5 * time.Second
 
-// foldersOf returns the API's path that lists the folders that a task can back up.
-func foldersOf(client string, nodes []string) string {
+// folderListingPath returns the API path that lists the folders available to a task.
+func folderListingPath(client string, nodes []string) string {
 	if len(nodes) > 0 {
 		return command.Path("nodes", nodes[0], "files")
 	}

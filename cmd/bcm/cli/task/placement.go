@@ -20,7 +20,7 @@ type placementFlags struct {
 
 // constraintFlags restrict the nodes to choose from.
 type constraintFlags struct {
-	of            string // prefix of the flags: "manager" or "storage"
+	prefix        string // prefix of the flags: "manager" or "storage"
 	sites, labels []string
 }
 
@@ -28,24 +28,24 @@ func (p *placementFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.IntVar(&p.copies, "copies", 1, "number of copies, each on another storage; at most 8")
 	f.StringVar(&p.spread, "spread", "", "keep copies apart by site, or by label:KEY")
-	p.managers.of, p.storages.of = "manager", "storage"
+	p.managers.prefix, p.storages.prefix = "manager", "storage"
 	p.managers.flags(cmd, "only use backup managers")
 	p.storages.flags(cmd, "only use storages")
 }
 
-func (c *constraintFlags) flags(cmd *cobra.Command, who string) {
-	cmd.Flags().StringSliceVar(&c.sites, c.of+"-site", nil, who+" at this site; may be repeated")
-	cmd.Flags().StringSliceVar(&c.labels, c.of+"-label", nil, who+" with this label, name=value; may be repeated")
+func (c *constraintFlags) flags(cmd *cobra.Command, usagePrefix string) {
+	cmd.Flags().StringSliceVar(&c.sites, c.prefix+"-site", nil, usagePrefix+" at this site; may be repeated")
+	cmd.Flags().StringSliceVar(&c.labels, c.prefix+"-label", nil, usagePrefix+" with this label, name=value; may be repeated")
 }
 
-// into adds the values of the flags to a request body.
-func (p *placementFlags) into(body command.Changes, cmd *cobra.Command) error {
+// addTo adds the values of the flags to a request body.
+func (p *placementFlags) addTo(body command.Changes, cmd *cobra.Command) error {
 	body.AddFlag(cmd, "copies", "copies", p.copies)
 	placement := make(command.Changes)
 	placement.AddFlag(cmd, "spread", "spread", p.spread)
 
 	for _, c := range []*constraintFlags{&p.managers, &p.storages} {
-		if err := c.into(placement, cmd); err != nil {
+		if err := c.addTo(placement, cmd); err != nil {
 			return err
 		}
 	}
@@ -57,7 +57,7 @@ func (p *placementFlags) into(body command.Changes, cmd *cobra.Command) error {
 	return nil
 }
 
-func (c *constraintFlags) into(placement command.Changes, cmd *cobra.Command) error {
+func (c *constraintFlags) addTo(placement command.Changes, cmd *cobra.Command) error {
 	sites := []string{}
 	for _, site := range c.sites {
 		if site != "" { // --storage-site "" removes all sites
@@ -65,17 +65,17 @@ func (c *constraintFlags) into(placement command.Changes, cmd *cobra.Command) er
 		}
 	}
 
-	pairs, err := usage.Pairs(c.of+"-label", c.labels)
+	pairs, err := usage.Pairs(c.prefix+"-label", c.labels)
 	if err != nil {
 		return err
 	}
 
 	constraint := make(command.Changes)
-	constraint.AddFlag(cmd, c.of+"-site", "sites", sites)
-	constraint.AddFlag(cmd, c.of+"-label", "labels", pairs)
+	constraint.AddFlag(cmd, c.prefix+"-site", "sites", sites)
+	constraint.AddFlag(cmd, c.prefix+"-label", "labels", pairs)
 
 	if len(constraint) > 0 {
-		placement[c.of+"s"] = constraint
+		placement[c.prefix+"s"] = constraint
 	}
 
 	return nil

@@ -33,21 +33,21 @@ func protectionList(a *command.App) *cobra.Command {
 			},
 		},
 		Desired: func(rows []client.ClientProtection) error {
-			wrong := 0
+			problems := 0
 			for _, p := range rows {
 				if p.Status != "protected" && p.Status != "new" {
-					wrong++
+					problems++
 				}
 			}
 
-			switch wrong {
+			switch problems {
 			case 0:
 				return nil
 			case 1:
 				return usage.Unmetf("1 client needs attention")
 			}
 
-			return usage.Unmetf("%s need attention", format.Plural(wrong, "client"))
+			return usage.Unmetf("%s need attention", format.Plural(problems, "client"))
 		},
 	})
 }

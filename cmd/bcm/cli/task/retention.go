@@ -26,7 +26,7 @@ func taskRetention(a *command.App) *cobra.Command {
 		Args:    usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := make(command.Changes)
-			for _, k := range t.keeps() {
+			for _, k := range t.retentionFlags() {
 				body.AddFlag(cmd, k.flag, "retention", t.keep)
 			}
 
@@ -42,7 +42,7 @@ func taskRetention(a *command.App) *cobra.Command {
 		},
 	}
 
-	t.keepFlags(cmd)
+	t.addRetentionFlags(cmd)
 	command.JSONFlag(cmd, &asJSON)
 	return cmd
 }
@@ -72,6 +72,6 @@ func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
 	}
 
 	_, err := fmt.Fprintf(out, "retention %s, time zone %s: %d kept, %d to delete\n",
-		keeps(p.Retention), p.Zone, p.Kept, p.Gone)
+		retentionText(p.Retention), p.Zone, p.Kept, p.Gone)
 	return err
 }

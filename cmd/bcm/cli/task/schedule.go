@@ -48,7 +48,7 @@ func schedulePath(ref string) string { return command.Path("schedules", ref) }
 func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 	return []format.Column[client.Schedule]{
 		{Title: "name", Of: func(s client.Schedule) string { return s.Name }},
-		{Title: "when", Of: func(s client.Schedule) string { return when(s, "; ") }},
+		{Title: "when", Of: func(s client.Schedule) string { return timesText(s, "; ") }},
 		{Title: "zone", Of: func(s client.Schedule) string { return s.Zone }},
 		{Title: "missed runs", Of: func(s client.Schedule) string { return s.Missed }},
 		{
@@ -61,7 +61,7 @@ func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 			Of:    func(s client.Schedule) string { return format.Count(s.Tasks) },
 			Right: true,
 		},
-		{Title: "next", Of: func(s client.Schedule) string { return next(a, s) }},
+		{Title: "next", Of: func(s client.Schedule) string { return nextRunText(a, s) }},
 		{Title: "origin", Of: func(s client.Schedule) string { return format.Origin(s.Origin, s.Stale) }},
 	}
 }
@@ -74,17 +74,17 @@ func scheduleState(s client.Schedule) string {
 	return format.Enabled(s.Enabled)
 }
 
-// when formats the cron expression or the calendar of a schedule.
-func when(s client.Schedule, between string) string {
+// timesText formats the cron expression or the calendar of a schedule.
+func timesText(s client.Schedule, separator string) string {
 	texts := make([]string, 0, len(s.Calendar))
 	for _, r := range s.Calendar {
 		texts = append(texts, ruleText(r))
 	}
-	return cmp.Or(s.Cron, strings.Join(texts, between))
+	return cmp.Or(s.Cron, strings.Join(texts, separator))
 }
 
-// next returns when a schedule starts its tasks next.
-func next(a *command.App, s client.Schedule) string {
+// nextRunText returns when a schedule starts its tasks next.
+func nextRunText(a *command.App, s client.Schedule) string {
 	if s.NextAt == nil {
 		return ""
 	}
@@ -95,9 +95,9 @@ func scheduleFields(a *command.App, s client.Schedule) []format.Field {
 	return []format.Field{
 		{"Name", s.Name},
 		{"ID", s.Id},
-		{"When", when(s, "\n")},
+		{"When", timesText(s, "\n")},
 		{"Time zone", s.Zone},
-		{"Window", cmp.Or(s.Window, assumed(s.SeenAt, "no limit"))},
+		{"Window", cmp.Or(s.Window, defaultUnlessRemote(s.SeenAt, "no limit"))},
 		{"Jitter", s.Jitter},
 		{"Missed runs", s.Missed},
 		{"State", scheduleState(s)},
@@ -139,7 +139,7 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
 
 	body.AddFlag(cmd, "cron", "cron", s.cron)
 	if len(s.on) > 0 {
-		rules, err := rulesOf(s.on)
+		rules, err := parseRules(s.on)
 		if err != nil {
 			return nil, err
 		}
@@ -155,8 +155,8 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	return body, nil
 }
 
-// whole returns the request body for a new schedule.
-func (s *scheduleFlags) whole(cmd *cobra.Command) (command.Changes, error) {
+// creationBody returns the request body for a new schedule.
+func (s *scheduleFlags) creationBody(cmd *cobra.Command) (command.Changes, error) {
 	body, err := s.body(cmd)
 	if err == nil && body["cron"] == nil && body["calendar"] == nil {
 		err = usage.Errorf("%s needs --cron or --on\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
@@ -179,7 +179,7 @@ time that has passed.`,
   bcm schedule add monthly --on 'first sun 02:30' --on 'last day 23:00' --jitter 30m`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := s.whole(cmd)
+			body, err := s.creationBody(cmd)
 			if err != nil {
 				return err
 			}

@@ -92,14 +92,14 @@ func scheduleNext(a *command.App) *cobra.Command {
 
 func schedulePreview(a *command.App) *cobra.Command {
 	var s slotFlags
-	var of scheduleFlags
+	var schedule scheduleFlags
 	cmd := &cobra.Command{
 		Use:     "preview --cron EXPRESSION",
 		Short:   "Preview when a schedule would start its tasks, and which others start then",
 		Example: "  bcm schedule preview --on 'first sun 02:30' --zone Europe/Berlin",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body, err := of.whole(cmd)
+			body, err := schedule.creationBody(cmd)
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func schedulePreview(a *command.App) *cobra.Command {
 		},
 	}
 
-	of.flags(cmd)
+	schedule.flags(cmd)
 	s.flags(cmd)
 	return cmd
 }
@@ -159,18 +159,18 @@ func scheduleResume(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// patch changes an object and prints says.
+// patch changes an object and prints the message.
 func patch(
 	a *command.App,
 	cmd *cobra.Command,
 	path string,
 	body command.Changes,
 	r *command.Output,
-	says string,
+	message string,
 ) error {
 	data, err := a.Send(cmd, "PATCH", path, body)
 	if err != nil {
 		return err
 	}
-	return r.Write(cmd, data, "%s", says)
+	return r.Write(cmd, data, "%s", message)
 }

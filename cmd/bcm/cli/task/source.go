@@ -12,8 +12,8 @@ import (
 	"bcm/fsm"
 )
 
-// sourceOf formats a source: its paths, or its command and the file name for the output.
-func sourceOf(s client.Source, between string) string {
+// sourceText formats a source: its paths, or its command and the file name for the output.
+func sourceText(s client.Source, separator string) string {
 	if command := format.Value(s.Command); len(command) > 0 {
 		return strings.Join(command, " ") + " > " + format.Value(s.Name)
 	}
@@ -25,11 +25,11 @@ func sourceOf(s client.Source, between string) string {
 		}
 	}
 
-	return strings.Join(paths, between)
+	return strings.Join(paths, separator)
 }
 
-// excludedBy lists what a source leaves out, one item a line.
-func excludedBy(s client.Source) string {
+// excludedText lists what a source leaves out, one item a line.
+func excludedText(s client.Source) string {
 	lines := slices.Clone(format.Value(s.Exclude))
 	if format.Value(s.OneFileSystem) {
 		lines = append(lines, "other file systems (--one-file-system)")
@@ -41,8 +41,8 @@ func excludedBy(s client.Source) string {
 	return strings.Join(lines, "\n")
 }
 
-// presentSource returns the source of a task if the flags change a part of it.
-func (t *taskFlags) presentSource(a *command.App, cmd *cobra.Command, task string) (fsm.Source, error) {
+// currentSource returns the source of a task if the flags change a part of it.
+func (t *taskFlags) currentSource(a *command.App, cmd *cobra.Command, task string) (fsm.Source, error) {
 	if !t.source.Given(cmd) || t.source.Complete() {
 		return fsm.Source{}, nil
 	}

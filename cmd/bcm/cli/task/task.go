@@ -64,10 +64,10 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 	return []format.Column[client.Task]{
 		{Title: "name", Of: func(t client.Task) string { return t.Name }},
 		{Title: "client", Of: func(t client.Task) string { return t.Client }},
-		{Title: "source", Of: func(t client.Task) string { return sourceOf(t.Source, " ") }},
+		{Title: "source", Of: func(t client.Task) string { return sourceText(t.Source, " ") }},
 		{Title: "level", Of: func(t client.Task) string { return t.Level }},
 		{Title: "schedule", Of: func(t client.Task) string { return format.Value(t.Schedule) }},
-		{Title: "retention", Of: func(t client.Task) string { return assumed(t.SeenAt, keeps(t.Retention)) }},
+		{Title: "retention", Of: func(t client.Task) string { return defaultUnlessRemote(t.SeenAt, retentionText(t.Retention)) }},
 		{
 			Title: "state",
 			Of:    func(t client.Task) string { return format.Enabled(t.Enabled) },
@@ -82,10 +82,10 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Name", t.Name},
 		{"ID", t.Id},
 		{"Client", t.Client},
-		{"Source", sourceOf(t.Source, "\n")},
-		{"Excluded", excludedBy(t.Source)},
+		{"Source", sourceText(t.Source, "\n")},
+		{"Excluded", excludedText(t.Source)},
 		{"Level", t.Level},
-		{"Retention", assumed(t.SeenAt, keeps(t.Retention))},
+		{"Retention", defaultUnlessRemote(t.SeenAt, retentionText(t.Retention))},
 		{"Schedule", format.Value(t.Schedule)},
 		{"Labels", format.Labels(t.Labels)},
 		{"Priority", format.NonZero(int64(t.Priority), format.Count)},
@@ -98,15 +98,15 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Commands run as", t.CommandUser},
 		{"Secrets", strings.Join(t.Secrets, " ")},
 		{"State", format.Enabled(t.Enabled)},
-		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), assumed(t.SeenAt, "any backup manager"))},
+		{"Backup managers", cmp.Or(strings.Join(t.Nodes, ", "), defaultUnlessRemote(t.SeenAt, "any backup manager"))},
 		{"Origin", format.Origin(t.Origin, t.Stale)},
 		{"Added", a.Time(t.CreatedAt)},
 		{"Changed", a.Time(t.UpdatedAt)},
 	}
 }
 
-// keeps formats a retention, such as "7 daily, 4 weekly".
-func keeps(r client.Retention) string {
+// retentionText formats a retention, such as "7 daily, 4 weekly".
+func retentionText(r client.Retention) string {
 	var parts []string
 	for _, k := range []struct {
 		n    *int64
@@ -139,14 +139,14 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	backup.LevelFlag(cmd, &t.level)
 	f.StringVar(&t.schedule, "schedule", "", `schedule that starts the task; "" for none`)
 	f.StringSliceVar(&t.nodes, "node", nil, "backup manager that may run the task; may be repeated (default: any)")
-	t.keepFlags(cmd)
+	t.addRetentionFlags(cmd)
 	t.options.flags(cmd)
 	t.commands.Flags(cmd)
 	command.FlagNames(cmd, "node", "backup manager")
 }
 
-func (t *taskFlags) keepFlags(cmd *cobra.Command) {
-	for _, k := range t.keeps() {
+func (t *taskFlags) addRetentionFlags(cmd *cobra.Command) {
+	for _, k := range t.retentionFlags() {
 		cmd.Flags().IntVar(k.n, k.flag, 0, "number of backups to keep: "+k.usage)
 	}
 }
@@ -157,7 +157,7 @@ type keepFlag struct {
 	n           *int
 }
 
-func (t *taskFlags) keeps() []keepFlag {
+func (t *taskFlags) retentionFlags() []keepFlag {
 	return []keepFlag{
 		{"keep-last", "the last ones", &t.keep.Last},
 		{"keep-hourly", "the last of each hour", &t.keep.Hourly},
@@ -185,7 +185,7 @@ func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (co
 	body.AddFlag(cmd, "schedule", "schedule", t.schedule)
 	body.AddFlag(cmd, "node", "nodes", append([]string{}, t.nodes...))
 
-	for _, k := range t.keeps() {
+	for _, k := range t.retentionFlags() {
 		body.AddFlag(cmd, k.flag, "retention", t.keep)
 	}
 
@@ -233,14 +233,14 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			warnOfPaths(a, cmd, foldersOf(client, t.nodes), t.source.LastingPaths(cmd))
+			warnOfPaths(a, cmd, folderListingPath(client, t.nodes), t.source.LastingPaths(cmd))
 			return nil
 		},
 	}
 
 	t.flags(cmd)
 	cmd.Flags().StringVar(&client, "client", "", "client to back up")
-	completePaths(a, cmd, func() string { return foldersOf(client, t.nodes) })
+	completePaths(a, cmd, func() string { return folderListingPath(client, t.nodes) })
 	cmd.Flags().BoolVar(&disabled, "disabled", false,
 		"create the task disabled, so that its schedule does not start it")
 	r.Flags(cmd)
@@ -248,15 +248,15 @@ func taskAdd(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// retentionWith returns the present retention of a task, changed by the flags that were
+// changedRetention returns the present retention of a task, changed by the flags that were
 // set.
-func retentionWith(a *command.App, cmd *cobra.Command, task string, t *taskFlags) (fsm.Retention, error) {
+func changedRetention(a *command.App, cmd *cobra.Command, task string, t *taskFlags) (fsm.Retention, error) {
 	g, err := a.Grid()
 	if err != nil {
 		return fsm.Retention{}, err
 	}
 
-	was, _, err := command.Decode[struct {
+	current, _, err := command.Decode[struct {
 		Retention fsm.Retention `json:"retention"`
 	}](g.Call(cmd.Context(), "GET", taskPath(task), nil, nil))
 	if err != nil {
@@ -264,10 +264,10 @@ func retentionWith(a *command.App, cmd *cobra.Command, task string, t *taskFlags
 	}
 
 	given := t.keep
-	t.keep = was.Retention
-	for i, k := range t.keeps() {
+	t.keep = current.Retention
+	for i, k := range t.retentionFlags() {
 		if cmd.Flags().Changed(k.flag) {
-			*k.n = *(&taskFlags{keep: given}).keeps()[i].n
+			*k.n = *(&taskFlags{keep: given}).retentionFlags()[i].n
 		}
 	}
 
@@ -286,7 +286,7 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
   bcm task update web-data --one-file-system=false --keep-daily 14`,
 		Args: usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			old, err := t.presentSource(a, cmd, args[0])
+			old, err := t.currentSource(a, cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -298,7 +298,7 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
 
 			body.AddFlag(cmd, "name", "name", t.name)
 			if _, given := body["retention"]; given {
-				if body["retention"], err = retentionWith(a, cmd, args[0], &t); err != nil {
+				if body["retention"], err = changedRetention(a, cmd, args[0], &t); err != nil {
 					return err
 				}
 			}
@@ -315,9 +315,9 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
 	return cmd
 }
 
-// assumed returns the default text for an object of the cluster. For an object seen on a
+// defaultUnlessRemote returns the default text for an object of the cluster. For an object seen on a
 // server, where the value is unknown, it returns "".
-func assumed(seen *time.Time, text string) string {
+func defaultUnlessRemote(seen *time.Time, text string) string {
 	if seen != nil {
 		return ""
 	}

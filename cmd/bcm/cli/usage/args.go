@@ -10,22 +10,22 @@ import (
 // Args checks the number of arguments against their names. The last name may end in "..."
 // for one or more, and be in brackets if it is optional.
 func Args(names ...string) cobra.PositionalArgs {
-	least, most := len(names), len(names)
+	minArgs, maxArgs := len(names), len(names)
 	if n := len(names); n > 0 {
 		if strings.HasPrefix(names[n-1], "[") {
-			least--
+			minArgs--
 		}
 		if strings.Contains(names[n-1], "...") {
-			most = -1
+			maxArgs = -1
 		}
 	}
 
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
-		case len(args) < least:
+		case len(args) < minArgs:
 			return Errorf("%s needs %s\nUsage: %s", cmd.CommandPath(), names[len(args)], cmd.UseLine())
-		case most >= 0 && len(args) > most:
-			return Errorf("%s does not take %q\nUsage: %s", cmd.CommandPath(), args[most], cmd.UseLine())
+		case maxArgs >= 0 && len(args) > maxArgs:
+			return Errorf("%s does not take %q\nUsage: %s", cmd.CommandPath(), args[maxArgs], cmd.UseLine())
 		}
 
 		if i := slices.Index(args, ""); i >= 0 {

@@ -1,4 +1,4 @@
 // Package usage checks command lines: arguments, flags and their values. Its errors decide the
 // exit code, and suggest what was probably meant. It may import format, and of bcm otherwise
-// only what the API's errors are made of.
+// only api/client, fsm and spelling.
 package usage

@@ -75,14 +75,14 @@ func flagError(cmd *cobra.Command, err error) error {
 // DidYouMean suggests the known word nearest to the given one, or returns "" if none is
 // near.
 func DidYouMean(given string, known []string, prefix string) string {
-	best, far := "", max(2, len(given)/3)+1
+	best, bestDistance := "", max(2, len(given)/3)+1
 	for _, k := range known {
 		d := spelling.Distance(given, k)
 		if strings.HasPrefix(k, given) {
 			d = min(d, 1)
 		}
-		if d < far {
-			best, far = k, d
+		if d < bestDistance {
+			best, bestDistance = k, d
 		}
 	}
 

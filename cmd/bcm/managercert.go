@@ -24,8 +24,8 @@ type renewer struct{ m *manager }
 
 // Renew signs the next certificate. While the old one is valid, the cluster must record the
 // new one first, which it refuses for a removed manager. Once the certificates of all managers
-// have expired, they can't record anything before they have new ones; [manager.register] does
-// it later.
+// have expired, they can't record anything before they have new ones; [manager.reconcileDataDir]
+// does it later.
 func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, err error) {
 	v, err := r.m.node.View(ctx, fsm.Local())
 	if err != nil {
@@ -33,16 +33,16 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 	}
 
 	bundle = v.Setting(fsm.CACertificate)
-	cert, err = r.m.sign(bundle, v.Setting(fsm.CAKey), csr)
+	cert, err = r.m.signCertificate(bundle, v.Setting(fsm.CAKey), csr)
 	if err != nil || !r.m.identity.Holder.Valid(time.Now()) {
 		return cert, bundle, err
 	}
 
-	return cert, bundle, r.m.record(ctx, cert)
+	return cert, bundle, r.m.recordCertificate(ctx, cert)
 }
 
-// record saves a certificate of this manager in the cluster's state.
-func (m *manager) record(ctx context.Context, cert []byte) error {
+// recordCertificate saves a certificate of this manager in the cluster's state.
+func (m *manager) recordCertificate(ctx context.Context, cert []byte) error {
 	row, err := agentapi.CertificateRow(cert, m.identity.ID(), []string{grid.RoleManager})
 	if err != nil {
 		return err
@@ -52,8 +52,8 @@ func (m *manager) record(ctx context.Context, cert []byte) error {
 	return err
 }
 
-// sign signs a certificate for this manager with the CA and its encrypted key.
-func (m *manager) sign(bundle, sealed, csr []byte) (cert []byte, err error) {
+// signCertificate signs a certificate for this manager with the CA and its encrypted key.
+func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err error) {
 	key, err := pki.Open(m.key, "setting/"+fsm.CAKey, sealed)
 	if err != nil {
 		return nil, fmt.Errorf("the key of the CA: %w", err)
@@ -71,17 +71,17 @@ func (m *manager) sign(bundle, sealed, csr []byte) (cert []byte, err error) {
 		Roles:   []string{grid.RoleManager},
 	}
 
-	return ca.Sign(csr, self, m.at.CertificateHosts(m.identity.Name()), time.Now(), pki.ManagerLife)
+	return ca.Sign(csr, self, m.endpoints.CertificateHosts(m.identity.Name()), time.Now(), pki.ManagerLife)
 }
 
-// refresh makes a new certificate at the start if the old one has expired or lacks a name of
+// refreshCertificate makes a new certificate at the start if the old one has expired or lacks a name of
 // this host.
-func (m *manager) refresh(ctx context.Context) error {
+func (m *manager) refreshCertificate(ctx context.Context) error {
 	expired := m.identity.Usable(time.Now())
 	if expired != nil && !errors.Is(expired, agent.ErrExpired) {
 		return expired
 	}
-	if expired == nil && m.hasNames() {
+	if expired == nil && m.certificateHasAllNames() {
 		return nil
 	}
 
@@ -94,7 +94,7 @@ func (m *manager) refresh(ctx context.Context) error {
 	switch {
 	case len(m.secrets.CAKey) > 0:
 		bundle = m.secrets.CACertificate
-		cert, err = m.sign(bundle, m.secrets.CAKey, csr)
+		cert, err = m.signCertificate(bundle, m.secrets.CAKey, csr)
 	case expired == nil:
 		return nil // the next renewal adds the names
 	default: // it was stopped before it received the CA
@@ -103,7 +103,7 @@ func (m *manager) refresh(ctx context.Context) error {
 
 	if err != nil && expired == nil {
 		m.log.Warn("creating a certificate with the new names failed; keeping the old one", "names",
-			m.at.CertificateHosts(m.identity.Name()), "error", err)
+			m.endpoints.CertificateHosts(m.identity.Name()), "error", err)
 		return nil
 	}
 
@@ -112,27 +112,27 @@ func (m *manager) refresh(ctx context.Context) error {
 			expired, err, m.cfg.DataDir)
 	}
 
-	m.log.Info("created a new certificate", "names", m.at.CertificateHosts(m.identity.Name()), "old",
+	m.log.Info("created a new certificate", "names", m.endpoints.CertificateHosts(m.identity.Name()), "old",
 		m.identity.Holder.Certificate().NotAfter.UTC())
 	return m.identity.Accept(m.identity.Cluster(), cert, bundle, nil)
 }
 
-// hasNames reports whether the certificate has all host names of this manager.
-func (m *manager) hasNames() bool {
+// certificateHasAllNames reports whether the certificate has all host names of this manager.
+func (m *manager) certificateHasAllNames() bool {
 	cert := m.identity.Holder.Certificate()
-	return !slices.ContainsFunc(m.at.CertificateHosts(m.identity.Name()), func(host string) bool {
+	return !slices.ContainsFunc(m.endpoints.CertificateHosts(m.identity.Name()), func(host string) bool {
 		return cert.VerifyHostname(host) != nil
 	})
 }
 
-// registerEvery is the interval at which a manager compares its directory with the state.
-const registerEvery = 2 * time.Second
+// reconcileInterval is the interval at which a manager compares its directory with the state.
+const reconcileInterval = 2 * time.Second
 
-// register saves the addresses of the other managers in the directory. It also records the
+// reconcileDataDir saves the addresses of the other managers in the directory. It also records the
 // certificate of this manager if the state has an older one: the managers may have had no
 // leader when it was made, or an older snapshot was restored.
-func (m *manager) register(ctx context.Context) error {
-	tick := time.NewTicker(registerEvery)
+func (m *manager) reconcileDataDir(ctx context.Context) error {
+	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -149,22 +149,22 @@ func (m *manager) register(ctx context.Context) error {
 			m.log.Warn("saving the addresses of the other managers failed", "error", err)
 		}
 
-		held := m.identity.Holder.Certificate()
+		current := m.identity.Holder.Certificate()
 		me, ok := v.Nodes.Get(m.identity.ID())
-		_, known := v.Certificates.Get(held.SerialNumber.Text(16))
-		if !ok || known || me.NotAfter >= fsm.At(held.NotAfter) {
+		_, known := v.Certificates.Get(current.SerialNumber.Text(16))
+		if !ok || known || me.NotAfter >= fsm.At(current.NotAfter) {
 			continue
 		}
 
-		err = m.record(ctx, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: held.Raw}))
+		err = m.recordCertificate(ctx, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: current.Raw}))
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("recording this manager's certificate failed; retrying", "error", err)
 		}
 	}
 }
 
-// keepCA waits until the state contains the CA, and saves it with the cluster's secrets.
-func (m *manager) keepCA(ctx context.Context) error {
+// saveCA waits until the state contains the CA, and saves it with the cluster's secrets.
+func (m *manager) saveCA(ctx context.Context) error {
 	for ctx.Err() == nil {
 		v, err := m.node.View(ctx, fsm.Local())
 		if err != nil {

@@ -24,7 +24,7 @@ func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name stri
 	}
 
 	query := url.Values{"name": {name}, "limit": {strconv.Itoa(limit)}}
-	if err := s.span(a, query); err != nil {
+	if err := s.addTimeRange(a, query); err != nil {
 		return err
 	}
 

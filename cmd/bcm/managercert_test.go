@@ -23,13 +23,13 @@ func TestValidCertificateIsEnough(t *testing.T) {
 	bcmtest.Check(t, err)
 
 	m := &manager{
-		cfg:      config.Config{DataDir: dir},
-		identity: id,
-		log:      hclog.NewNullLogger(),
-		at:       endpoint.Set{API: endpoint.Endpoint{Advertise: "moved.example.org:7443"}},
-		secrets:  datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
+		cfg:       config.Config{DataDir: dir},
+		identity:  id,
+		log:       hclog.NewNullLogger(),
+		endpoints: endpoint.Set{API: endpoint.Endpoint{Advertise: "moved.example.org:7443"}},
+		secrets:   datadir.Secrets{CACertificate: id.Holder.Bundle(), CAKey: []byte("of another cluster")},
 	}
-	if err := m.refresh(t.Context()); err != nil {
+	if err := m.refreshCertificate(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
