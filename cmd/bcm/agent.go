@@ -64,7 +64,8 @@ command for it.`,
 	f.Int64Var(&behaviour.Speed, "sim-speed", behaviour.Speed, "speed of a simulated backup in bytes per second")
 	f.Int64Var(&behaviour.Size, "sim-size", behaviour.Size, "average size of a simulated backup in bytes")
 	f.Float64Var(&behaviour.Spread, "sim-spread", behaviour.Spread, "variation of that size, from 0 to 1")
-	f.Float64Var(&behaviour.Failures, "sim-failures", behaviour.Failures, "share of simulated backups that fail, from 0 to 1")
+	f.Float64Var(&behaviour.Failures, "sim-failures", behaviour.Failures,
+		"share of simulated backups that fail, from 0 to 1")
 	f.DurationVar(&behaviour.Step, "sim-step", behaviour.Step, "interval of progress reports of simulated nodes")
 
 	return cmd
@@ -110,7 +111,11 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, use func(*
 
 	ports.WarnLoopback(log)
 
-	n := &node{cfg: c, log: log, endpoints: ports.At}
+	n := &node{
+		cfg:       c,
+		log:       log,
+		endpoints: ports.At,
+	}
 	if err := n.ensureJoined(ctx); err != nil {
 		return err
 	}
@@ -145,8 +150,8 @@ func (n *node) roles() []string {
 	return n.identity.Holder.Identity().Roles
 }
 
-// pollTimeout returns how long a node waits for new orders in one request, and at most between failed
-// ones. Zero stands for the defaults.
+// pollTimeout returns how long a node waits for new orders in one request, and at most between
+// failed ones. Zero stands for the defaults.
 func pollTimeout(roles []string) time.Duration {
 	if slices.Contains(roles, grid.RoleClient) {
 		return grid.ClientWait
@@ -196,9 +201,15 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 		return err
 	}
 
-	n.log.Info("serving", "roles", n.roles(), "storage", n.endpoints.Storage.Advertise, "metrics", n.endpoints.Metrics.Advertise)
+	n.log.Info("serving", "roles", n.roles(),
+		"storage", n.endpoints.Storage.Advertise, "metrics", n.endpoints.Metrics.Advertise)
 	service.Ready(n.log)
 
+	return n.serve(ctx, a, ports)
+}
+
+// serve runs the agent, its servers and its background work until ctx ends.
+func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports) error {
 	// Storages keep serving while runs finish, because other nodes' backups use them.
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
@@ -220,7 +231,9 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 	})
 
 	if ports.Storage != nil && n.components.server != nil {
-		group.Go(func() error { return n.components.server.Serve(serving, ports.Storage, n.identity.Holder.ServerTLS()) })
+		group.Go(func() error {
+			return n.components.server.Serve(serving, ports.Storage, n.identity.Holder.ServerTLS())
+		})
 	}
 
 	if n.components.store != nil {

@@ -165,8 +165,8 @@ func certificateNames(certPEM []byte) []string {
 	return cert.DNSNames
 }
 
-// candidateAddresses combines hosts with all ports that managers had, without the addresses that are known
-// already and without this host.
+// candidateAddresses combines hosts with all ports that managers had, without the addresses that
+// are known already and without this host.
 func candidateAddresses(hosts, known []string) []string {
 	ports := []string{config.MemberPort}
 	for _, addr := range known {

@@ -52,7 +52,8 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 	}
 
 	same := slices.EqualFunc(ring.Keys, *applied, func(a, b fsm.GossipKey) bool { return a.ID == b.ID })
-	if len(ring.Keys) == 0 || same && ring.Held[me] == ring.Version {
+	upToDate := same && ring.Held[me] == ring.Version
+	if len(ring.Keys) == 0 || upToDate {
 		return nil
 	}
 

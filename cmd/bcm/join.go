@@ -126,7 +126,9 @@ func (n *node) join(ctx context.Context) error {
 		return err
 	}
 
-	_, err = joinGrid(ctx, n.cfg.Join, n.identity, describeNode(n.cfg, n.endpoints, n.identity, n.roles()), found, nil, n.log)
+	self := describeNode(n.cfg, n.endpoints, n.identity, n.roles())
+	_, err = joinGrid(ctx, n.cfg.Join, n.identity, self, found, nil, n.log)
+
 	return err
 }
 
@@ -193,14 +195,15 @@ func (n *node) rejoin(ctx context.Context) {
 // handshake.
 func (n *node) isLockedOut(ctx context.Context) bool {
 	var handshakeDone atomic.Bool
-	ctx = httptrace.WithClientTrace(
-		ctx,
-		&httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
+	trace := &httptrace.ClientTrace{
+		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err == nil {
 				handshakeDone.Store(true)
 			}
-		}},
-	)
+		},
+	}
+
+	ctx = httptrace.WithClientTrace(ctx, trace)
 
 	managers := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil)
 	defer managers.Refresh()
@@ -220,13 +223,13 @@ func (m *manager) createCluster() error {
 	}
 
 	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
-	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.endpoints.CertificateHosts(m.identity.Name()), password)
+	return datadir.CreateCluster(m.cfg.DataDir, m.identity, self, m.certificateHosts(), password)
 }
 
 // join joins an existing cluster as a new manager.
 func (m *manager) join(ctx context.Context) error {
 	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})
-	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.endpoints.CertificateHosts(m.identity.Name()), m.log)
+	a, err := joinGrid(ctx, m.cfg.Join, m.identity, self, nil, m.certificateHosts(), m.log)
 	if err != nil {
 		return err
 	}

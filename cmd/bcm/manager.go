@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -19,13 +18,10 @@ import (
 	"bcm/agent/sesam"
 	"bcm/agent/sesam/forward"
 	"bcm/agent/tunnel"
-	"bcm/api"
 	"bcm/api/rest"
 	"bcm/cluster"
-	"bcm/cluster/plan"
 	"bcm/cluster/raftstore"
 	"bcm/cluster/transport"
-	"bcm/cmd/bcm/browse"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
 	"bcm/cmd/bcm/endpoint"
@@ -33,9 +29,7 @@ import (
 	"bcm/cmd/bcm/service"
 	"bcm/fsm"
 	"bcm/fsm/command/gridcmd"
-	"bcm/fsm/machine"
 	"bcm/pki"
-	"bcm/ui"
 )
 
 func newManager() *cobra.Command {
@@ -145,96 +139,6 @@ func (m *manager) ensureMember(ctx context.Context) (err error) {
 	return m.refreshCertificate(ctx)
 }
 
-// open opens the state, the raft node and the API.
-func (m *manager) open() error {
-	member, err := raftstore.Load(m.cfg.DataDir)
-	if err != nil {
-		return err
-	}
-
-	cfg := cluster.DefaultConfig()
-	cfg.DataDir = m.cfg.DataDir
-	cfg.ID = member.ID
-	cfg.Name = member.Name
-	cfg.Cluster = member.Cluster
-	cfg.Network = m.ports.Network()
-	cfg.API = m.endpoints.API.Advertise
-	cfg.Bind = m.endpoints.Member.Listen
-	cfg.Advertise = m.endpoints.Member.Advertise
-	cfg.GossipBind = m.endpoints.Gossip.Listen
-	cfg.GossipAdvertise = m.endpoints.Gossip.Advertise
-	cfg.GossipKeys = m.secrets.GossipKeys
-	cfg.Key = m.key
-	cfg.Identity = m.identity.Holder
-	cfg.Seeds = append(m.secrets.Seeds, m.cfg.Gossip.Seeds...)
-	cfg.Managers = m.identity.Managers()
-	cfg.Find = func(context.Context) []string { return otherAddresses(m.cfg, m.identity) }
-	r := m.cfg.Raft
-	cfg.LogStore = r.LogStore
-	cfg.Heartbeat = r.Heartbeat
-	cfg.Election = r.Election
-	cfg.LeaderLease = r.LeaderLease
-	cfg.StableFor, cfg.Reserve, cfg.NodeTimeout = r.StableFor, r.Reserve, m.cfg.NodeTimeout
-
-	signing := map[string]cluster.Plan{"certify": m.withSigning(plan.Certify)}
-	if err := m.enableACME(&cfg, signing); err != nil {
-		return err
-	}
-
-	m.enableStateCopies(&cfg)
-	m.enableNotifications(&cfg)
-	plans := func() map[string]cluster.Plan {
-		all := maps.Clone(signing)
-		for name, p := range plan.AllRetryingWithin(m.cfg.RetryWithin) {
-			if all[name] == nil {
-				all[name] = p
-			}
-		}
-
-		return all
-	}
-
-	state := machine.New(m.log.Named("state"))
-	if m.node, err = cluster.Open(cfg, state, plans, m.log.Named("cluster")); err != nil {
-		return err
-	}
-
-	m.tunnels = tunnel.NewHub(tunnel.HubConfig{
-		Peer: peerID,
-		Tell: m.node.SetTunnels,
-		Log:  m.log.Named("tunnel"),
-	})
-
-	m.carrier = forward.NewCarrier(member.ID, m.tunnels)
-	managers := agent.NewPeers(m.identity.Holder)
-	proxies, err := m.cfg.Proxies()
-	if err != nil {
-		return errors.Join(err, m.node.Close())
-	}
-
-	m.api, err = api.New(rest.Config{
-		Cluster: apiCluster{m.node},
-		Key:     m.key,
-		Files: browse.New(member.Name, m.identity.Holder, filepath.Join(m.cfg.DataDir, "cache"),
-			m.log.Named("files")),
-		Servers:  sesamServers{m.carrier, m.tunnels},
-		Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
-		Contents: m.kitContents,
-		Late:     m.cfg.LateRenewal,
-		ACME:     m.cfg.HTTPS.ACME.On(),
-		Console:  ui.Handler(),
-		Proxies:  proxies,
-		Name:     member.Name,
-		Version:  version,
-		Log:      m.log,
-	})
-	if err != nil {
-		return errors.Join(err, m.node.Close())
-	}
-
-	return nil
-}
-
 // run serves until ctx ends. The raft node stops only after the API is closed, so that no
 // request reaches a manager that is shutting down.
 func (m *manager) run(ctx context.Context) error {
@@ -245,21 +149,8 @@ func (m *manager) run(ctx context.Context) error {
 	raftDone := make(chan error, 1)
 	go func() { raftDone <- m.node.Run(raftCtx) }()
 
-	web := rest.Server(m.api.Handler())
-	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
-	web.TLSConfig = m.tlsConfig()
-	web.ErrorLog = m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
-	nodes := rest.Server(m.api.Agents().Handler())
-	nodes.ErrorLog = web.ErrorLog
-	group.Go(func() error { return ignoreServerClosed(web.ServeTLS(m.ports.API, "", "")) })
-	group.Go(func() error {
-		return ignoreServerClosed(nodes.Serve(transport.OverTLS(nodes, m.node.Listener(transport.ALPNAgent))))
-	})
-	renewals := rest.Server(m.api.Agents().LateRenewals())
-	renewals.ErrorLog = web.ErrorLog
-	group.Go(func() error {
-		return ignoreServerClosed(renewals.Serve(transport.OverTLS(renewals, m.node.Listener(transport.ALPNRenew))))
-	})
+	servers := m.startServers(group)
+
 	group.Go(func() error { return m.reconcileDataDir(serving) })
 	group.Go(func() error { return m.watchAddress(serving) })
 	group.Go(func() error { return m.tunnels.Serve(m.node.Listener(transport.ALPNTunnel)) })
@@ -275,7 +166,7 @@ func (m *manager) run(ctx context.Context) error {
 	select {
 	case <-serving.Done():
 	case err = <-raftDone:
-		raftDone <- nil
+		raftDone <- nil // for the receive below
 		if err == nil {
 			err = errors.New("the raft node stopped")
 		}
@@ -284,7 +175,11 @@ func (m *manager) run(ctx context.Context) error {
 	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 
-	shutdownErr := errors.Join(shutdown(closing, web), shutdown(closing, nodes), shutdown(closing, renewals))
+	var shutdownErr error
+	for _, server := range servers {
+		shutdownErr = errors.Join(shutdownErr, shutdown(closing, server))
+	}
+
 	m.carrier.Close(closing)
 	m.tunnels.Close()
 	stopRaft()
@@ -297,6 +192,35 @@ func (m *manager) run(ctx context.Context) error {
 	return err
 }
 
+// startServers starts the HTTP servers for the API, for agents, and for the renewal of expired
+// certificates. It returns them in the order in which to shut them down.
+func (m *manager) startServers(group *errgroup.Group) []*http.Server {
+	errorLog := m.log.Named("https").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
+
+	web := rest.Server(m.api.Handler())
+	web.RegisterOnShutdown(m.api.Close) // streams don't end on their own
+	web.TLSConfig = m.tlsConfig()
+	web.ErrorLog = errorLog
+	group.Go(func() error { return ignoreServerClosed(web.ServeTLS(m.ports.API, "", "")) })
+
+	serveOnMemberPort := func(protocol string, handler http.Handler) *http.Server {
+		server := rest.Server(handler)
+		server.ErrorLog = errorLog
+		group.Go(func() error {
+			listener := transport.OverTLS(server, m.node.Listener(protocol))
+			return ignoreServerClosed(server.Serve(listener))
+		})
+
+		return server
+	}
+
+	agents := serveOnMemberPort(transport.ALPNAgent, m.api.Agents().Handler())
+	renewals := serveOnMemberPort(transport.ALPNRenew, m.api.Agents().LateRenewals())
+
+	return []*http.Server{web, agents, renewals}
+}
+
+// shutdownTimeout is how long a stopping manager waits for running requests.
 const shutdownTimeout = 5 * time.Second
 
 // shutdown waits for requests to finish, and then closes the remaining connections, such as
@@ -340,8 +264,10 @@ func (m *manager) finishStartup(ctx context.Context) error {
 		return err
 	}
 
-	m.log.Info("serving", "api", m.endpoints.API.Advertise, "member", m.endpoints.Member.Advertise, "gossip", m.endpoints.Gossip.Advertise)
+	m.log.Info("serving", "api", m.endpoints.API.Advertise, "member", m.endpoints.Member.Advertise,
+		"gossip", m.endpoints.Gossip.Advertise)
 	service.Ready(m.log)
+
 	if err := m.saveCA(ctx); err != nil { // in this order, because both write the secrets file
 		return err
 	}
@@ -403,35 +329,5 @@ func (m *manager) nodeReport() gridcmd.ReportNode {
 		Version:     version,
 		Understands: fsm.Version,
 		Slots:       m.cfg.Slots,
-	}
-}
-
-// errAddressChanged stops a manager whose host has a new address, so that it restarts with that one.
-var errAddressChanged = errors.New("this host has another address")
-
-// addressCheckInterval is how often a member checks whether its host still has the advertised address. A
-// change must be seen twice to count.
-const addressCheckInterval = 5 * time.Second
-
-// watchAddress returns errAddressChanged when the host of this manager has another address,
-// and nil when ctx ends.
-func (m *manager) watchAddress(ctx context.Context) error {
-	tick := time.NewTicker(addressCheckInterval)
-	defer tick.Stop()
-	last := m.endpoints.Member.Advertise
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
-
-		now := m.endpoints.Member.Follow().Advertise
-		if now != m.endpoints.Member.Advertise && now == last {
-			m.log.Warn("this host has a new address; reopening the ports", "old", m.endpoints.Member.Advertise, "new", now)
-			return errAddressChanged
-		}
-
-		last = now
 	}
 }

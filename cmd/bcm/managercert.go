@@ -71,11 +71,11 @@ func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err 
 		Roles:   []string{grid.RoleManager},
 	}
 
-	return ca.Sign(csr, self, m.endpoints.CertificateHosts(m.identity.Name()), time.Now(), pki.ManagerLife)
+	return ca.Sign(csr, self, m.certificateHosts(), time.Now(), pki.ManagerLife)
 }
 
-// refreshCertificate makes a new certificate at the start if the old one has expired or lacks a name of
-// this host.
+// refreshCertificate makes a new certificate at the start if the old one has expired or lacks a
+// name of this host.
 func (m *manager) refreshCertificate(ctx context.Context) error {
 	expired := m.identity.Usable(time.Now())
 	if expired != nil && !errors.Is(expired, agent.ErrExpired) {
@@ -103,7 +103,7 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 
 	if err != nil && expired == nil {
 		m.log.Warn("creating a certificate with the new names failed; keeping the old one", "names",
-			m.endpoints.CertificateHosts(m.identity.Name()), "error", err)
+			m.certificateHosts(), "error", err)
 		return nil
 	}
 
@@ -112,15 +112,20 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 			expired, err, m.cfg.DataDir)
 	}
 
-	m.log.Info("created a new certificate", "names", m.endpoints.CertificateHosts(m.identity.Name()), "old",
+	m.log.Info("created a new certificate", "names", m.certificateHosts(), "old",
 		m.identity.Holder.Certificate().NotAfter.UTC())
 	return m.identity.Accept(m.identity.Cluster(), cert, bundle, nil)
+}
+
+// certificateHosts returns the names and addresses for this manager's certificate.
+func (m *manager) certificateHosts() []string {
+	return m.endpoints.CertificateHosts(m.identity.Name())
 }
 
 // certificateHasAllNames reports whether the certificate has all host names of this manager.
 func (m *manager) certificateHasAllNames() bool {
 	cert := m.identity.Holder.Certificate()
-	return !slices.ContainsFunc(m.endpoints.CertificateHosts(m.identity.Name()), func(host string) bool {
+	return !slices.ContainsFunc(m.certificateHosts(), func(host string) bool {
 		return cert.VerifyHostname(host) != nil
 	})
 }

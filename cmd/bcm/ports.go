@@ -20,11 +20,13 @@ func openManagerPorts(ctx context.Context, c config.Config) (*endpoint.Ports, er
 		Sesam:  c.Listen.Sesam,
 	}
 
-	for _, required := range []struct{ name, address string }{
+	requiredPorts := []struct{ name, address string }{
 		{"api", listen.API},
 		{"member", listen.Member},
 		{"gossip", listen.Gossip},
-	} {
+	}
+
+	for _, required := range requiredPorts {
 		if required.address == "" {
 			return nil, usage.Errorf("listen.%s is empty, but a manager needs this port; "+
 				"set an address with --listen-%[1]s, or remove the setting", required.name)

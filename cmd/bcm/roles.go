@@ -4,13 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"net"
-	"net/http"
 	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"bcm/agent"
 	"bcm/agent/backup"
@@ -19,7 +15,6 @@ import (
 	"bcm/agent/sesam"
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
-	"bcm/api/rest"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -170,79 +165,5 @@ func (p *roleComponents) capacity() fsm.Capacity {
 		Found:     fsm.At(mark.Found),
 		Began:     fsm.At(mark.Began),
 		Mark:      fsm.At(mark.Last),
-	}
-}
-
-// serveMetrics serves Prometheus metrics until ctx ends.
-func serveMetrics(ctx context.Context, l net.Listener, a *agent.Agent, p *roleComponents, log hclog.Logger) error {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(agentMetrics{a, p})
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorLog: log.StandardLogger(nil)}))
-	s := rest.Server(mux)
-	context.AfterFunc(ctx, func() { s.Close() })
-
-	return ignoreServerClosed(s.Serve(l))
-}
-
-// agentMetrics collects an agent's metrics on each scrape.
-type agentMetrics struct {
-	agent      *agent.Agent
-	components *roleComponents
-}
-
-func (m agentMetrics) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(m, out) }
-
-// Collect implements [prometheus.Collector].
-func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
-	gauge := func(name, help string, value float64, pairs ...string) {
-		var names, values []string
-		for i := 0; i+1 < len(pairs); i += 2 {
-			names = append(names, pairs[i])
-			values = append(values, pairs[i+1])
-		}
-
-		out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, names, nil),
-			prometheus.GaugeValue, value, values...)
-	}
-
-	s := m.agent.Stats()
-	gauge("bcm_build_info", "The version of the program; the value is always 1.", 1, "version", version)
-	gauge("bcm_agent_unreported", "Starts and results of runs that no manager has acknowledged yet.",
-		float64(s.Unreported))
-	gauge("bcm_agent_journal_bytes", "Size of the journal.", float64(s.Journal))
-
-	if !s.Heard.IsZero() {
-		gauge("bcm_agent_last_answer_timestamp_seconds", "When a manager last responded.",
-			float64(s.Heard.UnixMilli())/1000)
-	}
-
-	gauge("bcm_agent_start_timestamp_seconds", "When the agent started.", float64(s.Begun.UnixMilli())/1000)
-	for kind, n := range s.Working {
-		gauge("bcm_agent_runs", "Running backups and jobs, by kind.", float64(n), "kind", string(kind))
-	}
-
-	if m.components.store == nil {
-		return
-	}
-
-	u, err := m.components.store.Usage()
-	if err != nil {
-		m.components.log.Warn("reading the storage usage failed", "error", err)
-		return
-	}
-
-	gauge("bcm_storage_capacity_bytes", "Size of the disk.", float64(u.Capacity))
-	gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(u.Free))
-	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(u.Used))
-	inodes, err := m.components.store.Inodes()
-	if err == nil && inodes.Total > 0 {
-		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(inodes.Total))
-		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(inodes.Free))
-	}
-
-	for _, n := range u.Namespaces {
-		gauge("bcm_storage_namespace_used_bytes", "Space used by the blobs of a namespace.",
-			float64(n.Used), "namespace", n.Namespace)
 	}
 }

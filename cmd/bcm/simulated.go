@@ -72,7 +72,13 @@ type simulatedNode struct {
 }
 
 // joinSimulated lets all nodes join, a few at a time.
-func joinSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Config, log hclog.Logger) ([]*simulatedNode, error) {
+func joinSimulated(
+	ctx context.Context,
+	c config.Config,
+	n int,
+	behaviour sim.Config,
+	log hclog.Logger,
+) ([]*simulatedNode, error) {
 	nodes := make([]*simulatedNode, n)
 	group, joining := errgroup.WithContext(ctx)
 	group.SetLimit(maxJoining)
@@ -98,8 +104,8 @@ func joinSimulated(ctx context.Context, c config.Config, n int, behaviour sim.Co
 	return nodes, group.Wait()
 }
 
-// joinArguments returns the values of --join for simulated node i. The agents of clients need a token
-// each; other nodes share one.
+// joinArguments returns the values of --join for simulated node i. The agents of clients need a
+// token each; other nodes share one.
 func joinArguments(words []string, i int) []string {
 	isToken := func(word string) bool { return strings.HasPrefix(word, pki.TokenPrefix) }
 	var tokens []string

@@ -143,16 +143,12 @@ func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 	}
 
 	var visitErr error
-	err = f.engine.Walk(
-		ctx,
-		repo,
-		backup.SnapshotID(s.Snapshot),
-		name,
-		func(rel string, e backup.Entry, open func() (io.ReadCloser, error)) error {
-			visitErr = visit(rel, fileOf(e, path.Join(name, rel)), open)
-			return visitErr
-		},
-	)
+	visitEntry := func(rel string, e backup.Entry, open func() (io.ReadCloser, error)) error {
+		visitErr = visit(rel, fileOf(e, path.Join(name, rel)), open)
+		return visitErr
+	}
+
+	err = f.engine.Walk(ctx, repo, backup.SnapshotID(s.Snapshot), name, visitEntry)
 	if visitErr != nil || err == nil {
 		return visitErr
 	}
@@ -239,7 +235,8 @@ func (f Files) resolveBackups(
 	runs = make(map[backup.SnapshotID]string, len(backups))
 	for _, s := range backups {
 		id := backup.SnapshotID(s.Snapshot)
-		ids, runs[id] = append(ids, id), s.Backup
+		ids = append(ids, id)
+		runs[id] = s.Backup
 	}
 
 	return repo, ids, runs, nil

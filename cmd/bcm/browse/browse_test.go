@@ -53,7 +53,12 @@ func (hostsEngine) Browse(_ context.Context, _ backup.Repo, _ backup.SnapshotID,
 	return []backup.Entry{{Name: "hosts", Size: 5}}, nil
 }
 
-func (hostsEngine) History(_ context.Context, _ backup.Repo, ids []backup.SnapshotID, at string) ([]backup.Version, error) {
+func (hostsEngine) History(
+	_ context.Context,
+	_ backup.Repo,
+	ids []backup.SnapshotID,
+	at string,
+) ([]backup.Version, error) {
 	if at != "/etc/hosts" {
 		return nil, nil
 	}

@@ -52,10 +52,7 @@ func (c ACME) validate() error {
 	}
 
 	for _, d := range c.Domains {
-		if d != strings.ToLower(d) ||
-			!strings.Contains(d, ".") ||
-			strings.ContainsAny(d, "*/: ") ||
-			net.ParseIP(d) != nil {
+		if !isPlainDomain(d) {
 			errs = append(errs, fmt.Errorf(
 				"https.acme.domains: %q is not a domain in lower case, "+
 					"such as backup.example.org; wildcards and IP addresses are not supported",
@@ -74,6 +71,16 @@ func (c ACME) validate() error {
 	}
 
 	return errors.Join(errs...)
+}
+
+// isPlainDomain reports whether name is a domain in lower case, and neither a wildcard nor an IP
+// address.
+func isPlainDomain(name string) bool {
+	if net.ParseIP(name) != nil || strings.ContainsAny(name, "*/: ") {
+		return false
+	}
+
+	return name == strings.ToLower(name) && strings.Contains(name, ".")
 }
 
 // ReadCA reads the CA that signed the authority's own certificate. It returns nil without one.

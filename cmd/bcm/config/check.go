@@ -92,11 +92,9 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 
 	_, err = raftstore.Load(c.DataDir)
 	id, idErr := datadir.Identity(c.DataDir)
-	if errors.Is(err, raftstore.ErrNoMember) &&
-		idErr == nil &&
-		(id == nil || id.Cluster() == "") &&
-		len(c.Join) == 0 &&
-		c.BootstrapExpect == 0 {
+	hasJoined := id != nil && id.Cluster() != ""
+	isNew := errors.Is(err, raftstore.ErrNoMember) && idErr == nil && !hasJoined
+	if isNew && len(c.Join) == 0 && c.BootstrapExpect == 0 {
 		needs := "--roles and --join with a join token"
 		if manager {
 			needs = "--join, or --bootstrap-expect for the first manager"
@@ -164,8 +162,10 @@ func checkWritable(dir string) error {
 		return err
 	}
 
+	isMissing := func(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR) }
+
 	info, err := os.Stat(dir)
-	for (errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)) && dir != filepath.Dir(dir) {
+	for isMissing(err) && dir != filepath.Dir(dir) {
 		dir = filepath.Dir(dir)
 		info, err = os.Stat(dir)
 	}

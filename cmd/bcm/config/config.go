@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"time"
@@ -21,9 +20,7 @@ import (
 	"bcm/api/reverseproxy"
 	"bcm/cluster"
 	"bcm/fsm/grid"
-	"bcm/fsm/options"
 	"bcm/notify"
-	"bcm/pki"
 	"bcm/textfile"
 )
 
@@ -220,71 +217,4 @@ func (c *Config) readKeys(path string, onKey func(key string)) error {
 			return fmt.Errorf("configuration %s: %w", path, err)
 		}
 	}
-}
-
-// validate reports all errors at once.
-func (c *Config) validate() error {
-	errs := []error{c.validatePaths()}
-	if c.DataDir == "" {
-		errs = append(errs, errors.New("data_dir: must not be empty"))
-	}
-	if !knownLevel(c.LogLevel) {
-		errs = append(errs, fmt.Errorf("log_level: %q is not one of trace, debug, info, warn, error", c.LogLevel))
-	}
-	if c.BootstrapExpect < 0 || c.BootstrapExpect > 9 || c.BootstrapExpect > 0 && c.BootstrapExpect%2 == 0 {
-		errs = append(errs, fmt.Errorf("bootstrap_expect: %d managers; must be 1, 3, 5, 7 or 9", c.BootstrapExpect))
-	}
-
-	for _, seed := range c.Seeds {
-		_, _, err := net.SplitHostPort(seed)
-		if err != nil && !pki.IsHost(trimBrackets(seed)) {
-			errs = append(errs, fmt.Errorf("seeds: %q is not the address of a manager, such as manager-1:7444", seed))
-		}
-	}
-
-	if c.AdvertiseHost != "" && !pki.IsHost(c.AdvertiseHost) {
-		errs = append(errs, fmt.Errorf(
-			"advertise_host: %q is neither a host name nor an IP address; "+
-				"set ports with advertise.api and the other advertise keys",
-			c.AdvertiseHost))
-	}
-
-	if c.Slots < 1 || c.Slots > 1024 {
-		errs = append(errs, fmt.Errorf("slots: %d must be between 1 and 1024", c.Slots))
-	}
-	if c.Storage.MinAge <= 0 || c.Storage.MinAge >= 24*time.Hour {
-		errs = append(errs, fmt.Errorf("storage.min_age: %v must be more than 0 and less than 24h", c.Storage.MinAge))
-	}
-
-	for _, dir := range c.Backup.RestoreFolders {
-		if !filepath.IsAbs(dir) || options.SystemFolder(dir) != "" {
-			errs = append(errs, fmt.Errorf("backup.restore_folders: %q must be an absolute path "+
-				"outside of the system folders, such as /srv/restore", dir))
-		}
-	}
-
-	if c.Sesam.IniDir != "" && (!filepath.IsAbs(c.Sesam.IniDir) || len(c.Sesam.Reload) == 0) {
-		errs = append(errs, errors.New("sesam: ini_dir must be an absolute path, "+
-			"and reload a command with its arguments, such as [sm_main, reload, rmi]"))
-	}
-	if err := c.HTTPS.ACME.validate(); err != nil {
-		errs = append(errs, err)
-	}
-	if err := checkRange("retry_within", c.RetryWithin, 5*time.Second, 6*time.Hour); err != nil {
-		errs = append(errs, err)
-	}
-	if err := c.Notifications.validate(); err != nil {
-		errs = append(errs, err)
-	}
-	if _, err := c.Proxies(); err != nil {
-		errs = append(errs, err)
-	}
-	if c.LateRenewal < 0 {
-		errs = append(errs, errors.New("late_renewal: must not be negative; 0 means no limit"))
-	}
-	if c.Storage.KeepDeleted < 0 || c.Storage.ScrubRate < 0 || c.Storage.CopyRate < 0 {
-		errs = append(errs, errors.New("storage: keep_deleted, scrub_rate and copy_rate must not be negative"))
-	}
-
-	return errors.Join(errs...)
 }

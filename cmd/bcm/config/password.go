@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
 	"bcm/fsm"
@@ -84,9 +85,7 @@ func awaitUsers(ctx context.Context, cluster Viewer) *fsm.View {
 			return v
 		}
 
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if err := backoff.Sleep(ctx, time.Second); err != nil {
 			return nil
 		}
 	}

@@ -9,39 +9,38 @@ import (
 	"time"
 
 	"bcm/agent"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/textfile"
 
 	"github.com/hashicorp/go-hclog"
 )
 
+// OrderSource returns the orders of a node, which include its settings in the cluster.
+type OrderSource interface {
+	Orders(ctx context.Context, node string, after uint64) (fsm.Orders, error)
+}
+
 // WarnUnused warns about settings in a node's configuration that differ from the cluster's.
 // They only apply when a node joins; afterwards they are changed in the cluster, without a
 // restart.
-func (c Config) WarnUnused(ctx context.Context, managers interface {
-	Orders(ctx context.Context, node string, after uint64) (fsm.Orders, error)
-}, id *agent.Identity, log hclog.Logger,
-) {
-	for {
-		orders, err := managers.Orders(ctx, id.ID(), 0)
-		if err == nil {
-			if orders.Settings != nil {
-				for _, d := range c.unusedSettings(id.Name(), *orders.Settings) {
-					log.Warn(
-						"a setting in the configuration differs from the cluster's and is not used",
-						"setting", d.setting,
-						"configured", d.configured, "used", d.used, "remedy", d.remedy)
-				}
-			}
-
+func (c Config) WarnUnused(ctx context.Context, managers OrderSource, id *agent.Identity, log hclog.Logger) {
+	orders, err := managers.Orders(ctx, id.ID(), 0)
+	for err != nil {
+		if backoff.Sleep(ctx, 10*time.Second) != nil {
 			return
 		}
 
-		select {
-		case <-time.After(10 * time.Second):
-		case <-ctx.Done():
-			return
-		}
+		orders, err = managers.Orders(ctx, id.ID(), 0)
+	}
+
+	if orders.Settings == nil {
+		return
+	}
+
+	for _, d := range c.unusedSettings(id.Name(), *orders.Settings) {
+		log.Warn("a setting in the configuration differs from the cluster's and is not used",
+			"setting", d.setting, "configured", d.configured, "used", d.used, "remedy", d.remedy)
 	}
 }
 
@@ -85,7 +84,9 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []dif
 		})
 	}
 
-	extraRoles := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool { return slices.Contains(current.Roles, r) })
+	extraRoles := slices.DeleteFunc(slices.Clone(c.Roles), func(r string) bool {
+		return slices.Contains(current.Roles, r)
+	})
 	if len(extraRoles) > 0 {
 		all = append(all, difference{
 			setting:    "roles",

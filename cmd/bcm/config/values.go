@@ -111,14 +111,16 @@ var shellSyntax = regexp.MustCompile(`^~|\$[A-Za-z_{(]`)
 func (c *Config) validatePaths() error {
 	var errs []error
 
-	for _, setting := range []struct{ key, path string }{
+	settings := []struct{ key, path string }{
 		{"data_dir", c.DataDir},
 		{"admin_password_file", c.AdminPassword},
 		{"gossip.key_file", c.Gossip.KeyFile},
 		{"https.acme.ca_file", c.HTTPS.ACME.CAFile},
 		{"sesam.ini_dir", c.Sesam.IniDir},
 		{"storage.dir", c.Storage.Dir},
-	} {
+	}
+
+	for _, setting := range settings {
 		if !shellSyntax.MatchString(setting.path) {
 			continue
 		}

@@ -77,18 +77,15 @@ grid.`,
 }
 
 func (o options) validate() error {
+	inRange := func(count, limit int) bool { return count >= 0 && count <= limit }
+
 	host, err := netip.ParseAddr(o.host)
 	switch {
 	case err != nil || !host.IsLoopback():
 		return fmt.Errorf("--host %s: must be a loopback address, such as 127.0.0.2", o.host)
 	case o.managers != 1 && o.managers != 3 && o.managers != 5:
 		return fmt.Errorf("--managers %d: must be 1, 3 or 5", o.managers)
-	case o.backupManagers < 0 ||
-		o.backupManagers > 50 ||
-		o.storages < 0 ||
-		o.storages > 50 ||
-		o.sesam < 0 ||
-		o.sesam > 200:
+	case !inRange(o.backupManagers, 50), !inRange(o.storages, 50), !inRange(o.sesam, 200):
 		return errors.New("--backup-managers and --storages must be between 0 and 50, --sesam between 0 and 200")
 	case o.apiPort < 0 || o.apiPort+10*o.managers > 65535:
 		return fmt.Errorf("--api-port %d is too high: the last manager's port would exceed 65535", o.apiPort)
@@ -146,7 +143,8 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 
-	if o.demo && g.isNew && o.backupManagers > 0 && o.storages > 0 {
+	canBackUp := o.backupManagers > 0 && o.storages > 0
+	if o.demo && g.isNew && canBackUp {
 		if err := g.addDemoData(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)
 		}

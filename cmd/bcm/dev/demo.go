@@ -22,7 +22,7 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 	}
 
 	type object = map[string]any
-	for _, sample := range []struct {
+	samples := []struct {
 		path string
 		body object
 	}{
@@ -51,7 +51,9 @@ func (g *localGrid) addDemoData(ctx context.Context) error {
 		{"/v1/schedules", object{"name": "nightly", "cron": "30 2 * * *", "zone": "UTC"}},
 		{"/v1/tasks", object{"name": "files", "client": "workstation", "source": object{"paths": []string{source}},
 			"retention": object{"daily": 7, "weekly": 4}, "schedule": "nightly"}},
-	} {
+	}
+
+	for _, sample := range samples {
 		if err := g.api.Ask(ctx, http.MethodPost, sample.path, sample.body, nil); err != nil {
 			return err
 		}

@@ -177,7 +177,9 @@ func (m *Node) checkExited() error {
 
 	_, state, _ := strings.Cut(string(stat), ") ")
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", m.PID)) // other threads may outlive the first one
-	ending := err == nil && len(threads) > 1 || !strings.HasPrefix(state, "Z")
+	hasThreads := err == nil && len(threads) > 1
+	ending := hasThreads || !strings.HasPrefix(state, "Z")
+
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", m.PID))
 	if err == nil && len(line) == 0 && ending {
 		return fmt.Errorf("%s (pid %d) is still exiting", m.Name, m.PID)
@@ -279,34 +281,6 @@ func restartNode(ctx context.Context, dir, name string) error {
 
 	fmt.Printf("%s is running again, pid %d\n", m.Name, m.PID)
 	return nil
-}
-
-// permanentError marks an error that ends polling.
-type permanentError struct{ error }
-
-// poll calls check until it succeeds or the limit is reached. It then returns the last error.
-func poll(ctx context.Context, limit time.Duration, check func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
-		err := check(ctx)
-		if err == nil {
-			return nil
-		}
-		if p, ok := errors.AsType[permanentError](err); ok {
-			return p.error
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%w (%w)", err, context.Cause(ctx))
-		}
-	}
 }
 
 // nodeID returns the ID under which the node joined.

@@ -94,7 +94,8 @@ func (g *localGrid) publish() error {
 			continue
 		}
 
-		row.Roles, row.Metrics = m.Roles, "http://"+e.Metrics.Advertise+"/metrics"
+		row.Roles = m.Roles
+		row.Metrics = "http://" + e.Metrics.Advertise + "/metrics"
 		f.Nodes = append(f.Nodes, row)
 	}
 

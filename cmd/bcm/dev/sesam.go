@@ -31,12 +31,9 @@ func (g *localGrid) addSesam(name, listen string) (args []string, err error) {
 	}
 
 	return []string{
-		"--listen",
-		listen,
-		"--name",
-		name,
-		"--ready-file",
-		filepath.Join(dir, "ready.json"),
+		"--listen", listen,
+		"--name", name,
+		"--ready-file", filepath.Join(dir, "ready.json"),
 		"--demo",
 		"--control",
 	}, nil
@@ -85,10 +82,18 @@ func (g *localGrid) registerSesam(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 
+		server := map[string]any{
+			"name":        m.Name,
+			"roles":       []string{grid.RoleSesam},
+			"address":     s.URL,
+			"user":        s.Admin,
+			"password":    s.Password,
+			"fingerprint": shown.Fingerprint,
+			"passthrough": true,
+		}
+
 		var node struct{ ID string }
-		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes",
-			map[string]any{"name": m.Name, "roles": []string{grid.RoleSesam}, "address": s.URL,
-				"user": s.Admin, "password": s.Password, "fingerprint": shown.Fingerprint, "passthrough": true}, &node)
+		err = g.api.Ask(ctx, http.MethodPost, "/v1/nodes", server, &node)
 		if err != nil {
 			return fmt.Errorf("adding %s: %w", m.Name, err)
 		}

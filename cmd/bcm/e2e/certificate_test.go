@@ -69,7 +69,8 @@ func testManagerCertificate(t *testing.T, g *testGrid, _ string) {
 		if out, err := g.run("cert", "import", m.Name, "--cert", cert, "--key", key); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		if presentedFingerprint(t, m.URL, name) != pair.Fingerprint() || presentedFingerprint(t, m.URL, "") == pair.Fingerprint() {
+		if presentedFingerprint(t, m.URL, name) != pair.Fingerprint() ||
+			presentedFingerprint(t, m.URL, "") == pair.Fingerprint() {
 			t.Errorf("%s has another certificate for the name, or uses this one for all names", m.Name)
 		}
 	}

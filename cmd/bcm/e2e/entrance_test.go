@@ -147,7 +147,8 @@ func TestEntrances(t *testing.T) {
 	}
 
 	entrance := testenv.ReservePort(t, g.host)
-	g.mustCall(http.MethodPatch, "/v1/nodes/"+first.Name, object{"entrances": []object{{"listen": entrance.Port()}}}, nil)
+	g.mustCall(http.MethodPatch, "/v1/nodes/"+first.Name,
+		object{"entrances": []object{{"listen": entrance.Port()}}}, nil)
 	byPort := g.sesamClient("https://"+entrance.String(), fingerprint)
 	g.eventually("a port is open", func() error { return byPort.login(ctx, first) })
 	holder := ""

@@ -91,7 +91,9 @@ func testStatus(t *testing.T, g *testGrid, _ string) {
 	}
 
 	var session struct{ Token string }
-	g.mustCall(http.MethodPost, "/v1/login", object{"name": g.file.Admin.Name, "password": g.file.Admin.Password}, &session)
+	g.mustCall(http.MethodPost, "/v1/login",
+		object{"name": g.file.Admin.Name, "password": g.file.Admin.Password}, &session)
+
 	if session.Token == "" {
 		t.Error("no token for the password printed")
 	}

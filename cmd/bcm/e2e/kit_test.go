@@ -127,7 +127,10 @@ func testInvalidKits(t *testing.T, h *manualEnv) {
 		{"--snapshot " + kit + " --kit " + kit, 2, "give one of"},
 		{"--passphrase-file " + phrase, 2, "--passphrase-file needs"},
 	} {
-		code, out := runToExit(t, append([]string{"manager", "recover", "--data-dir", fresh}, strings.Fields(c.args)...)...)
+		code, out := runToExit(t, append(
+			[]string{"manager", "recover", "--data-dir", fresh},
+			strings.Fields(c.args)...,
+		)...)
 		if code != c.code || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d; output:\n%s", c.args, code, out)
 		}

@@ -22,8 +22,8 @@ const toldWithin = 3 * time.Minute
 // patientRaft keeps a busy machine from causing elections.
 var patientRaft = []string{"BCM_RAFT_HEARTBEAT=2s", "BCM_RAFT_ELECTION=2s", "BCM_RAFT_LEADER_LEASE=2s"}
 
-// outageEnv is a grid with the default timing. Its only storage, its only backup manager, the agent of
-// a client and the leader of its three managers run on a far host.
+// outageEnv is a grid with the default timing. Its only storage, its only backup manager, the agent
+// of a client and the leader of its three managers run on a far host.
 type outageEnv struct {
 	*testGrid
 	far       farHost

@@ -56,9 +56,11 @@ func isLocalAddress(host string) bool {
 // this host's address if it listens on all.
 func reachableHost(host string) (string, error) {
 	ip := net.ParseIP(host)
-	if host != "" && (ip == nil || !ip.IsUnspecified()) {
+	listensOnAll := host == "" || ip.IsUnspecified()
+	if !listensOnAll {
 		return host, nil
 	}
+
 	return ownAddress(host == "0.0.0.0")
 }
 
@@ -109,13 +111,12 @@ func ownAddress(ipv4 bool) (string, error) {
 // isVirtualInterface reports whether an interface belongs to a container engine or hypervisor,
 // judging by its name.
 func isVirtualInterface(name string) bool {
-	return slices.ContainsFunc(
-		[]string{
-			"docker", "br-", "veth", "cni", "flannel", "cali", "cilium", "lxc", "lxdbr", "incusbr", "virbr", "vnet",
-			"podman", "kube-", "nodelocaldns", "vmnet", "vboxnet",
-		},
-		func(prefix string) bool { return strings.HasPrefix(name, prefix) },
-	)
+	prefixes := []string{
+		"docker", "br-", "veth", "cni", "flannel", "cali", "cilium", "lxc", "lxdbr", "incusbr", "virbr", "vnet",
+		"podman", "kube-", "nodelocaldns", "vmnet", "vboxnet",
+	}
+
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // addressOf returns the first permanent address of an interface that other hosts can reach,
@@ -175,7 +176,9 @@ func defaultInterfaces() []string {
 	add := func(name, flags, metric string, base int) {
 		f, errFlags := strconv.ParseUint(flags, 16, 32)
 		m, errMetric := strconv.ParseUint(metric, base, 32)
-		if errFlags == nil && errMetric == nil && f&routeUp != 0 && f&routeRejects == 0 && name != "lo" {
+		parsed := errFlags == nil && errMetric == nil
+		usable := f&routeUp != 0 && f&routeRejects == 0
+		if parsed && usable && name != "lo" {
 			found = append(found, route{name, m})
 		}
 	}

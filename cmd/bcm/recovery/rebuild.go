@@ -263,7 +263,7 @@ func (s source) write(
 
 // endpoints returns the ports of the lost manager with the addresses of the new one.
 func (s source) endpoints(old grid.Node) (at endpoint.Set) {
-	for _, one := range []struct {
+	ports := []struct {
 		to                   *endpoint.Endpoint
 		previous, configured string
 	}{
@@ -271,10 +271,12 @@ func (s source) endpoints(old grid.Node) (at endpoint.Set) {
 		{&at.Member, old.Addresses.Member, s.Addresses.Member},
 		{&at.Gossip, old.Addresses.Gossip, s.Addresses.Gossip},
 		{&at.Sesam, old.Addresses.Sesam, s.Addresses.Sesam},
-	} {
-		advertise := cmp.Or(one.configured, one.previous)
+	}
+
+	for _, p := range ports {
+		advertise := cmp.Or(p.configured, p.previous)
 		if _, port, err := net.SplitHostPort(advertise); err == nil {
-			*one.to = endpoint.Endpoint{Listen: ":" + port, Advertise: advertise}
+			*p.to = endpoint.Endpoint{Listen: ":" + port, Advertise: advertise}
 		}
 	}
 

@@ -59,7 +59,10 @@ func NewRehearseCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return rehearseInProcess(args[0], args[1], func(l kit.Lock) (*kit.Key, error) { return l.With(string(secret)) })
+
+			return rehearseInProcess(args[0], args[1], func(l kit.Lock) (*kit.Key, error) {
+				return l.With(string(secret))
+			})
 		},
 	}
 }

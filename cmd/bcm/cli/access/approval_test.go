@@ -8,9 +8,10 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-const approvalRow = `{"id":"a1","by":"user:ada","action":"task.update","object":{"kind":"tasks","id":"t1","name":"web-data"},
-		"reason":"the retention of task web-data keeps less","status":"pending","created_at":"2026-03-01T11:00:00Z",
-		"updated_at":"2026-03-01T11:00:00Z","expires_at":"2026-03-02T11:00:00Z","decided_by":"","decided_at":null}`
+const approvalRow = `{"id":"a1","by":"user:ada","action":"task.update","object":{"kind":"tasks","id":"t1",
+	"name":"web-data"},"reason":"the retention of task web-data keeps less","status":"pending",
+	"created_at":"2026-03-01T11:00:00Z","updated_at":"2026-03-01T11:00:00Z","expires_at":"2026-03-02T11:00:00Z",
+	"decided_by":"","decided_at":null}`
 
 func TestApprovals(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/approvals", 200, `{"items":[`+approvalRow+`],"total":1}`).

@@ -7,10 +7,10 @@ import (
 	"iter"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"bcm/backoff"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -193,9 +193,8 @@ func createUser(ctx context.Context, g *command.Grid, n importedUser) (json.RawM
 			return data, err
 		}
 
-		select {
-		case <-time.After(g.Pause):
-		case <-ctx.Done():
+		if err := backoff.Sleep(ctx, g.Pause); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -133,7 +133,8 @@ func (n *importedUser) setField(column, cell string) error {
 	case "enabled":
 		word := strings.ToLower(strings.TrimSpace(cell))
 		enabled := slices.Contains(yesWords, word)
-		if !enabled && !slices.Contains(noWords, word) && word != "" {
+		disabled := slices.Contains(noWords, word)
+		if word != "" && !enabled && !disabled {
 			return fmt.Errorf("enabled must be true or false, not %q", cell)
 		}
 		if word != "" {

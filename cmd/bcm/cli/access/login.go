@@ -86,7 +86,12 @@ func logout(a *command.App) *cobra.Command {
 				return err
 			}
 
-			fmt.Fprintln(cmd.OutOrStdout(), map[bool]string{true: "logged out", false: "there is no session"}[ended])
+			message := "there is no session"
+			if ended {
+				message = "logged out"
+			}
+
+			fmt.Fprintln(cmd.OutOrStdout(), message)
 			return nil
 		},
 	}

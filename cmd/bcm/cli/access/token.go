@@ -232,7 +232,13 @@ func createAPIToken(a *command.App, cmd *cobra.Command, body command.Changes, us
 
 // createToken creates a token. It returns nil if it has already printed the result, with
 // --json or -q.
-func createToken(a *command.App, cmd *cobra.Command, api bool, body command.Changes, r *command.Output) (*createdToken, error) {
+func createToken(
+	a *command.App,
+	cmd *cobra.Command,
+	api bool,
+	body command.Changes,
+	r *command.Output,
+) (*createdToken, error) {
 	data, err := a.Send(cmd, "POST", tokenPath(api), body)
 	if err != nil {
 		return nil, err
@@ -267,7 +273,11 @@ func tokenRevoke(a *command.App) *cobra.Command {
 
 	apiFlag(cmd, &api)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		return a.Suggest(cmd, map[bool]string{true: "api token", false: "token"}[api], prefix)
+		if api {
+			return a.Suggest(cmd, "api token", prefix)
+		}
+
+		return a.Suggest(cmd, "token", prefix)
 	}
 
 	return cmd

@@ -100,12 +100,18 @@ func lastBackupsWarning(cmd *cobra.Command, g *command.Grid, refs []string) (str
 		"limit":  {strconv.Itoa(len(refs) + 1)},
 	}
 
-	good, _, err := command.Decode[struct {
+	type backupList struct {
 		Items []client.Backup `json:"items"`
-	}](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))
-	if err != nil ||
-		slices.ContainsFunc(good.Items, func(b client.Backup) bool { return !slices.Contains(refs, b.Id) }) {
+	}
+
+	good, _, err := command.Decode[backupList](g.Call(cmd.Context(), "GET", command.Path("backups"), query, nil))
+	if err != nil {
 		return "", err
+	}
+
+	stays := func(b client.Backup) bool { return !slices.Contains(refs, b.Id) }
+	if slices.ContainsFunc(good.Items, stays) {
+		return "", nil
 	}
 
 	return "Client " + b.Client + " has no other backup: afterwards none of its data can be restored.", nil
@@ -239,7 +245,8 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		stored, processed = figures, ""
 	case fsm.Warning: // the API returns the first warning as the error
 		stored, processed = figures, ""
-		errorText, warnings = "", strings.TrimSuffix(warnings+": "+errorText, ": ")
+		warnings = strings.TrimSuffix(warnings+": "+errorText, ": ")
+		errorText = ""
 	}
 
 	lost := ""
@@ -283,133 +290,4 @@ func waitText(a *command.App, w *client.Wait) string {
 	}
 
 	return fmt.Sprintf("%s (last seen %s)", w.Text, a.Ago(*w.Since))
-}
-
-// Run returns a command that starts a backup, for both "task run" and "backup run".
-func Run(a *command.App, use, short string) *cobra.Command {
-	var r command.Output
-	var source SourceFlags
-	var commands CommandFlags
-	var clientName, level string
-	var wait, complete bool
-	acceptsSource := strings.Contains(use, "[")
-
-	cmd := &cobra.Command{
-		Use:   use,
-		Short: short,
-		Args:  usage.Args(strings.Fields(use)[1]),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := runBody(cmd, args, clientName, &source)
-			if err != nil {
-				return err
-			}
-
-			body.AddFlag(cmd, "level", "level", level)
-			if err := commands.Body(a, cmd, body); err != nil {
-				return err
-			}
-
-			return runBackup(a, cmd, body, wait || complete, complete, &r)
-		},
-	}
-
-	if acceptsSource {
-		cmd.Example = "  bcm backup run web-data --wait\n  bcm backup run --client web-1 --path /srv/data"
-		cmd.Flags().StringVar(&clientName, "client", "", "client to back up, for a backup without a task")
-		source.Flags(cmd)
-		commands.Flags(cmd)
-	}
-
-	LevelFlag(cmd, &level)
-	cmd.Flags().BoolVarP(&wait, "wait", "w", false,
-		"wait until it finishes and show the progress; exits with 3 on failure")
-	completeFlag(cmd, &complete)
-	r.Flags(cmd)
-
-	return cmd
-}
-
-func completeFlag(cmd *cobra.Command, complete *bool) {
-	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 also if any file was skipped")
-}
-
-func runBody(cmd *cobra.Command, args []string, clientName string, flags *SourceFlags) (command.Changes, error) {
-	source, given, err := flags.Source(cmd)
-	WarnOfExcludes(cmd, fsm.Source{}, source)
-
-	switch {
-	case err != nil:
-		return nil, err
-	case len(args) == 1 && (given || clientName != ""):
-		return nil, usage.Errorf(
-			"%s: a task defines its own client and source; give either the task, or --client and --path",
-			cmd.CommandPath())
-	case len(args) == 1:
-		return command.Changes{"task": args[0]}, nil
-	case clientName == "" || !given:
-		return nil, usage.Errorf("%s needs a task, or --client and --path\nUsage: %s", cmd.CommandPath(), cmd.UseLine())
-	}
-
-	return command.Changes{"client": clientName, "source": source}, nil
-}
-
-func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, complete bool, r *command.Output) error {
-	g, err := a.Grid()
-	if err != nil {
-		return err
-	}
-
-	queued, data, err := command.Decode[progress.Run](g.Call(cmd.Context(), "POST", command.Path("backups"), nil, body))
-	if err != nil {
-		return err
-	}
-	if !wait {
-		return r.Write(cmd, data, "backup %s is %s; watch it with: bcm backup watch %s",
-			queued.ID, queued.Status, queued.ID)
-	}
-	if r.Quiet {
-		fmt.Fprintln(cmd.OutOrStdout(), format.Line(queued.ID))
-	}
-
-	f := watchedBackup(queued.ID)
-	f.Complete = complete
-	return progress.Follow(a, cmd, g, f, r)
-}
-
-// watchedBackup describes a backup for [progress.Follow].
-func watchedBackup(id string) progress.Watched {
-	return progress.Watched{
-		What: "backup",
-		ID:   id,
-		Path: backupPath(id),
-		Done: func(r progress.Run) string {
-			return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
-		},
-	}
-}
-
-func backupWatch(a *command.App) *cobra.Command {
-	var r command.Output
-	var complete bool
-	cmd := &cobra.Command{
-		Use:         "watch BACKUP",
-		Short:       "Wait until a backup finishes, and show its progress",
-		Long:        "Wait until a backup finishes, and show its progress.\nThe exit code is 3 if the backup fails.",
-		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "active backup"},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			g, err := a.Grid()
-			if err != nil {
-				return err
-			}
-
-			f := watchedBackup(args[0])
-			f.Complete = complete
-			return progress.Follow(a, cmd, g, f, &r)
-		},
-	}
-
-	completeFlag(cmd, &complete)
-	command.JSONFlag(cmd, &r.JSON)
-	return cmd
 }

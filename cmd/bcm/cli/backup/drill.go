@@ -138,11 +138,13 @@ with the repository, and keep a report that the node signs.`,
 				return fmt.Sprintf("a sample of backup %s was restored: %s", args[0], j.Summary())
 			}
 
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "drill",
 				Path:       command.Path("backups", args[0], "drill"),
 				Collection: "drills",
-			}, body, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, done)
 		},
 	}
 

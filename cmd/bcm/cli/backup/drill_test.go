@@ -8,17 +8,19 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-const drillRow = `{"id":"d1","kind":"drill","status":"succeeded","attempt":1,"backup":"b1","client":"web-1","repository":"web-1","node":"backup-1",
-		"by":"plan:maintain","created_at":"2026-03-01T10:00:00Z","updated_at":"2026-03-01T10:01:00Z","started_at":"2026-03-01T10:00:01Z",
-		"finished_at":"2026-03-01T10:01:00Z","error":null,"stats":{"files":20,"bytes":4096},
-		"report":{"backup":"b1","snapshot":"s1","node":"backup-1","at":"2026-03-01T10:01:00Z","seconds":58.5,"files":20,"bytes":4096,
-		"mismatches":0,"signature":"c2ln","certificate":"Y2VydA==","signature_valid":true}}`
+const drillRow = `{"id":"d1","kind":"drill","status":"succeeded","attempt":1,"backup":"b1","client":"web-1",
+	"repository":"web-1","node":"backup-1","by":"plan:maintain","created_at":"2026-03-01T10:00:00Z",
+	"updated_at":"2026-03-01T10:01:00Z","started_at":"2026-03-01T10:00:01Z","finished_at":"2026-03-01T10:01:00Z",
+	"error":null,"stats":{"files":20,"bytes":4096},"report":{"backup":"b1","snapshot":"s1","node":"backup-1",
+	"at":"2026-03-01T10:01:00Z","seconds":58.5,"files":20,"bytes":4096,"mismatches":0,"signature":"c2ln",
+	"certificate":"Y2VydA==","signature_valid":true}}`
 
-const failedDrill = `{"id":"d2","kind":"drill","status":"failed","attempt":1,"backup":"b1","client":"web-1","repository":"web-1","node":"backup-2",
-		"by":"user:ada","created_at":"2026-03-01T11:00:00Z","updated_at":"2026-03-01T11:01:00Z","started_at":"2026-03-01T11:00:01Z",
-		"finished_at":"2026-03-01T11:01:00Z","error":"2 of 20 files differ","stats":{"files":18,"bytes":4000},
-		"report":{"backup":"b1","snapshot":"s1","node":"backup-2","at":"2026-03-01T11:01:00Z","seconds":3,"files":18,"bytes":4000,
-		"mismatches":2,"signature":"c2ln","certificate":"Y2VydA==","signature_valid":false}}`
+const failedDrill = `{"id":"d2","kind":"drill","status":"failed","attempt":1,"backup":"b1","client":"web-1",
+	"repository":"web-1","node":"backup-2","by":"user:ada","created_at":"2026-03-01T11:00:00Z",
+	"updated_at":"2026-03-01T11:01:00Z","started_at":"2026-03-01T11:00:01Z","finished_at":"2026-03-01T11:01:00Z",
+	"error":"2 of 20 files differ","stats":{"files":18,"bytes":4000},"report":{"backup":"b1","snapshot":"s1",
+	"node":"backup-2","at":"2026-03-01T11:01:00Z","seconds":3,"files":18,"bytes":4000,"mismatches":2,
+	"signature":"c2ln","certificate":"Y2VydA==","signature_valid":false}}`
 
 func TestDrills(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/drills", 200, `{"items":[`+failedDrill+`,`+drillRow+`],"total":2}`).

@@ -32,7 +32,8 @@ func WarnOfExcludes(cmd *cobra.Command, old, source fsm.Source) {
 	}
 }
 
-// fullPathExcludes returns the excludes of a source that are full paths rather than relative patterns.
+// fullPathExcludes returns the excludes of a source that are full paths rather than relative
+// patterns.
 func fullPathExcludes(s fsm.Source) []string {
 	var roots []exclude.Root
 	for _, p := range slices.Concat(s.Paths, s.As) {

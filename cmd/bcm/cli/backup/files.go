@@ -34,18 +34,13 @@ func backupFiles(a *command.App) *cobra.Command {
 				return err
 			}
 
+			query := url.Values{"path": {path}}
 			if get != "" {
-				return command.Download(
-					cmd,
-					g,
-					command.Path("backups", args[0], "files", "content"),
-					url.Values{"path": {path}},
-					get,
-				)
+				return command.Download(cmd, g, command.Path("backups", args[0], "files", "content"), query, get)
 			}
 
-			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET",
-				command.Path("backups", args[0], "files"), url.Values{"path": {path}}, nil))
+			folder := command.Path("backups", args[0], "files")
+			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET", folder, query, nil))
 			if err != nil {
 				return err
 			}

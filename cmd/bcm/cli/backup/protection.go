@@ -29,7 +29,8 @@ func protectionCommands(a *command.App) []*cobra.Command {
 		setter("pin", "Keep a backup for good: it never expires and can't be deleted",
 			command.Changes{"pinned": true}, "pinned"),
 		setter("unpin", "Let a backup expire again", command.Changes{"pinned": false}, "no longer pinned"),
-		setter("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}}, "no longer on hold"),
+		setter("release", "Release the hold on a backup", command.Changes{"hold": command.Changes{}},
+			"no longer on hold"),
 		backupHold(a), backupAccept(a),
 	}
 }

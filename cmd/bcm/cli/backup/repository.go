@@ -92,7 +92,8 @@ func quotaLine(r client.Repository) string {
 	}
 }
 
-// largestCopySize returns the size of the largest copy. Older managers send only the sizes of the copies.
+// largestCopySize returns the size of the largest copy. Older managers send only the sizes of the
+// copies.
 func largestCopySize(r client.Repository) int64 {
 	n := r.Used
 	for _, c := range r.Copies {
@@ -139,16 +140,18 @@ func copyLine(a *command.App, c client.Copy) string {
 		parts = append(parts, "last scrubbed "+a.Ago(*c.ScrubbedAt))
 	}
 
-	for _, n := range []struct {
-		n    int64
-		what string
+	problems := []struct {
+		blobs       int64
+		description string
 	}{
 		{c.Lost, "lost"},
-		{n: format.Value(c.Differ), what: "different from the source"},
+		{format.Value(c.Differ), "different from the source"},
 		{format.Value(c.Extra), "no longer on the source"},
-	} {
-		if n.n > 0 {
-			parts = append(parts, format.Plural(n.n, "blob")+" "+n.what)
+	}
+
+	for _, problem := range problems {
+		if problem.blobs > 0 {
+			parts = append(parts, format.Plural(problem.blobs, "blob")+" "+problem.description)
 		}
 	}
 
@@ -199,7 +202,8 @@ func repositoryScrub(a *command.App) *cobra.Command {
 quarantined, and replaced from another copy if possible.
 
 With --give-up, accept the loss of data that is missing from every copy, so that it is no
-longer reported. Run "bcm repository verify" first to see which backups are affected. They stay damaged, and an alert lists them until they are deleted.`,
+longer reported. Run "bcm repository verify" first to see which backups are affected. ` +
+			`They stay damaged, and an alert lists them until they are deleted.`,
 		Args: usage.Args("REPOSITORY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := make(command.Changes)
@@ -226,11 +230,13 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 					format.Size(j.Stats.Bytes), args[0])
 			}
 
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "scrub",
 				Path:       command.Path("repositories", args[0], "scrub"),
 				Collection: "jobs",
-			}, body, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, done)
 		},
 	}
 
@@ -265,11 +271,13 @@ the deletion with --trim.`,
 					args[0], format.Plural(j.Stats.Files, "blob"), format.Size(j.Stats.Bytes))
 			}
 
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "copy",
 				Path:       command.Path("repositories", args[0], "copy"),
 				Collection: "jobs",
-			}, body, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, done)
 		},
 	}
 

@@ -76,17 +76,14 @@ func rerun(cmd *cobra.Command, g *command.Grid, id, description string, r *comma
 // rerunFailed repeats the last backup of each task if it failed. It skips tasks that are
 // already running.
 func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Output) error {
-	rows, err := g.Rows(
-		cmd.Context(),
-		command.Path("backups"),
-		url.Values{"status": {string(fsm.Failed)}, "from": {from}, "sort": {"-created_at"}},
-		0,
-	)
+	query := url.Values{"status": {string(fsm.Failed)}, "from": {from}, "sort": {"-created_at"}}
+	rows, err := g.Rows(cmd.Context(), command.Path("backups"), query, 0)
 	if err != nil {
 		return err
 	}
 
-	seen, repeated := make(map[string]bool), 0
+	seen := make(map[string]bool)
+	repeated := 0
 	for _, row := range rows.Items {
 		var b client.Backup
 		if err := command.Unmarshal(row, &b); err != nil {

@@ -61,12 +61,18 @@ preview and a question. It keeps what the backup left out or could not read.`,
 				}
 			}
 
-			what := map[bool]string{false: "restore", true: "dry run"}[w.dryRun]
-			return progress.Start(a, cmd, progress.Job{
+			what := "restore"
+			if w.dryRun {
+				what = "dry run"
+			}
+
+			job := progress.Job{
 				What:       what,
 				Path:       path,
 				Collection: "restores",
-			}, body, wait, &r, w.resultText)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, w.resultText)
 		},
 	}
 

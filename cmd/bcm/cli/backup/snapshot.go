@@ -190,11 +190,13 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 				return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary())
 			}
 
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "restore",
 				Path:       command.Path("repositories", args[0], "restore"),
 				Collection: "restores",
-			}, body, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, done)
 		},
 	}
 

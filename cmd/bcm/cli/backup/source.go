@@ -52,7 +52,10 @@ func (s *SourceFlags) Given(cmd *cobra.Command) bool {
 }
 
 // Complete reports whether the flags replace an existing source completely.
-func (s *SourceFlags) Complete() bool { return s.file != "" && (s.shell != "" || len(s.command) > 0) }
+func (s *SourceFlags) Complete() bool {
+	hasCommand := s.shell != "" || len(s.command) > 0
+	return hasCommand && s.file != ""
+}
 
 // Source returns the source that the flags describe, and whether any were set.
 func (s *SourceFlags) Source(cmd *cobra.Command) (fsm.Source, bool, error) {

@@ -46,11 +46,13 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 				return fmt.Sprintf("%s %s is readable: %s", noun, args[0], j.Summary())
 			}
 
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "verification",
 				Path:       command.Path(path, args[0], "verify"),
 				Collection: "verifications",
-			}, body, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, body, wait, &r, done)
 		},
 	}
 

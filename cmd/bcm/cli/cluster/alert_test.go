@@ -10,8 +10,11 @@ import (
 // Alerts are listed, and lead to exit code 3 in every clitest.Result format.
 func TestAlerts(t *testing.T) {
 	const rows = `{"items":[
-		{"severity":"critical","kind":"node_offline","object":{"kind":"nodes","id":"n2","name":"backup-2"},"since":"2026-03-01T11:55:00Z","text":"backup-2 is offline"},
-		{"severity":"warning","kind":"single_manager","object":{"kind":"cluster","id":"cl","name":""},"since":null,"text":"there is one manager with a vote"}],"total":2}`
+		{"severity":"critical","kind":"node_offline","object":{"kind":"nodes","id":"n2","name":"backup-2"},
+		"since":"2026-03-01T11:55:00Z","text":"backup-2 is offline"},{"severity":"warning","kind":"single_manager",
+		"object":{"kind":"cluster","id":"cl","name":""},"since":null,"text":"there is one manager with a vote"}],
+		"total":2}`
+
 	w := clitest.New(t).On("GET /v1/alerts", 200, rows)
 
 	got := w.Run("alert", "list")

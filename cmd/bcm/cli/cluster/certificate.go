@@ -274,12 +274,15 @@ func installCertificate(
 // reason is known.
 func installationDelay(ctx context.Context, g *command.Grid, node string) string {
 	n, _, err := g.Node(ctx, node)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "" // the next poll will report it
+	}
+
+	hasCarrier := n.Server != nil && n.Server.Carrier != ""
+	switch {
 	case n.Mode == string(grid.Maintenance):
 		return n.Name + " is in maintenance"
-	case n.Status != string(grid.Online) && (n.Server == nil || n.Server.Carrier == ""):
+	case n.Status != string(grid.Online) && !hasCarrier:
 		return n.Name + " is " + format.WithReason(n.Status, n.Reason)
 	}
 

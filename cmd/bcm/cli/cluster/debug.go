@@ -168,7 +168,14 @@ func (b *bundle) add(name string, data []byte, err error) {
 }
 
 // collectDiagnostics sends all requests to one manager concurrently.
-func collectDiagnostics(ctx context.Context, a *command.App, b *bundle, g *command.Grid, manager string, duration time.Duration) {
+func collectDiagnostics(
+	ctx context.Context,
+	a *command.App,
+	b *bundle,
+	g *command.Grid,
+	manager string,
+	duration time.Duration,
+) {
 	single, err := g.Manager(ctx, manager)
 	if err != nil {
 		b.add(manager, nil, err)

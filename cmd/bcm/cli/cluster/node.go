@@ -169,8 +169,9 @@ change, run: bcm sync diff NODE`,
 			if known := append(modes(), clusterModes()...); !slices.Contains(known, args[1]) {
 				return usage.Errorf("mode %q is not one of %s", args[1], strings.Join(known, ", "))
 			}
-			if args[1] != string(sesamstate.Managed) &&
-				(cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")) {
+
+			hasManagedFlags := cmd.Flags().Changed("take-over") || cmd.Flags().Changed("drift")
+			if hasManagedFlags && args[1] != string(sesamstate.Managed) {
 				return usage.Errorf("%s: --take-over and --drift need the mode managed", cmd.CommandPath())
 			}
 

@@ -7,11 +7,13 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-const folder = `{"node":"backup-1","name":"srv","path":"/srv","type":"directory","size":0,"modified_at":"2026-02-03T04:05:06Z","readable":true,"total":70000,"items":[
-	{"name":"web","path":"/srv/web","type":"directory","size":0,"modified_at":"2026-02-03T04:05:06Z","readable":true},
-	{"name":"old","path":"/srv/old","type":"directory","size":0,"modified_at":null,"readable":false,"problem":"permission denied"},
-	{"name":"a.txt","path":"/srv/a.txt","type":"file","size":2048,"modified_at":"2026-02-03T04:05:06Z","readable":true},
-	{"name":"www","path":"/srv/www","type":"symlink","size":0,"modified_at":"2026-02-03T04:05:06Z","target":"web","readable":true}]}`
+const folder = `{"node":"backup-1","name":"srv","path":"/srv","type":"directory","size":0,
+	"modified_at":"2026-02-03T04:05:06Z","readable":true,"total":70000,"items":[
+	{"name":"web","path":"/srv/web","type":"directory","size":0,"modified_at":"2026-02-03T04:05:06Z",
+	"readable":true},{"name":"old","path":"/srv/old","type":"directory","size":0,"modified_at":null,
+	"readable":false,"problem":"permission denied"},{"name":"a.txt","path":"/srv/a.txt","type":"file","size":2048,
+	"modified_at":"2026-02-03T04:05:06Z","readable":true},{"name":"www","path":"/srv/www","type":"symlink","size":0,
+	"modified_at":"2026-02-03T04:05:06Z","target":"web","readable":true}]}`
 
 func TestNodeFiles(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/nodes/backup-1/files", 200, folder)

@@ -8,9 +8,10 @@ import (
 
 func TestRaftPeers(t *testing.T) {
 	body := `{"leader":"manager-1","term":3,"members":[
-		{"id":"m1","name":"manager-1","address":"10.0.0.1:7444","voter":true,"healthy":true,"last_index":900,"version":"v2.0","understands":2},
-		{"id":"m2","name":"manager-2","address":"10.0.0.2:7444","voter":true,"healthy":false,"last_index":12,"version":"v1.0","understands":1}],
-		"failure_tolerance":0,"commit_index":900,"digest":"d","format_version":1}`
+		{"id":"m1","name":"manager-1","address":"10.0.0.1:7444","voter":true,"healthy":true,"last_index":900,
+		"version":"v2.0","understands":2},{"id":"m2","name":"manager-2","address":"10.0.0.2:7444","voter":true,
+		"healthy":false,"last_index":12,"version":"v1.0","understands":1}],"failure_tolerance":0,"commit_index":900,
+		"digest":"d","format_version":1}`
 
 	w := clitest.New(t).On("GET /v1/cluster", 200, body)
 	got := w.Run("operator", "raft", "list-peers")

@@ -43,6 +43,11 @@ type settings struct {
 }
 
 func settingFields(_ *command.App, s settings) []format.Field {
+	approval := "need no approval"
+	if s.Approval.Required {
+		approval = "need approval"
+	}
+
 	m := s.Maintenance
 	return []format.Field{
 		{"Prune repositories", intervalText(m.PruneEvery)},
@@ -51,7 +56,7 @@ func settingFields(_ *command.App, s settings) []format.Field {
 		{"Restore drills", intervalText(m.DrillEvery)},
 		{"Files per restore drill", format.Count(m.DrillFiles)},
 		{"Scrub storages", intervalText(m.ScrubEvery)},
-		{"Destructive changes", map[bool]string{true: "need approval", false: "need no approval"}[s.Approval.Required]},
+		{"Destructive changes", approval},
 		{"Certificates renewed at once", format.Count(s.Renewal.Percent) + " % of the servers"},
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
@@ -99,7 +104,7 @@ func settingsSet(a *command.App) *cobra.Command {
 			audit := make(command.Changes)
 			body := make(command.Changes)
 
-			for _, f := range []struct {
+			durations := []struct {
 				flag, name, text string
 				to               command.Changes
 			}{
@@ -108,7 +113,9 @@ func settingsSet(a *command.App) *cobra.Command {
 				{"drill-every", "drill_every", s.drill, maintenance},
 				{"scrub-every", "scrub_every", s.scrub, maintenance},
 				{"audit-keep", "keep", s.audit, audit},
-			} {
+			}
+
+			for _, f := range durations {
 				if !cmd.Flags().Changed(f.flag) {
 					continue
 				}

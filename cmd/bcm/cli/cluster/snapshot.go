@@ -81,13 +81,15 @@ func describeSnapshot(v *fsm.View) snapshotInfo {
 		s.Cluster = string(id.Value)
 	}
 
-	for _, t := range []interface {
+	tables := []interface {
 		Name() string
 		Len() int
 	}{
 		v.Settings, v.Nodes, v.Groups, v.Users, v.Tokens, v.Certificates, v.Repositories, v.Clients,
 		v.Schedules, v.Tasks, v.Assignments, v.Backups, v.Jobs, v.Events,
-	} {
+	}
+
+	for _, t := range tables {
 		s.order = append(s.order, t.Name())
 		s.Rows[t.Name()] = t.Len()
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/backoff"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -99,10 +100,11 @@ If only other flags are set, the passphrase stays as it is.`,
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body := make(command.Changes)
-			for _, f := range []struct{ flag, name, text string }{
+			durations := []struct{ flag, name, text string }{
 				{"every", "every", s.every},
 				{"rehearse-every", "rehearse_every", s.rehearse},
-			} {
+			}
+			for _, f := range durations {
 				if !cmd.Flags().Changed(f.flag) {
 					continue
 				}
@@ -199,7 +201,7 @@ func stateCopiesRehearse(a *command.App) *cobra.Command {
 func stateCopiesNow(
 	a *command.App,
 	action, short string,
-	result func(client.StateCopies) (done, wrong string),
+	result func(client.StateCopies) (done, failure string),
 ) *cobra.Command {
 	return &cobra.Command{
 		Use:   action,
@@ -208,11 +210,9 @@ func stateCopiesNow(
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, _, err := command.Decode[client.StateCopies](a.Send(cmd, "PATCH", stateCopiesPath,
 				command.Changes{action: true}))
-			for err == nil && (action == "copy" && s.CopyWanted || action == "rehearse" && s.RehearsalWanted) {
-				select {
-				case <-time.After(a.PollInterval):
-				case <-cmd.Context().Done():
-					return cmd.Context().Err()
+			for err == nil && isPending(s, action) {
+				if err := backoff.Sleep(cmd.Context(), a.PollInterval); err != nil {
+					return err
 				}
 
 				s, _, err = command.Decode[client.StateCopies](a.Send(cmd, "GET", stateCopiesPath, nil))
@@ -222,13 +222,22 @@ func stateCopiesNow(
 				return err
 			}
 
-			done, wrong := result(s)
-			if wrong != "" {
-				return fmt.Errorf("%s: %s", action, wrong)
+			done, failure := result(s)
+			if failure != "" {
+				return fmt.Errorf("%s: %s", action, failure)
 			}
 
 			fmt.Fprintln(cmd.OutOrStdout(), format.Line(done))
 			return nil
 		},
 	}
+}
+
+// isPending reports whether the leader has yet to carry out an action: "copy" or "rehearse".
+func isPending(s client.StateCopies, action string) bool {
+	if action == "copy" {
+		return s.CopyWanted
+	}
+
+	return s.RehearsalWanted
 }

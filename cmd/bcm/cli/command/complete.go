@@ -113,12 +113,10 @@ func (a *App) AddCompletion(cmd *cobra.Command) {
 			return
 		}
 
-		must(cmd.RegisterFlagCompletionFunc(
-			f.Name,
-			func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-				return a.Suggest(cmd, name, prefix)
-			},
-		))
+		suggest := func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return a.Suggest(cmd, name, prefix)
+		}
+		must(cmd.RegisterFlagCompletionFunc(f.Name, suggest))
 	})
 }
 

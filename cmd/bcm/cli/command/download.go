@@ -8,10 +8,10 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"bcm/backoff"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 )
@@ -115,10 +115,9 @@ func (r *resumableBody) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 
-		if err == nil ||
-			errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) ||
-			r.etag == "" ||
-			r.ctx.Err() != nil {
+		complete := errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF)
+		resumable := r.etag != "" && r.ctx.Err() == nil
+		if err == nil || complete || !resumable {
 			return 0, err
 		}
 
@@ -131,10 +130,8 @@ func (r *resumableBody) Read(p []byte) (int, error) {
 // resume requests the rest of the file, with several attempts.
 func (r *resumableBody) resume(cause error) error {
 	for ; r.attempts < maxResumes; r.attempts++ {
-		select {
-		case <-time.After(r.grid.Pause):
-		case <-r.ctx.Done():
-			return r.ctx.Err()
+		if err := backoff.Sleep(r.ctx, r.grid.Pause); err != nil {
+			return err
 		}
 
 		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.offset, r.etag)

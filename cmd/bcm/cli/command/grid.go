@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/backoff"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -136,14 +137,15 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		if refusal != nil && refusal.Err.Code == fsm.Unavailable && refusal.RetryAfter > longestElection {
 			return nil, refusal // the majority of managers is lost
 		}
-		if isStream || waited >= g.Retry || fsm.CodeOf(err) != fsm.Unavailable || errors.Is(err, ctx.Err()) {
+
+		unavailable := fsm.CodeOf(err) == fsm.Unavailable && !errors.Is(err, ctx.Err())
+		mayRetry := !isStream && waited < g.Retry
+		if !unavailable || !mayRetry {
 			return nil, g.networkError(ctx, err)
 		}
 
-		select {
-		case <-time.After(g.Pause):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := backoff.Sleep(ctx, g.Pause); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -74,7 +74,8 @@ type listOptions struct {
 // rowLimit returns the maximum number of rows, or 0 for all. With --json or -q the default is
 // all, so that scripts don't mistake a part for the whole.
 func (o listOptions) rowLimit(cmd *cobra.Command) int {
-	if (o.JSON || o.Quiet) && !cmd.Flags().Changed("limit") {
+	forPrograms := o.JSON || o.Quiet
+	if forPrograms && !cmd.Flags().Changed("limit") {
 		return 0
 	}
 	return o.limit
@@ -83,10 +84,14 @@ func (o listOptions) rowLimit(cmd *cobra.Command) int {
 // List returns a list command.
 func List[T any](a *App, l Listing[T]) *cobra.Command {
 	var o listOptions
+
+	words := strings.Fields(l.Use)
+	arguments := words[min(1, len(words)):]
+
 	cmd := &cobra.Command{
 		Use:   cmp.Or(l.Use, "list"),
 		Short: cmp.Or(l.Short, "List "+l.What),
-		Args:  usage.Args(strings.Fields(l.Use)[min(1, len(strings.Fields(l.Use))):]...),
+		Args:  usage.Args(arguments...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query, err := l.query(a, cmd, o)
 			if err != nil {
@@ -97,7 +102,9 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if l.Desired == nil && (o.JSON || o.Quiet) {
+
+			forPrograms := o.JSON || o.Quiet
+			if forPrograms && l.Desired == nil {
 				return l.stream(cmd, g, l.requestPath(args), query, o)
 			}
 
@@ -107,7 +114,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			}
 
 			err = l.Print(a, cmd, o.Output, rows)
-			if err != nil || l.Note == nil || o.JSON || o.Quiet {
+			if err != nil || l.Note == nil || forPrograms {
 				return err
 			}
 
@@ -237,7 +244,13 @@ func (g *Grid) Rows(ctx context.Context, path string, query url.Values, limit in
 }
 
 // forEachPage calls visit with each page, up to limit rows in all; 0 means no limit.
-func (g *Grid) forEachPage(ctx context.Context, path string, query url.Values, limit int, visit func(Page) error) error {
+func (g *Grid) forEachPage(
+	ctx context.Context,
+	path string,
+	query url.Values,
+	limit int,
+	visit func(Page) error,
+) error {
 	for received := 0; ; {
 		pageSize := MaxPage
 		if limit > 0 {
@@ -254,7 +267,8 @@ func (g *Grid) forEachPage(ctx context.Context, path string, query url.Values, l
 		}
 
 		received += len(p.Items)
-		if p.Next == "" || limit > 0 && received >= limit {
+		limitReached := limit > 0 && received >= limit
+		if p.Next == "" || limitReached {
 			return nil
 		}
 
@@ -300,8 +314,13 @@ func (l Listing[T]) streamRow(out *bufio.Writer, o listOptions, item json.RawMes
 		return err
 	}
 
+	separator := ",\n  "
+	if first {
+		separator = "[\n  "
+	}
+
 	var text bytes.Buffer
-	text.WriteString(map[bool]string{true: "[\n  ", false: ",\n  "}[first])
+	text.WriteString(separator)
 	if err := json.Indent(&text, item, "  ", "  "); err != nil {
 		return fmt.Errorf("reading the response: %w", err)
 	}
@@ -357,31 +376,4 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 
 	return nil
-}
-
-// Object describes a show command.
-type Object[T any] struct {
-	What   string // "node"
-	Path   func(ref string) string
-	Fields func(a *App, row T) []format.Field
-}
-
-// Show returns a show command.
-func Show[T any](a *App, s Object[T]) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "show " + strings.ToUpper(s.What),
-		Short: "Show one " + s.What + ", given by name or ID",
-		Args:  usage.Args(strings.ToUpper(s.What)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := a.Send(cmd, "GET", s.Path(args[0]), nil)
-			if err != nil {
-				return err
-			}
-			return PrintObject(a, cmd, asJSON, data, s.Fields)
-		},
-	}
-
-	JSONFlag(cmd, &asJSON)
-	return cmd
 }

@@ -10,7 +10,8 @@ import (
 // hosts. Newlines and tabs stay.
 func Clean(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Cf, r)) {
+		isControl := unicode.IsControl(r) || unicode.Is(unicode.Cf, r)
+		if isControl && r != '\n' && r != '\t' {
 			return unicode.ReplacementChar
 		}
 		return r

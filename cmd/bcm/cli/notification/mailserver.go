@@ -39,15 +39,17 @@ func mailServerShow(a *command.App) *cobra.Command {
 }
 
 func mailServerFields(_ *command.App, s client.MailServer) []format.Field {
+	authority := "those of the system"
+	if format.Value(s.Ca) != "" {
+		authority = "its own"
+	}
+
 	return []format.Field{
 		{"Address", s.Address},
 		{"Encryption", format.Value(s.Security)},
 		{"User", format.Value(s.User)},
 		{"Sender", s.From},
-		{
-			Name:  "Certificate authority",
-			Value: map[bool]string{true: "its own", false: "those of the system"}[format.Value(s.Ca) != ""],
-		},
+		{"Certificate authority", authority},
 	}
 }
 

@@ -59,15 +59,18 @@ const lineInterval = 10 * time.Second
 func (l *progressLines) update(r Run) {
 	state := stateOf(r)
 	p := r.Progress
-	if p != nil && r.Status == fsm.Running {
+	hasProgress := p != nil && r.Status == fsm.Running
+	if hasProgress {
 		state += ", " + format.Line(p.Phase)
 	}
-	if state == l.lastState && (r.Progress == nil || r.Status != fsm.Running || l.now().Sub(l.printedAt) < lineInterval) {
+
+	progressDue := hasProgress && l.now().Sub(l.printedAt) >= lineInterval
+	if state == l.lastState && !progressDue {
 		return
 	}
 
 	l.lastState, l.printedAt = state, l.now()
-	if r.Progress != nil && r.Status == fsm.Running {
+	if hasProgress {
 		state += ": " + Text(r.Progress)
 	}
 
@@ -144,7 +147,8 @@ func (b *bar) update(r Run) {
 		text = format.Line(p.Phase) + "  " + Text(p)
 	}
 
-	if total <= 0 && b.bar != nil && b.total > 0 && !r.Status.Ended() {
+	showsTotal := b.bar != nil && b.total > 0
+	if total <= 0 && showsTotal && !r.Status.Ended() {
 		b.bar.Describe(text) // this manager doesn't know the progress yet
 		return
 	}

@@ -74,14 +74,16 @@ func factsText(kind string, f *client.SyncFact) string {
 
 	var parts []string
 	if kind != "acl" {
-		parts = append(parts, map[bool]string{true: "enabled", false: "disabled"}[f.Enabled])
+		parts = append(parts, format.Enabled(f.Enabled))
 	}
 
-	for _, p := range []struct{ name, text string }{
+	attributes := []struct{ name, text string }{
 		{"groups", strings.Join(f.Groups, " ")},
 		{"rights", strings.Join(f.Rights, ", ")},
 		{"comment", f.Comment},
-	} {
+	}
+
+	for _, p := range attributes {
 		if p.text != "" {
 			parts = append(parts, p.name+": "+p.text)
 		}

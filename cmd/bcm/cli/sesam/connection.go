@@ -136,7 +136,8 @@ code is 3 if the connection fails.`,
 				return err
 			}
 
-			return awaitServer(a, cmd, data, body["password"] == nil && sameConnection(before.Server, now.Server), &r)
+			unchanged := body["password"] == nil && sameConnection(before.Server, now.Server)
+			return awaitServer(a, cmd, data, unchanged, &r)
 		},
 	}
 
@@ -163,12 +164,12 @@ const connectionTimeout = 30 * time.Second
 // sameConnection reports whether two versions of a server use the same connection, which is then
 // not tested again.
 func sameConnection(a, b *client.SesamServer) bool {
-	return a != nil &&
-		b != nil &&
-		a.Address == b.Address &&
-		a.User == b.User &&
-		a.Fingerprint == b.Fingerprint &&
-		a.Via == b.Via
+	if a == nil || b == nil {
+		return false
+	}
+
+	sameRoute := a.Address == b.Address && a.Via == b.Via
+	return sameRoute && a.User == b.User && a.Fingerprint == b.Fingerprint
 }
 
 // awaitServer waits until the cluster has tested the new connection to the server in data, and
@@ -196,11 +197,13 @@ func awaitServer(a *command.App, cmd *cobra.Command, data []byte, unchanged bool
 		}
 
 		n, data = now, answer
-		return n.Index > changed || unchanged && n.Status != string(grid.Joining), nil
+		testedBefore := unchanged && n.Status != string(grid.Joining)
+		return n.Index > changed || testedBefore, nil
 	})
 
+	timedOut := ctx.Err() != nil && cmd.Context().Err() == nil
 	switch {
-	case err != nil && (ctx.Err() == nil || cmd.Context().Err() != nil):
+	case err != nil && !timedOut:
 		return err
 	case err != nil:
 		err = usage.Unmetf("server %s has not been contacted yet; check later with: bcm node show %s", n.Name, n.Name)

@@ -73,6 +73,11 @@ func credentialColumns(*command.App) []format.Column[client.Credential] {
 }
 
 func credentialFields(a *command.App, c client.Credential) []format.Field {
+	secret := "none"
+	if c.HasSecret {
+		secret = "stored, but never shown"
+	}
+
 	return []format.Field{
 		{"Name", c.Name},
 		{"ID", c.Id},
@@ -82,7 +87,7 @@ func credentialFields(a *command.App, c client.Credential) []format.Field {
 		{"User base", c.UserBase},
 		{"Base", c.Base},
 		{"Manager", c.Manager},
-		{"Secret", map[bool]string{true: "stored, but never shown", false: "none"}[c.HasSecret]},
+		{"Secret", secret},
 		{"Rank", format.Count(c.Rank)},
 		{"Enabled", format.YesNo(c.Enabled)},
 		{"Servers", strings.Join(c.Servers, "\n")},
@@ -146,7 +151,8 @@ func credentialCreate(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME --url URL",
 		Short: "Create a credential; only the servers given with --server get it",
-		Example: `  bcm credential create ldap --url ldaps://ldap.example.org:636 --user-base ou=people,dc=example,dc=org \
+		Example: `  bcm credential create ldap --url ldaps://ldap.example.org:636 ` +
+			`--user-base ou=people,dc=example,dc=org \
     --base ou=groups,dc=example,dc=org --manager cn=bcm,dc=example,dc=org --secret --server '*'`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {

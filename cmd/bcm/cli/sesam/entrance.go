@@ -59,11 +59,7 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 				return err
 			}
 
-			s := n.Server
-			if s != nil &&
-				!s.Passthrough &&
-				!cmd.Flags().Changed("passthrough") &&
-				(len(s.Entrances) > 0 || s.Sni != "") {
+			if hasClosedEntrances(n.Server) && !cmd.Flags().Changed("passthrough") {
 				return r.Write(cmd, data,
 					"entrances of %s are changed, but closed; open them with: bcm node entrances %s --passthrough",
 					args[0], args[0])
@@ -82,6 +78,16 @@ name. To see what to configure on a client, run: bcm node show SERVER`,
 	r.Flags(cmd)
 
 	return cmd
+}
+
+// hasClosedEntrances reports whether a server has ports or a name that clients can't use, because
+// pass-through is off.
+func hasClosedEntrances(s *client.SesamServer) bool {
+	if s == nil || s.Passthrough {
+		return false
+	}
+
+	return len(s.Entrances) > 0 || s.Sni != ""
 }
 
 // parseEntrances parses ports in the form LISTEN or LISTEN:TO.

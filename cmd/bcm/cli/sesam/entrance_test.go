@@ -9,13 +9,15 @@ import (
 )
 
 func TestShowEntrances(t *testing.T) {
-	server := `,"server":{"address":"https://sesam-1:11401","user":"bcm","fingerprint":"ab","via":"","carrier":"manager-1","drift_policy":"repair",
-		"passthrough":true,"sni":"sesam-1.example.org","entrances":[{"listen":18401},{"listen":11000,"to":11000},{"listen":18000,"to":11001}],"error":"","lacks":{},"ways":[
-		{"way":"passthrough","listen":0,"at":["https://m1:7443/sesam/sesam-1"],"closed":{}},
-		{"way":"sni","listen":0,"at":["https://sesam-1.example.org:7447"],"closed":{}},
-		{"way":"port","listen":18401,"at":["https://m1:18401"],"closed":{"manager-2":"another program listens at it"}},
-		{"way":"data","listen":11000,"at":["m1:11000"],"closed":{}},
-		{"way":"data","listen":18000,"at":["m1:18000"],"closed":{}}]}}`
+	server := `,"server":{"address":"https://sesam-1:11401","user":"bcm","fingerprint":"ab","via":"",
+		"carrier":"manager-1","drift_policy":"repair","passthrough":true,"sni":"sesam-1.example.org",
+		"entrances":[{"listen":18401},{"listen":11000,"to":11000},{"listen":18000,"to":11001}],"error":"",
+		"lacks":{},"ways":[
+		{"way":"passthrough","listen":0,"at":["https://m1:7443/sesam/sesam-1"],"closed":{}},{"way":"sni","listen":0,
+		"at":["https://sesam-1.example.org:7447"],"closed":{}},{"way":"port","listen":18401,
+		"at":["https://m1:18401"],"closed":{"manager-2":"another program listens at it"}},{"way":"data",
+		"listen":11000,"at":["m1:11000"],"closed":{}},{"way":"data","listen":18000,"at":["m1:18000"],
+		"closed":{}}]}}`
 
 	w := clitest.New(t).On("GET /v1/nodes/backup-1", 200,
 		strings.TrimSuffix(strings.TrimSpace(clitest.NodeRow), "}")+server)

@@ -83,7 +83,8 @@ bcm node update NAME`,
 				}
 			}
 
-			password, err := a.Password(cmd, in.passwordFile, fmt.Sprintf("Password of %s on the server: ", in.user), false)
+			question := fmt.Sprintf("Password of %s on the server: ", in.user)
+			password, err := a.Password(cmd, in.passwordFile, question, false)
 			if err != nil {
 				return err
 			}
@@ -143,13 +144,18 @@ func ServerFields(n client.Node) []format.Field {
 		return nil
 	}
 
+	carrier := s.Carrier
+	if s.Via != "" {
+		carrier += " (only)"
+	}
+
 	fields := []format.Field{
 		{"Cluster mode", format.Value(n.ClusterMode)},
 		{"Drift policy", s.DriftPolicy},
 		{"Account", s.User},
 		{"Group accounts", accountsText(s)},
 		{"SHA-256", s.Fingerprint},
-		{"Connected by", strings.TrimSpace(s.Carrier + " " + map[bool]string{true: "(only)"}[s.Via != ""])},
+		{"Connected by", strings.TrimSpace(carrier)},
 		{"Pass-through", format.YesNo(s.Passthrough)},
 	}
 
@@ -229,11 +235,13 @@ func nodeStart(a *command.App) *cobra.Command {
 		Args:  usage.Args("SERVER", "TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			done := func(progress.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
-			return progress.Start(a, cmd, progress.Job{
+			job := progress.Job{
 				What:       "launch",
 				Path:       command.Path("nodes", args[0], "start"),
 				Collection: "jobs",
-			}, command.Changes{"task": args[1], "level": level}, wait, &r, done)
+			}
+
+			return progress.Start(a, cmd, job, command.Changes{"task": args[1], "level": level}, wait, &r, done)
 		},
 	}
 

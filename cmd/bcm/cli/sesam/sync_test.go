@@ -10,10 +10,12 @@ import (
 // Conflicting versions are shown side by side, and the clitest.Result says if a server doesn't
 // report who changed an object.
 func TestSyncConflicts(t *testing.T) {
-	const answer = `{"total":1,"items":[{"kind":"user","name":"ada","fields":["enabled","exists"],"index":7,"sides":[
-		{"origin":"cluster","facts":{"enabled":true,"groups":["OPERATOR"],"comment":"","rights":[]},"changed_at":null,"changed_by":null},
-		{"origin":"sesam-1","facts":{"enabled":false,"groups":[],"comment":"x","rights":[]},"changed_at":null,"changed_by":null},
-		{"origin":"sesam-2","facts":null,"changed_at":null,"changed_by":null}]}]}`
+	const answer = `{"total":1,"items":[{"kind":"user","name":"ada","fields":["enabled","exists"],"index":7,
+		"sides":[
+		{"origin":"cluster","facts":{"enabled":true,"groups":["OPERATOR"],"comment":"","rights":[]},
+		"changed_at":null,"changed_by":null},{"origin":"sesam-1","facts":{"enabled":false,"groups":[],"comment":"x",
+		"rights":[]},"changed_at":null,"changed_by":null},{"origin":"sesam-2","facts":null,"changed_at":null,
+		"changed_by":null}]}]}`
 
 	got := clitest.New(t).On("GET /v1/sync/conflicts", 200, answer).Run("sync", "conflicts")
 	want := []string{
@@ -38,8 +40,10 @@ func TestSyncConflicts(t *testing.T) {
 func TestSyncDiff(t *testing.T) {
 	const answer = `{"node":"sesam-1","cluster_mode":"managed","wanted":7,"stale":false,"take_over":[],"steps":[
 		{"do":"change","kind":"user","name":"ada","fields":["groups"],"changed_at":null,"changed_by":null,
-		 "found":{"enabled":true,"groups":["ADMIN"],"comment":"","rights":[]},"wanted":{"enabled":true,"groups":["OPERATOR"],"comment":"","rights":[]}},
-		{"do":"remove","kind":"group","name":"old","fields":[],"changed_at":null,"changed_by":"cluster","found":{"enabled":true,"groups":[],"comment":"","rights":[]},"wanted":null}]}`
+		"found":{"enabled":true,"groups":["ADMIN"],"comment":"","rights":[]},"wanted":{"enabled":true,
+		"groups":["OPERATOR"],"comment":"","rights":[]}},{"do":"remove","kind":"group","name":"old","fields":[],
+		"changed_at":null,"changed_by":"cluster","found":{"enabled":true,"groups":[],"comment":"","rights":[]},
+		"wanted":null}]}`
 
 	got := clitest.New(t).On("GET /v1/sync/sesam-1/diff", 200, answer).Run("sync", "diff", "sesam-1")
 	const want = `change user ada (groups) changed there at an unknown time by unknown

@@ -21,10 +21,12 @@ func TestAssignments(t *testing.T) {
 }
 
 func TestExplain(t *testing.T) {
-	w := clitest.New(t).On("POST /v1/assignments/explain", 200, `{"client":"web-1","copies":2,"placement":{},"nodes":[
-		{"node":"backup-1","role":"backup-manager","chosen":true,"as":"preferred","reason":"chosen","detail":"it won the rendezvous"},
-		{"node":"backup-1","role":"backup-storage","chosen":false,"as":"","reason":"role","detail":"it is no backup-storage"},
-		{"node":"storage-2","role":"backup-storage","chosen":false,"as":"","reason":"domain","detail":"it is in the failure domain of storage-1"}]}`)
+	w := clitest.New(t).On("POST /v1/assignments/explain", 200, `{"client":"web-1","copies":2,"placement":{},
+		"nodes":[
+		{"node":"backup-1","role":"backup-manager","chosen":true,"as":"preferred","reason":"chosen",
+		"detail":"it won the rendezvous"},{"node":"backup-1","role":"backup-storage","chosen":false,"as":"",
+		"reason":"role","detail":"it is no backup-storage"},{"node":"storage-2","role":"backup-storage",
+		"chosen":false,"as":"","reason":"domain","detail":"it is in the failure domain of storage-1"}]}`)
 
 	got := w.Run("client", "explain", "web-1")
 	want := "NODE       ROLE            CHOSEN AS  REASON\n" +

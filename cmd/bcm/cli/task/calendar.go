@@ -108,8 +108,8 @@ func timeOfDay(text string) string {
 	return strings.Repeat("0", 2-len(parts[1])) + parts[1] + parts[2]
 }
 
-// expandWeekdays expands a list of weekdays and ranges, such as monday,fri-sun. It leaves unknown words
-// for the API to refuse.
+// expandWeekdays expands a list of weekdays and ranges, such as monday,fri-sun. It leaves unknown
+// words for the API to refuse.
 func expandWeekdays(list string) (days []string) {
 	names := calendar.Weekdays()
 

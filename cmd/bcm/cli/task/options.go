@@ -137,7 +137,8 @@ func parseLimits(texts []string) ([]fsm.Bandwidth, error) {
 // spacedUnit matches a number at the start of a text, a space, and the first letter of a unit.
 var spacedUnit = regexp.MustCompile(`^\s*([\d.]+)\s+([A-Za-z])`)
 
-// normalizeHours returns the hours of a limit as the API expects them. They are empty for the whole day.
+// normalizeHours returns the hours of a limit as the API expects them. They are empty for the whole
+// day.
 func normalizeHours(from, to string) (string, string) {
 	from, to = timeOfDay(from), timeOfDay(to)
 	if from == startOfDay && to == endOfDay {

@@ -35,7 +35,8 @@ func (p *placementFlags) flags(cmd *cobra.Command) {
 
 func (c *constraintFlags) flags(cmd *cobra.Command, usagePrefix string) {
 	cmd.Flags().StringSliceVar(&c.sites, c.prefix+"-site", nil, usagePrefix+" at this site; may be repeated")
-	cmd.Flags().StringSliceVar(&c.labels, c.prefix+"-label", nil, usagePrefix+" with this label, name=value; may be repeated")
+	cmd.Flags().StringSliceVar(&c.labels, c.prefix+"-label", nil,
+		usagePrefix+" with this label, name=value; may be repeated")
 }
 
 // addTo adds the values of the flags to a request body.

@@ -67,7 +67,10 @@ func taskColumns(a *command.App) []format.Column[client.Task] {
 		{Title: "source", Of: func(t client.Task) string { return sourceText(t.Source, " ") }},
 		{Title: "level", Of: func(t client.Task) string { return t.Level }},
 		{Title: "schedule", Of: func(t client.Task) string { return format.Value(t.Schedule) }},
-		{Title: "retention", Of: func(t client.Task) string { return defaultUnlessRemote(t.SeenAt, retentionText(t.Retention)) }},
+		{
+			Title: "retention",
+			Of:    func(t client.Task) string { return defaultUnlessRemote(t.SeenAt, retentionText(t.Retention)) },
+		},
 		{
 			Title: "state",
 			Of:    func(t client.Task) string { return format.Enabled(t.Enabled) },
@@ -108,13 +111,15 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 // retentionText formats a retention, such as "7 daily, 4 weekly".
 func retentionText(r client.Retention) string {
 	var parts []string
-	for _, k := range []struct {
+	counts := []struct {
 		n    *int64
 		what string
 	}{
 		{r.Last, "last"}, {r.Hourly, "hourly"}, {r.Daily, "daily"}, {r.Weekly, "weekly"},
 		{r.Monthly, "monthly"}, {r.Yearly, "yearly"},
-	} {
+	}
+
+	for _, k := range counts {
 		if n := format.Value(k.n); n > 0 {
 			parts = append(parts, format.Count(n)+" "+k.what)
 		}
@@ -205,7 +210,8 @@ func taskAdd(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add NAME --client CLIENT --path PATH",
 		Short: "Add a task",
-		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' --schedule nightly --keep-daily 7
+		Example: `  bcm task add web-data --client web-1 --path /srv/data --exclude '*.tmp' ` +
+			`--schedule nightly --keep-daily 7
   bcm task add db --client db-1 --shell 'pg_dump shop | gzip' --file shop.sql.gz`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -263,11 +269,11 @@ func changedRetention(a *command.App, cmd *cobra.Command, task string, t *taskFl
 		return fsm.Retention{}, err
 	}
 
-	given := t.keep
+	given := (&taskFlags{keep: t.keep}).retentionFlags()
 	t.keep = current.Retention
 	for i, k := range t.retentionFlags() {
 		if cmd.Flags().Changed(k.flag) {
-			*k.n = *(&taskFlags{keep: given}).retentionFlags()[i].n
+			*k.n = *given[i].n
 		}
 	}
 
@@ -315,8 +321,8 @@ each replace their whole list; --as "" and --exclude "" empty it.`,
 	return cmd
 }
 
-// defaultUnlessRemote returns the default text for an object of the cluster. For an object seen on a
-// server, where the value is unknown, it returns "".
+// defaultUnlessRemote returns the default text for an object of the cluster. For an object seen on
+// a server, where the value is unknown, it returns "".
 func defaultUnlessRemote(seen *time.Time, text string) string {
 	if seen != nil {
 		return ""

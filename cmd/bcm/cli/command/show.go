@@ -1,0 +1,37 @@
+package command
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+// Object describes a show command.
+type Object[T any] struct {
+	What   string // "node"
+	Path   func(ref string) string
+	Fields func(a *App, row T) []format.Field
+}
+
+// Show returns a show command.
+func Show[T any](a *App, s Object[T]) *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "show " + strings.ToUpper(s.What),
+		Short: "Show one " + s.What + ", given by name or ID",
+		Args:  usage.Args(strings.ToUpper(s.What)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			data, err := a.Send(cmd, "GET", s.Path(args[0]), nil)
+			if err != nil {
+				return err
+			}
+			return PrintObject(a, cmd, asJSON, data, s.Fields)
+		},
+	}
+
+	JSONFlag(cmd, &asJSON)
+	return cmd
+}

@@ -1,0 +1,84 @@
+package dev
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"bcm/fsm/grid"
+)
+
+// plan defines the nodes of a new grid.
+func (g *localGrid) plan() error {
+	add := func(kind, name string, roles []string, args ...string) {
+		if kind != "sesam" {
+			args = append([]string{kind, "--name", name, "--log-level", g.options.logLevel}, args...)
+		}
+
+		args = append(args, "--data-dir", filepath.Join(g.options.dir, name))
+		g.state.Nodes = append(g.state.Nodes, &Node{
+			Name:  name,
+			Kind:  kind,
+			Roles: roles,
+			Args:  args,
+		})
+	}
+
+	anyPort := net.JoinHostPort(g.options.host, "0")
+	for i := range g.options.managers {
+		api := anyPort
+		if g.options.apiPort != 0 {
+			api = net.JoinHostPort(g.options.host, strconv.Itoa(g.options.apiPort+10*i))
+		}
+
+		args := []string{
+			"--listen-api", api, "--listen-member", anyPort, "--listen-gossip", anyPort,
+			"--listen-sesam", anyPort, "--stable-for", "1s",
+		}
+		if i == 0 {
+			args = append(args, "--bootstrap-expect", fmt.Sprint(g.options.managers),
+				"--admin-password-file", g.passwordFile())
+		}
+
+		add("manager", fmt.Sprintf("manager-%d", i+1), []string{grid.RoleManager}, args...)
+	}
+
+	node := func(name, role string) {
+		add("agent", name, []string{role}, "--roles", role, "--listen-storage", anyPort, "--listen-metrics", anyPort)
+	}
+	for i := range g.options.backupManagers {
+		node(fmt.Sprintf("backup-%d", i+1), grid.RoleBackupManager)
+	}
+
+	for i := range g.options.storages {
+		node(fmt.Sprintf("storage-%d", i+1), grid.RoleStorage)
+	}
+
+	if !hasSesamsim() {
+		return nil
+	}
+
+	for i := range g.options.sesam {
+		name := fmt.Sprintf("sesam-%d", i+1)
+		args, err := g.addSesam(name, anyPort)
+		if err != nil {
+			return err
+		}
+
+		add("sesam", name, []string{grid.RoleSesam}, args...)
+	}
+
+	return nil
+}
+
+func hasSesamsim() bool {
+	program, err := os.Executable()
+	if err != nil {
+		return false
+	}
+
+	_, err = os.Stat(filepath.Join(filepath.Dir(program), "sesamsim"))
+	return err == nil
+}
