@@ -27,7 +27,7 @@ func (m *manager) watchAddress(ctx context.Context) error {
 			return nil
 		}
 
-		now := m.endpoints.Member.Follow().Advertise
+		now := m.endpoints.Member.Current().Advertise
 		if now != m.endpoints.Member.Advertise && now == last {
 			m.log.Warn("this host has a new address; reopening the ports", "old",
 				m.endpoints.Member.Advertise, "new", now)

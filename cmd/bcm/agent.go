@@ -114,7 +114,7 @@ func withNode(ctx context.Context, c config.Config, log hclog.Logger, use func(*
 	n := &node{
 		cfg:       c,
 		log:       log,
-		endpoints: ports.At,
+		endpoints: ports.Endpoints,
 	}
 	if err := n.ensureJoined(ctx); err != nil {
 		return err
@@ -255,8 +255,8 @@ func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 
 func (n *node) nodeReport() gridcmd.ReportNode {
 	endpoints := n.endpoints
-	endpoints.Storage = endpoints.Storage.Follow()
-	endpoints.Metrics = endpoints.Metrics.Follow()
+	endpoints.Storage = endpoints.Storage.Current()
+	endpoints.Metrics = endpoints.Metrics.Current()
 
 	return gridcmd.ReportNode{
 		ID:          n.identity.ID(),

@@ -90,7 +90,7 @@ func TestCheckFindsMistakes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	plain := bcmtest.WriteFile(t, filepath.Join(dir, "plain"), "nothing\n")
-	for says, args := range map[string][]string{
+	for wantText, args := range map[string][]string{
 		"listen.api":         {"manager", "--listen-api", "7443"},
 		"advertise.member":   {"manager", "--advertise-member", "m1:port"},
 		"is not a directory": {"manager", "--data-dir", filepath.Join(plain, "data")},
@@ -108,15 +108,15 @@ func TestCheckFindsMistakes(t *testing.T) {
 				"https: {acme: {directory: \"https://a.example/d\", domains: [b.example], ca_file: "+plain+"}}\n"),
 		},
 	} {
-		if says != "--json needs" {
+		if wantText != "--json needs" {
 			args = append(args, "--check")
 		}
-		if says != "is not a directory" {
+		if wantText != "is not a directory" {
 			args = append(args, "--data-dir", filepath.Join(dir, "data"))
 		}
 
 		text, err := runInProcess(args...)
-		if err == nil || exitCode(err) != 2 || !strings.Contains(err.Error(), says) {
+		if err == nil || exitCode(err) != 2 || !strings.Contains(err.Error(), wantText) {
 			t.Errorf("%v: %v\n%s", args, err, text)
 		}
 	}

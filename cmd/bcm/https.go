@@ -66,7 +66,7 @@ func (f *httpsPort) close() {
 // managers.
 func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan) error {
 	c := m.cfg.HTTPS.ACME
-	if !c.On() {
+	if !c.Enabled() {
 		return nil
 	}
 

@@ -116,7 +116,7 @@ func joinError(ctx context.Context, err error) error {
 		return wrapped
 	}
 
-	return service.Final(wrapped)
+	return service.Permanent(wrapped)
 }
 
 // join joins the grid with the configured token.

@@ -148,12 +148,12 @@ func exitCode(err error) int {
 	case err == nil:
 		return 0
 	case errors.Is(err, cluster.ErrRemoved):
-		usage.PrintError(service.Errors(os.Stderr), err)
+		usage.PrintError(service.ErrorWriter(os.Stderr), err)
 		return exitRemoved
 	case errors.Is(err, context.Canceled):
 		return 1 // stopped by a signal
 	}
 
-	usage.PrintError(service.Errors(os.Stderr), err)
+	usage.PrintError(service.ErrorWriter(os.Stderr), err)
 	return usage.ExitCode(err)
 }

@@ -91,7 +91,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 	defer m.ports.Close()
 
 	m.ports.WarnLoopback(log)
-	m.endpoints = m.ports.At
+	m.endpoints = m.ports.Endpoints
 
 	if err := m.openHTTPSPort(ctx, m.ports.API.Addr().String()); err != nil {
 		return err

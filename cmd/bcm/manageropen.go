@@ -126,7 +126,7 @@ func (m *manager) openAPI(name string) error {
 		Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
 		Contents: m.kitContents,
 		Late:     m.cfg.LateRenewal,
-		ACME:     m.cfg.HTTPS.ACME.On(),
+		ACME:     m.cfg.HTTPS.ACME.Enabled(),
 		Console:  ui.Handler(),
 		Proxies:  proxies,
 		Name:     name,

@@ -184,15 +184,15 @@ func (s *singleManager) must(t *testing.T, by string, cmd fsm.Command) {
 
 // realVerbs run one after the other; | stands for a space within an argument.
 var realVerbs = []struct {
-	args string
-	code int
-	says string
+	args     string
+	code     int
+	wantText string
 }{
 	{"whoami", 0, "admin"},
 	{
-		args: "node list --status joining --role cluster-manager --mode active --site= --sort -name --search man",
-		code: 0,
-		says: "manager-1",
+		args:     "node list --status joining --role cluster-manager --mode active --site= --sort -name --search man",
+		code:     0,
+		wantText: "manager-1",
 	},
 	{"node show manager-1", 0, "joining"},
 	{"node mode manager-1 maintenance", 0, "maintenance"},
@@ -209,22 +209,22 @@ var realVerbs = []struct {
 	{"node add s1 --roles backup-storage --address https://s1:1 --user x", 2, "join with a token"},
 	{"node add s1 --roles sesam-server --user x", 2, "give --address and --user"},
 	{
-		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -",
-		code: 1,
-		says: "can't connect to SEP sesam servers",
+		args:     "node add s1 --roles sesam-server --address https://s1:11401 --user x --password-file -",
+		code:     1,
+		wantText: "can't connect to SEP sesam servers",
 	},
 	{
 		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x " +
 			"--password-file - --fingerprint short",
-		code: 2,
-		says: "64 hexadecimal digits",
+		code:     2,
+		wantText: "64 hexadecimal digits",
 	},
 	{
 		args: "node add s1 --roles sesam-server --address https://s1:11401 --user x " +
 			"--password-file - --wait=false --passthrough --site fra1 --label a=b --fingerprint " +
 			"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
-		code: 0,
-		says: "belongs to the grid",
+		code:     0,
+		wantText: "belongs to the grid",
 	},
 	{"node show s1", 0, "Cluster mode"},
 	{"node objects s1 --kind user --enabled true", 0, "no objects"},
@@ -272,8 +272,8 @@ var realVerbs = []struct {
 	{
 		args: "task add t1 --client c0 --path /srv --exclude *.tmp --level full --schedule late " +
 			"--keep-daily 7 --node manager-1",
-		code: 0,
-		says: "added",
+		code:     0,
+		wantText: "added",
 	},
 	{"task add t2 --client c0 --command pg_dump --file db.sql", 0, "added"},
 	{"task add t3 --client c0 --path relative", 2, "not an absolute path"},
@@ -325,9 +325,9 @@ var realVerbs = []struct {
 	{"client remove c2 -y", 0, "removed"},
 
 	{
-		args: "token create --roles backup-manager --uses 2 --ttl 30m --name x",
-		code: 0,
-		says: "bcm agent --roles backup-manager --join bcm1-a-",
+		args:     "token create --roles backup-manager --uses 2 --ttl 30m --name x",
+		code:     0,
+		wantText: "bcm agent --roles backup-manager --join bcm1-a-",
 	},
 	{"token create --roles cluster-manager", 0, "bcm manager --join bcm1-m-"},
 	{"token create --roles pilot", 2, `"pilot" is not one of`},
@@ -364,8 +364,8 @@ func TestAgainstTheAPI(t *testing.T) {
 	for _, c := range realVerbs {
 		w.Stdin = "another good secret\n"
 		got := w.Run(clitest.Words(c.args)...)
-		if got.Code != c.code || !strings.Contains(got.Out+got.Err, c.says) {
-			t.Errorf("bcm %s: code %d, wanted %d and %q\n%s%s", c.args, got.Code, c.code, c.says, got.Out, got.Err)
+		if got.Code != c.code || !strings.Contains(got.Out+got.Err, c.wantText) {
+			t.Errorf("bcm %s: code %d, wanted %d and %q\n%s%s", c.args, got.Code, c.code, c.wantText, got.Out, got.Err)
 		}
 	}
 

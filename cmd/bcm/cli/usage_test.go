@@ -10,19 +10,19 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-func described(t *testing.T, path string, c *cobra.Command) {
+func wantDescribed(t *testing.T, path string, c *cobra.Command) {
 	t.Helper()
 	if c.Short == "" || strings.HasSuffix(c.Short, ".") || c.RunE == nil || c.Args == nil {
 		t.Errorf("%s: needs a short description, a rule for arguments and something to do", path)
 	}
 
 	for _, sub := range c.Commands() {
-		described(t, path+" "+sub.Name(), sub)
+		wantDescribed(t, path+" "+sub.Name(), sub)
 	}
 }
 
 // wrongUsage are invalid command lines, which must not reach a manager.
-var wrongUsage = []struct{ args, says string }{
+var wrongUsage = []struct{ args, wantText string }{
 	{"nodes", `bcm has no command "nodes"; did you mean node?`},
 	{"node", "bcm node needs a subcommand"},
 	{"node lst", `bcm node has no subcommand "lst"; did you mean list?`},
@@ -51,8 +51,8 @@ var wrongUsage = []struct{ args, says string }{
 	{"user create", "bcm user create needs NAME"},
 	{"user create ada", "no terminal to ask for the password on; use --password-file FILE"},
 	{
-		args: "credential create ldap --url ldaps://l --secret",
-		says: "no terminal to ask for the password on; use --secret-file FILE",
+		args:     "credential create ldap --url ldaps://l --secret",
+		wantText: "no terminal to ask for the password on; use --secret-file FILE",
 	},
 	{"client add c --label x", `--label "x": write it as name=value`},
 	{"client add c --quota lots", `--quota "lots": write a size as`},
@@ -92,8 +92,8 @@ func TestWrongUsage(t *testing.T) {
 			if got.Code != 2 || got.Out != "" {
 				t.Errorf("code %d, wrote %q", got.Code, got.Out)
 			}
-			if !strings.HasPrefix(got.Err, "bcm") || !strings.Contains(got.Err, c.says) {
-				t.Errorf("said   %q\nwanted %q", got.Err, c.says)
+			if !strings.HasPrefix(got.Err, "bcm") || !strings.Contains(got.Err, c.wantText) {
+				t.Errorf("said   %q\nwanted %q", got.Err, c.wantText)
 			}
 			if len(w.Requests) > 0 {
 				t.Errorf("asked %q", w.Requests)
@@ -106,6 +106,6 @@ func TestWrongUsage(t *testing.T) {
 func TestEveryCommandIsDescribed(t *testing.T) {
 	w := clitest.New(t)
 	for _, c := range cli.Commands(w.App()) {
-		described(t, c.CommandPath(), c)
+		wantDescribed(t, c.CommandPath(), c)
 	}
 }

@@ -29,11 +29,11 @@ type ACME struct {
 	Listen    string `yaml:"listen"`    // for http-01: the address to which port 80 of the domains is forwarded
 }
 
-// On reports whether ACME is enabled.
-func (c ACME) On() bool { return c.Directory != "" }
+// Enabled reports whether ACME is enabled.
+func (c ACME) Enabled() bool { return c.Directory != "" }
 
 func (c ACME) validate() error {
-	if !c.On() {
+	if !c.Enabled() {
 		if c.Email != "" || len(c.Domains) > 0 || c.CAFile != "" || c.Listen != "" {
 			return errors.New("https.acme.directory: set the URL of the authority, " +
 				"such as https://acme-v02.api.letsencrypt.org/directory")

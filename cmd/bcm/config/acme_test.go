@@ -13,8 +13,8 @@ func TestACMEConfig(t *testing.T) {
 	}
 
 	for what, c := range map[string]struct {
-		change func(*ACME)
-		says   string // "" when it is good
+		change   func(*ACME)
+		wantText string // "" when it is good
 	}{
 		"one":                       {func(*ACME) {}, ""},
 		"none":                      {func(c *ACME) { *c = ACME{Challenge: "tls-alpn-01"} }, ""},
@@ -33,7 +33,7 @@ func TestACMEConfig(t *testing.T) {
 		cfg := good
 		c.change(&cfg)
 		err := cfg.validate()
-		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
+		if (err == nil) != (c.wantText == "") || err != nil && !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

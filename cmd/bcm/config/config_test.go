@@ -95,7 +95,7 @@ func TestValuesOfOtherTypes(t *testing.T) {
 		t.Errorf("%+v, %v", c, err)
 	}
 
-	for text, says := range map[string]string{
+	for text, wantText := range map[string]string{
 		"a\n":                    "line 1: ",
 		"slots: many\n":          "slots: line 1: ",
 		"a: 1\na: 2\n":           "line 2: ",
@@ -105,7 +105,7 @@ func TestValuesOfOtherTypes(t *testing.T) {
 		"join: {a: b}\n":         "join: line 1: ",
 	} {
 		_, err := read(text)
-		if err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+says) || strings.Contains(err.Error(), "\n") {
+		if err == nil || !strings.Contains(err.Error(), "bcm.yaml: "+wantText) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -103,9 +103,9 @@ func (g *localGrid) resume(ctx context.Context) error {
 func (g *localGrid) awaitFirstManager(ctx context.Context, first *Node) error {
 	var at endpoint.Set
 	err := poll(ctx, startTimeout, func(context.Context) (err error) {
-		if !first.Runs() {
+		if !first.IsRunning() {
 			return permanentError{
-				fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogEnd(first.Dir(g.options.dir))),
+				fmt.Errorf("%s exited; the last lines of its log:\n%s", first.Name, LogTail(first.Dir(g.options.dir))),
 			}
 		}
 
@@ -177,7 +177,7 @@ func (g *localGrid) launch(m *Node, join ...string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if m.Runs() {
+	if m.IsRunning() {
 		return fmt.Errorf("%s is already running, pid %d; stop it first", m.Name, m.PID)
 	}
 
@@ -202,9 +202,9 @@ func (g *localGrid) reap(name string, cmd *exec.Cmd) {
 func (g *localGrid) awaitHealth(ctx context.Context) error {
 	return poll(ctx, startTimeout, func(ctx context.Context) error {
 		for _, m := range g.state.Nodes {
-			if !m.Runs() {
+			if !m.IsRunning() {
 				return permanentError{
-					fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogEnd(m.Dir(g.options.dir))),
+					fmt.Errorf("%s exited; the last lines of its log:\n%s", m.Name, LogTail(m.Dir(g.options.dir))),
 				}
 			}
 		}
@@ -257,8 +257,8 @@ func (g *localGrid) findManagers() error {
 	return nil
 }
 
-// LogEnd returns the last lines of the log of the node in dir.
-func LogEnd(dir string) string {
+// LogTail returns the last lines of the log of the node in dir.
+func LogTail(dir string) string {
 	data, err := os.ReadFile(filepath.Join(dir, "log"))
 	if err != nil {
 		return err.Error()
@@ -303,7 +303,7 @@ func stopNodes(nodes []*Node) error {
 		results := make([]error, len(nodes))
 		for i, m := range slices.Backward(nodes) {
 			if (m.Kind == "manager") == managers {
-				wg.Go(func() { results[i] = m.End(stopTimeout) })
+				wg.Go(func() { results[i] = m.Stop(stopTimeout) })
 			}
 		}
 

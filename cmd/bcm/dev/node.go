@@ -144,13 +144,13 @@ func (m *Node) Launch(program, grid string, join ...string) (*exec.Cmd, error) {
 }
 
 // awaitArguments waits, for up to a second, until the process has its arguments or has exited. They
-// can be read only a moment after the start, and without them [Node.Runs] would
+// can be read only a moment after the start, and without them [Node.IsRunning] would
 // consider the process gone.
 func (m *Node) awaitArguments() {
 	for range 1000 {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", m.PID))
 		_, state, _ := strings.Cut(string(stat), ") ")
-		if err != nil || strings.HasPrefix(state, "Z") || m.Runs() {
+		if err != nil || strings.HasPrefix(state, "Z") || m.IsRunning() {
 			return
 		}
 
@@ -158,8 +158,8 @@ func (m *Node) awaitArguments() {
 	}
 }
 
-// Runs reports whether the node's process exists: one with its PID and its arguments.
-func (m *Node) Runs() bool {
+// IsRunning reports whether the node's process exists: one with its PID and its arguments.
+func (m *Node) IsRunning() bool {
 	if m.PID == 0 {
 		return false
 	}
@@ -188,18 +188,18 @@ func (m *Node) checkExited() error {
 	return nil
 }
 
-// End stops the node with SIGTERM, and with SIGKILL after the limit. It returns when
+// Stop stops the node with SIGTERM, and with SIGKILL after the limit. It returns when
 // nothing is left of the process.
-func (m *Node) End(limit time.Duration) error {
+func (m *Node) Stop(limit time.Duration) error {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
-		if !m.Runs() {
+		if !m.IsRunning() {
 			break
 		}
 		if err := ignoreGone(syscall.Kill(m.PID, sig)); err != nil {
 			return err
 		}
 
-		for deadline := time.Now().Add(limit); m.Runs() && time.Now().Before(deadline); {
+		for deadline := time.Now().Add(limit); m.IsRunning() && time.Now().Before(deadline); {
 			time.Sleep(20 * time.Millisecond)
 		}
 	}
@@ -244,7 +244,7 @@ func restartNode(ctx context.Context, dir, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := m.End(stopTimeout); err != nil {
+	if err := m.Stop(stopTimeout); err != nil {
 		return err
 	}
 

@@ -33,7 +33,7 @@ func TestStoppedNodeIsGone(t *testing.T) {
 		return nil
 	}))
 
-	bcmtest.Check(t, m.End(30*time.Second))
+	bcmtest.Check(t, m.Stop(30*time.Second))
 	if bcmtest.Alive(m.PID) {
 		t.Error("it still exists")
 	}

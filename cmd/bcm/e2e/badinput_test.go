@@ -64,9 +64,9 @@ func TestInvalidInput(t *testing.T) {
 	token := pki.NewToken(false, strings.Repeat("ab", 32)).String()
 	managers := pki.NewToken(true, strings.Repeat("ab", 32)).String()
 	for name, c := range map[string]struct {
-		args []string
-		code int
-		says []string
+		args     []string
+		code     int
+		wantText []string
 	}{
 		"command":           {[]string{"manger"}, 2, []string{`"manger"`, "did you mean manager?"}},
 		"help of none":      {[]string{"help", "node", "lst"}, 2, []string{`"node lst"`, "bcm node --help"}},
@@ -82,8 +82,8 @@ func TestInvalidInput(t *testing.T) {
 				"--config",
 				bcmtest.WriteFile(t, filepath.Join(files, "a.yml"), "data_dri: /x\n"),
 			},
-			code: 2,
-			says: []string{`"data_dri"`, `"data_dir"`, "a.yml"},
+			code:     2,
+			wantText: []string{`"data_dri"`, `"data_dir"`, "a.yml"},
 		},
 		"key below": {
 			args: []string{
@@ -91,18 +91,22 @@ func TestInvalidInput(t *testing.T) {
 				"--config",
 				bcmtest.WriteFile(t, filepath.Join(files, "b.yml"), "listen:\n  storge: x\n"),
 			},
-			code: 2,
-			says: []string{`"listen.storge"`, `"listen.storage"`},
+			code:     2,
+			wantText: []string{`"listen.storge"`, `"listen.storage"`},
 		},
 		"type": {
-			args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n")},
-			code: 2,
-			says: []string{"slots", "c.yml"},
+			args: []string{
+				"agent",
+				"--config",
+				bcmtest.WriteFile(t, filepath.Join(files, "c.yml"), "slots: [1]\n"),
+			},
+			code:     2,
+			wantText: []string{"slots", "c.yml"},
 		},
 		"yaml": {
-			args: []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")},
-			code: 2,
-			says: []string{"YAML", "d.yml"},
+			args:     []string{"agent", "--config", bcmtest.WriteFile(t, filepath.Join(files, "d.yml"), "a: [\n")},
+			code:     2,
+			wantText: []string{"YAML", "d.yml"},
 		},
 		"after a byte-order mark": {
 			args: []string{
@@ -110,58 +114,58 @@ func TestInvalidInput(t *testing.T) {
 				"--config",
 				bcmtest.WriteFile(t, filepath.Join(files, "e.yml"), "\xef\xbb\xbflog_level: loud\r\n"),
 			},
-			code: 2,
-			says: []string{`"loud" is not one of`},
+			code:     2,
+			wantText: []string{`"loud" is not one of`},
 		},
 		"no such configuration": {
-			args: []string{"agent", "--config", filepath.Join(files, "none.yml")},
-			code: 2,
-			says: []string{"none.yml"},
+			args:     []string{"agent", "--config", filepath.Join(files, "none.yml")},
+			code:     2,
+			wantText: []string{"none.yml"},
 		},
 		"log level": {[]string{"agent", "--log-level", "loud"}, 2, []string{"loud", "debug"}},
 		"even managers": {
-			args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"},
-			code: 2,
-			says: []string{"2 managers", "3"},
+			args:     []string{"manager", "--data-dir", dir, "--bootstrap-expect", "2"},
+			code:     2,
+			wantText: []string{"2 managers", "3"},
 		},
 		"no beginning": {[]string{"manager", "--data-dir", dir}, 2, []string{"--bootstrap-expect", "--join"}},
 		"role": {
-			args: []string{"agent", "--data-dir", dir, "--roles", "storage"},
-			code: 2,
-			says: []string{`"storage"`, "backup-storage"},
+			args:     []string{"agent", "--data-dir", dir, "--roles", "storage"},
+			code:     2,
+			wantText: []string{`"storage"`, "backup-storage"},
 		},
 		"no role": {
-			args: []string{"agent", "--data-dir", dir, "--join", token + ",h:1"},
-			code: 2,
-			says: []string{"--roles", "backup-manager"},
+			args:     []string{"agent", "--data-dir", dir, "--join", token + ",h:1"},
+			code:     2,
+			wantText: []string{"--roles", "backup-manager"},
 		},
 		"no token": {
-			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"},
-			code: 2,
-			says: []string{"bcm token create"},
+			args:     []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", "h:1"},
+			code:     2,
+			wantText: []string{"bcm token create"},
 		},
 		"half a token": {[]string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token[:40]}, 2,
 			[]string{"not a join token", "copied whole"}},
 		"no address": {
-			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token},
-			code: 2,
-			says: []string{"host:7443"},
+			args:     []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", token},
+			code:     2,
+			wantText: []string{"host:7443"},
 		},
 		"token of a manager": {
-			args: []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"},
-			code: 2,
-			says: []string{"bcm manager"},
+			args:     []string{"agent", "--data-dir", dir, "--roles", "backup-manager", "--join", managers + ",h:1"},
+			code:     2,
+			wantText: []string{"bcm manager"},
 		},
 		"address": {
-			args: []string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"},
-			code: 2,
-			says: []string{"nonsense"},
+			args:     []string{"manager", "--data-dir", dir, "--bootstrap-expect", "1", "--listen-api", "nonsense"},
+			code:     2,
+			wantText: []string{"nonsense"},
 		},
 		"dev managers": {[]string{"dev", "--managers", "2", "--data-dir", dir}, 2, []string{"--managers 2", "3"}},
 		"dev host": {
-			args: []string{"dev", "--host", "0.0.0.0", "--data-dir", dir},
-			code: 2,
-			says: []string{"--host 0.0.0.0", "loopback"},
+			args:     []string{"dev", "--host", "0.0.0.0", "--data-dir", dir},
+			code:     2,
+			wantText: []string{"--host 0.0.0.0", "loopback"},
 		},
 		"dev member": {[]string{"dev", "restart", "--data-dir", dir}, 2, []string{"NAME"}},
 		"no grid":    {[]string{"dev", "restart", "manager-1", "--data-dir", dir}, 1, []string{"no grid", dir}},
@@ -172,7 +176,7 @@ func TestInvalidInput(t *testing.T) {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
 
-			for _, part := range c.says {
+			for _, part := range c.wantText {
 				if !strings.Contains(out, part) {
 					t.Errorf("it does not say %q:\n%s", part, out)
 				}
@@ -232,35 +236,35 @@ func TestForeignDirectories(t *testing.T) {
 	bcmtest.WriteFile(t, filepath.Join(journal, "agent", "journal"), "bcm-journal 2\n")
 
 	for name, c := range map[string]struct {
-		dir  string
-		args []string
-		says []string
+		dir      string
+		args     []string
+		wantText []string
 	}{
 		"of another cluster": {
-			dir:  node,
-			args: []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)},
-			says: []string{"cluster c1", "another cluster", "another directory"},
+			dir:      node,
+			args:     []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)},
+			wantText: []string{"cluster c1", "another cluster", "another directory"},
 		},
 		"of an agent": {
-			dir:  node,
-			args: append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...),
-			says: []string{"bcm agent", "another directory"},
+			dir:      node,
+			args:     append([]string{"manager", "--bootstrap-expect", "1"}, anyPorts()...),
+			wantText: []string{"bcm agent", "another directory"},
 		},
 		"of a manager": {
-			dir:  metadata,
-			args: []string{"agent", "--roles", "backup-manager"},
-			says: []string{"bcm manager", "another directory"},
+			dir:      metadata,
+			args:     []string{"agent", "--roles", "backup-manager"},
+			wantText: []string{"bcm manager", "another directory"},
 		},
 		"newer identity": {newer, []string{"agent"}, []string{"newer version", "format 99"}},
 		"newer member": {
-			dir:  newerMetadata,
-			args: append([]string{"manager"}, anyPorts()...),
-			says: []string{"newer version", "format 99"},
+			dir:      newerMetadata,
+			args:     append([]string{"manager"}, anyPorts()...),
+			wantText: []string{"newer version", "format 99"},
 		},
 		"newer journal": {
-			dir:  journal,
-			args: []string{"agent", "--listen-storage", "127.0.0.1:0"},
-			says: []string{"newer version", "journal"},
+			dir:      journal,
+			args:     []string{"agent", "--listen-storage", "127.0.0.1:0"},
+			wantText: []string{"newer version", "journal"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -270,7 +274,7 @@ func TestForeignDirectories(t *testing.T) {
 				t.Errorf("exit code %d, want 1", code)
 			}
 
-			for _, part := range append(c.says, c.dir) {
+			for _, part := range append(c.wantText, c.dir) {
 				if !strings.Contains(out, part) {
 					t.Errorf("it does not say %q:\n%s", part, out)
 				}

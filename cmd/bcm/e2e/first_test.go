@@ -24,14 +24,14 @@ func TestFirstManagerPrintsNextSteps(t *testing.T) {
 	defer manager.stop(syscall.SIGINT)
 
 	password := manager.await(`password +(\S+) `)
-	for _, step := range []struct{ words, more, in, says string }{
+	for _, step := range []struct{ words, more, in, wantText string }{
 		{manager.await(`next: bcm (.*)\n`), "--password-file -", password + "\n", "logged in as admin"},
 		{manager.await(`then: bcm (.*)\n`), "", "", "bcm manager --join bcm1-m-"},
 	} {
 		cmd := exec.CommandContext(t.Context(), binary(t), strings.Fields(step.words+" "+step.more)...)
 		cmd.Env, cmd.Stdin = env, strings.NewReader(step.in)
 		answer, err := output(cmd)
-		if err != nil || !strings.Contains(answer, step.says) {
+		if err != nil || !strings.Contains(answer, step.wantText) {
 			t.Errorf("bcm %s: %v; output:\n%s", step.words, err, answer)
 		}
 	}

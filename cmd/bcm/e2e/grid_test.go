@@ -151,9 +151,9 @@ func (g *testGrid) restoreEqual(b shownRun, source string) {
 // Commands work against a real cluster and return the right exit codes.
 func testCommands(t *testing.T, g *testGrid, source string) {
 	for _, c := range []struct {
-		args string
-		code int
-		says string
+		args     string
+		code     int
+		wantText string
 	}{
 		{"node list", 0, "storage-1"},
 		{"node list --json", 0, `"backup-manager"`},
@@ -171,8 +171,8 @@ func testCommands(t *testing.T, g *testGrid, source string) {
 			t.Fatal(err)
 		}
 
-		if code != c.code || !strings.Contains(out, c.says) {
-			t.Errorf("bcm %s: exit %d (want %d), output without %q:\n%s", c.args, code, c.code, c.says, out)
+		if code != c.code || !strings.Contains(out, c.wantText) {
+			t.Errorf("bcm %s: exit %d (want %d), output without %q:\n%s", c.args, code, c.code, c.wantText, out)
 		}
 	}
 }

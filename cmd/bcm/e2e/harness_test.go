@@ -260,7 +260,7 @@ func (g *testGrid) restart(name string) {
 
 	g.monitor.expectEnd(g.pid(name))
 	if out, err := g.run("dev", "restart", name, "--data-dir", g.dir); err != nil {
-		g.t.Fatalf("bcm dev restart %s: %v\n%s%s", name, err, out, dev.LogEnd(filepath.Join(g.dir, name)))
+		g.t.Fatalf("bcm dev restart %s: %v\n%s%s", name, err, out, dev.LogTail(filepath.Join(g.dir, name)))
 	}
 
 	g.watch(name)

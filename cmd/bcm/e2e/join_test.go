@@ -253,7 +253,7 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, c := range []struct {
 		name, token, role string
-		says              []string
+		wantText          []string
 	}{
 		{"unknown", unknown, grid.RoleBackupManager, []string{"not known", "bcm token create"}},
 		{"revoked", revoked.Token, grid.RoleBackupManager, []string{"expired or was revoked", "bcm token create"}},
@@ -266,7 +266,7 @@ func testRefusedTokens(t *testing.T, g *testGrid) {
 			t.Errorf("%s: exit code %d", c.name, code)
 		}
 
-		for _, part := range c.says {
+		for _, part := range c.wantText {
 			if !strings.Contains(out, part) {
 				t.Errorf("%s: it does not say %q:\n%s", c.name, part, out)
 			}

@@ -102,21 +102,21 @@ func testInvalidKits(t *testing.T, h *manualEnv) {
 	used := h.file.Managers[0].DataDir
 
 	for _, c := range []struct {
-		args string
-		code int
-		says string
+		args     string
+		code     int
+		wantText string
 	}{
 		{
-			args: "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")),
-			code: 1,
-			says: "the passphrase is wrong",
+			args:     "--kit " + kit + " --passphrase-file " + file("wrong", []byte("five words make no sense\n")),
+			code:     1,
+			wantText: "the passphrase is wrong",
 		},
 		{"--kit " + file("cut", good[:len(good)-9]) + " --passphrase-file " + phrase, 1, "incomplete or damaged"},
 		{
 			args: "--kit " + file("newer", bytes.Replace(good, []byte("kit 1"), []byte("kit 2"), 1)) +
 				" --passphrase-file " + phrase,
-			code: 1,
-			says: "a newer version of bcm",
+			code:     1,
+			wantText: "a newer version of bcm",
 		},
 		{"--kit " + phrase + " --passphrase-file " + phrase, 1, "this is not a recovery kit"},
 		{"--kit " + h.dir + " --passphrase-file " + phrase, 1, "is a directory"},
@@ -131,7 +131,7 @@ func testInvalidKits(t *testing.T, h *manualEnv) {
 			[]string{"manager", "recover", "--data-dir", fresh},
 			strings.Fields(c.args)...,
 		)...)
-		if code != c.code || !strings.Contains(out, c.says) {
+		if code != c.code || !strings.Contains(out, c.wantText) {
 			t.Errorf("%s: exit code %d; output:\n%s", c.args, code, out)
 		}
 		if _, err := os.Stat(filepath.Join(fresh, datadir.SecretsFile)); !errors.Is(err, os.ErrNotExist) {

@@ -56,14 +56,14 @@ func TestRecoverRefuses(t *testing.T) {
 	before := bcmtest.Contents(t, home)
 
 	for name, c := range map[string]struct {
-		args []string
-		code int
-		says string
+		args     []string
+		code     int
+		wantText string
 	}{
 		"half of the words": {
-			args: []string{"--data-dir", fresh, "--snapshot", snapshot},
-			code: 2,
-			says: "--snapshot and --secrets are needed together",
+			args:     []string{"--data-dir", fresh, "--snapshot", snapshot},
+			code:     2,
+			wantText: "--snapshot and --secrets are needed together",
 		},
 		"an argument":        {[]string{"manager-1"}, 2, "manager-1"},
 		"no such directory":  {[]string{"--data-dir", fresh}, 1, "there is no manager to recover"},
@@ -71,9 +71,9 @@ func TestRecoverRefuses(t *testing.T) {
 		"an agent":           {[]string{"--data-dir", filepath.Join(home, "agent")}, 1, "directory of an agent"},
 		"a running manager":  {[]string{"--data-dir", running}, 1, "is running: stop it first"},
 		"a new manager": {
-			args: []string{"--data-dir", filepath.Join(home, "a", "manager-1")},
-			code: 1,
-			says: "never been started",
+			args:     []string{"--data-dir", filepath.Join(home, "a", "manager-1")},
+			code:     1,
+			wantText: "never been started",
 		},
 		"no such snapshot":      {rebuild(fresh, filepath.Join(home, "none"), secret), 1, "no such file"},
 		"no such secrets":       {rebuild(fresh, snapshot, filepath.Join(home, "none")), 1, "no such file"},
@@ -84,17 +84,17 @@ func TestRecoverRefuses(t *testing.T) {
 		"no snapshot":           {rebuild(fresh, secret, secret), 1, "not a bcm snapshot"},
 		"no secrets":            {rebuild(fresh, snapshot, snapshot), 1, "can't be used as the secrets.json"},
 		"half a key": {
-			args: rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)),
-			code: 1,
-			says: "5 bytes",
+			args:     rebuild(fresh, snapshot, filepath.Join(home, "odd", datadir.SecretsFile)),
+			code:     1,
+			wantText: "5 bytes",
 		},
 		"secrets in the way":  {rebuild(onlySecrets, snapshot, secret), 1, "is not overwritten"},
 		"an agent in the way": {rebuild(filepath.Join(home, "agent"), snapshot, secret), 1, "is not overwritten"},
 		"no such manager":     {append(rebuild(fresh, snapshot, secret), "--name", "manager-9"), 2, "manager-1"},
 	} {
 		code, out := runToExit(t, append([]string{"manager", "recover"}, c.args...)...)
-		if code != c.code || !strings.Contains(out, c.says) {
-			t.Errorf("%s: exit code %d, want %d and %q; output:\n%s", name, code, c.code, c.says, out)
+		if code != c.code || !strings.Contains(out, c.wantText) {
+			t.Errorf("%s: exit code %d, want %d and %q; output:\n%s", name, code, c.code, c.wantText, out)
 		}
 	}
 

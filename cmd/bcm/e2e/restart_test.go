@@ -172,7 +172,7 @@ func testInterruptedStart(t *testing.T, g *testGrid) {
 	state := dev.State{}
 	g.eventually("the managers are started", func() (err error) {
 		state, err = dev.LoadState(g.dir)
-		if err == nil && !state.Nodes[2].Runs() {
+		if err == nil && !state.Nodes[2].IsRunning() {
 			err = errors.New("manager-3 is not")
 		}
 		return err
@@ -187,7 +187,7 @@ func testInterruptedStart(t *testing.T, g *testGrid) {
 	check(t, err)
 
 	for _, m := range state.Nodes {
-		if m.Runs() {
+		if m.IsRunning() {
 			t.Errorf("%s, pid %d, was left running", m.Name, m.PID)
 		}
 	}

@@ -204,7 +204,7 @@ func (u *upgradeEnv) launch(name, program string) (*dev.Node, <-chan error) {
 	m, err := state.Node(name)
 	check(u.t, err)
 	u.monitor.expectEnd(m.PID)
-	check(u.t, m.End(30*time.Second))
+	check(u.t, m.Stop(30*time.Second))
 	cmd, err := m.Launch(program, u.dir)
 	check(u.t, err)
 	ended := make(chan error, 1)
@@ -278,7 +278,7 @@ func (u *upgradeEnv) refusesDowngrade(name string) {
 	m, ended := u.launch(name, u.old)
 	select {
 	case err := <-ended:
-		said := dev.LogEnd(m.Dir(u.dir))
+		said := dev.LogTail(m.Dir(u.dir))
 		exit, ok := errors.AsType[*exec.ExitError](err)
 		if !ok ||
 			exit.ExitCode() != 1 ||
@@ -287,7 +287,7 @@ func (u *upgradeEnv) refusesDowngrade(name string) {
 			u.t.Errorf("the old program exited with %v; output:\n%s", err, said)
 		}
 	case <-time.After(timeLimit):
-		u.t.Errorf("the old program runs on data of the new one:\n%s", dev.LogEnd(m.Dir(u.dir)))
+		u.t.Errorf("the old program runs on data of the new one:\n%s", dev.LogTail(m.Dir(u.dir)))
 	}
 
 	u.replace(name, u.new)

@@ -10,11 +10,11 @@ import (
 // Debian and Ubuntu map the name of a host to 127.0.1.1, which other hosts can't reach.
 func (p *Ports) WarnLoopback(log hclog.Logger) {
 	for configured, listener := range map[string]net.Listener{
-		p.At.API.Listen:     p.API,
-		p.At.Member.Listen:  p.Member,
-		p.At.Gossip.Listen:  p.Gossip,
-		p.At.Storage.Listen: p.Storage,
-		p.At.Sesam.Listen:   p.Sesam,
+		p.Endpoints.API.Listen:     p.API,
+		p.Endpoints.Member.Listen:  p.Member,
+		p.Endpoints.Gossip.Listen:  p.Gossip,
+		p.Endpoints.Storage.Listen: p.Storage,
+		p.Endpoints.Sesam.Listen:   p.Sesam,
 	} {
 		if listener != nil && isLoopbackByAccident(configured, listener.Addr().String()) {
 			log.Warn("other hosts can't reach a port, because its host name is a loopback address here",

@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// Follow returns the endpoint with the present address of the host, if the process had detected
+// Current returns the endpoint with the present address of the host, if the process had detected
 // the address itself and the host no longer has it.
-func (e Endpoint) Follow() Endpoint {
+func (e Endpoint) Current() Endpoint {
 	host, port, err := net.SplitHostPort(e.Advertise)
 	if err != nil || !e.detected || isLocalAddress(host) {
 		return e

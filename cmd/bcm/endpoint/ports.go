@@ -15,7 +15,7 @@ import (
 // Ports has the open ports of a node; unused ones are nil. Components get these listeners and
 // don't open the ports again, so that no other process can take one in between.
 type Ports struct {
-	At Set // the addresses of the ports
+	Endpoints Set // the addresses of the ports
 
 	API     net.Listener
 	Member  net.Listener
@@ -36,14 +36,14 @@ func Open(ctx context.Context, dir string, listen, advertise config.Addresses, a
 		return nil, err
 	}
 
-	p := &Ports{At: Set{PID: os.Getpid()}}
+	p := &Ports{Endpoints: Set{PID: os.Getpid()}}
 	all := []port{
-		{"api", listen.API, advertise.API, saved.API, &p.At.API, &p.API, nil},
-		{"member", listen.Member, advertise.Member, saved.Member, &p.At.Member, &p.Member, nil},
-		{"gossip", listen.Gossip, advertise.Gossip, saved.Gossip, &p.At.Gossip, &p.Gossip, &p.gossipUDP},
-		{"storage", listen.Storage, advertise.Storage, saved.Storage, &p.At.Storage, &p.Storage, nil},
-		{"metrics", listen.Metrics, advertise.Metrics, saved.Metrics, &p.At.Metrics, &p.Metrics, nil},
-		{"sesam", listen.Sesam, advertise.Sesam, saved.Sesam, &p.At.Sesam, &p.Sesam, nil},
+		{"api", listen.API, advertise.API, saved.API, &p.Endpoints.API, &p.API, nil},
+		{"member", listen.Member, advertise.Member, saved.Member, &p.Endpoints.Member, &p.Member, nil},
+		{"gossip", listen.Gossip, advertise.Gossip, saved.Gossip, &p.Endpoints.Gossip, &p.Gossip, &p.gossipUDP},
+		{"storage", listen.Storage, advertise.Storage, saved.Storage, &p.Endpoints.Storage, &p.Storage, nil},
+		{"metrics", listen.Metrics, advertise.Metrics, saved.Metrics, &p.Endpoints.Metrics, &p.Metrics, nil},
+		{"sesam", listen.Sesam, advertise.Sesam, saved.Sesam, &p.Endpoints.Sesam, &p.Sesam, nil},
 	}
 
 	for _, next := range openingOrder(all) {
@@ -79,9 +79,9 @@ func (p *Ports) Network() network.Network {
 	return network.Network{
 		Listen: func(addr string) (net.Listener, error) {
 			switch addr {
-			case p.At.Member.Listen:
+			case p.Endpoints.Member.Listen:
 				return p.Member, nil
-			case p.At.Gossip.Listen:
+			case p.Endpoints.Gossip.Listen:
 				return p.Gossip, nil
 			}
 

@@ -36,7 +36,7 @@ func mustOpen(t *testing.T, dir string, listen config.Addresses) *Ports {
 func TestChosenPortsStayOpen(t *testing.T) {
 	p := mustOpen(t, t.TempDir(), config.Addresses{API: anyAddress, Member: anyAddress, Gossip: anyAddress})
 
-	for _, e := range []Endpoint{p.At.API, p.At.Member, p.At.Gossip} {
+	for _, e := range []Endpoint{p.Endpoints.API, p.Endpoints.Member, p.Endpoints.Gossip} {
 		number := netip.MustParseAddrPort(e.Advertise).Port()
 		if number < firstPicked || number > lastPicked {
 			t.Errorf("got port %d, want one from %d to %d", number, firstPicked, lastPicked)
@@ -55,7 +55,7 @@ func TestChosenPortsStayOpen(t *testing.T) {
 func TestNetworkHandsOutOpenPorts(t *testing.T) {
 	p := mustOpen(t, t.TempDir(), config.Addresses{Member: anyAddress, Gossip: anyAddress})
 
-	for _, want := range []string{p.At.Member.Listen, p.At.Gossip.Listen} {
+	for _, want := range []string{p.Endpoints.Member.Listen, p.Endpoints.Gossip.Listen} {
 		l, err := p.Network().Listen(want)
 		check(t, err)
 
@@ -64,11 +64,11 @@ func TestNetworkHandsOutOpenPorts(t *testing.T) {
 		}
 	}
 
-	udp, err := p.Network().ListenPacket(p.At.Gossip.Listen)
+	udp, err := p.Network().ListenPacket(p.Endpoints.Gossip.Listen)
 	check(t, err)
 
-	if got := udp.LocalAddr().String(); got != p.At.Gossip.Listen {
-		t.Errorf("UDP: got %s, want %s", got, p.At.Gossip.Listen)
+	if got := udp.LocalAddr().String(); got != p.Endpoints.Gossip.Listen {
+		t.Errorf("UDP: got %s, want %s", got, p.Endpoints.Gossip.Listen)
 	}
 }
 

@@ -29,9 +29,9 @@ func (j journal) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Errors returns a writer to w for the error that ends this process. In systemd's journal, it has
-// the priority of errors.
-func Errors(w io.Writer) io.Writer {
+// ErrorWriter returns a writer to w for the error that ends this process. In systemd's journal, it
+// has the priority of errors.
+func ErrorWriter(w io.Writer) io.Writer {
 	if !isJournal(w) {
 		return w
 	}

@@ -54,7 +54,7 @@ func TestJournalPriorities(t *testing.T) {
 			log.Info("ready")
 			log.Warn("slow")
 			log.Error("broken")
-			fmt.Fprint(Errors(file), "bcm: two\nlines\n")
+			fmt.Fprint(ErrorWriter(file), "bcm: two\nlines\n")
 
 			written, err := os.ReadFile(file.Name())
 			if err != nil {

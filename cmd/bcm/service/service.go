@@ -115,9 +115,9 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 	return run()
 }
 
-// Final marks an error as one that a restart does not solve. systemd then reports the failure at
-// once, instead of restarting the service every two seconds.
-func Final(err error) error {
+// Permanent marks an error as one that a restart does not solve. systemd then reports the failure
+// at once, instead of restarting the service every two seconds.
+func Permanent(err error) error {
 	if os.Getenv("NOTIFY_SOCKET") == "" {
 		return err
 	}

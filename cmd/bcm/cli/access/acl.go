@@ -15,7 +15,7 @@ import (
 func acls(a *command.App) *cobra.Command {
 	return usage.Group("acl", "Manage access lists of clients, tasks, schedules and repositories",
 		command.List(a, command.Listing[client.ACL]{
-			What:    "access lists",
+			Noun:    "access lists",
 			Path:    command.Path("acls"),
 			Columns: aclColumns,
 			ID:      func(l client.ACL) string { return l.Id },
@@ -28,7 +28,7 @@ func acls(a *command.App) *cobra.Command {
 		aclShow(a),
 		aclSet(a),
 		command.Remove(a, command.Removal{
-			What:     "object",
+			Noun:     "object",
 			Path:     aclPath,
 			Short:    "Remove an access list: every user with the right may then use the object",
 			Question: "let every user with the right use %s",
@@ -45,9 +45,9 @@ func aclPath(ref string) string {
 
 func aclColumns(*command.App) []format.Column[client.ACL] {
 	return []format.Column[client.ACL]{
-		{Title: "object", Of: func(l client.ACL) string { return l.Kind + "/" + l.Object }},
-		{Title: "users", Of: func(l client.ACL) string { return strings.Join(l.Users, " ") }},
-		{Title: "groups", Of: func(l client.ACL) string { return strings.Join(l.Groups, ", ") }},
+		{Title: "object", Cell: func(l client.ACL) string { return l.Kind + "/" + l.Object }},
+		{Title: "users", Cell: func(l client.ACL) string { return strings.Join(l.Users, " ") }},
+		{Title: "groups", Cell: func(l client.ACL) string { return strings.Join(l.Groups, ", ") }},
 	}
 }
 
@@ -62,7 +62,7 @@ func aclFields(a *command.App, l client.ACL) []format.Field {
 
 func aclShow(a *command.App) *cobra.Command {
 	cmd := command.Show(a, command.Object[client.ACL]{
-		What:   "object",
+		Noun:   "object",
 		Path:   aclPath,
 		Fields: aclFields,
 	})

@@ -14,7 +14,7 @@ import (
 func approvals(a *command.App) *cobra.Command {
 	return usage.Group("approval", "Grant or deny destructive changes that other users requested",
 		command.List(a, command.Listing[client.Approval]{
-			What:    "approvals",
+			Noun:    "approvals",
 			Path:    command.Path("approvals"),
 			Columns: approvalColumns,
 			ID:      func(p client.Approval) string { return p.Id },
@@ -28,7 +28,7 @@ func approvals(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Approval]{
-			What:   "approval",
+			Noun:   "approval",
 			Path:   approvalPath,
 			Fields: approvalFields,
 		}),
@@ -42,17 +42,17 @@ func approvalPath(ref string) string { return command.Path("approvals", ref) }
 
 func approvalColumns(a *command.App) []format.Column[client.Approval] {
 	return []format.Column[client.Approval]{
-		{Title: "id", Of: func(p client.Approval) string { return p.Id }},
-		{Title: "requested by", Of: func(p client.Approval) string { return p.By }},
-		{Title: "action", Of: func(p client.Approval) string { return p.Action }},
-		{Title: "object", Of: func(p client.Approval) string { return cmp.Or(p.Object.Name, p.Object.Id) }},
+		{Title: "id", Cell: func(p client.Approval) string { return p.Id }},
+		{Title: "requested by", Cell: func(p client.Approval) string { return p.By }},
+		{Title: "action", Cell: func(p client.Approval) string { return p.Action }},
+		{Title: "object", Cell: func(p client.Approval) string { return cmp.Or(p.Object.Name, p.Object.Id) }},
 		{
-			Title: "status",
-			Of:    func(p client.Approval) string { return p.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(p client.Approval) string { return p.Status },
+			IsStatus: true,
 		},
-		{Title: "requested", Of: func(p client.Approval) string { return a.Ago(p.CreatedAt) }},
-		{Title: "reason", Of: func(p client.Approval) string { return p.Reason }},
+		{Title: "requested", Cell: func(p client.Approval) string { return a.Ago(p.CreatedAt) }},
+		{Title: "reason", Cell: func(p client.Approval) string { return p.Reason }},
 	}
 }
 

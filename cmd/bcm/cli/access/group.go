@@ -17,7 +17,7 @@ import (
 func groups(a *command.App) *cobra.Command {
 	return usage.Group("group", "Manage groups of users and their rights",
 		command.List(a, command.Listing[client.Group]{
-			What:    "groups",
+			Noun:    "groups",
 			Path:    command.Path("groups"),
 			Columns: groupColumns,
 			ID:      func(g client.Group) string { return g.Id },
@@ -31,13 +31,13 @@ func groups(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Group]{
-			What:   "group",
+			Noun:   "group",
 			Path:   groupPath,
 			Fields: groupFields,
 		}),
 		groupCreate(a), groupUpdate(a),
 		command.Remove(a, command.Removal{
-			What:  "group",
+			Noun:  "group",
 			Path:  groupPath,
 			Short: "Remove a group without members",
 		}),
@@ -48,24 +48,24 @@ func groupPath(ref string) string { return command.Path("groups", ref) }
 
 func groupColumns(*command.App) []format.Column[client.Group] {
 	return []format.Column[client.Group]{
-		{Title: "name", Of: func(g client.Group) string { return g.Name }},
+		{Title: "name", Cell: func(g client.Group) string { return g.Name }},
 		{
-			Title: "rank",
-			Of:    func(g client.Group) string { return format.Count(g.Rank) },
-			Right: true,
+			Title:      "rank",
+			Cell:       func(g client.Group) string { return format.Count(g.Rank) },
+			AlignRight: true,
 		},
-		{Title: "rights", Of: func(g client.Group) string { return rightsShort(g.Rights) }},
+		{Title: "rights", Cell: func(g client.Group) string { return rightsShort(g.Rights) }},
 		{
-			Title: "members",
-			Of:    func(g client.Group) string { return format.Count(g.Members) },
-			Right: true,
+			Title:      "members",
+			Cell:       func(g client.Group) string { return format.Count(g.Members) },
+			AlignRight: true,
 		},
-		{Title: "predefined", Of: func(g client.Group) string { return format.YesNo(g.Predefined) }},
+		{Title: "predefined", Cell: func(g client.Group) string { return format.YesNo(g.Predefined) }},
 		{
 			Title: "origin",
-			Of:    func(g client.Group) string { return format.Origin(originsText(g.Origin, g.Origins), g.Stale) },
+			Cell:  func(g client.Group) string { return format.Origin(originsText(g.Origin, g.Origins), g.Stale) },
 		},
-		{Title: "description", Of: func(g client.Group) string { return g.Description }},
+		{Title: "description", Cell: func(g client.Group) string { return g.Description }},
 	}
 }
 

@@ -50,7 +50,7 @@ func apiFlag(cmd *cobra.Command, api *bool) {
 func tokenList(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.List(a, command.Listing[token]{
-		What:    "tokens",
+		Noun:    "tokens",
 		Short:   "List join tokens, or with --api, API tokens",
 		PathOf:  func() string { return tokenPath(api) },
 		Columns: tokenColumns,
@@ -76,17 +76,17 @@ func tokenList(a *command.App) *cobra.Command {
 
 func tokenColumns(a *command.App) []format.Column[token] {
 	return []format.Column[token]{
-		{Title: "id", Of: func(t token) string { return t.ID }},
-		{Title: "name", Of: func(t token) string { return t.Name }},
-		{Title: "for", Of: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
-		{Title: "used", Of: token.usage},
+		{Title: "id", Cell: func(t token) string { return t.ID }},
+		{Title: "name", Cell: func(t token) string { return t.Name }},
+		{Title: "for", Cell: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
+		{Title: "used", Cell: token.usage},
 		{
-			Title: "state",
-			Of:    func(t token) string { return t.state(a.Now()) },
-			State: true,
+			Title:    "state",
+			Cell:     func(t token) string { return t.state(a.Now()) },
+			IsStatus: true,
 		},
-		{Title: "expires", Of: func(t token) string { return a.Ago(t.ExpiresAt) }},
-		{Title: "created", Of: func(t token) string { return a.Ago(t.CreatedAt) }},
+		{Title: "expires", Cell: func(t token) string { return a.Ago(t.ExpiresAt) }},
+		{Title: "created", Cell: func(t token) string { return a.Ago(t.CreatedAt) }},
 	}
 }
 
@@ -263,7 +263,7 @@ func createToken(
 func tokenRevoke(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.Remove(a, command.Removal{
-		What:     "token",
+		Noun:     "token",
 		Use:      "revoke",
 		Short:    "Revoke a token; nodes that joined with it stay",
 		Question: "revoke token %s",

@@ -17,7 +17,7 @@ import (
 func users(a *command.App) *cobra.Command {
 	return usage.Group("user", "Manage users",
 		command.List(a, command.Listing[client.User]{
-			What:    "users",
+			Noun:    "users",
 			Path:    command.Path("users"),
 			Columns: userColumns,
 			ID:      func(u client.User) string { return u.Id },
@@ -37,7 +37,7 @@ func users(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.User]{
-			What:   "user",
+			Noun:   "user",
 			Path:   userPath,
 			Fields: userFields,
 		}),
@@ -57,7 +57,7 @@ func users(a *command.App) *cobra.Command {
 			Done:  "disabled",
 		}),
 		command.Remove(a, command.Removal{
-			What:     "user",
+			Noun:     "user",
 			Path:     userPath,
 			Short:    "Remove a user with all sessions and tokens",
 			Question: "remove user %s with all sessions and tokens",
@@ -69,19 +69,19 @@ func userPath(ref string) string { return command.Path("users", ref) }
 
 func userColumns(a *command.App) []format.Column[client.User] {
 	return []format.Column[client.User]{
-		{Title: "name", Of: func(u client.User) string { return u.Name }},
-		{Title: "full name", Of: func(u client.User) string { return u.FullName }},
-		{Title: "groups", Of: func(u client.User) string { return strings.Join(u.Groups, ", ") }},
+		{Title: "name", Cell: func(u client.User) string { return u.Name }},
+		{Title: "full name", Cell: func(u client.User) string { return u.FullName }},
+		{Title: "groups", Cell: func(u client.User) string { return strings.Join(u.Groups, ", ") }},
 		{
-			Title: "state",
-			Of:    func(u client.User) string { return format.Enabled(u.Enabled) },
-			State: true,
+			Title:    "state",
+			Cell:     func(u client.User) string { return format.Enabled(u.Enabled) },
+			IsStatus: true,
 		},
 		{
 			Title: "origin",
-			Of:    func(u client.User) string { return format.Origin(originsText(u.Origin, u.Origins), u.Stale) },
+			Cell:  func(u client.User) string { return format.Origin(originsText(u.Origin, u.Origins), u.Stale) },
 		},
-		{Title: "changed", Of: func(u client.User) string { return a.Ago(u.UpdatedAt) }},
+		{Title: "changed", Cell: func(u client.User) string { return a.Ago(u.UpdatedAt) }},
 	}
 }
 

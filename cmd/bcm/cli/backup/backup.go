@@ -21,7 +21,7 @@ import (
 func backups(a *command.App) *cobra.Command {
 	cmd := usage.Group("backup", "Run, inspect and restore backups",
 		command.List(a, command.Listing[client.Backup]{
-			What:    "backups",
+			Noun:    "backups",
 			Path:    command.Path("backups"),
 			Columns: backupColumns,
 			ID:      func(b client.Backup) string { return b.Id },
@@ -58,7 +58,7 @@ func backups(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Backup]{
-			What:   "backup",
+			Noun:   "backup",
 			Path:   backupPath,
 			Fields: backupFields,
 		}),
@@ -66,7 +66,7 @@ func backups(a *command.App) *cobra.Command {
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup"), backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
 		command.Remove(a, command.Removal{
-			What:     "backup",
+			Noun:     "backup",
 			Path:     backupPath,
 			Short:    "Delete a backup and its data",
 			Question: "delete backup %s and its data",
@@ -135,41 +135,41 @@ func statuses() []string {
 
 func backupColumns(a *command.App) []format.Column[client.Backup] {
 	return []format.Column[client.Backup]{
-		{Title: "id", Of: func(b client.Backup) string { return b.Id }},
-		{Title: "task", Of: func(b client.Backup) string { return b.Task }},
-		{Title: "client", Of: func(b client.Backup) string { return b.Client }},
+		{Title: "id", Cell: func(b client.Backup) string { return b.Id }},
+		{Title: "task", Cell: func(b client.Backup) string { return b.Task }},
+		{Title: "client", Cell: func(b client.Backup) string { return b.Client }},
 		{
-			Title: "status",
-			Of:    backupState,
-			State: true,
+			Title:    "status",
+			Cell:     backupState,
+			IsStatus: true,
 		},
-		{Title: "node", Of: func(b client.Backup) string { return b.Node }},
-		{Title: "started", Of: func(b client.Backup) string { return a.Ago(startTime(b)) }},
+		{Title: "node", Cell: func(b client.Backup) string { return b.Node }},
+		{Title: "started", Cell: func(b client.Backup) string { return a.Ago(startTime(b)) }},
 		{
-			Title: "duration",
-			Of:    func(b client.Backup) string { return durationText(b, a.Now()) },
-			Right: true,
+			Title:      "duration",
+			Cell:       func(b client.Backup) string { return durationText(b, a.Now()) },
+			AlignRight: true,
 		},
 		{
 			Title: "files",
-			Of: func(b client.Backup) string {
+			Cell: func(b client.Backup) string {
 				n, _ := processedAmount(b)
 				return format.NonZero(n, format.Count)
 			},
-			Right: true,
+			AlignRight: true,
 		},
 		{
 			Title: "size",
-			Of: func(b client.Backup) string {
+			Cell: func(b client.Backup) string {
 				_, n := processedAmount(b)
 				return format.NonZero(n, format.Size)
 			},
-			Right: true,
+			AlignRight: true,
 		},
 		{
-			Title: "new",
-			Of:    func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) },
-			Right: true,
+			Title:      "new",
+			Cell:       func(b client.Backup) string { return format.NonZero(b.Stats.NewBytes, format.Size) },
+			AlignRight: true,
 		},
 	}
 }
@@ -203,13 +203,13 @@ func durationText(b client.Backup, now time.Time) string {
 		return ""
 	}
 	if b.FinishedAt != nil {
-		return format.Took(b.FinishedAt.Sub(*b.StartedAt))
+		return format.Elapsed(b.FinishedAt.Sub(*b.StartedAt))
 	}
 	if b.Status != "running" {
 		return "" // SEP sesam servers don't always report the end
 	}
 
-	return format.Took(now.Sub(*b.StartedAt))
+	return format.Elapsed(now.Sub(*b.StartedAt))
 }
 
 // startTime returns when a backup started, or when it was queued if it hasn't.

@@ -16,7 +16,7 @@ import (
 func drills(a *command.App) *cobra.Command {
 	return usage.Group("drill", "Show restore drills, which test a sample of a backup",
 		command.List(a, command.Listing[client.Job]{
-			What:    "drills",
+			Noun:    "drills",
 			Path:    command.Path("drills"),
 			Columns: drillColumns,
 			ID:      func(j client.Job) string { return j.Id },
@@ -41,7 +41,7 @@ func drills(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Job]{
-			What:   "drill",
+			Noun:   "drill",
 			Path:   func(ref string) string { return command.Path("drills", ref) },
 			Fields: drillFields,
 		}),
@@ -50,27 +50,27 @@ func drills(a *command.App) *cobra.Command {
 
 func drillColumns(a *command.App) []format.Column[client.Job] {
 	return []format.Column[client.Job]{
-		{Title: "id", Of: func(j client.Job) string { return j.Id }},
-		{Title: "backup", Of: func(j client.Job) string { return j.Backup }},
-		{Title: "client", Of: func(j client.Job) string { return j.Client }},
+		{Title: "id", Cell: func(j client.Job) string { return j.Id }},
+		{Title: "backup", Cell: func(j client.Job) string { return j.Backup }},
+		{Title: "client", Cell: func(j client.Job) string { return j.Client }},
 		{
-			Title: "status",
-			Of:    func(j client.Job) string { return j.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(j client.Job) string { return j.Status },
+			IsStatus: true,
 		},
-		{Title: "node", Of: func(j client.Job) string { return j.Node }},
-		{Title: "finished", Of: func(j client.Job) string { return a.Ago(format.Value(j.FinishedAt)) }},
+		{Title: "node", Cell: func(j client.Job) string { return j.Node }},
+		{Title: "finished", Cell: func(j client.Job) string { return a.Ago(format.Value(j.FinishedAt)) }},
 		{
-			Title: "files",
-			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Files, format.Count) },
-			Right: true,
+			Title:      "files",
+			Cell:       func(j client.Job) string { return format.NonZero(j.Stats.Files, format.Count) },
+			AlignRight: true,
 		},
 		{
-			Title: "size",
-			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
+			AlignRight: true,
 		},
-		{Title: "signature", Of: func(j client.Job) string { return signatureStatus(j.Report) }},
+		{Title: "signature", Cell: func(j client.Job) string { return signatureStatus(j.Report) }},
 	}
 }
 
@@ -108,8 +108,9 @@ func drillFields(a *command.App, j client.Job) []format.Field {
 	took := time.Duration(r.Seconds * float64(time.Second))
 	return append(fields,
 		format.Field{
-			Name:  "Restored correctly",
-			Value: fmt.Sprintf("%s, %s in %s", format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Took(took)),
+			Name: "Restored correctly",
+			Value: fmt.Sprintf("%s, %s in %s",
+				format.Plural(r.Files, "file"), format.Size(r.Bytes), format.Elapsed(took)),
 		},
 		format.Field{"Mismatches", format.NonZero(r.Mismatches, format.Count)},
 		format.Field{"Snapshot", r.Snapshot},
@@ -139,7 +140,7 @@ with the repository, and keep a report that the node signs.`,
 			}
 
 			job := progress.Job{
-				What:       "drill",
+				Noun:       "drill",
 				Path:       command.Path("backups", args[0], "drill"),
 				Collection: "drills",
 			}

@@ -46,7 +46,7 @@ func backupFiles(a *command.App) *cobra.Command {
 			}
 
 			l := command.Listing[client.File]{
-				What:    "files",
+				Noun:    "files",
 				Columns: fileColumns,
 				ID:      func(f client.File) string { return f.Path },
 			}
@@ -64,17 +64,17 @@ func backupFiles(a *command.App) *cobra.Command {
 
 func fileColumns(*command.App) []format.Column[client.File] {
 	return []format.Column[client.File]{
-		{Title: "mode", Of: func(f client.File) string { return f.Mode }},
-		{Title: "owner", Of: func(f client.File) string { return format.Value(f.Owner) }},
+		{Title: "mode", Cell: func(f client.File) string { return f.Mode }},
+		{Title: "owner", Cell: func(f client.File) string { return format.Value(f.Owner) }},
 		{
-			Title: "size",
-			Of:    func(f client.File) string { return format.Size(f.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(f client.File) string { return format.Size(f.Size) },
+			AlignRight: true,
 		},
-		{Title: "changed", Of: func(f client.File) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
+		{Title: "changed", Cell: func(f client.File) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
 		{
 			Title: "name",
-			Of:    func(f client.File) string { return format.FileName(f.Name, f.Type, format.Value(f.Target)) },
+			Cell:  func(f client.File) string { return format.FileName(f.Name, f.Type, format.Value(f.Target)) },
 		},
 	}
 }

@@ -125,7 +125,7 @@ func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []by
 	shown := p.Page
 	shown.Next = ""
 	l := command.Listing[client.FoundFile]{
-		What:    "files of that name",
+		Noun:    "files of that name",
 		Columns: foundColumns,
 		ID:      func(f client.FoundFile) string { return f.Path },
 	}
@@ -150,21 +150,21 @@ func (s *searchFlags) printMatches(a *command.App, cmd *cobra.Command, data []by
 func foundColumns(a *command.App) []format.Column[client.FoundFile] {
 	return []format.Column[client.FoundFile]{
 		{
-			Title: "size",
-			Of:    func(f client.FoundFile) string { return format.Size(f.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(f client.FoundFile) string { return format.Size(f.Size) },
+			AlignRight: true,
 		},
-		{Title: "changed", Of: func(f client.FoundFile) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
-		{Title: "backup", Of: func(f client.FoundFile) string { return f.Backup }},
-		{Title: "started", Of: func(f client.FoundFile) string { return a.Ago(f.StartedAt) }},
+		{Title: "changed", Cell: func(f client.FoundFile) string { return f.ModifiedAt.UTC().Format(time.DateTime) }},
+		{Title: "backup", Cell: func(f client.FoundFile) string { return f.Backup }},
+		{Title: "started", Cell: func(f client.FoundFile) string { return a.Ago(f.StartedAt) }},
 		{
-			Title: "unchanged in",
-			Of:    func(f client.FoundFile) string { return format.NonZero(f.Unchanged, format.Count) },
-			Right: true,
+			Title:      "unchanged in",
+			Cell:       func(f client.FoundFile) string { return format.NonZero(f.Unchanged, format.Count) },
+			AlignRight: true,
 		},
 		{
 			Title: "path",
-			Of: func(f client.FoundFile) string {
+			Cell: func(f client.FoundFile) string {
 				if f.Type == "directory" {
 					return f.Path + "/"
 				}
@@ -190,7 +190,7 @@ the client or within the backups. The command fails if no backup has the file.`,
 			}
 
 			l := command.Listing[client.FileVersion]{
-				What:    "versions of " + args[0],
+				Noun:    "versions of " + args[0],
 				Columns: versionColumns,
 				ID:      func(v client.FileVersion) string { return v.Backups[0] },
 			}
@@ -215,19 +215,19 @@ the client or within the backups. The command fails if no backup has the file.`,
 
 func versionColumns(*command.App) []format.Column[client.FileVersion] {
 	return []format.Column[client.FileVersion]{
-		{Title: "changed", Of: func(v client.FileVersion) string { return v.ModifiedAt.UTC().Format(time.DateTime) }},
+		{Title: "changed", Cell: func(v client.FileVersion) string { return v.ModifiedAt.UTC().Format(time.DateTime) }},
 		{
-			Title: "size",
-			Of:    func(v client.FileVersion) string { return format.Size(v.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(v client.FileVersion) string { return format.Size(v.Size) },
+			AlignRight: true,
 		},
-		{Title: "mode", Of: func(v client.FileVersion) string { return v.Mode }},
-		{Title: "object", Of: func(v client.FileVersion) string { return v.Object[:min(len(v.Object), 12)] }},
+		{Title: "mode", Cell: func(v client.FileVersion) string { return v.Mode }},
+		{Title: "object", Cell: func(v client.FileVersion) string { return v.Object[:min(len(v.Object), 12)] }},
 		{
-			Title: "backups",
-			Of:    func(v client.FileVersion) string { return format.Count(int64(len(v.Backups))) },
-			Right: true,
+			Title:      "backups",
+			Cell:       func(v client.FileVersion) string { return format.Count(int64(len(v.Backups))) },
+			AlignRight: true,
 		},
-		{Title: "newest backup", Of: func(v client.FileVersion) string { return v.Backups[0] }},
+		{Title: "newest backup", Cell: func(v client.FileVersion) string { return v.Backups[0] }},
 	}
 }

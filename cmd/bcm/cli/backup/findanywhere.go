@@ -109,14 +109,14 @@ func printMissed(out io.Writer, missed []client.MissedClient) {
 // anywhereColumns returns the columns for the files of one client, after one with the client.
 func anywhereColumns(a *command.App) []format.Column[client.ClientFile] {
 	columns := []format.Column[client.ClientFile]{
-		{Title: "client", Of: func(f client.ClientFile) string { return f.Client }},
+		{Title: "client", Cell: func(f client.ClientFile) string { return f.Client }},
 	}
 	for _, c := range foundColumns(a) {
 		columns = append(columns, format.Column[client.ClientFile]{
-			Title: c.Title,
-			Right: c.Right,
-			Of: func(f client.ClientFile) string {
-				return c.Of(client.FoundFile{
+			Title:      c.Title,
+			AlignRight: c.AlignRight,
+			Cell: func(f client.ClientFile) string {
+				return c.Cell(client.FoundFile{
 					Backup:     f.Backup,
 					ModifiedAt: f.ModifiedAt,
 					Path:       f.Path,

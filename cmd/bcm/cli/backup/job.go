@@ -17,7 +17,7 @@ import (
 func jobs(a *command.App) *cobra.Command {
 	return usage.Group("job", "Manage restores, verifications and other jobs",
 		command.List(a, command.Listing[client.Job]{
-			What:    "jobs",
+			Noun:    "jobs",
 			Path:    command.Path("jobs"),
 			Columns: jobColumns,
 			ID:      func(j client.Job) string { return j.Id },
@@ -50,7 +50,7 @@ func jobs(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Job]{
-			What:   "job",
+			Noun:   "job",
 			Path:   jobPath,
 			Fields: jobFields,
 		}),
@@ -62,22 +62,22 @@ func jobPath(ref string) string { return command.Path("jobs", ref) }
 
 func jobColumns(a *command.App) []format.Column[client.Job] {
 	return []format.Column[client.Job]{
-		{Title: "id", Of: func(j client.Job) string { return j.Id }},
-		{Title: "kind", Of: func(j client.Job) string { return j.Kind }},
-		{Title: "object", Of: func(j client.Job) string { return cmp.Or(j.Repository, format.Value(j.Server)) }},
-		{Title: "backup", Of: func(j client.Job) string { return j.Backup }},
+		{Title: "id", Cell: func(j client.Job) string { return j.Id }},
+		{Title: "kind", Cell: func(j client.Job) string { return j.Kind }},
+		{Title: "object", Cell: func(j client.Job) string { return cmp.Or(j.Repository, format.Value(j.Server)) }},
+		{Title: "backup", Cell: func(j client.Job) string { return j.Backup }},
 		{
-			Title: "status",
-			Of:    jobState,
-			State: true,
+			Title:    "status",
+			Cell:     jobState,
+			IsStatus: true,
 		},
-		{Title: "node", Of: func(j client.Job) string { return cmp.Or(j.Node, format.Value(j.WantedNode)) }},
-		{Title: "requested", Of: func(j client.Job) string { return a.Ago(j.CreatedAt) }},
-		{Title: "by", Of: func(j client.Job) string { return j.By }},
+		{Title: "node", Cell: func(j client.Job) string { return cmp.Or(j.Node, format.Value(j.WantedNode)) }},
+		{Title: "requested", Cell: func(j client.Job) string { return a.Ago(j.CreatedAt) }},
+		{Title: "by", Cell: func(j client.Job) string { return j.By }},
 		{
-			Title: "size",
-			Of:    func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(j client.Job) string { return format.NonZero(j.Stats.Bytes, format.Size) },
+			AlignRight: true,
 		},
 	}
 }
@@ -141,7 +141,7 @@ func jobWatch(a *command.App) *cobra.Command {
 
 			done := func(j progress.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
 			return progress.Follow(a, cmd, g, progress.Watched{
-				What: "job",
+				Noun: "job",
 				ID:   args[0],
 				Path: jobPath(args[0]),
 				Done: done,

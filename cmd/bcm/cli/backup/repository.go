@@ -20,7 +20,7 @@ func repositories(a *command.App) *cobra.Command {
 		"repository",
 		"Manage repositories and their copies",
 		command.List(a, command.Listing[client.Repository]{
-			What:    "repositories",
+			Noun:    "repositories",
 			Path:    command.Path("repositories"),
 			Columns: repositoryColumns,
 			ID:      func(r client.Repository) string { return r.Id },
@@ -28,13 +28,13 @@ func repositories(a *command.App) *cobra.Command {
 				{
 					Name:  "node",
 					Usage: "filter by storage",
-					Names: "storage",
+					Noun:  "storage",
 				},
 				command.ByOrigin,
 			},
 		}),
 		command.Show(a, command.Object[client.Repository]{
-			What:   "repository",
+			Noun:   "repository",
 			Path:   repositoryPath,
 			Fields: repositoryFields,
 		}),
@@ -52,20 +52,20 @@ func repositoryPath(ref string) string { return command.Path("repositories", ref
 
 func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 	return []format.Column[client.Repository]{
-		{Title: "name", Of: func(r client.Repository) string { return r.Name }},
-		{Title: "clients", Of: func(r client.Repository) string { return strings.Join(r.Clients, ", ") }},
-		{Title: "copies", Of: copiesLine},
+		{Title: "name", Cell: func(r client.Repository) string { return r.Name }},
+		{Title: "clients", Cell: func(r client.Repository) string { return strings.Join(r.Clients, ", ") }},
+		{Title: "copies", Cell: copiesLine},
 		{
-			Title: "size",
-			Of:    func(r client.Repository) string { return format.NonZero(largestCopySize(r), format.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(r client.Repository) string { return format.NonZero(largestCopySize(r), format.Size) },
+			AlignRight: true,
 		},
 		{
-			Title: "quota",
-			Of:    func(r client.Repository) string { return format.NonZero(r.Quota, format.Size) },
-			Right: true,
+			Title:      "quota",
+			Cell:       func(r client.Repository) string { return format.NonZero(r.Quota, format.Size) },
+			AlignRight: true,
 		},
-		{Title: "origin", Of: func(r client.Repository) string { return format.Origin(r.Origin, r.Stale) }},
+		{Title: "origin", Cell: func(r client.Repository) string { return format.Origin(r.Origin, r.Stale) }},
 	}
 }
 
@@ -231,7 +231,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			}
 
 			job := progress.Job{
-				What:       "scrub",
+				Noun:       "scrub",
 				Path:       command.Path("repositories", args[0], "scrub"),
 				Collection: "jobs",
 			}
@@ -272,7 +272,7 @@ the deletion with --trim.`,
 			}
 
 			job := progress.Job{
-				What:       "copy",
+				Noun:       "copy",
 				Path:       command.Path("repositories", args[0], "copy"),
 				Collection: "jobs",
 			}

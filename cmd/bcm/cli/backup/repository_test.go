@@ -14,8 +14,8 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		`"finished_at":"2026-01-31T11:00:00Z"HIT}]}`
 	hit := strings.Replace(one, "HIT", `,"damaged_backups":["b1","b2"]`, 1)
 	for _, c := range []struct {
-		flags, typed, jobs, says string
-		does                     bool
+		flags, typed, jobs, wantText string
+		does                         bool
 	}{
 		{"", "y\n", hit, "affected backups (verified 29d ago): b1, b2)", true},
 		{"", "n\n", hit, "affected backups (verified 29d ago): b1, b2)", false},
@@ -32,8 +32,8 @@ func TestGiveUpListsAffectedBackups(t *testing.T) {
 		if done != c.does || (got.Code == 0) != c.does {
 			t.Errorf("typed %q: asked %s, %+v", c.typed, w.LastRequest(), got)
 		}
-		if !strings.Contains(got.Err, c.says) {
-			t.Errorf("said %q, want %q", got.Err, c.says)
+		if !strings.Contains(got.Err, c.wantText) {
+			t.Errorf("said %q, want %q", got.Err, c.wantText)
 		}
 	}
 

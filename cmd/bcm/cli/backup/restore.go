@@ -67,7 +67,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
 			}
 
 			job := progress.Job{
-				What:       what,
+				Noun:       what,
 				Path:       path,
 				Collection: "restores",
 			}
@@ -148,7 +148,7 @@ func (w *restoreFlags) confirmExact(a *command.App, cmd *cobra.Command, path str
 	dry["dry_run"] = true
 
 	job := progress.Job{
-		What:       "dry run",
+		Noun:       "dry run",
 		Path:       path,
 		Collection: "restores",
 	}

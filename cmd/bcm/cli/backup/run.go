@@ -107,7 +107,7 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 // watchedBackup describes a backup for [progress.Follow].
 func watchedBackup(id string) progress.Watched {
 	return progress.Watched{
-		What: "backup",
+		Noun: "backup",
 		ID:   id,
 		Path: backupPath(id),
 		Done: func(r progress.Run) string {

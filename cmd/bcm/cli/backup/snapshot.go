@@ -42,7 +42,7 @@ func (p *snapshotFlags) query(a *command.App) (url.Values, error) {
 
 func repositorySnapshots(a *command.App) *cobra.Command {
 	l := command.Listing[client.Snapshot]{
-		What:    "snapshots",
+		Noun:    "snapshots",
 		Use:     "snapshots REPOSITORY",
 		Short:   "List the snapshots that a repository contains",
 		Columns: snapshotColumns,
@@ -60,7 +60,7 @@ long as the storages keep deleted data.`
 
 func repositoryFiles(a *command.App) *cobra.Command {
 	l := command.Listing[client.File]{
-		What:    "files",
+		Noun:    "files",
 		Use:     "files REPOSITORY SNAPSHOT PATH",
 		Short:   "List a directory in a snapshot of a repository",
 		Columns: snapshotFileColumns,
@@ -116,36 +116,36 @@ func repositoryReader[T any](
 
 func snapshotFileColumns(a *command.App) []format.Column[client.File] {
 	return []format.Column[client.File]{
-		{Title: "mode", Of: func(f client.File) string { return f.Mode }},
+		{Title: "mode", Cell: func(f client.File) string { return f.Mode }},
 		{
-			Title: "size",
-			Of:    func(f client.File) string { return format.Size(f.Size) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(f client.File) string { return format.Size(f.Size) },
+			AlignRight: true,
 		},
-		{Title: "changed", Of: func(f client.File) string { return a.Time(f.ModifiedAt) }},
-		{Title: "path", Of: func(f client.File) string { return f.Path }},
+		{Title: "changed", Cell: func(f client.File) string { return a.Time(f.ModifiedAt) }},
+		{Title: "path", Cell: func(f client.File) string { return f.Path }},
 	}
 }
 
 func snapshotColumns(a *command.App) []format.Column[client.Snapshot] {
 	return []format.Column[client.Snapshot]{
-		{Title: "snapshot", Of: func(s client.Snapshot) string { return s.Id }},
-		{Title: "client", Of: func(s client.Snapshot) string { return s.Client }},
-		{Title: "task", Of: func(s client.Snapshot) string { return s.Task }},
-		{Title: "started", Of: func(s client.Snapshot) string { return a.Time(s.StartedAt) }},
+		{Title: "snapshot", Cell: func(s client.Snapshot) string { return s.Id }},
+		{Title: "client", Cell: func(s client.Snapshot) string { return s.Client }},
+		{Title: "task", Cell: func(s client.Snapshot) string { return s.Task }},
+		{Title: "started", Cell: func(s client.Snapshot) string { return a.Time(s.StartedAt) }},
 		{
-			Title: "files",
-			Of:    func(s client.Snapshot) string { return format.Count(s.Files) },
-			Right: true,
+			Title:      "files",
+			Cell:       func(s client.Snapshot) string { return format.Count(s.Files) },
+			AlignRight: true,
 		},
 		{
-			Title: "size",
-			Of:    func(s client.Snapshot) string { return format.Size(s.Bytes) },
-			Right: true,
+			Title:      "size",
+			Cell:       func(s client.Snapshot) string { return format.Size(s.Bytes) },
+			AlignRight: true,
 		},
 		{
 			Title: "backup",
-			Of: func(s client.Snapshot) string {
+			Cell: func(s client.Snapshot) string {
 				if s.Known {
 					return s.Backup
 				}
@@ -191,7 +191,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			}
 
 			job := progress.Job{
-				What:       "restore",
+				Noun:       "restore",
 				Path:       command.Path("repositories", args[0], "restore"),
 				Collection: "restores",
 			}

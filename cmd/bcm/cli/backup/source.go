@@ -33,9 +33,9 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f.StringVar(&s.file, "file", "", "file name for the output of --command or --shell")
 }
 
-// LastingPaths returns the paths that should exist now. A snapshot that --pre creates only exists
-// during a backup, so its original path is returned instead.
-func (s *SourceFlags) LastingPaths(cmd *cobra.Command) []string {
+// PersistentPaths returns the paths that should exist now. A snapshot that --pre creates only
+// exists during a backup, so its original path is returned instead.
+func (s *SourceFlags) PersistentPaths(cmd *cobra.Command) []string {
 	origins := withoutEmpty(s.as)
 	if len(origins) > 0 && cmd.Flags().Changed("pre") {
 		return origins
@@ -44,22 +44,22 @@ func (s *SourceFlags) LastingPaths(cmd *cobra.Command) []string {
 	return s.paths
 }
 
-// Given reports whether any of the flags was set.
-func (s *SourceFlags) Given(cmd *cobra.Command) bool {
+// IsSet reports whether any of the flags was set.
+func (s *SourceFlags) IsSet(cmd *cobra.Command) bool {
 	names := []string{"path", "as", "exclude", "one-file-system", "exclude-snapshots", "command", "shell", "file"}
 
 	return slices.ContainsFunc(names, cmd.Flags().Changed)
 }
 
-// Complete reports whether the flags replace an existing source completely.
-func (s *SourceFlags) Complete() bool {
+// ReplacesSource reports whether the flags replace an existing source completely.
+func (s *SourceFlags) ReplacesSource() bool {
 	hasCommand := s.shell != "" || len(s.command) > 0
 	return hasCommand && s.file != ""
 }
 
 // Source returns the source that the flags describe, and whether any were set.
 func (s *SourceFlags) Source(cmd *cobra.Command) (fsm.Source, bool, error) {
-	if !s.Given(cmd) {
+	if !s.IsSet(cmd) {
 		return fsm.Source{}, false, nil
 	}
 

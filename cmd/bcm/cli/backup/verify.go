@@ -47,7 +47,7 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 			}
 
 			job := progress.Job{
-				What:       "verification",
+				Noun:       "verification",
 				Path:       command.Path(path, args[0], "verify"),
 				Collection: "verifications",
 			}

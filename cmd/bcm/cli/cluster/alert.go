@@ -25,10 +25,10 @@ func alerts(a *command.App) *cobra.Command {
 // limit because the API always returns all alerts.
 func alertList(a *command.App) *cobra.Command {
 	l := command.Listing[client.Alert]{
-		What:    "alerts",
+		Noun:    "alerts",
 		Columns: alertColumns,
 		ID:      func(w client.Alert) string { return w.Object.Id },
-		Desired: func(all []client.Alert) error {
+		CheckState: func(all []client.Alert) error {
 			problems := 0
 			for _, w := range all {
 				if w.Severity != "notice" {
@@ -170,21 +170,21 @@ func alertUnsilence(a *command.App) *cobra.Command {
 func alertColumns(a *command.App) []format.Column[client.Alert] {
 	return []format.Column[client.Alert]{
 		{
-			Title: "severity",
-			Of:    func(w client.Alert) string { return w.Severity },
-			State: true,
+			Title:    "severity",
+			Cell:     func(w client.Alert) string { return w.Severity },
+			IsStatus: true,
 		},
-		{Title: "kind", Of: func(w client.Alert) string { return w.Kind }},
-		{Title: "object", Of: alertObject},
+		{Title: "kind", Cell: func(w client.Alert) string { return w.Kind }},
+		{Title: "object", Cell: alertObject},
 		{
 			Title: "since",
-			Of: func(w client.Alert) string {
+			Cell: func(w client.Alert) string {
 				if w.Since == nil {
 					return "" // unknown
 				}
 				return a.Ago(*w.Since)
 			},
 		},
-		{Title: "text", Of: func(w client.Alert) string { return w.Text }},
+		{Title: "text", Cell: func(w client.Alert) string { return w.Text }},
 	}
 }

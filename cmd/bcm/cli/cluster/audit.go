@@ -17,7 +17,7 @@ import (
 func audit(a *command.App) *cobra.Command {
 	return usage.Group("audit", "Show who did what, and check the audit trail",
 		command.List(a, command.Listing[client.Event]{
-			What:    "events",
+			Noun:    "events",
 			Short:   "List the audit trail",
 			Path:    command.Path("events"),
 			Columns: eventColumns,
@@ -83,16 +83,16 @@ func printAuditCoverage(cmd *cobra.Command, g *command.Grid) {
 
 func eventColumns(*command.App) []format.Column[client.Event] {
 	return []format.Column[client.Event]{
-		{Title: "time", Of: func(e client.Event) string { return e.CreatedAt.UTC().Format(time.RFC3339) }},
-		{Title: "by", Of: func(e client.Event) string { return e.Actor }},
-		{Title: "action", Of: func(e client.Event) string { return e.Action }},
-		{Title: "object", Of: func(e client.Event) string { return cmp.Or(e.Object.Name, e.Object.Id) }},
+		{Title: "time", Cell: func(e client.Event) string { return e.CreatedAt.UTC().Format(time.RFC3339) }},
+		{Title: "by", Cell: func(e client.Event) string { return e.Actor }},
+		{Title: "action", Cell: func(e client.Event) string { return e.Action }},
+		{Title: "object", Cell: func(e client.Event) string { return cmp.Or(e.Object.Name, e.Object.Id) }},
 		{
-			Title: "result",
-			Of:    func(e client.Event) string { return e.Result },
-			State: true,
+			Title:    "result",
+			Cell:     func(e client.Event) string { return e.Result },
+			IsStatus: true,
 		},
-		{Title: "detail", Of: func(e client.Event) string { return e.Detail }},
+		{Title: "detail", Cell: func(e client.Event) string { return e.Detail }},
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 func certificates(a *command.App) *cobra.Command {
 	return usage.Group("cert", "Manage the certificates of nodes and servers",
 		command.List(a, command.Listing[client.Certificate]{
-			What:    "certificates",
+			Noun:    "certificates",
 			Path:    command.Path("certificates"),
 			Columns: certColumns,
 			ID:      func(c client.Certificate) string { return c.Id },
@@ -38,7 +38,7 @@ func certificates(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Certificate]{
-			What:   "certificate",
+			Noun:   "certificate",
 			Path:   func(ref string) string { return command.Path("certificates", ref) },
 			Fields: certFields,
 		}),
@@ -74,17 +74,17 @@ func certRevoke(a *command.App) *cobra.Command {
 
 func certColumns(a *command.App) []format.Column[client.Certificate] {
 	return []format.Column[client.Certificate]{
-		{Title: "id", Of: func(c client.Certificate) string { return c.Id }},
-		{Title: "kind", Of: func(c client.Certificate) string { return c.Kind }},
-		{Title: "node", Of: func(c client.Certificate) string { return c.Node }},
-		{Title: "roles", Of: func(c client.Certificate) string { return strings.Join(c.Roles, ",") }},
+		{Title: "id", Cell: func(c client.Certificate) string { return c.Id }},
+		{Title: "kind", Cell: func(c client.Certificate) string { return c.Kind }},
+		{Title: "node", Cell: func(c client.Certificate) string { return c.Node }},
+		{Title: "roles", Cell: func(c client.Certificate) string { return strings.Join(c.Roles, ",") }},
 		{
-			Title: "status",
-			Of:    func(c client.Certificate) string { return c.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(c client.Certificate) string { return c.Status },
+			IsStatus: true,
 		},
-		{Title: "issued", Of: func(c client.Certificate) string { return a.Ago(c.CreatedAt) }},
-		{Title: "expires", Of: func(c client.Certificate) string { return a.Ago(c.NotAfter) }},
+		{Title: "issued", Cell: func(c client.Certificate) string { return a.Ago(c.CreatedAt) }},
+		{Title: "expires", Cell: func(c client.Certificate) string { return a.Ago(c.NotAfter) }},
 	}
 }
 

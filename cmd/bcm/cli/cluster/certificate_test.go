@@ -35,7 +35,7 @@ func TestWaitForCertificate(t *testing.T) {
 // The reason for a delay is printed once while it stays the same.
 func TestCertificateDelayIsReported(t *testing.T) {
 	served := strings.Replace(clitest.HTTPSCertRow, "installing", "active", 1)
-	for row, says := range map[string]string{
+	for row, wantText := range map[string]string{
 		`{"name":"sesam-1","mode":"maintenance","status":"online"}`: "sesam-1 is in maintenance",
 		`{"name":"sesam-1","mode":"active","status":"offline","reason":"no node could reach ` +
 			`it","server":{"carrier":""}}`: "sesam-1 is offline: no node could reach it",
@@ -47,11 +47,11 @@ func TestCertificateDelayIsReported(t *testing.T) {
 			On("GET /v1/certificates/p1", 200, clitest.HTTPSCertRow).
 			On("GET /v1/certificates/p1", 200, served)
 
-		if says != "" {
-			says += "; the certificate will be installed afterwards\n"
+		if wantText != "" {
+			wantText += "; the certificate will be installed afterwards\n"
 		}
 		got := w.Run("cert", "issue", "sesam-1")
-		if got.Code != 0 || got.Err != says {
+		if got.Code != 0 || got.Err != wantText {
 			t.Errorf("%s: %+v", row, got)
 		}
 	}

@@ -23,7 +23,7 @@ import (
 func nodes(a *command.App) *cobra.Command {
 	cmd := usage.Group("node", "Manage the nodes of the grid",
 		command.List(a, command.Listing[client.Node]{
-			What:    "nodes",
+			Noun:    "nodes",
 			Path:    command.Path("nodes"),
 			Columns: nodeColumns,
 			ID:      func(n client.Node) string { return n.Id },
@@ -47,7 +47,7 @@ func nodes(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Node]{
-			What:   "node",
+			Noun:   "node",
 			Path:   func(ref string) string { return command.Path("nodes", ref) },
 			Fields: nodeFields,
 		}),
@@ -65,27 +65,27 @@ func modes() []string {
 
 func nodeColumns(a *command.App) []format.Column[client.Node] {
 	return []format.Column[client.Node]{
-		{Title: "name", Of: func(n client.Node) string { return n.Name }},
-		{Title: "roles", Of: func(n client.Node) string { return strings.Join(n.Roles, ",") }},
+		{Title: "name", Cell: func(n client.Node) string { return n.Name }},
+		{Title: "roles", Cell: func(n client.Node) string { return strings.Join(n.Roles, ",") }},
 		{
-			Title: "status",
-			Of:    func(n client.Node) string { return n.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(n client.Node) string { return n.Status },
+			IsStatus: true,
 		},
 		{
-			Title: "mode",
-			Of:    func(n client.Node) string { return n.Mode },
-			State: true,
+			Title:    "mode",
+			Cell:     func(n client.Node) string { return n.Mode },
+			IsStatus: true,
 		},
-		{Title: "site", Of: func(n client.Node) string { return n.Site }},
-		{Title: "address", Of: func(n client.Node) string { return n.Address }},
-		{Title: "version", Of: func(n client.Node) string { return n.Version }},
+		{Title: "site", Cell: func(n client.Node) string { return n.Site }},
+		{Title: "address", Cell: func(n client.Node) string { return n.Address }},
+		{Title: "version", Cell: func(n client.Node) string { return n.Version }},
 		{
-			Title: "running",
-			Of:    func(n client.Node) string { return runningText(n, "%d/%d") },
-			Right: true,
+			Title:      "running",
+			Cell:       func(n client.Node) string { return runningText(n, "%d/%d") },
+			AlignRight: true,
 		},
-		{Title: "last seen", Of: func(n client.Node) string { return lastSeenText(a, n) }},
+		{Title: "last seen", Cell: func(n client.Node) string { return lastSeenText(a, n) }},
 	}
 }
 
@@ -322,7 +322,7 @@ func awaitDrained(a *command.App, cmd *cobra.Command, g *command.Grid, ref strin
 
 func nodeEvents(a *command.App) *cobra.Command {
 	return command.List(a, command.Listing[client.Event]{
-		What:    "events",
+		Noun:    "events",
 		Use:     "events NODE",
 		Short:   "List the events of a node",
 		Path:    "/v1/nodes/%s/events",
@@ -334,7 +334,7 @@ func nodeEvents(a *command.App) *cobra.Command {
 func nodeRemove(a *command.App) *cobra.Command {
 	var force bool
 	cmd := command.Remove(a, command.Removal{
-		What:     "node",
+		Noun:     "node",
 		Path:     func(ref string) string { return command.Path("nodes", ref) },
 		Short:    "Remove a node for good and revoke its certificates",
 		Question: "remove node %s for good",

@@ -80,7 +80,7 @@ func printFolder(a *command.App, cmd *cobra.Command, o command.Output, f client.
 	}
 
 	l := command.Listing[client.FolderEntry]{
-		What:    "files",
+		Noun:    "files",
 		Columns: entryColumns,
 		ID:      func(e client.FolderEntry) string { return format.Value(e.Path) },
 	}
@@ -99,17 +99,17 @@ func entryColumns(*command.App) []format.Column[client.FolderEntry] {
 	return []format.Column[client.FolderEntry]{
 		{
 			Title: "size",
-			Of: func(e client.FolderEntry) string {
+			Cell: func(e client.FolderEntry) string {
 				if e.Type != "file" {
 					return ""
 				}
 				return format.Size(e.Size)
 			},
-			Right: true,
+			AlignRight: true,
 		},
 		{
 			Title: "changed",
-			Of: func(e client.FolderEntry) string {
+			Cell: func(e client.FolderEntry) string {
 				if e.ModifiedAt == nil {
 					return ""
 				}
@@ -118,8 +118,8 @@ func entryColumns(*command.App) []format.Column[client.FolderEntry] {
 		},
 		{
 			Title: "name",
-			Of:    func(e client.FolderEntry) string { return format.FileName(e.Name, e.Type, format.Value(e.Target)) },
+			Cell:  func(e client.FolderEntry) string { return format.FileName(e.Name, e.Type, format.Value(e.Target)) },
 		},
-		{Title: "problem", Of: func(e client.FolderEntry) string { return format.Value(e.Problem) }},
+		{Title: "problem", Cell: func(e client.FolderEntry) string { return format.Value(e.Problem) }},
 	}
 }

@@ -96,22 +96,22 @@ func formatVersionText(c client.ClusterState) string {
 
 func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 	columns := []format.Column[client.Member]{
-		{Title: "name", Of: func(m client.Member) string { return m.Name }},
-		{Title: "id", Of: func(m client.Member) string { return m.Id }},
-		{Title: "address", Of: func(m client.Member) string { return m.Address }},
+		{Title: "name", Cell: func(m client.Member) string { return m.Name }},
+		{Title: "id", Cell: func(m client.Member) string { return m.Id }},
+		{Title: "address", Cell: func(m client.Member) string { return m.Address }},
 		{
 			Title: "state",
-			Of: func(m client.Member) string {
+			Cell: func(m client.Member) string {
 				if m.Name == c.Leader || m.Id == c.Leader {
 					return "leader"
 				}
 				return "follower"
 			},
 		},
-		{Title: "voter", Of: func(m client.Member) string { return format.YesNo(m.Voter) }},
+		{Title: "voter", Cell: func(m client.Member) string { return format.YesNo(m.Voter) }},
 		{
 			Title: "health",
-			Of: func(m client.Member) string {
+			Cell: func(m client.Member) string {
 				switch {
 				case m.Damaged != nil && *m.Damaged:
 					return "damaged state"
@@ -123,12 +123,12 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 
 				return "unhealthy"
 			},
-			State: true,
+			IsStatus: true,
 		},
 		{
-			Title: "index",
-			Of:    func(m client.Member) string { return strconv.FormatInt(m.LastIndex, 10) },
-			Right: true,
+			Title:      "index",
+			Cell:       func(m client.Member) string { return strconv.FormatInt(m.LastIndex, 10) },
+			AlignRight: true,
 		},
 	}
 	if c.FormatVersion == 0 {
@@ -136,17 +136,17 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 	}
 
 	return append(columns,
-		format.Column[client.Member]{Title: "version", Of: func(m client.Member) string { return m.Version }},
+		format.Column[client.Member]{Title: "version", Cell: func(m client.Member) string { return m.Version }},
 		format.Column[client.Member]{
-			Title: "newest format",
-			Of:    func(m client.Member) string { return strconv.FormatInt(m.Understands, 10) },
-			Right: true,
+			Title:      "newest format",
+			Cell:       func(m client.Member) string { return strconv.FormatInt(m.Understands, 10) },
+			AlignRight: true,
 		})
 }
 
 func raftRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
-		What:     "manager",
+		Noun:     "manager",
 		Use:      "remove-peer",
 		Done:     "no longer a member",
 		Short:    "Remove a manager from the raft group for good",

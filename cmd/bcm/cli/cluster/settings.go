@@ -82,7 +82,7 @@ func intervalText(text string) string {
 		return "never"
 	}
 
-	return "every " + format.Took(d)
+	return "every " + format.Elapsed(d)
 }
 
 // settingFlags are the flags of "settings set".

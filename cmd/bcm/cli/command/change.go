@@ -76,7 +76,7 @@ func Set(a *App, s Setter) *cobra.Command {
 
 // Removal describes a command that deletes objects.
 type Removal struct {
-	What     string // "node"
+	Noun     string // "node"
 	Use      string // "remove" when empty
 	Short    string
 	Question string // what to confirm, with %s for the objects; "remove NODE" when empty
@@ -96,17 +96,17 @@ type Removal struct {
 func Remove(a *App, m Removal) *cobra.Command {
 	var o Output
 	var yes bool
-	argument := strings.ToUpper(m.What) + "..."
+	argument := strings.ToUpper(m.Noun) + "..."
 	cmd := &cobra.Command{
 		Use:   cmp.Or(m.Use, "remove") + " " + argument,
-		Short: cmp.Or(m.Short, "Remove a "+m.What),
+		Short: cmp.Or(m.Short, "Remove a "+m.Noun),
 		Args:  usage.Args(argument),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := m.warn(a, cmd, yes, args); err != nil {
 				return err
 			}
 
-			err := a.Confirm(cmd, yes, cmp.Or(m.Question, "remove "+m.What+" %s"), strings.Join(args, ", "))
+			err := a.Confirm(cmd, yes, cmp.Or(m.Question, "remove "+m.Noun+" %s"), strings.Join(args, ", "))
 			if err != nil {
 				return err
 			}
@@ -173,5 +173,5 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 		return err
 	}
 
-	return o.Write(cmd, data, "%s %s is %s", m.What, ref, done)
+	return o.Write(cmd, data, "%s %s is %s", m.Noun, ref, done)
 }

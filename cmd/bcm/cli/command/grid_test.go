@@ -48,48 +48,49 @@ func TestUnknownAuthority(t *testing.T) {
 
 func TestErrorResponses(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		status int
-		body   string
-		code   int
-		says   string
+		name     string
+		status   int
+		body     string
+		code     int
+		wantText string
 	}{
 		{
 			name:   "no right",
 			status: 403,
-			body:   `{"status":403,"code":"denied","detail":"user ada needs the right users:write","request_id":"r1"}`,
-			code:   1,
-			says:   "bcm: user ada needs the right users:write\n",
+			body: `{"status":403,"code":"denied","detail":"user ada needs the right ` +
+				`users:write","request_id":"r1"}`,
+			code:     1,
+			wantText: "bcm: user ada needs the right users:write\n",
 		},
 		{
-			name:   "logged out",
-			status: 401,
-			body:   `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`,
-			code:   1,
-			says:   "bcm: the session has ended\nLog in with: bcm login\n",
+			name:     "logged out",
+			status:   401,
+			body:     `{"status":401,"code":"unauthorized","detail":"the session has ended","request_id":"r2"}`,
+			code:     1,
+			wantText: "bcm: the session has ended\nLog in with: bcm login\n",
 		},
 		{
 			name:   "wrong field",
 			status: 422,
 			body: `{"status":422,"code":"invalid","detail":"groups: ` +
 				`no group \"x\"","request_id":"r3","errors":[{"field":"groups","message":"no group \"x\""}]}`,
-			code: 2,
-			says: "bcm: groups: no group \"x\"\n",
+			code:     2,
+			wantText: "bcm: groups: no group \"x\"\n",
 		},
 		{
 			name:   "two wrong fields",
 			status: 422,
 			body: `{"status":422,"code":"invalid","detail":"two fields are ` +
 				`wrong","request_id":"r3","errors":[{"field":"a","message":"x"},{"field":"b","message":"y"}]}`,
-			code: 2,
-			says: "bcm: two fields are wrong\n  a: x\n  b: y\n",
+			code:     2,
+			wantText: "bcm: two fields are wrong\n  a: x\n  b: y\n",
 		},
 		{
-			name:   "conflict",
-			status: 409,
-			body:   `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`,
-			code:   1,
-			says:   "bcm: the name is taken\n",
+			name:     "conflict",
+			status:   409,
+			body:     `{"status":409,"code":"conflict","detail":"the name is taken","request_id":"r4"}`,
+			code:     1,
+			wantText: "bcm: the name is taken\n",
 		},
 		{"fault", 500, `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`, 1,
 			"bcm: a fault of ours\n  (request r5; see the log of the manager)\n"},
@@ -100,7 +101,7 @@ func TestErrorResponses(t *testing.T) {
 			status: 504,
 			body:   `{"status":504,"code":"outcome_unknown","detail":"no answer came in time","request_id":"r8"}`,
 			code:   1,
-			says: "bcm: no answer came in time\n  (request r8; see the log of the manager)\n" +
+			wantText: "bcm: no answer came in time\n  (request r8; see the log of the manager)\n" +
 				"The change may have been made. Check before you try again.\n",
 		},
 		{"another server", 502, `<html>`, 1, ""},
@@ -108,8 +109,8 @@ func TestErrorResponses(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := clitest.New(t).On("PATCH /v1/users/ada", c.status, c.body)
 			got := w.Run("user", "disable", "ada")
-			if got.Code != c.code || got.Out != "" || c.says != "" && got.Err != c.says {
-				t.Errorf("code %d\nsaid   %q\nwanted %q", got.Code, got.Err, c.says)
+			if got.Code != c.code || got.Out != "" || c.wantText != "" && got.Err != c.wantText {
+				t.Errorf("code %d\nsaid   %q\nwanted %q", got.Code, got.Err, c.wantText)
 			}
 			if got.Err == "" {
 				t.Error("said nothing")

@@ -22,7 +22,7 @@ import (
 // Listing describes a list command: the source of its rows, its filters and its table
 // columns.
 type Listing[T any] struct {
-	What    string // "nodes"
+	Noun    string // "nodes"
 	Use     string // "list" when empty
 	Short   string
 	Path    string        // %s stands for the argument of a nested listing
@@ -30,9 +30,9 @@ type Listing[T any] struct {
 	Filters []Filter
 	Columns func(a *App) []format.Column[T]
 	ID      func(row T) string
-	// Desired, if set, returns an error if the rows are not in the desired state. The
+	// CheckState, if set, returns an error if the rows are not in the desired state. The
 	// command still prints them, and exits with 3.
-	Desired func(rows []T) error
+	CheckState func(rows []T) error
 	// Note, if set, prints additional information to standard error.
 	Note func(cmd *cobra.Command, g *Grid)
 }
@@ -42,7 +42,7 @@ type Filter struct {
 	Name   string
 	Usage  string
 	Values []string // values for completion
-	Names  string   // noun to complete, if it differs from the flag's name
+	Noun   string   // noun to complete, if it differs from the flag's name
 	YesNo  bool     // takes true or false
 	Time   bool     // takes a time or an age
 }
@@ -90,7 +90,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 
 	cmd := &cobra.Command{
 		Use:   cmp.Or(l.Use, "list"),
-		Short: cmp.Or(l.Short, "List "+l.What),
+		Short: cmp.Or(l.Short, "List "+l.Noun),
 		Args:  usage.Args(arguments...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query, err := l.query(a, cmd, o)
@@ -104,7 +104,7 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			}
 
 			forPrograms := o.JSON || o.Quiet
-			if forPrograms && l.Desired == nil {
+			if forPrograms && l.CheckState == nil {
 				return l.stream(cmd, g, l.requestPath(args), query, o)
 			}
 
@@ -170,8 +170,8 @@ func (f Filter) add(cmd *cobra.Command) {
 		FlagValues(cmd, f.Name, []string{"true", "false"})
 	case len(f.Values) > 0:
 		FlagValues(cmd, f.Name, f.Values)
-	case f.Names != "":
-		FlagNames(cmd, f.Name, f.Names)
+	case f.Noun != "":
+		FlagNames(cmd, f.Name, f.Noun)
 	}
 }
 
@@ -339,11 +339,11 @@ func (l Listing[T]) Print(a *App, cmd *cobra.Command, o Output, p Page) error {
 	}
 
 	err := l.printRows(a, cmd, o, p, rows)
-	if err != nil || l.Desired == nil {
+	if err != nil || l.CheckState == nil {
 		return err
 	}
 
-	return l.Desired(rows)
+	return l.CheckState(rows)
 }
 
 func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows []T) error {
@@ -363,7 +363,7 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 
 	if len(rows) == 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "no %s\n", l.What)
+		fmt.Fprintf(cmd.ErrOrStderr(), "no %s\n", l.Noun)
 		return nil
 	}
 
@@ -372,7 +372,7 @@ func (l Listing[T]) printRows(a *App, cmd *cobra.Command, o Output, p Page, rows
 	}
 	if p.Next != "" {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%d of %s %s; use --limit 0 to list all\n",
-			len(rows), format.Count(int64(p.Total)), l.What)
+			len(rows), format.Count(int64(p.Total)), l.Noun)
 	}
 
 	return nil

@@ -52,9 +52,9 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 
 func TestPasswordTypedTwice(t *testing.T) {
 	for _, c := range []struct {
-		typed []string
-		code  int
-		says  string
+		typed    []string
+		code     int
+		wantText string
 	}{
 		{[]string{"one", "one"}, 0, "Password of ada: \nRepeat: \n"},
 		{[]string{"one", "two"}, 2, "the two passwords differ; nothing was changed"},
@@ -64,7 +64,7 @@ func TestPasswordTypedTwice(t *testing.T) {
 		w := clitest.New(t).On("POST /v1/users", 201, clitest.UserRow)
 		w.Terminal, w.Secrets = true, c.typed
 		got := w.Run("user", "create", "ada")
-		if got.Code != c.code || !strings.Contains(got.Err, c.says) {
+		if got.Code != c.code || !strings.Contains(got.Err, c.wantText) {
 			t.Errorf("%q: %+v", c.typed, got)
 		}
 		if made := len(w.Requests) == 1; made != (c.code == 0) {

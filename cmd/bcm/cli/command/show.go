@@ -11,7 +11,7 @@ import (
 
 // Object describes a show command.
 type Object[T any] struct {
-	What   string // "node"
+	Noun   string // "node"
 	Path   func(ref string) string
 	Fields func(a *App, row T) []format.Field
 }
@@ -20,9 +20,9 @@ type Object[T any] struct {
 func Show[T any](a *App, s Object[T]) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:   "show " + strings.ToUpper(s.What),
-		Short: "Show one " + s.What + ", given by name or ID",
-		Args:  usage.Args(strings.ToUpper(s.What)),
+		Use:   "show " + strings.ToUpper(s.Noun),
+		Short: "Show one " + s.Noun + ", given by name or ID",
+		Args:  usage.Args(strings.ToUpper(s.Noun)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			data, err := a.Send(cmd, "GET", s.Path(args[0]), nil)
 			if err != nil {

@@ -46,8 +46,8 @@ func largestUnit(d time.Duration) string {
 	return strconv.Itoa(int(d/(365*day))) + "y"
 }
 
-// Took formats how long something took, in whole seconds from ten seconds on.
-func Took(d time.Duration) string {
+// Elapsed formats how long something took, in whole seconds from ten seconds on.
+func Elapsed(d time.Duration) string {
 	switch {
 	case d < 0:
 		return ""

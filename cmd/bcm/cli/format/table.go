@@ -12,10 +12,10 @@ import (
 
 // Column is a column of a table.
 type Column[T any] struct {
-	Title string
-	Of    func(row T) string // returns the cell; "" is shown as a dash
-	Right bool               // right-aligned, for numbers
-	State bool               // a status, shown in colour
+	Title      string
+	Cell       func(row T) string // returns the cell; "" is shown as a dash
+	AlignRight bool               // right-aligned, for numbers
+	IsStatus   bool               // a status, shown in colour
 }
 
 // plainStyle is a table style without borders, easy to read and to split with awk.
@@ -40,7 +40,7 @@ func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) erro
 	var configs []table.ColumnConfig
 	for i, c := range columns {
 		head = append(head, c.Title)
-		if c.Right {
+		if c.AlignRight {
 			configs = append(configs, table.ColumnConfig{
 				Number:      i + 1,
 				Align:       text.AlignRight,
@@ -55,8 +55,8 @@ func Table[T any](w io.Writer, colours bool, columns []Column[T], rows []T) erro
 	for _, r := range rows {
 		cells := make(table.Row, 0, len(columns))
 		for _, c := range columns {
-			cell := cmp.Or(Line(c.Of(r)), "-")
-			if c.State && colours {
+			cell := cmp.Or(Line(c.Cell(r)), "-")
+			if c.IsStatus && colours {
 				cell = colourStatus(cell)
 			}
 			cells = append(cells, cell)

@@ -15,7 +15,7 @@ import (
 func receivers(a *command.App) *cobra.Command {
 	return usage.Group("receiver", "Manage who is told about alerts",
 		command.List(a, command.Listing[client.Receiver]{
-			What:    "receivers",
+			Noun:    "receivers",
 			Path:    command.Path("receivers"),
 			Columns: receiverColumns,
 			ID:      func(r client.Receiver) string { return r.Id },
@@ -26,13 +26,13 @@ func receivers(a *command.App) *cobra.Command {
 			}},
 		}),
 		command.Show(a, command.Object[client.Receiver]{
-			What:   "receiver",
+			Noun:   "receiver",
 			Path:   receiverPath,
 			Fields: receiverFields,
 		}),
 		receiverCreate(a), receiverUpdate(a), receiverTest(a),
 		command.Remove(a, command.Removal{
-			What:  "receiver",
+			Noun:  "receiver",
 			Path:  receiverPath,
 			Short: "Remove a receiver",
 		}),
@@ -46,13 +46,13 @@ func destination(r client.Receiver) string { return strings.Join(append(r.To, r.
 
 func receiverColumns(*command.App) []format.Column[client.Receiver] {
 	return []format.Column[client.Receiver]{
-		{Title: "name", Of: func(r client.Receiver) string { return r.Name }},
-		{Title: "type", Of: func(r client.Receiver) string { return r.Type }},
-		{Title: "sent to", Of: func(r client.Receiver) string { return strings.TrimSpace(destination(r)) }},
-		{Title: "severity", Of: func(r client.Receiver) string { return r.Severity }},
-		{Title: "hours", Of: func(r client.Receiver) string { return r.Hours }},
-		{Title: "report", Of: func(r client.Receiver) string { return r.ReportAt }},
-		{Title: "enabled", Of: func(r client.Receiver) string { return format.YesNo(r.Enabled) }},
+		{Title: "name", Cell: func(r client.Receiver) string { return r.Name }},
+		{Title: "type", Cell: func(r client.Receiver) string { return r.Type }},
+		{Title: "sent to", Cell: func(r client.Receiver) string { return strings.TrimSpace(destination(r)) }},
+		{Title: "severity", Cell: func(r client.Receiver) string { return r.Severity }},
+		{Title: "hours", Cell: func(r client.Receiver) string { return r.Hours }},
+		{Title: "report", Cell: func(r client.Receiver) string { return r.ReportAt }},
+		{Title: "enabled", Cell: func(r client.Receiver) string { return format.YesNo(r.Enabled) }},
 	}
 }
 
@@ -209,7 +209,7 @@ func receiverTest(a *command.App) *cobra.Command {
 func notifications(a *command.App) *cobra.Command {
 	return usage.Group("notification", "Show the notifications that were sent",
 		command.List(a, command.Listing[client.Notification]{
-			What: "notifications",
+			Noun: "notifications",
 			Path: command.Path("notifications"),
 			ID:   func(n client.Notification) string { return n.Id },
 			Filters: []command.Filter{
@@ -222,15 +222,15 @@ func notifications(a *command.App) *cobra.Command {
 			},
 			Columns: func(a *command.App) []format.Column[client.Notification] {
 				return []format.Column[client.Notification]{
-					{Title: "created", Of: func(n client.Notification) string { return a.Ago(n.CreatedAt) }},
+					{Title: "created", Cell: func(n client.Notification) string { return a.Ago(n.CreatedAt) }},
 					{
-						Title: "status",
-						Of:    func(n client.Notification) string { return n.Status },
-						State: true,
+						Title:    "status",
+						Cell:     func(n client.Notification) string { return n.Status },
+						IsStatus: true,
 					},
-					{Title: "receiver", Of: func(n client.Notification) string { return n.Receiver }},
-					{Title: "subject", Of: func(n client.Notification) string { return n.Subject }},
-					{Title: "error", Of: func(n client.Notification) string { return n.Error }},
+					{Title: "receiver", Cell: func(n client.Notification) string { return n.Receiver }},
+					{Title: "subject", Cell: func(n client.Notification) string { return n.Subject }},
+					{Title: "error", Cell: func(n client.Notification) string { return n.Error }},
 				}
 			},
 		}))

@@ -34,7 +34,7 @@ type Run struct {
 
 // Watched describes a backup or job to wait for.
 type Watched struct {
-	What     string // "backup", "restore"
+	Noun     string // "backup", "restore"
 	ID       string
 	Path     string
 	Done     func(r Run) string // returns the message for success
@@ -45,7 +45,7 @@ type Watched struct {
 // terminal, otherwise as lines. It then prints the result as o selects. If the run failed, the
 // error has exit code 3.
 func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *command.Output) error {
-	shown := newDisplay(a, cmd, f.What+" "+f.ID, o.Quiet)
+	shown := newDisplay(a, cmd, f.Noun+" "+f.ID, o.Quiet)
 	defer shown.end()
 
 	var last Run
@@ -67,7 +67,7 @@ func Follow(a *command.App, cmd *cobra.Command, g *command.Grid, f Watched, o *c
 
 	shown.end()
 	if errors.Is(err, context.Canceled) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "the %s continues in the background: %s\n", f.What, f.ID)
+		fmt.Fprintf(cmd.ErrOrStderr(), "the %s continues in the background: %s\n", f.Noun, f.ID)
 	}
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (f Watched) printResult(out io.Writer, r Run, silent bool) error {
 		}
 
 		if f.Complete {
-			return usage.Unmetf("%s %s is not complete: %s", f.What, f.ID, format.Line(r.Error))
+			return usage.Unmetf("%s %s is not complete: %s", f.Noun, f.ID, format.Line(r.Error))
 		}
 
 		return nil
@@ -109,7 +109,7 @@ func (f Watched) printResult(out io.Writer, r Run, silent bool) error {
 		why = ": " + format.Line(r.Error)
 	}
 
-	return usage.Unmetf("%s %s: %s%s%s", f.What, f.ID, r.Status, why, f.logHint(r))
+	return usage.Unmetf("%s %s: %s%s%s", f.Noun, f.ID, r.Status, why, f.logHint(r))
 }
 
 // logHint returns a hint at the command that shows all warnings, if there are several.
@@ -117,7 +117,7 @@ func (f Watched) logHint(r Run) string {
 	switch {
 	case r.Stats.Warnings < 2:
 		return ""
-	case f.What == "backup":
+	case f.Noun == "backup":
 		return "; see all with: bcm backup log " + f.ID
 	}
 
@@ -134,7 +134,7 @@ func Summary(s client.Stats, from, to time.Time) string {
 		text += fmt.Sprintf(" (%s new)", format.Size(s.NewBytes))
 	}
 	if !from.IsZero() && !to.IsZero() {
-		text += " in " + format.Took(to.Sub(from))
+		text += " in " + format.Elapsed(to.Sub(from))
 	}
 
 	return text
@@ -142,7 +142,7 @@ func Summary(s client.Stats, from, to time.Time) string {
 
 // Job describes a job to start: its name in messages, the path that starts it, and the
 // collection that it belongs to.
-type Job struct{ What, Path, Collection string }
+type Job struct{ Noun, Path, Collection string }
 
 // Start starts a job and, if wait is set, waits until it finishes. done returns the message
 // for success.
@@ -165,14 +165,14 @@ func Start(
 		return err
 	}
 	if !wait {
-		return o.Write(cmd, data, "%s %s is %s", j.What, started.ID, started.Status)
+		return o.Write(cmd, data, "%s %s is %s", j.Noun, started.ID, started.Status)
 	}
 	if o.Quiet {
 		fmt.Fprintln(cmd.OutOrStdout(), format.Line(started.ID))
 	}
 
 	return Follow(a, cmd, g, Watched{
-		What: j.What,
+		Noun: j.Noun,
 		ID:   started.ID,
 		Path: command.Path(j.Collection, started.ID),
 		Done: done,

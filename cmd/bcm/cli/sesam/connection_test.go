@@ -21,9 +21,9 @@ func TestWaitForServerConnection(t *testing.T) {
 	shown := `{"fingerprint":"ab","release":"5.2","subject":"CN=s1","issuer":"CN=s1",` +
 		`"not_after":"2027-01-01T00:00:00Z"}`
 	for args, x := range map[string]struct {
-		request, then  string
-		code           int
-		says, requests string
+		request, then      string
+		code               int
+		wantText, requests string
 	}{
 		"node add sesam-1 --roles sesam-server --address https://s1:11401 --user a --password-file - -y": {
 			"POST /v1/nodes", sesamRow(6, "online", ""), 0, "server sesam-1 is connected", `"fingerprint":"ab"`},
@@ -59,7 +59,7 @@ func TestWaitForServerConnection(t *testing.T) {
 		w.Stdin = "secret word\n"
 		got := w.Run(strings.Fields(args)...)
 		if got.Code != x.code ||
-			!strings.Contains(fmt.Sprintf("%s%s", got.Out, got.Err), strings.ReplaceAll(x.says, `\n`, "\n")) {
+			!strings.Contains(fmt.Sprintf("%s%s", got.Out, got.Err), strings.ReplaceAll(x.wantText, `\n`, "\n")) {
 			t.Errorf("%s: %+v", args, got)
 		}
 		if requests := strings.Join(w.Requests, "\n"); !strings.Contains(requests, x.requests) {

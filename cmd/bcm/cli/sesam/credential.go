@@ -15,7 +15,7 @@ import (
 func credentials(a *command.App) *cobra.Command {
 	return usage.Group("credential", "Manage the LDAP and AD credentials of SEP sesam servers",
 		command.List(a, command.Listing[client.Credential]{
-			What:    "credentials",
+			Noun:    "credentials",
 			Path:    command.Path("credentials"),
 			Columns: credentialColumns,
 			ID:      func(c client.Credential) string { return c.Id },
@@ -33,13 +33,13 @@ func credentials(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Credential]{
-			What:   "credential",
+			Noun:   "credential",
 			Path:   credentialPath,
 			Fields: credentialFields,
 		}),
 		credentialCreate(a), credentialUpdate(a),
 		command.Remove(a, command.Removal{
-			What:  "credential",
+			Noun:  "credential",
 			Path:  credentialPath,
 			Short: "Remove a credential from the cluster and its SEP sesam servers",
 		}),
@@ -58,17 +58,17 @@ func credentialPath(ref string) string { return command.Path("credentials", ref)
 
 func credentialColumns(*command.App) []format.Column[client.Credential] {
 	return []format.Column[client.Credential]{
-		{Title: "name", Of: func(c client.Credential) string { return c.Name }},
-		{Title: "type", Of: func(c client.Credential) string { return c.Type }},
+		{Title: "name", Cell: func(c client.Credential) string { return c.Name }},
+		{Title: "type", Cell: func(c client.Credential) string { return c.Type }},
 		{
-			Title: "rank",
-			Of:    func(c client.Credential) string { return format.Count(c.Rank) },
-			Right: true,
+			Title:      "rank",
+			Cell:       func(c client.Credential) string { return format.Count(c.Rank) },
+			AlignRight: true,
 		},
-		{Title: "url", Of: func(c client.Credential) string { return c.Url }},
-		{Title: "enabled", Of: func(c client.Credential) string { return format.YesNo(c.Enabled) }},
-		{Title: "servers", Of: func(c client.Credential) string { return strings.Join(c.Servers, " ") }},
-		{Title: "waiting", Of: func(c client.Credential) string { return strings.Join(c.Waiting, " ") }},
+		{Title: "url", Cell: func(c client.Credential) string { return c.Url }},
+		{Title: "enabled", Cell: func(c client.Credential) string { return format.YesNo(c.Enabled) }},
+		{Title: "servers", Cell: func(c client.Credential) string { return strings.Join(c.Servers, " ") }},
+		{Title: "waiting", Cell: func(c client.Credential) string { return strings.Join(c.Waiting, " ") }},
 	}
 }
 

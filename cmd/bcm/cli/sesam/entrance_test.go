@@ -40,11 +40,13 @@ func TestShowEntrances(t *testing.T) {
 
 // An error that also appears as a field error is printed once.
 func TestEntranceConflict(t *testing.T) {
-	const says = "port 18401 is an entrance of server sesam-2; choose another one"
+	const wantText = "port 18401 is an entrance of server sesam-2; choose another one"
 	w := clitest.New(t).On("PATCH /v1/nodes/sesam-1", 409,
-		`{"status":409,"code":"conflict","detail":"`+says+`","errors":[{"field":"entrances","message":"`+says+`"}]}`)
+		`{"status":409,"code":"conflict","detail":"`+wantText+
+			`","errors":[{"field":"entrances","message":"`+wantText+`"}]}`)
+
 	got := w.Run("node", "entrances", "sesam-1", "--port", "18401")
-	if got.Code != usage.ExitFailed || got.Err != "bcm: "+says+"\n" {
+	if got.Code != usage.ExitFailed || got.Err != "bcm: "+wantText+"\n" {
 		t.Errorf("%+v", got)
 	}
 }

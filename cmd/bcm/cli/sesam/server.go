@@ -178,7 +178,7 @@ func nodeObjects(a *command.App) *cobra.Command {
 	}
 
 	return command.List(a, command.Listing[client.ServerObject]{
-		What:    "objects",
+		Noun:    "objects",
 		Use:     "objects SERVER",
 		Short:   "List the objects of a SEP sesam server, as last seen",
 		Path:    "/v1/nodes/%s/objects",
@@ -202,19 +202,19 @@ func nodeObjects(a *command.App) *cobra.Command {
 
 func objectColumns(a *command.App) []format.Column[client.ServerObject] {
 	return []format.Column[client.ServerObject]{
-		{Title: "kind", Of: func(o client.ServerObject) string { return o.Kind }},
-		{Title: "name", Of: func(o client.ServerObject) string { return o.Name }},
-		{Title: "parent", Of: func(o client.ServerObject) string { return o.Parent }},
+		{Title: "kind", Cell: func(o client.ServerObject) string { return o.Kind }},
+		{Title: "name", Cell: func(o client.ServerObject) string { return o.Name }},
+		{Title: "parent", Cell: func(o client.ServerObject) string { return o.Parent }},
 		{
-			Title: "status",
-			Of:    func(o client.ServerObject) string { return o.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(o client.ServerObject) string { return o.Status },
+			IsStatus: true,
 		},
-		{Title: "enabled", Of: func(o client.ServerObject) string { return format.YesNo(o.Enabled) }},
-		{Title: "groups", Of: func(o client.ServerObject) string { return strings.Join(o.Groups, ",") }},
+		{Title: "enabled", Cell: func(o client.ServerObject) string { return format.YesNo(o.Enabled) }},
+		{Title: "groups", Cell: func(o client.ServerObject) string { return strings.Join(o.Groups, ",") }},
 		{
 			Title: "last seen",
-			Of: func(o client.ServerObject) string {
+			Cell: func(o client.ServerObject) string {
 				if o.Stale {
 					return a.Ago(o.UpdatedAt) + ", stale"
 				}
@@ -236,7 +236,7 @@ func nodeStart(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			done := func(progress.Run) string { return fmt.Sprintf("server %s finished task %s", args[0], args[1]) }
 			job := progress.Job{
-				What:       "launch",
+				Noun:       "launch",
 				Path:       command.Path("nodes", args[0], "start"),
 				Collection: "jobs",
 			}

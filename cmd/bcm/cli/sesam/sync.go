@@ -25,7 +25,7 @@ func syncs(a *command.App) *cobra.Command {
 // so that scripts can test for it.
 func syncStatus(a *command.App) *cobra.Command {
 	status := command.List(a, command.Listing[client.SyncState]{
-		What:    "servers",
+		Noun:    "servers",
 		Use:     "status",
 		Short:   "List the servers with their sync status; exits with 3 if a managed one is not in sync",
 		Path:    command.Path("sync"),
@@ -36,7 +36,7 @@ func syncStatus(a *command.App) *cobra.Command {
 			Usage:  "filter by mode",
 			Values: []string{"standalone", "managed"},
 		}},
-		Desired: func(all []client.SyncState) error {
+		CheckState: func(all []client.SyncState) error {
 			var behind []string
 			for _, s := range all {
 				if s.ClusterMode == "managed" && s.Status != "in-step" {
@@ -57,39 +57,39 @@ func syncStatus(a *command.App) *cobra.Command {
 
 func syncColumns(a *command.App) []format.Column[client.SyncState] {
 	return []format.Column[client.SyncState]{
-		{Title: "server", Of: func(s client.SyncState) string { return s.Node }},
+		{Title: "server", Cell: func(s client.SyncState) string { return s.Node }},
 		{
-			Title: "mode",
-			Of:    func(s client.SyncState) string { return s.ClusterMode },
-			State: true,
+			Title:    "mode",
+			Cell:     func(s client.SyncState) string { return s.ClusterMode },
+			IsStatus: true,
 		},
 		{
-			Title: "status",
-			Of:    func(s client.SyncState) string { return s.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(s client.SyncState) string { return s.Status },
+			IsStatus: true,
 		},
 		{
-			Title: "wanted revision",
-			Of:    func(s client.SyncState) string { return format.Count(s.WantedRevision) },
-			Right: true,
+			Title:      "wanted revision",
+			Cell:       func(s client.SyncState) string { return format.Count(s.WantedRevision) },
+			AlignRight: true,
 		},
 		{
-			Title: "revision",
-			Of:    func(s client.SyncState) string { return format.Count(s.ReachedRevision) },
-			Right: true,
+			Title:      "revision",
+			Cell:       func(s client.SyncState) string { return format.Count(s.ReachedRevision) },
+			AlignRight: true,
 		},
 		{
-			Title: "differences",
-			Of:    func(s client.SyncState) string { return format.Count(s.Drift) },
-			Right: true,
+			Title:      "differences",
+			Cell:       func(s client.SyncState) string { return format.Count(s.Drift) },
+			AlignRight: true,
 		},
 		{
-			Title: "missing passwords",
-			Of:    func(s client.SyncState) string { return format.Count(s.WaitingPasswords) },
-			Right: true,
+			Title:      "missing passwords",
+			Cell:       func(s client.SyncState) string { return format.Count(s.WaitingPasswords) },
+			AlignRight: true,
 		},
-		{Title: "last in sync", Of: func(s client.SyncState) string { return a.Ago(format.Value(s.ReachedAt)) }},
-		{Title: "error", Of: func(s client.SyncState) string { return s.Error }},
+		{Title: "last in sync", Cell: func(s client.SyncState) string { return a.Ago(format.Value(s.ReachedAt)) }},
+		{Title: "error", Cell: func(s client.SyncState) string { return s.Error }},
 	}
 }
 

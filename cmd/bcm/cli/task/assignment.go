@@ -17,7 +17,7 @@ import (
 func assignments(a *command.App) *cobra.Command {
 	return usage.Group("assignment", "Show which nodes back up and store each client's data",
 		command.List(a, command.Listing[client.Assignment]{
-			What:    "assignments",
+			Noun:    "assignments",
 			Path:    command.Path("assignments"),
 			Columns: assignmentColumns,
 			ID:      func(s client.Assignment) string { return s.Id },
@@ -31,16 +31,16 @@ func assignments(a *command.App) *cobra.Command {
 
 func assignmentColumns(a *command.App) []format.Column[client.Assignment] {
 	return []format.Column[client.Assignment]{
-		{Title: "client", Of: func(s client.Assignment) string { return s.Client }},
-		{Title: "managers", Of: func(s client.Assignment) string { return strings.Join(s.Managers, ",") }},
-		{Title: "storages", Of: func(s client.Assignment) string { return strings.Join(s.Storages, ",") }},
-		{Title: "server", Of: func(s client.Assignment) string { return s.Server }},
+		{Title: "client", Cell: func(s client.Assignment) string { return s.Client }},
+		{Title: "managers", Cell: func(s client.Assignment) string { return strings.Join(s.Managers, ",") }},
+		{Title: "storages", Cell: func(s client.Assignment) string { return strings.Join(s.Storages, ",") }},
+		{Title: "server", Cell: func(s client.Assignment) string { return s.Server }},
 		{
-			Title: "complete",
-			Of:    func(s client.Assignment) string { return fmt.Sprintf("%d/%d", s.Complete, s.Copies) },
-			Right: true,
+			Title:      "complete",
+			Cell:       func(s client.Assignment) string { return fmt.Sprintf("%d/%d", s.Complete, s.Copies) },
+			AlignRight: true,
 		},
-		{Title: "changed", Of: func(s client.Assignment) string { return a.Ago(s.UpdatedAt) }},
+		{Title: "changed", Cell: func(s client.Assignment) string { return a.Ago(s.UpdatedAt) }},
 	}
 }
 
@@ -114,9 +114,9 @@ of this name; --none restores the default.`,
 
 func verdictColumns() []format.Column[client.Verdict] {
 	return []format.Column[client.Verdict]{
-		{Title: "node", Of: func(v client.Verdict) string { return v.Node }},
-		{Title: "role", Of: func(v client.Verdict) string { return v.Role }},
-		{Title: "chosen as", Of: func(v client.Verdict) string { return v.As }},
-		{Title: "reason", Of: func(v client.Verdict) string { return v.Detail }},
+		{Title: "node", Cell: func(v client.Verdict) string { return v.Node }},
+		{Title: "role", Cell: func(v client.Verdict) string { return v.Role }},
+		{Title: "chosen as", Cell: func(v client.Verdict) string { return v.As }},
+		{Title: "reason", Cell: func(v client.Verdict) string { return v.Detail }},
 	}
 }

@@ -12,20 +12,20 @@ import (
 func clients(a *command.App) *cobra.Command {
 	return usage.Group("client", "Manage clients: machines and data sources to back up",
 		command.List(a, command.Listing[client.Client]{
-			What:    "clients",
+			Noun:    "clients",
 			Path:    command.Path("clients"),
 			Columns: clientColumns,
 			ID:      func(c client.Client) string { return c.Id },
 			Filters: []command.Filter{{Name: "repository", Usage: "filter by repository"}, command.ByOrigin},
 		}),
 		command.Show(a, command.Object[client.Client]{
-			What:   "client",
+			Noun:   "client",
 			Path:   clientPath,
 			Fields: clientFields,
 		}),
 		clientAdd(a), clientEnroll(a), clientUpdate(a), clientAssign(a), clientExplain(a),
 		command.Remove(a, command.Removal{
-			What:  "client",
+			Noun:  "client",
 			Path:  clientPath,
 			Short: "Remove a client without tasks and backups",
 		}),
@@ -36,12 +36,12 @@ func clientPath(ref string) string { return command.Path("clients", ref) }
 
 func clientColumns(a *command.App) []format.Column[client.Client] {
 	return []format.Column[client.Client]{
-		{Title: "name", Of: func(c client.Client) string { return c.Name }},
-		{Title: "address", Of: func(c client.Client) string { return c.Address }},
-		{Title: "labels", Of: func(c client.Client) string { return format.Labels(c.Labels) }},
-		{Title: "repository", Of: func(c client.Client) string { return c.Repository }},
-		{Title: "origin", Of: func(c client.Client) string { return format.Origin(c.Origin, c.Stale) }},
-		{Title: "changed", Of: func(c client.Client) string { return a.Ago(c.UpdatedAt) }},
+		{Title: "name", Cell: func(c client.Client) string { return c.Name }},
+		{Title: "address", Cell: func(c client.Client) string { return c.Address }},
+		{Title: "labels", Cell: func(c client.Client) string { return format.Labels(c.Labels) }},
+		{Title: "repository", Cell: func(c client.Client) string { return c.Repository }},
+		{Title: "origin", Cell: func(c client.Client) string { return format.Origin(c.Origin, c.Stale) }},
+		{Title: "changed", Cell: func(c client.Client) string { return a.Ago(c.UpdatedAt) }},
 	}
 }
 

@@ -20,7 +20,7 @@ func protection(a *command.App) *cobra.Command {
 // that scripts can test for it.
 func protectionList(a *command.App) *cobra.Command {
 	return command.List(a, command.Listing[client.ClientProtection]{
-		What:    "clients",
+		Noun:    "clients",
 		Path:    command.Path("protection"),
 		Columns: protectionColumns,
 		ID:      func(p client.ClientProtection) string { return p.Id },
@@ -32,7 +32,7 @@ func protectionList(a *command.App) *cobra.Command {
 				Values: []string{"unprotected", "overdue", "at_risk", "unscheduled", "new", "protected"},
 			},
 		},
-		Desired: func(rows []client.ClientProtection) error {
+		CheckState: func(rows []client.ClientProtection) error {
 			problems := 0
 			for _, p := range rows {
 				if p.Status != "protected" && p.Status != "new" {
@@ -61,18 +61,18 @@ func protectionColumns(a *command.App) []format.Column[client.ClientProtection] 
 	}
 
 	return []format.Column[client.ClientProtection]{
-		{Title: "client", Of: func(p client.ClientProtection) string { return p.Client }},
+		{Title: "client", Cell: func(p client.ClientProtection) string { return p.Client }},
 		{
-			Title: "status",
-			Of:    func(p client.ClientProtection) string { return p.Status },
-			State: true,
+			Title:    "status",
+			Cell:     func(p client.ClientProtection) string { return p.Status },
+			IsStatus: true,
 		},
-		{Title: "backup", Of: func(p client.ClientProtection) string { return ago(p.BackedUpAt) }},
+		{Title: "backup", Cell: func(p client.ClientProtection) string { return ago(p.BackedUpAt) }},
 		{
 			Title: "copies",
-			Of:    func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) },
+			Cell:  func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) },
 		},
-		{Title: "restore tested", Of: func(p client.ClientProtection) string { return ago(p.DrilledAt) }},
-		{Title: "problem", Of: func(p client.ClientProtection) string { return p.Reason }},
+		{Title: "restore tested", Cell: func(p client.ClientProtection) string { return ago(p.DrilledAt) }},
+		{Title: "problem", Cell: func(p client.ClientProtection) string { return p.Reason }},
 	}
 }

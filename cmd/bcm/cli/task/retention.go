@@ -56,15 +56,15 @@ func writePreview(a *command.App, cmd *cobra.Command, data []byte) error {
 	out := cmd.OutOrStdout()
 	if len(p.Items) > 0 {
 		columns := []format.Column[client.KeptBackup]{
-			{Title: "backup", Of: func(k client.KeptBackup) string { return k.Backup }},
-			{Title: "started", Of: func(k client.KeptBackup) string { return a.Time(k.StartedAt) }},
+			{Title: "backup", Cell: func(k client.KeptBackup) string { return k.Backup }},
+			{Title: "started", Cell: func(k client.KeptBackup) string { return a.Time(k.StartedAt) }},
 			{
-				Title: "size",
-				Of:    func(k client.KeptBackup) string { return format.NonZero(k.Bytes, format.Size) },
-				Right: true,
+				Title:      "size",
+				Cell:       func(k client.KeptBackup) string { return format.NonZero(k.Bytes, format.Size) },
+				AlignRight: true,
 			},
-			{Title: "kept", Of: func(k client.KeptBackup) string { return format.YesNo(k.Keep) }},
-			{Title: "reasons", Of: func(k client.KeptBackup) string { return strings.Join(k.Reasons, ", ") }},
+			{Title: "kept", Cell: func(k client.KeptBackup) string { return format.YesNo(k.Keep) }},
+			{Title: "reasons", Cell: func(k client.KeptBackup) string { return strings.Join(k.Reasons, ", ") }},
 		}
 		if err := command.Table(a, cmd, columns, p.Items); err != nil {
 			return err

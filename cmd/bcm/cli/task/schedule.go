@@ -16,7 +16,7 @@ import (
 func schedules(a *command.App) *cobra.Command {
 	return usage.Group("schedule", "Manage schedules, which start tasks",
 		command.List(a, command.Listing[client.Schedule]{
-			What:    "schedules",
+			Noun:    "schedules",
 			Path:    command.Path("schedules"),
 			Columns: scheduleColumns,
 			ID:      func(s client.Schedule) string { return s.Id },
@@ -30,13 +30,13 @@ func schedules(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Schedule]{
-			What:   "schedule",
+			Noun:   "schedule",
 			Path:   schedulePath,
 			Fields: scheduleFields,
 		}),
 		scheduleAdd(a), scheduleUpdate(a), schedulePause(a), scheduleResume(a), scheduleNext(a), schedulePreview(a),
 		command.Remove(a, command.Removal{
-			What:  "schedule",
+			Noun:  "schedule",
 			Path:  schedulePath,
 			Short: "Remove a schedule that no task uses",
 		}),
@@ -47,22 +47,22 @@ func schedulePath(ref string) string { return command.Path("schedules", ref) }
 
 func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 	return []format.Column[client.Schedule]{
-		{Title: "name", Of: func(s client.Schedule) string { return s.Name }},
-		{Title: "when", Of: func(s client.Schedule) string { return timesText(s, "; ") }},
-		{Title: "zone", Of: func(s client.Schedule) string { return s.Zone }},
-		{Title: "missed runs", Of: func(s client.Schedule) string { return s.Missed }},
+		{Title: "name", Cell: func(s client.Schedule) string { return s.Name }},
+		{Title: "when", Cell: func(s client.Schedule) string { return timesText(s, "; ") }},
+		{Title: "zone", Cell: func(s client.Schedule) string { return s.Zone }},
+		{Title: "missed runs", Cell: func(s client.Schedule) string { return s.Missed }},
 		{
-			Title: "state",
-			Of:    scheduleState,
-			State: true,
+			Title:    "state",
+			Cell:     scheduleState,
+			IsStatus: true,
 		},
 		{
-			Title: "tasks",
-			Of:    func(s client.Schedule) string { return format.Count(s.Tasks) },
-			Right: true,
+			Title:      "tasks",
+			Cell:       func(s client.Schedule) string { return format.Count(s.Tasks) },
+			AlignRight: true,
 		},
-		{Title: "next", Of: func(s client.Schedule) string { return nextRunText(a, s) }},
-		{Title: "origin", Of: func(s client.Schedule) string { return format.Origin(s.Origin, s.Stale) }},
+		{Title: "next", Cell: func(s client.Schedule) string { return nextRunText(a, s) }},
+		{Title: "origin", Cell: func(s client.Schedule) string { return format.Origin(s.Origin, s.Stale) }},
 	}
 }
 

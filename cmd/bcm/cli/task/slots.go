@@ -39,21 +39,21 @@ func (s *slotFlags) list(a *command.App, cmd *cobra.Command, method, path string
 		return err
 	}
 
-	listing := command.Listing[client.Slot]{What: "slots", Columns: slotColumns}
+	listing := command.Listing[client.Slot]{Noun: "slots", Columns: slotColumns}
 	return listing.Print(a, cmd, command.Output{JSON: s.json}, p)
 }
 
 func slotColumns(a *command.App) []format.Column[client.Slot] {
 	return []format.Column[client.Slot]{
-		{Title: "at", Of: func(s client.Slot) string { return s.Local.Format("Mon 2006-01-02 15:04 -0700") }},
-		{Title: "utc", Of: func(s client.Slot) string { return s.At.UTC().Format(time.RFC3339) }},
-		{Title: "from now", Of: func(s client.Slot) string { return a.Ago(s.At) }},
+		{Title: "at", Cell: func(s client.Slot) string { return s.Local.Format("Mon 2006-01-02 15:04 -0700") }},
+		{Title: "utc", Cell: func(s client.Slot) string { return s.At.UTC().Format(time.RFC3339) }},
+		{Title: "from now", Cell: func(s client.Slot) string { return a.Ago(s.At) }},
 		{
-			Title: "other tasks",
-			Of:    func(s client.Slot) string { return format.NonZero(s.Others, format.Count) },
-			Right: true,
+			Title:      "other tasks",
+			Cell:       func(s client.Slot) string { return format.NonZero(s.Others, format.Count) },
+			AlignRight: true,
 		},
-		{Title: "started in the same minute", Of: collisions},
+		{Title: "started in the same minute", Cell: collisions},
 	}
 }
 

@@ -43,7 +43,7 @@ func excludedText(s client.Source) string {
 
 // currentSource returns the source of a task if the flags change a part of it.
 func (t *taskFlags) currentSource(a *command.App, cmd *cobra.Command, task string) (fsm.Source, error) {
-	if !t.source.Given(cmd) || t.source.Complete() {
+	if !t.source.IsSet(cmd) || t.source.ReplacesSource() {
 		return fsm.Source{}, nil
 	}
 

@@ -18,7 +18,7 @@ import (
 func tasks(a *command.App) *cobra.Command {
 	return usage.Group("task", "Manage tasks, which define what to back up",
 		command.List(a, command.Listing[client.Task]{
-			What:    "tasks",
+			Noun:    "tasks",
 			Path:    command.Path("tasks"),
 			Columns: taskColumns,
 			ID:      func(t client.Task) string { return t.Id },
@@ -34,7 +34,7 @@ func tasks(a *command.App) *cobra.Command {
 			},
 		}),
 		command.Show(a, command.Object[client.Task]{
-			What:   "task",
+			Noun:   "task",
 			Path:   taskPath,
 			Fields: taskFields,
 		}),
@@ -62,21 +62,21 @@ func taskPath(ref string) string { return command.Path("tasks", ref) }
 
 func taskColumns(a *command.App) []format.Column[client.Task] {
 	return []format.Column[client.Task]{
-		{Title: "name", Of: func(t client.Task) string { return t.Name }},
-		{Title: "client", Of: func(t client.Task) string { return t.Client }},
-		{Title: "source", Of: func(t client.Task) string { return sourceText(t.Source, " ") }},
-		{Title: "level", Of: func(t client.Task) string { return t.Level }},
-		{Title: "schedule", Of: func(t client.Task) string { return format.Value(t.Schedule) }},
+		{Title: "name", Cell: func(t client.Task) string { return t.Name }},
+		{Title: "client", Cell: func(t client.Task) string { return t.Client }},
+		{Title: "source", Cell: func(t client.Task) string { return sourceText(t.Source, " ") }},
+		{Title: "level", Cell: func(t client.Task) string { return t.Level }},
+		{Title: "schedule", Cell: func(t client.Task) string { return format.Value(t.Schedule) }},
 		{
 			Title: "retention",
-			Of:    func(t client.Task) string { return defaultUnlessRemote(t.SeenAt, retentionText(t.Retention)) },
+			Cell:  func(t client.Task) string { return defaultUnlessRemote(t.SeenAt, retentionText(t.Retention)) },
 		},
 		{
-			Title: "state",
-			Of:    func(t client.Task) string { return format.Enabled(t.Enabled) },
-			State: true,
+			Title:    "state",
+			Cell:     func(t client.Task) string { return format.Enabled(t.Enabled) },
+			IsStatus: true,
 		},
-		{Title: "origin", Of: func(t client.Task) string { return format.Origin(t.Origin, t.Stale) }},
+		{Title: "origin", Cell: func(t client.Task) string { return format.Origin(t.Origin, t.Stale) }},
 	}
 }
 
@@ -176,7 +176,7 @@ func (t *taskFlags) retentionFlags() []keepFlag {
 // body returns the request for the flags. old is the source that they change.
 func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (command.Changes, error) {
 	body := make(command.Changes)
-	if t.source.Given(cmd) {
+	if t.source.IsSet(cmd) {
 		source, err := t.source.Change(cmd, old)
 		if err != nil {
 			return nil, err
@@ -239,7 +239,7 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			warnOfPaths(a, cmd, folderListingPath(client, t.nodes), t.source.LastingPaths(cmd))
+			warnOfPaths(a, cmd, folderListingPath(client, t.nodes), t.source.PersistentPaths(cmd))
 			return nil
 		},
 	}

@@ -13,7 +13,7 @@ import (
 
 func taskRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
-		What:     "task",
+		Noun:     "task",
 		Path:     taskPath,
 		Short:    "Remove a task; its backups stay",
 		Question: "remove task %s (its backups stay)",
