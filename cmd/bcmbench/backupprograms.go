@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/report"
 	"bcm/cmd/bcmbench/rival"
 )
@@ -111,7 +111,7 @@ func (b *bench) measureRestic(ctx context.Context) (err error) {
 // file system, creating files gets slower after many deletions, so the second contender would
 // be at a disadvantage.
 func (b *bench) contest(ctx context.Context, t *tree, all []contender) (err error) {
-	dir, err := os.MkdirTemp(grid.MemoryDir(), "bcmbench-")
+	dir, err := os.MkdirTemp(benchgrid.MemoryDir(), "bcmbench-")
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -20,7 +20,7 @@ const (
 // scheduled task. One grid grows from 100 clients to 10,000. The first measurement, without
 // clients, is subtracted from the others.
 func (b *bench) measureClients(ctx context.Context) (err error) {
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
 		Slots: 1,
 		Speed: scaleSpeed,
 		Size:  scaleSize,
@@ -75,7 +75,7 @@ type managerUse struct {
 }
 
 // watchManagers measures the managers of a grid in which nothing happens.
-func (b *bench) watchManagers(ctx context.Context, c *grid.Crowd) (u managerUse, err error) {
+func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u managerUse, err error) {
 	if err := process.Pause(ctx, clientsRest); err != nil {
 		return u, err
 	}
@@ -107,7 +107,7 @@ func (b *bench) watchManagers(ctx context.Context, c *grid.Crowd) (u managerUse,
 
 // useOf returns what managers have used since their start, and their present memory in MiB. All are
 // sums.
-func useOf(managers []*grid.Manager) (cpu time.Duration, traffic int64, memory float64, err error) {
+func useOf(managers []*benchgrid.Manager) (cpu time.Duration, traffic int64, memory float64, err error) {
 	for _, m := range managers {
 		used, err := m.CPU()
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -17,7 +17,7 @@ import (
 // a node has started each.
 func (b *bench) measureDispatch(ctx context.Context) (err error) {
 	slots := 4
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: (b.tasks + slots - 1) / slots,
 		Slots: slots,
 		Speed: 1 << 20,
@@ -68,7 +68,7 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 
 // dispatch schedules all tasks for a coming minute and waits until their backups have ended.
 // before is the number of earlier backups.
-func dispatch(ctx context.Context, c *grid.Crowd, tasks, before int) (made, begun []float64, err error) {
+func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (made, begun []float64, err error) {
 	at := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
 	cron := fmt.Sprintf("%d %d %d %d *", at.Minute(), at.Hour(), at.Day(), at.Month())
 	if err := c.Leader.Call(ctx, http.MethodPatch, "/v1/schedules/due", map[string]any{"cron": cron}, nil); err != nil {
@@ -78,7 +78,7 @@ func dispatch(ctx context.Context, c *grid.Crowd, tasks, before int) (made, begu
 		return nil, nil, err
 	}
 
-	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, func(r grid.BackupTimes) bool { return r.FinishedAt != nil })
+	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, func(r benchgrid.BackupTimes) bool { return r.FinishedAt != nil })
 	for _, r := range all {
 		if r.Slot != nil && r.StartedAt != nil && r.Slot.Equal(at) {
 			made = append(made, r.CreatedAt.Sub(at).Seconds())

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/report"
 )
@@ -113,7 +113,7 @@ func (b *bench) measureRestart(ctx context.Context) error {
 
 // fill creates clients until there are about that many objects. Each client comes with a
 // repository.
-func fill(ctx context.Context, g *grid.Grid, objects int) error {
+func fill(ctx context.Context, g *benchgrid.Grid, objects int) error {
 	for made := 0; made < objects/2; {
 		l := &load.Load{What: "filling the grid", Clients: 64}
 		var mu sync.Mutex

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/chaos"
-	"bcm/cmd/bcmbench/grid"
 	"bcm/cmd/bcmbench/report"
 )
 
@@ -47,7 +47,7 @@ type rivalPaths struct{ etcd, restic, kopia, restServer, nginx string }
 type bench struct {
 	options
 	report report.Report
-	grid   *grid.Grid // nil until a part needs it
+	grid   *benchgrid.Grid // nil until a part needs it
 }
 
 // part is a group of related measurements.
@@ -208,12 +208,12 @@ func (b *bench) runChaos(ctx context.Context) error {
 }
 
 // started returns the shared grid, starting it if needed.
-func (b *bench) started(ctx context.Context) (*grid.Grid, error) {
+func (b *bench) started(ctx context.Context) (*benchgrid.Grid, error) {
 	if b.grid != nil {
 		return b.grid, nil
 	}
 
-	g, err := grid.Start(ctx, b.bcm, grid.Shape{Managers: 3})
+	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3})
 	b.grid = g
 	return g, err
 }

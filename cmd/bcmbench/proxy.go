@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"bcm/api/client"
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
@@ -141,7 +141,7 @@ func handleOrigin(w http.ResponseWriter, r *http.Request) {
 }
 
 // proxies registers the origin as a server of the grid, once directly and once through a node.
-func (b *bench) proxies(ctx context.Context, g *grid.Grid, origin *httptest.Server) ([]*proxied, error) {
+func (b *bench) proxies(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) ([]*proxied, error) {
 	leader, err := g.Leader(ctx, true)
 	if err != nil {
 		return nil, err
@@ -294,7 +294,7 @@ func (p *proxied) resident() (sum float64, err error) {
 
 // openPort opens a port for the origin on the managers. As they share a host, only one of them
 // gets it.
-func openPort(ctx context.Context, g *grid.Grid, origin *httptest.Server) (*proxied, error) {
+func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (*proxied, error) {
 	host, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/pki"
@@ -32,7 +32,7 @@ const (
 // its own session. It reports which requests fail and checks that every client gets the
 // responses of its own session and server.
 func (b *bench) measureCarry(ctx context.Context) (err error) {
-	g, err := grid.Start(ctx, b.bcm, grid.Shape{Managers: 3})
+	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3})
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (b *bench) measureCarry(ctx context.Context) (err error) {
 
 // proxyTest collects the results of the clients.
 type proxyTest struct {
-	*grid.Grid
+	*benchgrid.Grid
 	mu       sync.Mutex
 	kills    []time.Time
 	failed   []time.Time

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/rival"
 )
@@ -17,14 +17,14 @@ import (
 // service is a grid for real backups, with one manager, some backup managers and one storage,
 // all in separate processes.
 type service struct {
-	*grid.Grid
-	leader *grid.Manager
+	*benchgrid.Grid
+	leader *benchgrid.Manager
 }
 
 const workLimit = 30 * time.Minute // for one backup, restore or verification
 
 func (b *bench) newService(ctx context.Context, backupManagers int) (*service, error) {
-	g, err := grid.Start(ctx, b.bcm, grid.Shape{
+	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{
 		Managers:       1,
 		BackupManagers: backupManagers,
 		Storages:       1,
@@ -58,7 +58,7 @@ func (s *service) cpuTimes() (data, manager time.Duration, err error) {
 // work is a backup or a job.
 type work struct {
 	ID, Node, Error string
-	grid.BackupTimes
+	benchgrid.BackupTimes
 }
 
 // begin requests a backup or a job.

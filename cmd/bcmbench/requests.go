@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/report"
 	"bcm/cmd/bcmbench/rival"
@@ -121,7 +121,7 @@ func (b *bench) startRival(ctx context.Context) *rival.Etcd {
 }
 
 // prepared returns the shared grid with the objects that the load uses.
-func (b *bench) prepared(ctx context.Context) (*grid.Grid, error) {
+func (b *bench) prepared(ctx context.Context) (*benchgrid.Grid, error) {
 	g, err := b.started(ctx)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (b *bench) prepared(ctx context.Context) (*grid.Grid, error) {
 }
 
 // measure runs interleaved rounds of all loads, each followed by the same load on etcd.
-func (b *bench) measure(ctx context.Context, g *grid.Grid, e *rival.Etcd, loads []*load.Load) error {
+func (b *bench) measure(ctx context.Context, g *benchgrid.Grid, e *rival.Etcd, loads []*load.Load) error {
 	rivals := make([]*load.Load, len(loads))
 	for i, l := range loads {
 		rivals[i] = &load.Load{

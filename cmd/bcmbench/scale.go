@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -40,7 +40,7 @@ func (b *bench) measureScale(ctx context.Context) error {
 // scaled measures a grid with that many nodes, from the start of the first backup to the end of
 // the last one. Ideally that takes as long as the backups of a single node.
 func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err error) {
-	c, err := grid.StartCrowd(ctx, b.bcm, grid.Simulation{
+	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: nodes,
 		Slots: 1,
 		Speed: scaleSpeed,
@@ -61,7 +61,7 @@ func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err
 	}
 
 	best := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
-	all, err := c.Settle(ctx, work, 10*best, func(r grid.BackupTimes) bool { return r.FinishedAt != nil })
+	all, err := c.Settle(ctx, work, 10*best, func(r benchgrid.BackupTimes) bool { return r.FinishedAt != nil })
 	if err != nil {
 		return 0, 0, err
 	}

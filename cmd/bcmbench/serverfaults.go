@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -23,9 +23,9 @@ const (
 
 // failing creates and removes users while servers are killed or fail at random and the leader
 // is killed. It measures how long after the last fault the servers are synchronised.
-func (s *syncTest) failing(ctx context.Context, _ *grid.Server) error {
+func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
 	dice := rand.New(rand.NewPCG(s.bench.seed, 1)) //nolint:gosec // not security-relevant
-	var chosen []*grid.Server
+	var chosen []*benchgrid.Server
 	for _, i := range dice.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
 		chosen = append(chosen, s.Servers[i])
 	}
@@ -35,7 +35,7 @@ func (s *syncTest) failing(ctx context.Context, _ *grid.Server) error {
 	for i, one := range failing {
 		when := []string{"before", "after"}[i%2]
 		err := s.each(
-			[]*grid.Server{one},
+			[]*benchgrid.Server{one},
 			map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when},
 		)
 		if err != nil {
@@ -118,7 +118,7 @@ func (s *syncTest) change(ctx context.Context) error {
 
 // killRepeatedly kills and restarts a server at random until ctx ends. When it returns, the
 // server is running.
-func killRepeatedly(ctx context.Context, s *grid.Server, seed uint64) (kills int, err error) {
+func killRepeatedly(ctx context.Context, s *benchgrid.Server, seed uint64) (kills int, err error) {
 	dice := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-relevant
 	for err == nil && process.Pause(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) == nil {
 		err = s.Kill(context.WithoutCancel(ctx))
@@ -131,7 +131,7 @@ func killRepeatedly(ctx context.Context, s *grid.Server, seed uint64) (kills int
 }
 
 // await waits until a server responds.
-func await(s *grid.Server) error {
+func await(s *benchgrid.Server) error {
 	return process.Until(context.Background(), process.StartLimit, func() error {
 		return s.Ask(http.MethodGet, "/sesamsim/v1/status", nil, nil)
 	})

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -23,7 +23,7 @@ const groupSize = 5
 // measureServers measures how fast changes of the cluster reach its servers, with a latency of
 // 20 ms, and checks that they all arrive despite faults.
 func (b *bench) measureServers(ctx context.Context) (err error) {
-	g, err := grid.Start(ctx, b.bcm, grid.Shape{Managers: 3, Servers: b.servers})
+	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3, Servers: b.servers})
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (b *bench) measureServers(ctx context.Context) (err error) {
 		return err
 	}
 
-	for _, do := range []func(context.Context, *grid.Server) error{s.oneUser, s.newServer, s.failing} {
+	for _, do := range []func(context.Context, *benchgrid.Server) error{s.oneUser, s.newServer, s.failing} {
 		if err := do(ctx, last); err != nil {
 			return err
 		}
@@ -58,13 +58,13 @@ func (b *bench) measureServers(ctx context.Context) (err error) {
 
 // syncTest is a grid whose servers are kept synchronised.
 type syncTest struct {
-	*grid.Grid
+	*benchgrid.Grid
 	bench *bench
 	users map[string]string // expected users and their group
 }
 
 // manage makes the cluster manage servers and waits until they are synchronised.
-func (s *syncTest) manage(ctx context.Context, all ...*grid.Server) error {
+func (s *syncTest) manage(ctx context.Context, all ...*benchgrid.Server) error {
 	for _, one := range all {
 		err := process.Until(ctx, process.StartLimit, func() error { // a new server becomes known after a moment
 			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
@@ -117,7 +117,7 @@ func (s *syncTest) add(ctx context.Context, name, group string) error {
 const serversPassword = "Correct-horse-7-battery"
 
 // oneUser measures how long it takes until a new user is on all servers.
-func (s *syncTest) oneUser(ctx context.Context, _ *grid.Server) error {
+func (s *syncTest) oneUser(ctx context.Context, _ *benchgrid.Server) error {
 	var took []float64
 	for i := range s.bench.rounds {
 		begin := time.Now()
@@ -138,7 +138,7 @@ func (s *syncTest) oneUser(ctx context.Context, _ *grid.Server) error {
 
 // newServer measures how long it takes until a new server has all users and groups of the
 // cluster.
-func (s *syncTest) newServer(ctx context.Context, fresh *grid.Server) error {
+func (s *syncTest) newServer(ctx context.Context, fresh *benchgrid.Server) error {
 	for _, one := range s.Servers { // exclude the other servers from the measurement
 		if one != fresh {
 			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
@@ -185,7 +185,7 @@ func (s *syncTest) newServer(ctx context.Context, fresh *grid.Server) error {
 }
 
 // each configures the faults of simulated servers.
-func (s *syncTest) each(all []*grid.Server, faults map[string]any) error {
+func (s *syncTest) each(all []*benchgrid.Server, faults map[string]any) error {
 	for _, one := range all {
 		if err := one.Ask(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
 			return err

@@ -8,29 +8,29 @@ import (
 	"sync/atomic"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/report"
 )
 
 // grown is a large state, with the goal for the write rate in percent of an empty grid's.
 type grown struct {
-	grid.Size
+	benchgrid.Size
 	share float64
 }
 
 // measureSize compares the write rate of grids with a large state with that of an empty one, in
 // interleaved rounds.
 func (b *bench) measureSize(ctx context.Context) (err error) {
-	empty, err := grid.Start(ctx, b.bcm, sizedGrid)
+	empty, err := benchgrid.Start(ctx, b.bcm, sizedGrid)
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, empty.Stop()) }()
 
 	for _, s := range []grown{
-		{grid.Size{Clients: 10_000, Tasks: 10_000}, 80},
-		{grid.Size{
+		{benchgrid.Size{Clients: 10_000, Tasks: 10_000}, 80},
+		{benchgrid.Size{
 			Clients: b.objects,
 			Tasks:   (b.objects + 4) / 5,
 			Backups: b.records,
@@ -45,15 +45,15 @@ func (b *bench) measureSize(ctx context.Context) (err error) {
 }
 
 // sizedGrid has nodes to which clients can be assigned.
-var sizedGrid = grid.Shape{
+var sizedGrid = benchgrid.Shape{
 	Managers:       3,
 	BackupManagers: 1,
 	Storages:       2,
 }
 
 // measureGrown measures a grid of one size together with an empty one.
-func (b *bench) measureGrown(ctx context.Context, empty *grid.Grid, s grown) (err error) {
-	g, err := grid.Start(ctx, b.bcm, sizedGrid)
+func (b *bench) measureGrown(ctx context.Context, empty *benchgrid.Grid, s grown) (err error) {
+	g, err := benchgrid.Start(ctx, b.bcm, sizedGrid)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func shares(of, all []float64) []float64 {
 
 // measureWhole measures the memory of the managers and the time from killing all of them to the
 // next accepted write.
-func (b *bench) measureWhole(ctx context.Context, g *grid.Grid) error {
+func (b *bench) measureWhole(ctx context.Context, g *benchgrid.Grid) error {
 	var sizes []float64
 	for _, m := range g.Managers {
 		resident, err := m.Resident()
@@ -128,7 +128,7 @@ func (b *bench) measureWhole(ctx context.Context, g *grid.Grid) error {
 }
 
 // writesTo returns a load that creates clients.
-func writesTo(g *grid.Grid, what string) *load.Load {
+func writesTo(g *benchgrid.Grid, what string) *load.Load {
 	var made atomic.Int64
 	return &load.Load{
 		What:    "writes with " + what,

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
@@ -19,7 +19,7 @@ import (
 // chaos is a grid whose members are killed continuously while backups run, with the data needed
 // to check the backups independently.
 type chaos struct {
-	grid    *grid.Grid
+	grid    *benchgrid.Grid
 	dir     string // has the sources, the marks written by the backups' commands, and restored files
 	slots   int
 	tasks   []string
@@ -99,7 +99,7 @@ func (c *chaos) run(ctx context.Context, r *report.Report) error {
 
 // start starts a grid with scheduled tasks.
 func start(ctx context.Context, o Options) (*chaos, error) {
-	g, err := grid.Start(ctx, o.Bcm, grid.Shape{
+	g, err := benchgrid.Start(ctx, o.Bcm, benchgrid.Shape{
 		Managers:       3,
 		BackupManagers: 3,
 		Storages:       3,
@@ -226,7 +226,7 @@ func (c *chaos) storm(ctx context.Context) error {
 }
 
 // list returns all items of a listing. The path must have a query.
-func list[T any](ctx context.Context, g *grid.Grid, path string) (all []T, err error) {
+func list[T any](ctx context.Context, g *benchgrid.Grid, path string) (all []T, err error) {
 	next := ""
 	for {
 		var page struct {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/testenv"
@@ -53,8 +53,8 @@ func TestCrashedMemberIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	node := &grid.Node{Name: "storage-1", Process: &process.Process{PID: crash.Process.Pid, Dir: crash.Dir}}
-	k := newKiller(&grid.Grid{Nodes: []*grid.Node{node}}, 1)
+	node := &benchgrid.Node{Name: "storage-1", Process: &process.Process{PID: crash.Process.Pid, Dir: crash.Dir}}
+	k := newKiller(&benchgrid.Grid{Nodes: []*benchgrid.Node{node}}, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), process.StartLimit)
 	defer cancel()
 

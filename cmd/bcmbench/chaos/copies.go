@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"slices"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 )
 
@@ -68,7 +68,7 @@ func behind(all []kept) error {
 // without restores the newest backup of a client while the repository's first storage is down.
 func (v *verdict) without(ctx context.Context, r kept, client string) (err error) {
 	i := slices.IndexFunc(v.slots, func(s *slot) bool { return s.Client == client && s.good() })
-	n := slices.IndexFunc(v.c.grid.Nodes, func(n *grid.Node) bool { return n.Name == r.Storages[0] })
+	n := slices.IndexFunc(v.c.grid.Nodes, func(n *benchgrid.Node) bool { return n.Name == r.Storages[0] })
 	if i < 0 || n < 0 {
 		return fmt.Errorf("nothing to restore of client %s from %v", client, r.Storages)
 	}

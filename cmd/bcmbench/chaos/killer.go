@@ -8,14 +8,14 @@ import (
 	"sync"
 	"time"
 
-	"bcm/cmd/bcmbench/grid"
+	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
-	fsmgrid "bcm/fsm/grid"
+	"bcm/fsm/grid"
 )
 
 // killer kills members of a grid and restarts them.
 type killer struct {
-	grid  *grid.Grid
+	grid  *benchgrid.Grid
 	dice  *rand.Rand
 	limit int // see [Options.Kills]
 
@@ -26,7 +26,7 @@ type killer struct {
 	errs   []error
 }
 
-func newKiller(g *grid.Grid, seed uint64) *killer {
+func newKiller(g *benchgrid.Grid, seed uint64) *killer {
 	return &killer{
 		grid:   g,
 		dice:   rand.New(rand.NewPCG(seed, 0)),
@@ -94,9 +94,9 @@ func (k *killer) victim(ctx context.Context, what string) *process.Process {
 			all = append(all, m.Process)
 		}
 	case agentKind:
-		all = k.with(fsmgrid.RoleBackupManager)
+		all = k.with(grid.RoleBackupManager)
 	default:
-		all = k.with(fsmgrid.RoleStorage)
+		all = k.with(grid.RoleStorage)
 	}
 
 	k.mu.Lock()
