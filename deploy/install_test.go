@@ -317,6 +317,7 @@ join: [$(bcm token create --roles backup-manager,backup-storage --quiet), host-1
 END
 systemctl enable --now bcm-agent
 bcm client add host-1
-bcm backup restore $(bcm backup run --client host-1 --path /etc/bcm --wait --quiet) --node backup-1 --target /tmp/restored
+bcm backup restore $(bcm backup run --client host-1 --path /etc/bcm --wait --quiet) \
+  --node backup-1 --target /tmp/restored
 diff -r /etc/bcm /tmp/restored`)
 }

@@ -158,7 +158,8 @@ systemctl restart bcm-manager`,
 		{
 			"commands",
 			`useradd --create-home eva
-bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who --command-user eva --wait --quiet) /who --get -`,
+bcm backup files $(bcm backup run --client host-1 --shell 'id -un; echo ~' --file who \
+  --command-user eva --wait --quiet) /who --get -`,
 			"eva\n/home/eva\n",
 		},
 		{"agent without commands", useDropIn("bcm-agent", "no-commands") + `systemctl restart bcm-agent

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Read reads and decodes a file. It returns an error if the file has more than most bytes.
+// Read reads and decodes a file. It returns an error if the file has more than limit bytes.
 func Read(path string, most int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -136,7 +136,7 @@ func words(text []byte) []string {
 }
 
 // isForeign reports whether a word suggests another code page: it has non-ASCII letters that
-// are not in sure, or no ASCII letters at all, as in other alphabets.
+// are not in unambiguousLetters, or no ASCII letters at all, as in other alphabets.
 func isForeign(word string) bool {
 	return strings.Trim(word, sure) == "" ||
 		strings.ContainsFunc(word, func(r rune) bool { return r >= utf8.RuneSelf && !strings.ContainsRune(sure, r) })
@@ -148,12 +148,15 @@ var ErrEmpty = errors.New("the first line is empty")
 // maxLine is the maximum length of the first line, in bytes.
 const maxLine = 4096
 
+// endsLine reports whether data ends with a line break. In UTF-16, one byte can't show that.
+func endsLine(data []byte) bool { return !isUTF16(data) && bytes.HasSuffix(data, []byte("\n")) }
+
 // FirstLine reads the first line of a file, such as a password. It does not wait for further
 // lines, because standard input may stay open.
 func FirstLine(r io.Reader, name string) (string, error) {
 	var data []byte
 	one := make([]byte, 1)
-	for len(data) <= maxLine && (isUTF16(data) || !bytes.HasSuffix(data, []byte("\n"))) {
+	for len(data) <= maxLine && !endsLine(data) {
 		n, err := r.Read(one)
 		data = append(data, one[:n]...)
 		if errors.Is(err, io.EOF) {

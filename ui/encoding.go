@@ -9,10 +9,10 @@ import (
 // identity is the name of the encoding without compression.
 const identity = "identity"
 
-// choose returns the content encoding of a response. have lists the available encodings in the
+// choose returns the content encoding of a response. available lists the encodings in the
 // server's order of preference. Accept-Encoding is interpreted as in RFC 9110, section 12.5.3:
 // the greatest weight wins, zero forbids an encoding, "*" stands for all that are not listed,
-// and identity is allowed unless it is forbidden. If nothing is allowed, choose returns
+// and identity is allowed unless it is forbidden. If nothing is allowed, it returns
 // identity, which every client understands.
 func choose(accept string, have []string) string {
 	best, top := identity, 0.0

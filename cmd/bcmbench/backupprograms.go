@@ -39,7 +39,7 @@ func (b *bench) builtRestic(ctx context.Context) (string, error) {
 	return rival.BuildRestic(ctx)
 }
 
-// builtKopia does the same for kopia's own program.
+// builtKopia returns the path of kopia's own program. It builds kopia unless a flag names it.
 func (b *bench) builtKopia(ctx context.Context) (string, error) {
 	if b.kopia != "" {
 		return b.kopia, nil
@@ -188,14 +188,16 @@ func (b *bench) runRounds(ctx context.Context, t *tree, all []contender, steps [
 func (b *bench) compare(step string, all []contender, took [][]rival.Cost) {
 	cpu := func(c rival.Cost) float64 { return c.CPU.Seconds() }
 	wall := func(c rival.Cost) float64 { return c.Wall.Seconds() }
-	for _, kind := range []struct {
-		name string
-		of   func(rival.Cost) float64
-	}{{"CPU", cpu}, {"wall", wall}} {
+	metrics := []struct {
+		name    string
+		seconds func(rival.Cost) float64
+	}{{"CPU", cpu}, {"wall", wall}}
+
+	for _, kind := range metrics {
 		for i, c := range all {
 			var values []float64
 			for _, one := range took[i] {
-				values = append(values, kind.of(one))
+				values = append(values, kind.seconds(one))
 			}
 			b.report.Add(fmt.Sprintf("%s, %s of %s", step, kind.name, c.Name()), "s", report.Goal{}, values...)
 		}
@@ -203,7 +205,7 @@ func (b *bench) compare(step string, all []contender, took [][]rival.Cost) {
 		for i := 1; i < len(all); i++ {
 			var ratios []float64
 			for round, one := range took[i] {
-				ratios = append(ratios, kind.of(took[0][round])/max(kind.of(one), 1e-3))
+				ratios = append(ratios, kind.seconds(took[0][round])/max(kind.seconds(one), 1e-3))
 			}
 
 			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, all[0].Name(), all[i].Name()),

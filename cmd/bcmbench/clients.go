@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
-	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 )
 
 const (
-	clientsRest  = 20 * time.Second // for what joining nodes leave behind, such as their first reports
+	clientsRest  = 20 * time.Second // until the managers have handled the first reports of new nodes
 	clientsWatch = 15 * time.Second // length of a round
 )
 
@@ -76,7 +76,7 @@ type managerUse struct {
 
 // watchManagers measures the managers of a grid in which nothing happens.
 func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u managerUse, err error) {
-	if err := process.Pause(ctx, clientsRest); err != nil {
+	if err := backoff.Sleep(ctx, clientsRest); err != nil {
 		return u, err
 	}
 
@@ -87,7 +87,7 @@ func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u manage
 		}
 
 		began := time.Now()
-		if err := process.Pause(ctx, clientsWatch); err != nil {
+		if err := backoff.Sleep(ctx, clientsWatch); err != nil {
 			return u, err
 		}
 
@@ -124,9 +124,9 @@ func useOf(managers []*benchgrid.Manager) (cpu time.Duration, traffic int64, mem
 			return 0, 0, 0, err
 		}
 
-		cpu = cpu + used
-		traffic = traffic + moved
-		memory = memory + size
+		cpu += used
+		traffic += moved
+		memory += size
 	}
 
 	return cpu, traffic, memory, nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
@@ -34,16 +35,21 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 	}
 
 	err = process.Each(b.tasks, func(i int) error {
-		return c.Leader.Call(ctx, http.MethodPost, "/v1/tasks",
-			map[string]any{"name": fmt.Sprintf("t%d", i), "client": "crowd",
-				"source": map[string]any{"paths": []string{"/srv"}}, "schedule": "due"}, nil)
+		task := map[string]any{
+			"name":     fmt.Sprintf("t%d", i),
+			"client":   "crowd",
+			"source":   map[string]any{"paths": []string{"/srv"}},
+			"schedule": "due",
+		}
+
+		return c.Leader.Call(ctx, http.MethodPost, "/v1/tasks", task, nil)
 	})
 	if err != nil {
 		return err
 	}
 
 	what := fmt.Sprintf("%d tasks due in one second, slot to ", b.tasks)
-	var made, p50, p95, worst []float64 // by round
+	var lastCreated, p50, p95, worst []float64 // by round
 	for round := range b.rounds {
 		created, begun, err := dispatch(ctx, c, b.tasks, round*b.tasks)
 		if err != nil {
@@ -52,13 +58,13 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 
 		slices.Sort(created)
 		slices.Sort(begun)
-		made = append(made, created[len(created)-1])
+		lastCreated = append(lastCreated, created[len(created)-1])
 		p50 = append(p50, begun[len(begun)/2])
 		p95 = append(p95, begun[len(begun)*95/100])
 		worst = append(worst, begun[len(begun)-1])
 	}
 
-	b.report.Add(what+"made, worst", "s", report.Goal{}, made...)
+	b.report.Add(what+"made, worst", "s", report.Goal{}, lastCreated...)
 	b.report.Add(what+"begun, p50", "s", report.Goal{}, p50...)
 	b.report.Add(what+"begun, p95", "s", report.Goal{Most: 1}, p95...)
 	b.report.Add(what+"begun, worst", "s", report.Goal{}, worst...)
@@ -67,21 +73,22 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 }
 
 // dispatch schedules all tasks for a coming minute and waits until their backups have ended.
-// before is the number of earlier backups.
-func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (made, begun []float64, err error) {
+// before is the number of earlier backups. It returns the seconds from the slot to the creation
+// and to the start of each backup.
+func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (created, begun []float64, err error) {
 	at := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
 	cron := fmt.Sprintf("%d %d %d %d *", at.Minute(), at.Hour(), at.Day(), at.Month())
 	if err := c.Leader.Call(ctx, http.MethodPatch, "/v1/schedules/due", map[string]any{"cron": cron}, nil); err != nil {
 		return nil, nil, err
 	}
-	if err := process.Pause(ctx, time.Until(at)); err != nil {
+	if err := backoff.Sleep(ctx, time.Until(at)); err != nil {
 		return nil, nil, err
 	}
 
-	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, func(r benchgrid.BackupTimes) bool { return r.FinishedAt != nil })
+	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, benchgrid.BackupTimes.Finished)
 	for _, r := range all {
 		if r.Slot != nil && r.StartedAt != nil && r.Slot.Equal(at) {
-			made = append(made, r.CreatedAt.Sub(at).Seconds())
+			created = append(created, r.CreatedAt.Sub(at).Seconds())
 			begun = append(begun, r.StartedAt.Sub(at).Seconds())
 		}
 	}
@@ -90,5 +97,5 @@ func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (made,
 		err = fmt.Errorf("%d of %d tasks were started", len(begun), tasks)
 	}
 
-	return made, begun, err
+	return created, begun, err
 }

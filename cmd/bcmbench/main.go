@@ -145,20 +145,10 @@ func (b *bench) chosen() ([]part, error) {
 		return nil, fmt.Errorf("unexpected arguments %q; see -help", flag.Args())
 	}
 
-	if b.rounds < 1 ||
-		b.trials < 1 ||
-		b.objects < 1 ||
-		b.records < 1 ||
-		b.tasks < 1 ||
-		b.nodes < 1 ||
-		b.clients < 1 ||
-		b.files < 1 ||
-		b.many < 1 ||
-		b.mib < 1 ||
-		b.slots < 1 ||
-		b.servers < 2 ||
-		b.users < 1 ||
-		b.length <= 0 {
+	lowestCount := min(b.rounds, b.trials, b.objects, b.records, b.tasks, b.nodes, b.clients,
+		b.files, b.many, b.slots, b.users)
+	allPositive := lowestCount > 0 && b.mib > 0 && b.length > 0
+	if !allPositive || b.servers < 2 {
 		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, " +
 			"-files, -many, -mib, -slots, -users and -length must be positive, and -servers at least 2")
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/cmd/bcmbench/rival"
@@ -30,7 +31,7 @@ func (b *bench) measureIdle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := process.Pause(ctx, watch); err != nil {
+	if err := backoff.Sleep(ctx, watch); err != nil {
 		return err
 	}
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"bcm/api/client"
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/process"
@@ -83,27 +84,38 @@ func (b *bench) measureProxy(ctx context.Context) error {
 		}
 	}
 
-	for _, c := range []struct {
-		one, other string
-		figure     int
-		least      float64
-	}{
-		{bcmName, nginxName, 1, 0.7},
-		{bcmPort, nginxName, 1, 0.7},
-		{bcmName, nginxName, 3, 0.9},
-		{bcmPort, nginxName, 3, 0.9},
-		{throughTunnel, bcmName, 0, 0.5},
-		{throughTunnel, bcmName, 1, 0.5},
-		{throughTunnel, bcmName, 3, 0.5},
-	} {
-		name, share := proxyFigures[c.figure].name, []float64(nil)
-		for i, of := range rates[c.other+name] {
-			share = append(share, rates[c.one+name][i]/of)
-		}
-		b.report.Add(fmt.Sprintf("%s, %s of %s", name, c.one, c.other), "", report.Goal{Least: c.least}, share...)
-	}
+	b.compareProxies(rates)
 
 	return nil
+}
+
+// compareProxies reports the figures of one proxy as a share of those of another.
+func (b *bench) compareProxies(rates map[string][]float64) {
+	comparisons := []struct {
+		proxy, baseline string
+		figure          int
+		minShare        float64
+	}{
+		{bcmName, nginxName, figureManyClients, 0.7},
+		{bcmPort, nginxName, figureManyClients, 0.7},
+		{bcmName, nginxName, figureStream, 0.9},
+		{bcmPort, nginxName, figureStream, 0.9},
+		{throughTunnel, bcmName, figureOneClient, 0.5},
+		{throughTunnel, bcmName, figureManyClients, 0.5},
+		{throughTunnel, bcmName, figureStream, 0.5},
+	}
+
+	for _, c := range comparisons {
+		name := proxyFigures[c.figure].name
+
+		var shares []float64
+		for i, baseline := range rates[c.baseline+name] {
+			shares = append(shares, rates[c.proxy+name][i]/baseline)
+		}
+
+		title := fmt.Sprintf("%s, %s of %s", name, c.proxy, c.baseline)
+		b.report.Add(title, "", report.Goal{Least: c.minShare}, shares...)
+	}
 }
 
 // Names of the proxies in the report.
@@ -112,6 +124,15 @@ const (
 	throughTunnel = "bcm through a tunnel"
 	bcmPort       = "bcm by a port"
 	nginxName     = "nginx"
+)
+
+// Indexes of proxyFigures.
+const (
+	figureOneClient = iota
+	figureManyClients
+	figureCPU
+	figureStream
+	figureStreamMemory
 )
 
 var proxyFigures = []struct{ name, unit string }{
@@ -148,8 +169,15 @@ func (b *bench) proxies(ctx context.Context, g *benchgrid.Grid, origin *httptest
 	}
 
 	via := g.Others(leader)[0] // its agent works like any other
-	server := map[string]any{"name": "origin", "roles": []string{"sesam-server"}, "address": origin.URL,
-		"user": "bench", "password": "bench", "fingerprint": pki.Fingerprint(origin.Certificate()), "passthrough": true}
+	server := map[string]any{
+		"name":        "origin",
+		"roles":       []string{"sesam-server"},
+		"address":     origin.URL,
+		"user":        "bench",
+		"password":    "bench",
+		"fingerprint": pki.Fingerprint(origin.Certificate()),
+		"passthrough": true,
+	}
 	if err := g.Call(ctx, http.MethodPost, "/v1/nodes", server, nil); err != nil {
 		return nil, err
 	}
@@ -163,8 +191,22 @@ func (b *bench) proxies(ctx context.Context, g *benchgrid.Grid, origin *httptest
 
 	trust := g.Trust.Clone()
 	trust.ServerName, _, _ = strings.Cut(leader.Host, ":")
-	return []*proxied{{bcmName, leader.Host, "/sesam/origin", trust, []*process.Process{leader.Process}},
-		{throughTunnel, leader.Host, "/sesam/far", trust, []*process.Process{leader.Process, via.Process}}}, nil
+	direct := &proxied{
+		name:      bcmName,
+		host:      leader.Host,
+		prefix:    "/sesam/origin",
+		trust:     trust,
+		processes: []*process.Process{leader.Process},
+	}
+	tunnelled := &proxied{
+		name:      throughTunnel,
+		host:      leader.Host,
+		prefix:    "/sesam/far",
+		trust:     trust,
+		processes: []*process.Process{leader.Process, via.Process},
+	}
+
+	return []*proxied{direct, tunnelled}, nil
 }
 
 // proxyRound runs one round for one proxy.
@@ -205,7 +247,7 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 
 		note(i, float64(len(times))/took.Seconds())
 		if clients > 1 {
-			note(2, float64((after-before).Microseconds())/float64(len(times)))
+			note(figureCPU, float64((after-before).Microseconds())/float64(len(times)))
 		}
 	}
 
@@ -214,8 +256,8 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 		return err
 	}
 
-	note(3, rate)
-	note(4, gained)
+	note(figureStream, rate)
+	note(figureStreamMemory, gained)
 	return nil
 }
 
@@ -247,9 +289,12 @@ func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, e
 	highest, read := before, int64(0)
 	for in := bufio.NewReader(resp.Body); ; {
 		n, err := io.CopyN(io.Discard, in, 16<<20)
-		if read += n; errors.Is(err, io.EOF) {
+		read += n
+		if errors.Is(err, io.EOF) {
 			break
-		} else if err != nil {
+		}
+
+		if err != nil {
 			return 0, 0, err
 		}
 
@@ -339,7 +384,7 @@ func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (
 			}
 		}
 
-		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, fmt.Errorf("the port was not opened in time: %w", err)
 		}
 	}

@@ -13,13 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
 	"bcm/pki"
 )
 
-// proxyClients is the number of clients that use the proxy while leaders are killed.
+// The load on the proxy while leaders are killed.
 const (
 	proxyClients = 64
 	proxyServers = 4
@@ -94,7 +95,7 @@ type proxyTest struct {
 // storm kills the leader several times.
 func (c *proxyTest) storm(ctx context.Context) error {
 	for range proxyKills {
-		if err := process.Pause(ctx, killInterval); err != nil {
+		if err := backoff.Sleep(ctx, killInterval); err != nil {
 			return err
 		}
 
@@ -112,7 +113,7 @@ func (c *proxyTest) storm(ctx context.Context) error {
 		}
 	}
 
-	return process.Pause(ctx, killInterval)
+	return backoff.Sleep(ctx, killInterval)
 }
 
 // work sends requests in one session until ctx ends. Like a real client it follows redirects
@@ -129,7 +130,7 @@ func (c *proxyTest) work(ctx context.Context, client int) {
 	session := fmt.Sprint("session-", client)
 	at := client % len(c.Managers)
 	host := c.Managers[at].Host
-	for process.Pause(ctx, proxyPause) == nil {
+	for backoff.Sleep(ctx, proxyPause) == nil {
 		next, body, err := c.request(ctx, api, host, "/sesam/"+origin+"/sep/api/v2/whoami", session)
 		switch {
 		case ctx.Err() != nil:

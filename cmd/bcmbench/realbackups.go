@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
-	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/rival"
 )
 
@@ -82,7 +82,7 @@ func (s *service) ended(ctx context.Context, kind, id string) (work, error) {
 		if w.FinishedAt != nil && w.StartedAt != nil {
 			return w, nil
 		}
-		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return w, err
 		}
 	}
@@ -169,7 +169,7 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 		}
 	}
 
-	if err := process.Pause(ctx, time.Second); err != nil { // include the work that follows a backup
+	if err := backoff.Sleep(ctx, time.Second); err != nil { // include the work that follows a backup
 		return rival.Cost{}, nil, err
 	}
 

@@ -53,15 +53,17 @@ func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err
 
 	work := scaleRounds * nodes
 	err = process.Each(work, func(i int) error {
-		return c.Leader.Call(ctx, http.MethodPost, "/v1/backups", map[string]any{"client": "crowd",
-			"source": map[string]any{"paths": []string{fmt.Sprintf("/srv/%d", i)}}}, nil)
+		source := map[string]any{"paths": []string{fmt.Sprintf("/srv/%d", i)}}
+		backup := map[string]any{"client": "crowd", "source": source}
+
+		return c.Leader.Call(ctx, http.MethodPost, "/v1/backups", backup, nil)
 	})
 	if err != nil {
 		return 0, 0, err
 	}
 
 	best := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
-	all, err := c.Settle(ctx, work, 10*best, func(r benchgrid.BackupTimes) bool { return r.FinishedAt != nil })
+	all, err := c.Settle(ctx, work, 10*best, benchgrid.BackupTimes.Finished)
 	if err != nil {
 		return 0, 0, err
 	}

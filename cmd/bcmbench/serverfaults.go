@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
@@ -107,7 +108,7 @@ func (s *syncTest) change(ctx context.Context) error {
 			}
 		}
 
-		if err := process.Pause(ctx, 100*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -120,9 +121,9 @@ func (s *syncTest) change(ctx context.Context) error {
 // server is running.
 func killRepeatedly(ctx context.Context, s *benchgrid.Server, seed uint64) (kills int, err error) {
 	dice := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-relevant
-	for err == nil && process.Pause(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) == nil {
+	for err == nil && backoff.Sleep(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) == nil {
 		err = s.Kill(context.WithoutCancel(ctx))
-		_ = process.Pause(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) // shorter if ctx ends
+		_ = backoff.Sleep(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) // shorter if ctx ends
 		err = errors.Join(err, s.Start())
 		kills++
 	}

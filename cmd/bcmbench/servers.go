@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/cmd/bcmbench/report"
@@ -100,7 +101,7 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if process.Pause(ctx, 20*time.Millisecond) != nil {
+		if backoff.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("not synchronised in time: %w", err)
 		}
 	}

@@ -28,14 +28,14 @@ func (b *bench) measureSize(ctx context.Context) (err error) {
 	}
 	defer func() { err = cmp.Or(err, empty.Stop()) }()
 
-	for _, s := range []grown{
-		{benchgrid.Size{Clients: 10_000, Tasks: 10_000}, 80},
-		{benchgrid.Size{
-			Clients: b.objects,
-			Tasks:   (b.objects + 4) / 5,
-			Backups: b.records,
-		}, 50},
-	} {
+	medium := benchgrid.Size{Clients: 10_000, Tasks: 10_000}
+	large := benchgrid.Size{
+		Clients: b.objects,
+		Tasks:   (b.objects + 4) / 5,
+		Backups: b.records,
+	}
+
+	for _, s := range []grown{{medium, 80}, {large, 50}} {
 		if err := b.measureGrown(ctx, empty, s); err != nil {
 			return fmt.Errorf("with %d clients: %w", s.Clients, err)
 		}

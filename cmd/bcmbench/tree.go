@@ -57,7 +57,7 @@ func growTree(dir string, files int, size int64) (*tree, error) {
 		}
 
 		t.files = append(t.files, path)
-		t.bytes = t.bytes + int64(len(data))
+		t.bytes += int64(len(data))
 	}
 
 	return t, nil

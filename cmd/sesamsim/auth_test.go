@@ -220,7 +220,8 @@ func TestLocalAccess(t *testing.T) {
 func TestDirectory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "profile.json")
 	profile := `{"roles":[{"id":4,"name":"Custom"}],"directories":[{"credential":"ldap",
-	  "users":[{"name":"eve","password":"e","groups":["cn=ops"]},{"name":"Administrator","password":"other","groups":["cn=ops"]}]}]}`
+	  "users":[{"name":"eve","password":"e","groups":["cn=ops"]},
+	    {"name":"Administrator","password":"other","groups":["cn=ops"]}]}]}`
 	if err := os.WriteFile(path, []byte(profile), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,9 @@ const controlPath = "/sesamsim/v1/"
 // command line, even if the superuser's password has changed.
 func (s *server) controlled(r *http.Request) api.Reply {
 	name, password, _ := r.BasicAuth()
-	if subtle.ConstantTimeCompare([]byte(name+"\x00"+password), []byte(s.opt.admin+"\x00"+s.opt.password)) != 1 {
+	given := []byte(name + "\x00" + password)
+	expected := []byte(s.opt.admin + "\x00" + s.opt.password)
+	if subtle.ConstantTimeCompare(given, expected) != 1 {
 		return s.api.Refuse(
 			apierror.Unauthorized("the control endpoint requires the credentials of --admin and --password"),
 			r.URL.String(),
@@ -45,8 +47,13 @@ func (s *server) controlled(r *http.Request) api.Reply {
 func (s *server) control(what string, body []byte) (any, error) {
 	switch what {
 	case "GET status":
-		return map[string]any{"requests": s.record.total.Load(), "sessions": s.sim.Accounts.Sessions(),
-			"fingerprint": s.cert.Fingerprint(), "release": s.opt.release.Full, "version": version}, nil
+		return map[string]any{
+			"requests":    s.record.total.Load(),
+			"sessions":    s.sim.Accounts.Sessions(),
+			"fingerprint": s.cert.Fingerprint(),
+			"release":     s.opt.release.Full,
+			"version":     version,
+		}, nil
 	case "GET requests":
 		return s.record.list(), nil
 	case "GET faults":

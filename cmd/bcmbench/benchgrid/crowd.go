@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
 )
 
@@ -142,11 +143,21 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 		args = append(args, "--join", t)
 	}
 
-	cmd := exec.CommandContext(ctx, c.bcm, append(args, "--sim", strconv.Itoa(nodes), "--name", name, "--roles", role,
-		"--data-dir", filepath.Join(c.dir, name), "--slots", strconv.Itoa(c.of.Slots), "--log-level", "error",
-		"--sim-speed", strconv.FormatInt(c.of.Speed, 10), "--sim-size",
-		strconv.FormatInt(c.of.Size, 10), "--sim-spread", "0",
-		"--sim-failures", "0", "--sim-step", simStep.String())...)
+	args = append(args,
+		"--sim", strconv.Itoa(nodes),
+		"--name", name,
+		"--roles", role,
+		"--data-dir", filepath.Join(c.dir, name),
+		"--slots", strconv.Itoa(c.of.Slots),
+		"--log-level", "error",
+		"--sim-speed", strconv.FormatInt(c.of.Speed, 10),
+		"--sim-size", strconv.FormatInt(c.of.Size, 10),
+		"--sim-spread", "0",
+		"--sim-failures", "0",
+		"--sim-step", simStep.String(),
+	)
+
+	cmd := exec.CommandContext(ctx, c.bcm, args...)
 
 	log := &bytes.Buffer{}
 	cmd.Stdout, cmd.Stderr = log, log
@@ -171,7 +182,7 @@ func (c *Crowd) await(ctx context.Context, nodes int) error {
 			return nil
 		}
 
-		if process.Pause(ctx, 200*time.Millisecond) != nil {
+		if backoff.Sleep(ctx, 200*time.Millisecond) != nil {
 			log := c.logs[len(c.logs)-1].Bytes()
 			return fmt.Errorf("%d of %d nodes were online in time (%w); the last ones logged:\n%s",
 				list.Total, nodes+len(c.Managers), cmp.Or(err, ctx.Err()), log[max(0, len(log)-4096):])
@@ -205,6 +216,9 @@ type BackupTimes struct {
 	StartedAt  *time.Time `json:"started_at"`
 	FinishedAt *time.Time `json:"finished_at"`
 }
+
+// Finished reports whether the backup has ended.
+func (b BackupTimes) Finished() bool { return b.FinishedAt != nil }
 
 // backups returns all backups.
 func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
@@ -241,10 +255,11 @@ func (c *Crowd) Settle(
 	defer cancel()
 	for {
 		all, err := c.backups(ctx)
-		if err == nil && len(all) >= n && !slices.ContainsFunc(all, func(r BackupTimes) bool { return !done(r) }) {
+		unfinished := slices.ContainsFunc(all, func(r BackupTimes) bool { return !done(r) })
+		if err == nil && len(all) >= n && !unfinished {
 			return all, nil
 		}
-		if process.Pause(ctx, time.Second) != nil {
+		if backoff.Sleep(ctx, time.Second) != nil {
 			return all, fmt.Errorf("%d backups were not finished within %v: %w", n, limit, cmp.Or(err, ctx.Err()))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"bcm/api/client"
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
 )
 
@@ -91,7 +92,7 @@ func (g *Grid) await(ctx context.Context) error {
 		if err == nil {
 			return g.readInfo(data)
 		}
-		if err := process.Pause(ctx, 100*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return fmt.Errorf("the grid was not healthy in time: %w", err)
 		}
 	}
@@ -274,7 +275,7 @@ func (g *Grid) Call(ctx context.Context, method, path string, in, out any) error
 	return g.api.Ask(ctx, method, path, in, out)
 }
 
-// Leader waits until a manager reports itself as the leader and, if whole is set, the grid can
+// Leader waits until a manager reports itself as the leader and, if redundant is set, the grid can
 // lose a manager without an interruption.
 func (g *Grid) Leader(ctx context.Context, whole bool) (*Manager, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
@@ -284,7 +285,7 @@ func (g *Grid) Leader(ctx context.Context, whole bool) (*Manager, error) {
 		if m != nil && (!whole || s.Tolerance > 0) {
 			return m, nil
 		}
-		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, fmt.Errorf("the grid was not healthy in time: %w", err)
 		}
 	}

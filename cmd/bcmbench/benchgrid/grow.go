@@ -50,8 +50,8 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	w := &grower{
 		ctx:   ctx,
 		state: state,
-		index: state.Now().Index + 1_000_000,
-	} // after all entries of the managers' logs
+		index: state.Now().Index + 1_000_000, // after all entries of the managers' logs
+	}
 
 	few := s
 	few.Backups = min(s.Tasks, s.Backups)
@@ -125,7 +125,8 @@ func (w *grower) do(by string, cmd fsm.Command) {
 	}
 
 	e.At = fsm.At(time.Now())
-	if w.waiting = append(w.waiting, e); len(w.waiting) >= 4096 {
+	w.waiting = append(w.waiting, e)
+	if len(w.waiting) >= 4096 {
 		w.flush()
 	}
 }

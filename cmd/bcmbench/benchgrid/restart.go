@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/cmd/bcmbench/process"
+	"bcm/backoff"
 )
 
 // RestartAll kills and restarts all managers and returns the seconds until a write was
@@ -63,7 +63,7 @@ func (g *Grid) Write(ctx context.Context, managers []*Manager) error {
 			}
 		}
 
-		if err := process.Pause(ctx, time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, time.Millisecond); err != nil {
 			break
 		}
 	}

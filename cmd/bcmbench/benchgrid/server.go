@@ -35,9 +35,8 @@ func (s *Server) Ask(method, path string, in, out any) error {
 	}
 
 	req.SetBasicAuth(s.Admin, s.Password)
-	c := &http.Client{
-		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
-	} //nolint:gosec // the server belongs to this benchmark
+	trustAny := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the server belongs to this benchmark
+	c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: trustAny}}
 
 	resp, err := c.Do(req)
 	if err != nil {

@@ -29,7 +29,7 @@ type chaos struct {
 	acknowledged []string // see [chaos.write]
 }
 
-// Shape and limits.
+// The size of a run, and its time limits.
 const (
 	tasksOfClient = 5
 	maxTasks      = 40
@@ -184,11 +184,18 @@ func (c *chaos) addTask(ctx context.Context, name, client string) error {
 
 	hook := func(when string) []string { return []string{"sh", filepath.Join(c.dir, "chaos.sh"), c.dir, name, when} }
 	c.tasks = append(c.tasks, name)
-	return c.grid.Call(ctx, http.MethodPost, "/v1/tasks",
-		map[string]any{"name": name, "client": client, "schedule": chaosSchedule,
-			"source": map[string]any{"paths": []string{source}}, "pre": hook("begin"), "post": hook("end"),
-			"retry":     map[string]any{"attempts": 10, "pause": "1s"},
-			"bandwidth": []any{map[string]any{"rate": chaosRate}}}, nil)
+	task := map[string]any{
+		"name":      name,
+		"client":    client,
+		"schedule":  chaosSchedule,
+		"source":    map[string]any{"paths": []string{source}},
+		"pre":       hook("begin"),
+		"post":      hook("end"),
+		"retry":     map[string]any{"attempts": 10, "pause": "1s"},
+		"bandwidth": []any{map[string]any{"rate": chaosRate}},
+	}
+
+	return c.grid.Call(ctx, http.MethodPost, "/v1/tasks", task, nil)
 }
 
 // storm kills members until there are enough slots and kills, then disables the schedule.

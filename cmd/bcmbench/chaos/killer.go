@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/process"
 	"bcm/fsm/grid"
@@ -59,7 +60,7 @@ func (k *killer) run(ctx context.Context) error {
 	ctx, restartAll := context.WithCancel(ctx)
 
 	var away sync.WaitGroup
-	for process.Pause(ctx, minPause+k.upTo(maxPause-minPause)) == nil {
+	for backoff.Sleep(ctx, minPause+k.upTo(maxPause-minPause)) == nil {
 		if k.limit > 0 && k.checkKills(k.limit) == nil {
 			break
 		}
@@ -121,7 +122,7 @@ func (k *killer) killAndRestart(ctx context.Context, p *process.Process, what st
 	k.kills[what]++
 	k.mu.Unlock()
 
-	_ = process.Pause(ctx, away) // shorter if ctx ends
+	_ = backoff.Sleep(ctx, away) // shorter if ctx ends
 	err = errors.Join(err, p.Start())
 	k.mu.Lock()
 	defer k.mu.Unlock()

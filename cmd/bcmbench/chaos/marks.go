@@ -34,8 +34,16 @@ type attemptLife struct {
 	status string
 }
 
+// endsAfter reports whether the attempt ends after the given time, or has not ended.
+func (l *attemptLife) endsAfter(at time.Time) bool { return l.end.IsZero() || l.end.After(at) }
+
+// outlasts reports whether the other attempt has ended before this one.
+func (l *attemptLife) outlasts(other *attemptLife) bool {
+	return !other.end.IsZero() && l.endsAfter(other.end)
+}
+
 // readMarks reads the marks written by the commands before and after the backups, sorted by
-// start. An attempt that was started twice has two lives.
+// start. An attempt that was started twice appears twice.
 func readMarks(path string) ([]*attemptLife, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -90,20 +98,21 @@ func markDeaths(attempts []*attemptLife, deaths map[int]time.Time) {
 // overlaps describes attempts that started while an earlier one with the same key was running,
 // and attempts that were started twice.
 func overlaps(attempts []*attemptLife, key func(*attemptLife) string) (found []string) {
-	last := make(map[string]*attemptLife) // the life that ends last so far
+	last := make(map[string]*attemptLife) // the attempt that ends last so far
 	begun := make(map[attemptKey]bool)
 	for _, l := range attempts {
 		before := last[key(l)]
+
 		switch {
 		case begun[l.attemptKey]:
 			found = append(found, fmt.Sprintf("%s attempt %d was started twice", l.run, l.number))
-		case before != nil && (before.end.IsZero() || l.begin.Before(before.end)):
+		case before != nil && before.endsAfter(l.begin):
 			found = append(found, fmt.Sprintf("%s attempt %d was started while %s attempt %d was running",
 				l.run, l.number, before.run, before.number))
 		}
 
 		begun[l.attemptKey] = true
-		if before == nil || !before.end.IsZero() && (l.end.IsZero() || l.end.After(before.end)) {
+		if before == nil || l.outlasts(before) {
 			last[key(l)] = l
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
 )
 
 // monitor returns an error as soon as a member ends that was not killed, and nil when ctx ends.
 func (k *killer) monitor(ctx context.Context) error {
-	for process.Pause(ctx, 250*time.Millisecond) == nil {
+	for backoff.Sleep(ctx, 250*time.Millisecond) == nil {
 		for name, p := range k.members() {
 			if k.isLost(p) {
 				return fmt.Errorf("%s ended unexpectedly:\n%s", name, excerpt(readLog(p)))

@@ -30,8 +30,11 @@ type slot struct {
 }
 
 func (s *slot) ended() bool { return fsm.Status(s.Status).Ended() }
-func (s *slot) good() bool {
-	return s.Status == string(fsm.Succeeded) || s.Status == string(fsm.Warning)
+func (s *slot) good() bool  { return isSuccess(s.Status) }
+
+// isSuccess reports whether a status is that of a backup that succeeded, with or without warnings.
+func isSuccess(status string) bool {
+	return status == string(fsm.Succeeded) || status == string(fsm.Warning)
 }
 
 // verdict has the results of the checks.
@@ -40,12 +43,25 @@ type verdict struct {
 	slots    []*slot
 	attempts []*attemptLife
 
-	mu                                 sync.Mutex
-	twice, overlapping, stuck, lost    int
-	damaged, verified, unequal, equal  int
-	copies, fromCopies, results, tries int
-	lostWrites                         int
-	wrong                              []error
+	mu    sync.Mutex
+	wrong []error
+
+	// Numbers of violations.
+	twice       int // slots with two backups or two results
+	overlapping int
+	stuck       int
+	lost        int // results
+	lostWrites  int
+	damaged     int // backups whose verification failed
+	unequal     int // restored trees that differ from their source
+
+	// Numbers of what was checked.
+	verified   int
+	equal      int // restored trees that equal their source
+	copies     int // repositories with complete copies
+	fromCopies int // restores while the first storage was down
+	results    int // accepted by the cluster
+	tries      int // attempts assigned to nodes
 }
 
 // addProblem records a violation.
@@ -144,9 +160,7 @@ func (v *verdict) checkResults(ctx context.Context) error {
 		switch {
 		case e.Action == "backup.assign" && e.Result == "ok":
 			v.tries++
-		case e.Action == "backup.finish" &&
-			e.Result == "ok" &&
-			slices.Contains([]string{string(fsm.Succeeded), string(fsm.Warning)}, e.Detail):
+		case e.Action == "backup.finish" && e.Result == "ok" && isSuccess(e.Detail):
 			accepted[e.Object.ID]++
 			v.results++
 		}
@@ -154,7 +168,8 @@ func (v *verdict) checkResults(ctx context.Context) error {
 
 	for _, s := range v.slots {
 		n := accepted[s.ID]
-		if n > 1 || n == 0 && s.good() {
+		missing := n == 0 && s.good()
+		if n > 1 || missing {
 			v.addProblem(&v.twice, "backup %s has %d accepted results", s.ID, n)
 		}
 	}
@@ -173,11 +188,10 @@ func (v *verdict) checkAttempts(context.Context) error {
 	v.attempts = attempts
 	markDeaths(attempts, v.c.killer.deaths)
 
-	for _, by := range []func(*attemptLife) string{
-		func(l *attemptLife) string { return l.run },
-		func(l *attemptLife) string { return l.task },
-	} {
-		for _, what := range overlaps(attempts, by) {
+	byRun := func(l *attemptLife) string { return l.run }
+	byTask := func(l *attemptLife) string { return l.task }
+	for _, key := range []func(*attemptLife) string{byRun, byTask} {
+		for _, what := range overlaps(attempts, key) {
 			v.addProblem(&v.overlapping, "%s", what)
 		}
 	}
@@ -188,9 +202,7 @@ func (v *verdict) checkAttempts(context.Context) error {
 			v.addProblem(&v.stuck, "%s attempt %d did not end on the agent with pid %d", l.run, l.number, l.agent)
 		}
 
-		ended[l.attemptKey] = ended[l.attemptKey] ||
-			l.status == string(fsm.Succeeded) ||
-			l.status == string(fsm.Warning)
+		ended[l.attemptKey] = ended[l.attemptKey] || isSuccess(l.status)
 	}
 
 	for _, s := range v.slots {
@@ -203,21 +215,23 @@ func (v *verdict) checkAttempts(context.Context) error {
 	return nil
 }
 
-// job starts a job and waits for its end.
-func (v *verdict) job(ctx context.Context, path, shown string, in any) (stats struct {
-	Files, Warnings int64
-}, err error) {
+// jobStats are the figures of an ended job.
+type jobStats struct{ Files, Warnings int64 }
+
+// job starts a job by a request to path and waits for its end. statusPath, followed by the job's
+// id, returns its status.
+func (v *verdict) job(ctx context.Context, path, statusPath string, in any) (stats jobStats, err error) {
 	var job struct {
 		ID, Status string
 		Error      *string
-		Stats      struct{ Files, Warnings int64 }
+		Stats      jobStats
 	}
 	if err := v.c.grid.Call(ctx, http.MethodPost, path, in, &job); err != nil {
 		return stats, err
 	}
 
 	err = process.Until(ctx, checkLimit, func() error {
-		if err := v.c.grid.Call(ctx, http.MethodGet, shown+job.ID, nil, &job); err != nil {
+		if err := v.c.grid.Call(ctx, http.MethodGet, statusPath+job.ID, nil, &job); err != nil {
 			return err
 		}
 		if !fsm.Status(job.Status).Ended() {

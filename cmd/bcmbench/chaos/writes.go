@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"bcm/cmd/bcmbench/process"
+	"bcm/backoff"
 )
 
 const writePause = 50 * time.Millisecond
@@ -14,7 +14,7 @@ const writePause = 50 * time.Millisecond
 // write creates disabled schedules until ctx ends, and returns the names of those that the cluster
 // has acknowledged. They cause no other work.
 func (c *chaos) write(ctx context.Context) (acknowledged []string) {
-	for i := 0; process.Pause(ctx, writePause) == nil; i++ {
+	for i := 0; backoff.Sleep(ctx, writePause) == nil; i++ {
 		name := fmt.Sprintf("write-%d", i)
 		schedule := map[string]any{"name": name, "cron": "0 3 * * *", "enabled": false}
 

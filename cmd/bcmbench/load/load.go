@@ -41,8 +41,14 @@ type Load struct {
 	Times    report.Goal                   // for the rate, as a multiple of etcd's
 	Delay    report.Goal                   // for the median latency, as a multiple of etcd's
 
-	Rates, p50s, p99s, Server, client []float64 // one value per round; Server is the CPU time of a request
-	Failed                            int       // clients
+	// The results, with one value for each round.
+	Rates  []float64 // requests a second
+	p50s   []float64 // median latency in ms
+	p99s   []float64
+	Server []float64 // CPU time of all members, in µs a request
+	client []float64 // CPU time of this program, in µs a request
+
+	Failed int // number of clients that stopped at an error
 }
 
 // Line is a connection to a server.

@@ -13,10 +13,12 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"bcm/backoff"
 )
 
 // Process is a process of the operating system. PID is enough to measure it; to restart it, use
-// [Of].
+// [Find].
 type Process struct {
 	PID  int
 	Dir  string // for its log
@@ -61,7 +63,7 @@ func (p *Process) Kill(ctx context.Context) error {
 	}
 
 	for p.Alive() {
-		if err := Pause(ctx, time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -78,7 +80,10 @@ func (p *Process) Alive() bool {
 	}
 
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.PID))
-	return !bytes.Contains(stat, []byte(") Z ")) || err == nil && len(threads) > 1
+	zombie := bytes.Contains(stat, []byte(") Z "))
+	hasOtherThreads := err == nil && len(threads) > 1
+
+	return !zombie || hasOtherThreads
 }
 
 // Start starts the process again with the same command line.

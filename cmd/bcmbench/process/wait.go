@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/backoff"
 	"bcm/testenv/port"
 )
 
@@ -17,16 +18,6 @@ const (
 	CallLimit  = 15 * time.Second // for a request
 )
 
-// Pause waits for a while, or until ctx ends.
-func Pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // Until repeats check until it returns nil. After the limit it returns the last error.
 func Until(ctx context.Context, limit time.Duration, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -36,7 +27,7 @@ func Until(ctx context.Context, limit time.Duration, check func() error) error {
 		if err == nil {
 			return nil
 		}
-		if Pause(ctx, 500*time.Millisecond) != nil {
+		if backoff.Sleep(ctx, 500*time.Millisecond) != nil {
 			return fmt.Errorf("after %v: %w", limit, err)
 		}
 	}

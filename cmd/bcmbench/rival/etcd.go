@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/process"
 )
@@ -109,7 +110,7 @@ func (e *Etcd) start(ctx context.Context, binary string) error {
 			}
 		}
 
-		if late := process.Pause(ctx, 100*time.Millisecond); late != nil {
+		if backoff.Sleep(ctx, 100*time.Millisecond) != nil {
 			return fmt.Errorf("etcd has no leader: %w", err)
 		}
 	}
@@ -185,7 +186,9 @@ func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		if err := e.call(ctx, host, "/v3/maintenance/status", "{}", &status); err != nil {
 			return "", nil, err
 		}
-		if status.Leader != "" && status.Leader != "0" && (status.Leader == status.Header.Member) != follower {
+		hasLeader := status.Leader != "" && status.Leader != "0"
+		isFollower := status.Leader != status.Header.Member
+		if hasLeader && isFollower == follower {
 			return host, e.trust, nil
 		}
 	}
@@ -212,7 +215,7 @@ func (e *Etcd) Put(client, _ int) string {
 		etcdKey(client), base64.StdEncoding.EncodeToString(make([]byte, 200))))
 }
 
-// Get returns a linearizable read of these bytes.
+// Get returns a linearizable read of the value that [Etcd.Put] writes.
 func (e *Etcd) Get(client, _ int) string {
 	return e.request("range", fmt.Sprintf(`{"key":%q}`, etcdKey(client)))
 }

@@ -43,12 +43,12 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 
 // run runs kopia and returns its cost.
 func (k *Kopia) run(ctx context.Context, args ...string) (Cost, error) {
-	cmd := exec.CommandContext(
-		ctx,
-		k.Binary,
-		append([]string{"--no-progress", "--no-auto-maintenance", "--config-file", filepath.Join(k.at, "config"),
-			"--log-dir", filepath.Join(k.at, "log")}, args...)...,
-	)
+	flags := []string{
+		"--no-progress", "--no-auto-maintenance",
+		"--config-file", filepath.Join(k.at, "config"),
+		"--log-dir", filepath.Join(k.at, "log"),
+	}
+	cmd := exec.CommandContext(ctx, k.Binary, append(flags, args...)...)
 
 	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.at)
 	return timed(cmd)

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/load"
 	"bcm/cmd/bcmbench/process"
 )
@@ -30,14 +31,39 @@ type Nginx struct {
 	cmd       *exec.Cmd
 }
 
-const nginxConf = `daemon off; worker_processes auto; pid %[1]s/nginx.pid; error_log %[1]s/error.log;
+// nginxConf is a format string for the directory, the address to listen on and the origin.
+const nginxConf = `daemon off;
+worker_processes auto;
+pid %[1]s/nginx.pid;
+error_log %[1]s/error.log;
+
 events { worker_connections 2048; }
+
 http {
-  access_log off; client_body_temp_path %[1]s/body; proxy_temp_path %[1]s/temp; fastcgi_temp_path %[1]s/f; uwsgi_temp_path %[1]s/u; scgi_temp_path %[1]s/s;
+  access_log off;
+  client_body_temp_path %[1]s/body;
+  proxy_temp_path %[1]s/temp;
+  fastcgi_temp_path %[1]s/f;
+  uwsgi_temp_path %[1]s/u;
+  scgi_temp_path %[1]s/s;
+
   upstream origin { server %[3]s; keepalive 256; }
+
   server {
-    listen %[2]s ssl; ssl_certificate %[1]s/pair.pem; ssl_certificate_key %[1]s/pair.pem; ssl_protocols TLSv1.3; keepalive_requests 100000000;
-    location / { proxy_pass https://origin; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_ssl_protocols TLSv1.3; proxy_max_temp_file_size 0; client_max_body_size 0; }
+    listen %[2]s ssl;
+    ssl_certificate %[1]s/pair.pem;
+    ssl_certificate_key %[1]s/pair.pem;
+    ssl_protocols TLSv1.3;
+    keepalive_requests 100000000;
+
+    location / {
+      proxy_pass https://origin;
+      proxy_http_version 1.1;
+      proxy_set_header Connection "";
+      proxy_ssl_protocols TLSv1.3;
+      proxy_max_temp_file_size 0;
+      client_max_body_size 0;
+    }
   }
 }
 `
@@ -106,7 +132,7 @@ func (n *Nginx) await(ctx context.Context) (err error) {
 			return err
 		}
 
-		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
 )
 
@@ -75,7 +76,7 @@ func (r *Restic) serve(ctx context.Context) error {
 		if err == nil {
 			return c.Close()
 		}
-		if err := process.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -104,11 +105,8 @@ func (r *Restic) end() error {
 
 // run runs restic and returns its cost, including that of the server.
 func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
-	cmd := exec.CommandContext(
-		ctx,
-		r.Binary,
-		append([]string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.at, "cache")}, args...)...,
-	)
+	flags := []string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.at, "cache")}
+	cmd := exec.CommandContext(ctx, r.Binary, append(flags, args...)...)
 
 	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=measured")
 	before, err := r.serverCPU()

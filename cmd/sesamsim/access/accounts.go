@@ -202,7 +202,8 @@ func (a *Accounts) identity(found session) (who Identity, err error) {
 
 		if found.user >= 0 {
 			u := t.ByID("users", found.user)
-			if u == nil || u.Num("made") != found.made || !u.Yes("enabled") || u.Yes("locked") {
+			sameUser := u != nil && u.Num("made") == found.made
+			if !sameUser || !u.Yes("enabled") || u.Yes("locked") {
 				return apierror.Unauthorized("the user of this session can no longer log in")
 			}
 			who.Name, who.groups = u.Text("name"), u.IDs("groups")

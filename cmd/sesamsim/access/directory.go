@@ -29,7 +29,8 @@ func (a *Accounts) directory(name, secret string) (found session, ok bool) {
 		var sources []table.Row
 		for _, c := range t.All("credentials") {
 			kind := c.Text("type")
-			if c.Yes("enabled") && (kind == "LDAP" || kind == "AD") {
+			isDirectory := kind == "LDAP" || kind == "AD"
+			if isDirectory && c.Yes("enabled") {
 				sources = append(sources, c)
 			}
 		}

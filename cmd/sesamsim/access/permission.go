@@ -204,6 +204,7 @@ func sameOrigin(a, b string) bool {
 	return short(a) == short(b)
 }
 
+// hasLetter reports whether a permission such as "f---" has anything but dashes.
 func letter(permission string) bool { return strings.Trim(permission, "-") != "" }
 
 // entry has the known members of an entry in an access list.
@@ -224,6 +225,7 @@ func entries(value string) []entry {
 	return out
 }
 
+// meant reports whether an entry names the user or one of the user's groups.
 func (who Identity) meant(e entry) bool {
 	id, err := e.ID.Int64()
 	if err != nil {

@@ -110,9 +110,8 @@ func (at Place) read() (*tls.Certificate, error) {
 			return nil, fmt.Errorf("%s: %w", at.Certificate, fs.ErrNotExist)
 		}
 
-		return nil,
-			fmt.Errorf("the certificate or its key is missing: %v",
-				err) //nolint:errorlint // not wrapped, because a lone file must not count as missing
+		//nolint:errorlint // not wrapped, because a lone file must not count as missing
+		return nil, fmt.Errorf("the certificate or its key is missing: %v", err)
 	}
 
 	c, err := tls.X509KeyPair(cert, key)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,13 +59,8 @@ func (f *Config) Valid() error {
 		f.Elsewhere = "https://elsewhere.invalid/"
 	}
 
-	known := false
-	for _, k := range Kinds() {
-		known = known || k == f.Wrong
-	}
-
 	switch {
-	case !known:
+	case !slices.Contains(Kinds(), f.Wrong):
 		return fmt.Errorf("unknown kind of wrong response %q; possible are %s", f.Wrong, strings.Join(Kinds(), ", "))
 	case f.When != "before" && f.When != "after":
 		return fmt.Errorf("when must be before or after, not %q", f.When)
@@ -112,7 +108,7 @@ type Dice struct {
 	left   int // remaining faults; -1: no limit
 }
 
-// NewDice returns dice whose decisions depend on the seed.
+// NewDice returns an injector whose decisions depend on the seed.
 func NewDice(seed uint64, f Config) *Dice {
 	d := &Dice{random: rand.New(rand.NewPCG(seed, 0))}
 	d.Set(f)
@@ -131,7 +127,7 @@ func (d *Dice) Set(f Config) {
 	}
 }
 
-// Get returns the faults.
+// Get returns the current configuration.
 func (d *Dice) Get() Config {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -180,6 +176,7 @@ func (d *Dice) Draw(path string) Fault {
 	return m
 }
 
+// touch reports whether requests to a path may get faults.
 func (f *Config) touch(path string) bool {
 	for _, p := range f.Paths {
 		if strings.HasPrefix(path, p) {

@@ -16,8 +16,8 @@ const (
 	lastAny  = 32767
 )
 
-// Open opens a port. For port 0, it uses the port of the last start, which before returns, so
-// that clients find the server again. If before returns "", it chooses a free port.
+// Open opens a port. For port 0, it uses the port of the last start, which lastPort returns, so
+// that clients find the server again. If lastPort returns "", it chooses a free port.
 func Open(address string, before func() string) (l net.Listener, err error) {
 	listen := func(addr string) (net.Listener, error) {
 		return new(net.ListenConfig).Listen(context.Background(), "tcp", addr)

@@ -33,9 +33,16 @@ func (s *Server) info(*api.Call) (any, error) {
 	}
 
 	return map[string]any{
-		"name": s.Name, "hostName": host, "release": full, "kernel": full[:strings.LastIndexByte(full, '.')],
-		"os": runtime.GOOS, "serverOs": runtime.GOOS, "dbType": "postgres", "javaVersion": "17.0.8",
-		"timezone": s.Zone.String(), "restPort": restPort,
+		"name":        s.Name,
+		"hostName":    host,
+		"release":     full,
+		"kernel":      full[:strings.LastIndexByte(full, '.')],
+		"os":          runtime.GOOS,
+		"serverOs":    runtime.GOOS,
+		"dbType":      "postgres",
+		"javaVersion": "17.0.8",
+		"timezone":    s.Zone.String(),
+		"restPort":    restPort,
 	}, nil
 }
 

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -60,7 +61,7 @@ func (s *Server) seedPassword(t *table.Tx) error {
 
 // addDemoData fills a new server with demo data.
 func (s *Server) addDemoData(t *table.Tx) error {
-	make := func(table string, bodies ...map[string]any) error {
+	create := func(table string, bodies ...map[string]any) error {
 		for _, b := range bodies {
 			if _, err := t.Create(t.Schema(table), b); err != nil {
 				return err
@@ -70,23 +71,23 @@ func (s *Server) addDemoData(t *table.Tx) error {
 		return nil
 	}
 
-	for _, err := range []error{
-		make("locations", map[string]any{"name": "GERMANY"}, map[string]any{"name": "FRANCE"},
+	errs := []error{
+		create("locations", map[string]any{"name": "GERMANY"}, map[string]any{"name": "FRANCE"},
 			map[string]any{"name": "MUC", "parentId": int64(1)}),
-		make("clients",
+		create("clients",
 			map[string]any{"name": "web-1", "location": int64(3), "operSystem": "LINUX"},
 			map[string]any{"name": "db-1", "location": int64(3), "operSystem": "LINUX"},
 			map[string]any{"name": "mail-1", "location": int64(2), "operSystem": "WINDOWS", "usercomment": "Exchange"}),
-		make("users", map[string]any{"name": "ada", "groups": []any{"ADMIN"}, "password": "Ada-Lovelace-1"},
+		create("users", map[string]any{"name": "ada", "groups": []any{"ADMIN"}, "password": "Ada-Lovelace-1"},
 			map[string]any{"name": "otto", "groups": []any{"OPERATOR"}, "password": "Otto-Lilienthal-1"},
 			map[string]any{"name": "rosa", "groups": []any{"RESTORE"}, "password": "Rosa-Luxemburg-1"}),
-		make("acls", map[string]any{"object": "3", "origin": "Locations",
+		create("acls", map[string]any{"object": "3", "origin": "Locations",
 			"value": `[{"id":3,"type":"GROUP","permissions":{"allow":"f---"}}]`}),
-		make("datastores", map[string]any{"name": "STORE-1", "path": "/sesam/store-1", "used": int64(300) << 30}),
-		make("mediapools", map[string]any{"name": "DISK", "eol": int64(30), "driveGroupId": int64(2)},
+		create("datastores", map[string]any{"name": "STORE-1", "path": "/sesam/store-1", "used": int64(300) << 30}),
+		create("mediapools", map[string]any{"name": "DISK", "eol": int64(30), "driveGroupId": int64(2)},
 			map[string]any{"name": "TAPE", "eol": int64(365), "driveGroupId": int64(1)}),
-		make("media", map[string]any{"name": "DISK00001", "poolName": "DISK", "mediaType": "DISK_HARD"}),
-		make("schedules",
+		create("media", map[string]any{"name": "DISK00001", "poolName": "DISK", "mediaType": "DISK_HARD"}),
+		create("schedules",
 			map[string]any{
 				"name":      "DAILY-INCR",
 				"mo":        true,
@@ -97,7 +98,7 @@ func (s *Server) addDemoData(t *table.Tx) error {
 				"startTime": int64(79_200_000),
 			},
 			map[string]any{"name": "WEEKLY-FULL", "pBase": "WEEKLY", "sa": true, "startTime": int64(61_200_000)}),
-		make("tasks",
+		create("tasks",
 			map[string]any{"name": "web-files", "client": "web-1", "source": "/srv/www", "groupName": "DAILY"},
 			map[string]any{
 				"name":      "db-dump",
@@ -107,7 +108,7 @@ func (s *Server) addDemoData(t *table.Tx) error {
 				"type":      "PostgreSQL",
 			},
 			map[string]any{"name": "mail", "client": "mail-1", "source": "all", "type": "Exchange"}),
-		make(
+		create(
 			"backupevents",
 			map[string]any{
 				"name":         "daily",
@@ -125,13 +126,9 @@ func (s *Server) addDemoData(t *table.Tx) error {
 			},
 		),
 		s.history(t),
-	} {
-		if err != nil {
-			return err
-		}
 	}
 
-	return nil
+	return cmp.Or(errs...)
 }
 
 // history creates results for two weeks, one of them failed.

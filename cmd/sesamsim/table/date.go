@@ -48,8 +48,9 @@ func (p DatePattern) format(ms int64, zone *time.Location) string {
 	var b strings.Builder
 	p.split(func(layout string, n int) {
 		text := strings.TrimPrefix(at.Format(layout), ".") // the layout of milliseconds begins with a dot
-		for n < len(text) && text[0] == '0' && (layout == "15" || layout == "002") {
-			text = text[1:] // Format always pads these
+		alwaysPadded := layout == "15" || layout == "002"
+		for alwaysPadded && n < len(text) && text[0] == '0' {
+			text = text[1:]
 		}
 		b.WriteString(text)
 	}, func(text string) { b.WriteString(text) })
@@ -67,9 +68,9 @@ func (p DatePattern) parse(v any, zone *time.Location) (int64, bool) {
 	}
 
 	var layout strings.Builder
-	p.split(func(one string, _ int) { layout.WriteString(strings.TrimPrefix(one, ".")) }, func(text string) {
-		layout.WriteString(text)
-	})
+	addLetters := func(part string, _ int) { layout.WriteString(strings.TrimPrefix(part, ".")) }
+	addLiteral := func(text string) { layout.WriteString(text) }
+	p.split(addLetters, addLiteral)
 	at, err := time.ParseInLocation(layout.String(), s, zone)
 
 	return at.UnixMilli(), err == nil

@@ -12,7 +12,7 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 	out := []Row{}
 	filter = UnwrapFilter(filter)
 	for name := range filter {
-		if d.field(name) == nil && (d.Match == nil) {
+		if d.field(name) == nil && d.Match == nil {
 			t.logUnknown(d.Name, name)
 		}
 	}
@@ -50,13 +50,7 @@ func (t *Tx) passes(d *Schema, r Row, filter map[string]any) (bool, error) {
 }
 
 func (d *Schema) ignores(name string) bool {
-	for _, n := range d.Ignored {
-		if strings.EqualFold(n, name) {
-			return true
-		}
-	}
-
-	return false
+	return containsFold(d.Ignored, name)
 }
 
 func (t *Tx) matches(d *Schema, r Row, name string, want any) (bool, error) {

@@ -87,7 +87,8 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 	for i := range d.Fields {
 		f := &d.Fields[i]
 		v := r[f.Name]
-		if f.Required && (v == nil || v == "") {
+		empty := v == nil || v == ""
+		if f.Required && empty {
 			return apierror.BadRequest("%s: %s is required", d.Name, f.Name)
 		}
 
@@ -95,7 +96,8 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 		if ok && f.Max > 0 && utf8.RuneCountInString(s) > f.Max {
 			return apierror.BadRequest("%s: %s is longer than %d characters", d.Name, f.Name, f.Max)
 		}
-		if f.To == "" || v == nil || f.Kind == Ref || f.Kind == IDs {
+		alreadyResolved := f.Kind == Ref || f.Kind == IDs
+		if f.To == "" || v == nil || alreadyResolved {
 			continue
 		}
 		if before != nil && before[f.Name] == v {
@@ -171,7 +173,9 @@ func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 	r := before.Clone()
 	for k, v := range in {
 		f := d.field(k)
-		if k == d.Key || k == "id" || f.AtCreation || (v == nil && f.Required) {
+		immutable := k == d.Key || k == "id" || f.AtCreation
+		clearsRequired := v == nil && f.Required
+		if immutable || clearsRequired {
 			continue
 		}
 		r[k] = v

@@ -32,27 +32,25 @@ const (
 // canonical types of their kinds, or are nil.
 type Row map[string]any
 
-// The following methods return the value of a field, or the zero value if it is nil.
-
-// Text returns a string.
+// Text returns the value of a text field, "" if it is nil.
 func (r Row) Text(name string) string {
 	s, _ := r[name].(string)
 	return s
 }
 
-// Num returns a number.
+// Num returns the value of an integer field, 0 if it is nil.
 func (r Row) Num(name string) int64 {
 	n, _ := r[name].(int64)
 	return n
 }
 
-// Yes returns a boolean.
+// Yes returns the value of a boolean field, false if it is nil.
 func (r Row) Yes(name string) bool {
 	b, _ := r[name].(bool)
 	return b
 }
 
-// IDs returns a list of ids.
+// IDs returns the value of a field with a list of ids.
 func (r Row) IDs(name string) []int64 {
 	l, _ := r[name].([]int64)
 	return l
@@ -154,18 +152,7 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	case IDs:
 		return f.References(t, v)
 	case Object:
-		m, is := v.(map[string]any)
-		s, short := v.(string)
-		if short && f.Short != "" {
-			m, is = map[string]any{f.Short: s}, true
-		}
-
-		id, short := v.(json.Number)
-		if short && f.Short == "name" {
-			m, is = map[string]any{"id": id}, true
-		}
-
-		out, ok = m, is
+		out, ok = f.asObject(v)
 	case List:
 		out, ok = v.([]any)
 	default:
@@ -177,6 +164,21 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	}
 
 	return out, nil
+}
+
+// asObject returns the value of an [Object] field. A string stands for the member [Field.Short];
+// if that is the name, a number stands for the id.
+func (f *Field) asObject(v any) (map[string]any, bool) {
+	switch v := v.(type) {
+	case map[string]any:
+		return v, true
+	case string:
+		return map[string]any{f.Short: v}, f.Short != ""
+	case json.Number:
+		return map[string]any{"id": v}, f.Short == "name"
+	}
+
+	return nil, false
 }
 
 // Brief returns a value as JSON for an error message, shortened if needed.

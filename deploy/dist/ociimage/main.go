@@ -30,14 +30,14 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: ociimage -version VERSION -out DIR ARCH=PROGRAM...")
 		os.Exit(2)
 	}
-	if err := write(*out, *version, flag.Args()); err != nil {
+	if err := writeIndex(*out, *version, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "ociimage:", err)
 		os.Exit(1)
 	}
 }
 
-// write writes an image index with an image for each program.
-func write(out, version string, programs []string) error {
+// writeIndex writes an image index with an image for each program.
+func writeIndex(out, version string, programs []string) error {
 	created, err := buildTime()
 	if err != nil {
 		return err
@@ -52,8 +52,10 @@ func write(out, version string, programs []string) error {
 		if err != nil {
 			return fmt.Errorf("the image for %s: %w", arch, err)
 		}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image,
-			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{
+			Add:        image,
+			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: arch}},
+		})
 	}
 	dir, err := layout.Write(out, empty.Index)
 	if err != nil {
@@ -86,30 +88,44 @@ func newImage(arch, path, version string, created time.Time) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(files)), nil },
-		tarball.WithMediaType(types.OCILayer))
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(files)), nil }
+	layer, err := tarball.LayerFromOpener(open, tarball.WithMediaType(types.OCILayer))
 	if err != nil {
 		return nil, err
 	}
 	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err = mutate.ConfigFile(image, &v1.ConfigFile{
-		Architecture: arch, OS: "linux", Created: v1.Time{Time: created}, RootFS: v1.RootFS{Type: "layers"},
+		Architecture: arch,
+		OS:           "linux",
+		Created:      v1.Time{Time: created},
+		RootFS:       v1.RootFS{Type: "layers"},
 		Config: v1.Config{
-			User:         fmt.Sprintf("%d:%d", userID, userID), // with runAsNonRoot, Kubernetes refuses a name
-			Entrypoint:   []string{"/usr/bin/bcm"},
-			Cmd:          []string{"--help"},
-			WorkingDir:   "/var/lib/bcm",
-			Env:          []string{"PATH=/usr/bin", "HOME=/var/lib/bcm"},
-			Volumes:      map[string]struct{}{"/var/lib/bcm": {}},
-			ExposedPorts: map[string]struct{}{"7443/tcp": {}, "7444/tcp": {}, "7445/tcp": {}, "7445/udp": {}, "7446/tcp": {}},
-			Labels: map[string]string{"org.opencontainers.image.title": "Backup Cluster Manager",
-				"org.opencontainers.image.version": version, "org.opencontainers.image.licenses": "Apache-2.0"},
+			User:       fmt.Sprintf("%d:%d", userID, userID), // with runAsNonRoot, Kubernetes refuses a name
+			Entrypoint: []string{"/usr/bin/bcm"},
+			Cmd:        []string{"--help"},
+			WorkingDir: "/var/lib/bcm",
+			Env:        []string{"PATH=/usr/bin", "HOME=/var/lib/bcm"},
+			Volumes:    map[string]struct{}{"/var/lib/bcm": {}},
+			ExposedPorts: map[string]struct{}{
+				"7443/tcp": {},
+				"7444/tcp": {},
+				"7445/tcp": {},
+				"7445/udp": {},
+				"7446/tcp": {},
+			},
+			Labels: map[string]string{
+				"org.opencontainers.image.title":    "Backup Cluster Manager",
+				"org.opencontainers.image.version":  version,
+				"org.opencontainers.image.licenses": "Apache-2.0",
+			},
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	return mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: created}, CreatedBy: "ociimage"}})
+	history := v1.History{Created: v1.Time{Time: created}, CreatedBy: "ociimage"}
+
+	return mutate.Append(image, mutate.Addendum{Layer: layer, History: history})
 }
 
 // fileSystem returns a tar archive with the program and the few files that it needs.
@@ -122,7 +138,15 @@ func fileSystem(program string, created time.Time) ([]byte, error) {
 	w := tar.NewWriter(&out)
 	var errs []error
 	add := func(name string, mode int64, owner int, data []byte) {
-		h := &tar.Header{Name: name, Mode: mode, Uid: owner, Gid: owner, Size: int64(len(data)), ModTime: created, Typeflag: tar.TypeReg}
+		h := &tar.Header{
+			Name:     name,
+			Mode:     mode,
+			Uid:      owner,
+			Gid:      owner,
+			Size:     int64(len(data)),
+			ModTime:  created,
+			Typeflag: tar.TypeReg,
+		}
 		if strings.HasSuffix(name, "/") {
 			h.Typeflag = tar.TypeDir
 		}
@@ -135,7 +159,9 @@ func fileSystem(program string, created time.Time) ([]byte, error) {
 	}
 	add("tmp/", 0o1777, 0, nil)
 	add("var/lib/bcm/", 0o700, userID, nil)
-	add("etc/passwd", 0o644, 0, fmt.Appendf(nil, "root:x:0:0:root:/root:/sbin/nologin\nbcm:x:%d:%d:bcm:/var/lib/bcm:/sbin/nologin\n", userID, userID))
+
+	const passwd = "root:x:0:0:root:/root:/sbin/nologin\nbcm:x:%d:%d:bcm:/var/lib/bcm:/sbin/nologin\n"
+	add("etc/passwd", 0o644, 0, fmt.Appendf(nil, passwd, userID, userID))
 	add("etc/group", 0o644, 0, fmt.Appendf(nil, "root:x:0:\nbcm:x:%d:\n", userID))
 	add("etc/ssl/certs/ca-certificates.crt", 0o644, 0, authorities())
 	add("usr/bin/bcm", 0o755, 0, binary)

@@ -24,7 +24,7 @@ func TestImage(t *testing.T) {
 		}
 		args = append(args, arch+"="+path)
 	}
-	if err := write(filepath.Join(dir, "image"), "v1.0", args); err != nil {
+	if err := writeIndex(filepath.Join(dir, "image"), "v1.0", args); err != nil {
 		t.Fatal(err)
 	}
 	top, err := layout.ImageIndexFromPath(filepath.Join(dir, "image"))

@@ -68,8 +68,9 @@ func checkACL(r table.Row, permission *regexp.Regexp) error {
 		}
 
 		for _, side := range []string{"allow", "deny"} {
-			p, is := e.Permissions[side].(string)
-			if e.Permissions[side] != nil && !(is && permission.MatchString(p)) {
+			p, isString := e.Permissions[side].(string)
+			valid := isString && permission.MatchString(p)
+			if e.Permissions[side] != nil && !valid {
 				return apierror.BadRequest("acls: %s is not a permission", table.Brief(e.Permissions[side]))
 			}
 		}

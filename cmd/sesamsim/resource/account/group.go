@@ -31,7 +31,8 @@ func groups() *table.Schema {
 			{Name: "usercomment"},
 		},
 		Fixed: func(before, after table.Row) error {
-			if access.IsPredefined(before.Text("name")) && (after == nil || after["name"] != before["name"]) {
+			keepsName := after != nil && after["name"] == before["name"]
+			if access.IsPredefined(before.Text("name")) && !keepsName {
 				return apierror.NotEditable("groups", before.Text("name"))
 			}
 			return nil

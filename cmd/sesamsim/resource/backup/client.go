@@ -48,7 +48,8 @@ func clients() *table.Schema {
 		},
 		Ignored: []string{"queryMode"},
 		Fixed: func(before, after table.Row) error {
-			if before.Num("id") == 0 && (after == nil || after["name"] != before["name"]) {
+			keepsName := after != nil && after["name"] == before["name"]
+			if before.Num("id") == 0 && !keepsName {
 				return apierror.NotEditable("clients", before.Text("name"))
 			}
 			return nil
@@ -63,7 +64,7 @@ func clients() *table.Schema {
 	}
 }
 
-// clientMatch filters the client of a saveset.
+// clientMatch handles the filter that selects the client of a saveset.
 func clientMatch(t *table.Tx, r table.Row, name string, want any) (known, ok bool, err error) {
 	if !strings.EqualFold(name, "matchWithSavesetID") {
 		return false, false, nil

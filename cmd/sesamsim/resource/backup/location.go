@@ -30,7 +30,8 @@ func locations() *table.Schema {
 			{Name: "usercomment"},
 		},
 		Fixed: func(before, after table.Row) error {
-			if before.Num("id") == 0 && (after == nil || after["name"] != before["name"] || after["parentId"] != nil) {
+			keepsPath := after != nil && after["name"] == before["name"] && after["parentId"] == nil
+			if before.Num("id") == 0 && !keepsPath {
 				return apierror.NotEditable("locations", before.Text("name"))
 			}
 			return nil
@@ -79,6 +80,7 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 	})
 }
 
+// walk returns the location at a path of names below parent, nil if there is none.
 func walk(t *table.Tx, parent any, names []string) (at table.Row) {
 	for _, name := range names {
 		at = nil

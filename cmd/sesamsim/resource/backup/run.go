@@ -25,7 +25,7 @@ type Runs struct {
 	Next []string `json:"next"`
 }
 
-// Valid checks the values.
+// Valid returns an error for an unknown final state, and for a weight or a time out of range.
 func (r *Runs) Valid() error {
 	ends := slices.Concat(slices.Collect(maps.Keys(r.Ends)), r.Next)
 	for _, e := range ends {
@@ -164,10 +164,18 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 
 	now, opts := t.Now.UnixMilli(), s.runner.get()
 	active := now + time.Duration(opts.QueueTime).Milliseconds()
-	r := table.Row{"id": t.NextID(d.Name), "name": name, "task": name, "mediaPool": pool, "state": "IN_QUEUE",
-		"backupLevel": level, "client": t.Reference("clients", task.Num("client")),
-		"activeAt": active, "endAt": active + time.Duration(opts.RunTime).Milliseconds(),
-		"volume": int64(1+s.runner.random(50_000)) << 20}
+	r := table.Row{
+		"id":          t.NextID(d.Name),
+		"name":        name,
+		"task":        name,
+		"mediaPool":   pool,
+		"state":       "IN_QUEUE",
+		"backupLevel": level,
+		"client":      t.Reference("clients", task.Num("client")),
+		"activeAt":    active,
+		"endAt":       active + time.Duration(opts.RunTime).Milliseconds(),
+		"volume":      int64(1+s.runner.random(50_000)) << 20,
+	}
 	for i := range d.Fields {
 		if f := &d.Fields[i]; r[f.Name] == nil {
 			r[f.Name] = nil // every row has all members
@@ -305,10 +313,14 @@ func endRun(r table.Row) {
 
 // MessageOf returns the message of a backup that ends in a state.
 func MessageOf(state string) string {
-	return map[string]string{
-		"SUCCESSFUL": "backup successful", "INFO": "backup successful with warnings: 3 files were skipped",
-		"ERROR": "backup failed: the client closed the connection", "CANCELLED": "backup cancelled by a user",
-	}[state]
+	messages := map[string]string{
+		"SUCCESSFUL": "backup successful",
+		"INFO":       "backup successful with warnings: 3 files were skipped",
+		"ERROR":      "backup failed: the client closed the connection",
+		"CANCELLED":  "backup cancelled by a user",
+	}
+
+	return messages[state]
 }
 
 // cancelRunning cancels the backups that were running when the server stopped.

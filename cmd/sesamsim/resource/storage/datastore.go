@@ -95,7 +95,8 @@ func storeMatch(t *table.Tx, r table.Row, name string, want any) (known, ok bool
 	one := table.Field{Name: name}
 	for _, h := range append(have, "") {
 		ok, err := one.Matches(t, h, want)
-		if (ok && h != "") || err != nil {
+		matched := ok && h != ""
+		if matched || err != nil {
 			return true, ok, err
 		}
 	}
@@ -121,9 +122,9 @@ func inGroup(t *table.Tx, name string, store table.Row) []table.Row {
 
 func dataStoreRoutes(d *table.Schema) []api.Route {
 	routes := api.Uniform(d, access.Visit, access.Edit)
-	for _, part := range []struct {
+	parts := []struct {
 		path, table string
-		of          func(*table.Tx, table.Row) []table.Row
+		rows        func(*table.Tx, table.Row) []table.Row
 	}{
 		{"drives", "drives", func(t *table.Tx, r table.Row) []table.Row { return inGroup(t, "drives", r) }},
 		{"mediaPools", "mediapools", poolsOf},
@@ -133,21 +134,24 @@ func dataStoreRoutes(d *table.Schema) []api.Route {
 			}
 			return nil
 		}},
-	} {
+	}
+
+	for _, part := range parts {
 		path := api.V2 + "datastores/{name}/" + part.path
-		do := func(c *api.Call) (any, error) { return partsOfStore(c, d, part.table, part.of) }
+		do := func(c *api.Call) (any, error) { return partsOfStore(c, d, part.table, part.rows) }
 		routes = append(routes, api.Get(path, access.Visit, do), api.Post(path, access.Visit, do))
 	}
 
 	return routes
 }
 
-func partsOfStore(c *api.Call, d *table.Schema, name string, of func(*table.Tx, table.Row) []table.Row) (any, error) {
+// partsOfStore returns the rows of the table name that belong to the data store in the path.
+func partsOfStore(c *api.Call, d *table.Schema, name string, rows func(*table.Tx, table.Row) []table.Row) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r := t.Get(d.Name, c.Params[0])
 		if r == nil || !c.Who.Sees(t, d, r) {
 			return nil, apierror.NotFound(d.Name, c.Params[0])
 		}
-		return c.Shown(t, t.Schema(name), of(t, r)), nil
+		return c.Shown(t, t.Schema(name), rows(t, r)), nil
 	})
 }
