@@ -213,8 +213,8 @@ func (h *host) run(commands, typed string, env ...string) (string, error) {
 	return string(out), err
 }
 
-// must is like run, but an error fails the test.
-func (h *host) must(commands string, env ...string) string {
+// mustRun is like run, but an error fails the test.
+func (h *host) mustRun(commands string, env ...string) string {
 	h.t.Helper()
 	out, err := h.run(commands, "", env...)
 	if err != nil {

@@ -64,8 +64,8 @@ type manual struct {
 	output          string // of the last block
 }
 
-// do runs a block on all hosts that its first line names.
-func (m *manual) do(on, commands string) {
+// run runs a block on all hosts that its first line names.
+func (m *manual) run(on, commands string) {
 	m.t.Helper()
 	names := strings.Split(on, " and ")
 	if on == "every host" {
@@ -136,18 +136,18 @@ func TestManual(t *testing.T) {
 
 	equal := false
 	for _, b := range all {
-		m.do(b[1], b[2])
+		m.run(b[1], b[2])
 		equal = equal || strings.HasSuffix(strings.TrimSpace(m.output), "equal")
 	}
 
 	if !equal {
 		t.Error("the restored files differ")
 	}
-	if nodes := m.hosts["manager-1"].must("bcm node list"); strings.Count(nodes, "online") != 6 {
+	if nodes := m.hosts["manager-1"].mustRun("bcm node list"); strings.Count(nodes, "online") != 6 {
 		t.Errorf("not all nodes are online:\n%s", nodes)
 	}
 
-	user := m.hosts["storage-1"].must("ps -o user= -p $(cat /run/services/bcm-agent.pid)")
+	user := m.hosts["storage-1"].mustRun("ps -o user= -p $(cat /run/services/bcm-agent.pid)")
 	if strings.TrimSpace(user) != "bcm" {
 		t.Errorf("a storage runs as %s", user)
 	}
@@ -183,7 +183,7 @@ func testClients(t *testing.T, hosts map[string]*host) {
 	errs := make([]error, clients)
 	for i := range clients {
 		name := fmt.Sprintf("web-%d", i+1)
-		printed := manager.must("bcm client enroll " + name + " --path /etc")
+		printed := manager.mustRun("bcm client enroll " + name + " --path /etc")
 		command := printed[max(0, strings.Index(printed, "bcm agent --service")):]
 		group.Go(func() {
 			if _, errs[i] = hosts[name].run("echo of "+name+" >/etc/precious\n"+command, ""); errs[i] == nil {
@@ -197,15 +197,15 @@ func testClients(t *testing.T, hosts map[string]*host) {
 		t.Fatal(err)
 	}
 
-	hosts["web-7"].must("rm /etc/precious")
-	manager.must("bcm backup restore " + strings.TrimSpace(backups[6]) + " --origin --path /etc/precious")
-	if got := hosts["web-7"].must("cat /etc/precious"); got != "of web-7\n" {
+	hosts["web-7"].mustRun("rm /etc/precious")
+	manager.mustRun("bcm backup restore " + strings.TrimSpace(backups[6]) + " --origin --path /etc/precious")
+	if got := hosts["web-7"].mustRun("cat /etc/precious"); got != "of web-7\n" {
 		t.Errorf("the restored file has %q", got)
 	}
 
 	out, err := hosts["web-7"].run(
 		"bcm agent --service --roles backup-client --join "+
-			joinToken.FindString(manager.must("bcm client enroll web-99")),
+			joinToken.FindString(manager.mustRun("bcm client enroll web-99")),
 		"")
 	if err == nil || !strings.Contains(out, "is node web-7 of the grid already") {
 		t.Errorf("a machine that is enrolled twice: %v, %s", err, out)
@@ -216,15 +216,15 @@ const upgrade = "apt-get install -y --reinstall ./bcm_*.deb"
 
 // An upgrade keeps the configuration, and restarts the manager and then the agent.
 func testUpgrade(t *testing.T, h *host) {
-	before := h.must("cat /run/services/*.pid /etc/bcm/*.yaml")
-	out := h.must(upgrade)
+	before := h.mustRun("cat /run/services/*.pid /etc/bcm/*.yaml")
+	out := h.mustRun(upgrade)
 	manager := strings.Index(out, "restarting bcm-manager")
 	agent := strings.Index(out, "restarting bcm-agent")
 	if manager < 0 || agent < manager {
 		t.Errorf("the services were not restarted in order:\n%s", out)
 	}
 
-	after := h.must("cat /run/services/*.pid /etc/bcm/*.yaml")
+	after := h.mustRun("cat /run/services/*.pid /etc/bcm/*.yaml")
 	_, config, _ := strings.Cut(before, "#")
 	if after == before || !strings.HasSuffix(after, config) {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
@@ -233,13 +233,13 @@ func testUpgrade(t *testing.T, h *host) {
 
 // A service goes on with the old version if the new one refuses its configuration.
 func testRefusedUpgrade(t *testing.T, h *host) {
-	before := h.must("echo 'nonsense: 1' >>/etc/bcm/agent.yaml; cat /run/services/bcm-agent.pid")
-	out := h.must(upgrade)
+	before := h.mustRun("echo 'nonsense: 1' >>/etc/bcm/agent.yaml; cat /run/services/bcm-agent.pid")
+	out := h.mustRun(upgrade)
 	if !strings.Contains(out, "nonsense") || !strings.Contains(out, "systemctl restart bcm-agent") {
 		t.Errorf("the output doesn't say what is wrong:\n%s", out)
 	}
 
-	after := h.must("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid")
+	after := h.mustRun("systemctl is-active bcm-agent >&2; cat /run/services/bcm-agent.pid")
 	if !strings.HasSuffix(after, before) {
 		t.Errorf("the service was restarted: %s, before %s", after, before)
 	}
@@ -247,8 +247,8 @@ func testRefusedUpgrade(t *testing.T, h *host) {
 
 // Removing the package stops the service and keeps its data.
 func testRemoval(t *testing.T, h *host) {
-	h.must("apt-get purge -y bcm")
-	if out := h.must("ls /var/lib/bcm-agent/storage"); !strings.Contains(out, "blobs") {
+	h.mustRun("apt-get purge -y bcm")
+	if out := h.mustRun("ls /var/lib/bcm-agent/storage"); !strings.Contains(out, "blobs") {
 		t.Errorf("the storage has only %q", out)
 	}
 	if out, err := h.run("pgrep -x bcm || ls /usr/bin/bcm /etc/bcm/agent.yaml", ""); err == nil {
@@ -287,9 +287,9 @@ func TestInstallFromClone(t *testing.T) {
 	}
 
 	env := append(buildEnv(), "TMPDIR=/tmp") // the host has its own
-	h.must("git clone --quiet file:///srv/bcm.git bcm && make -C bcm install HAVE_NPM= && rm -rf bcm", env...)
+	h.mustRun("git clone --quiet file:///srv/bcm.git bcm && make -C bcm install HAVE_NPM= && rm -rf bcm", env...)
 	startNodes(t, h)
-	out := h.must("man -w bcm-backup-run")
+	out := h.mustRun("man -w bcm-backup-run")
 	if !strings.Contains(out, "/man1/bcm-backup-run.1.gz") {
 		t.Errorf("the man page was not found:\n%s", out)
 	}
@@ -298,9 +298,9 @@ func TestInstallFromClone(t *testing.T) {
 // startNodes starts a manager and an agent on a host, logs in, and tests a backup.
 func startNodes(t *testing.T, h *host) {
 	t.Helper()
-	h.must(`echo 'bootstrap_expect: 1' >>/etc/bcm/bcm.yaml
+	h.mustRun(`echo 'bootstrap_expect: 1' >>/etc/bcm/bcm.yaml
 systemctl enable --now bcm-manager`)
-	found := password.FindStringSubmatch(h.must("journalctl -u bcm-manager"))
+	found := password.FindStringSubmatch(h.mustRun("journalctl -u bcm-manager"))
 	if found == nil {
 		t.Fatal("the manager printed no password")
 	}
@@ -310,7 +310,7 @@ systemctl enable --now bcm-manager`)
 		t.Fatalf("%v: %s", err, out)
 	}
 
-	h.must(`cat >>/etc/bcm/agent.yaml <<END
+	h.mustRun(`cat >>/etc/bcm/agent.yaml <<END
 name: backup-1
 roles: [backup-manager, backup-storage]
 join: [$(bcm token create --roles backup-manager,backup-storage --quiet), host-1:7443]

@@ -40,12 +40,13 @@ func testMail(t *testing.T, hosts map[string]*host) {
 		t.Skip("SKIPPED: exim4 was not found; install exim4-daemon-light to run this test")
 	}
 
-	hosts["storage-1"].must(startMail)
-	hosts["manager-1"].must(`bcm task add broken --client web-3 --shell 'exit 3' --file dump
+	hosts["storage-1"].mustRun(startMail)
+	hosts["manager-1"].mustRun(`bcm task add broken --client web-3 --shell 'exit 3' --file dump
 ! bcm task run broken --wait --quiet
 bcm mail-server set storage-1:2525 --from bcm@example.org --security none
 bcm receiver create ops --email ops@example.org --alert backup_failed`)
 
 	// Long lines are broken after an equals sign.
-	hosts["storage-1"].must(`until tr -d '=\r\n' </srv/mail/inbox | grep -q 'no backup of web-3'; do sleep 0.2; done`)
+	hosts["storage-1"].mustRun(
+		`until tr -d '=\r\n' </srv/mail/inbox | grep -q 'no backup of web-3'; do sleep 0.2; done`)
 }

@@ -128,9 +128,9 @@ func TestSystemd(t *testing.T) {
 	h := newBootedHost(t)
 	built := buildPackage(t)
 	h.copy(built, "/root/"+filepath.Base(built))
-	h.must("apt-get install -y ./bcm_*.deb")
+	h.mustRun("apt-get install -y ./bcm_*.deb")
 
-	if out := h.must("systemd-analyze verify bcm-manager.service bcm-agent.service 2>&1"); out != "" {
+	if out := h.mustRun("systemd-analyze verify bcm-manager.service bcm-agent.service 2>&1"); out != "" {
 		t.Errorf("systemd warns about the units:\n%s", out)
 	}
 
@@ -195,7 +195,7 @@ stat -c %U /var/lib/bcm-agent/storage/blobs`,
 			want: "1\nbcm\n",
 		},
 	} {
-		if got := h.must(c.commands); got != c.want {
+		if got := h.mustRun(c.commands); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
@@ -205,7 +205,7 @@ stat -c %U /var/lib/bcm-agent/storage/blobs`,
 		t.Fatalf("after a reboot: %v", err)
 	}
 
-	h.must("systemctl is-active bcm-manager bcm-agent")
+	h.mustRun("systemctl is-active bcm-manager bcm-agent")
 }
 
 // useDropIn returns the commands of the manual for optional settings of a unit, without a restart.

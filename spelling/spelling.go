@@ -6,10 +6,10 @@ import "strings"
 // changed, or swapped with their neighbour.
 func Distance(a, b string) int {
 	a, b = strings.ToLower(a), strings.ToLower(b)
-	var before []int
-	last := make([]int, len(b)+1)
-	for j := range last {
-		last[j] = j
+	var secondLastRow []int
+	lastRow := make([]int, len(b)+1)
+	for j := range lastRow {
+		lastRow[j] = j
 	}
 
 	for i := range len(a) {
@@ -21,14 +21,14 @@ func Distance(a, b string) int {
 				cost = 0
 			}
 
-			row[j+1] = min(last[j+1]+1, row[j]+1, last[j]+cost)
+			row[j+1] = min(lastRow[j+1]+1, row[j]+1, lastRow[j]+cost)
 			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
-				row[j+1] = min(row[j+1], before[j-1]+1)
+				row[j+1] = min(row[j+1], secondLastRow[j-1]+1)
 			}
 		}
 
-		before, last = last, row
+		secondLastRow, lastRow = lastRow, row
 	}
 
-	return last[len(b)]
+	return lastRow[len(b)]
 }

@@ -17,18 +17,18 @@ import (
 )
 
 // Read reads and decodes a file. It returns an error if the file has more than limit bytes.
-func Read(path string, most int64) ([]byte, error) {
+func Read(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return ReadFrom(f, path, most)
+	return ReadFrom(f, path, limit)
 }
 
 // ReadFrom is like [Read] for an open file or standard input. Errors refer to it by name.
-func ReadFrom(r io.Reader, name string, most int64) ([]byte, error) {
-	data, err := raw(r, name, most)
+func ReadFrom(r io.Reader, name string, limit int64) ([]byte, error) {
+	data, err := readLimited(r, name, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -39,13 +39,13 @@ func ReadFrom(r io.Reader, name string, most int64) ([]byte, error) {
 	return data, nil
 }
 
-func raw(r io.Reader, name string, most int64) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, most+1))
+func readLimited(r io.Reader, name string, limit int64) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", name, err)
 	}
-	if int64(len(data)) > most {
-		return nil, fmt.Errorf("%s has more than %d bytes", name, most)
+	if int64(len(data)) > limit {
+		return nil, fmt.Errorf("%s has more than %d bytes", name, limit)
 	}
 
 	return data, nil
@@ -72,15 +72,15 @@ func Decode(data []byte) ([]byte, error) {
 
 	at := bytes.IndexRune(text, utf8.RuneError)
 	if at >= 0 && isUTF16(data) {
-		return nil, fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineOf(text, at))
+		return nil, fmt.Errorf("line %d: the UTF-16 text is damaged; save the file as UTF-8", lineNumber(text, at))
 	}
 	if at := bytes.IndexByte(text, 0); at >= 0 {
 		return nil, fmt.Errorf("line %d: there is a NUL character, which text does not have; save the file as UTF-8",
-			lineOf(text, at))
+			lineNumber(text, at))
 	}
 
 	if !utf8.Valid(text) {
-		if text, err = western(text); err != nil {
+		if text, err = decodeWindows1252(text); err != nil {
 			return nil, err
 		}
 	}
@@ -95,15 +95,16 @@ func Decode(data []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("\n"+byteOrderMark), []byte("\n")), nil
 }
 
-func lineOf(text []byte, at int) int { return 1 + bytes.Count(text[:at], []byte("\n")) }
+func lineNumber(text []byte, at int) int { return 1 + bytes.Count(text[:at], []byte("\n")) }
 
-// sure contains letters that have the same bytes in Windows-1252 and the other Windows code
-// pages of European languages. In DOS and macOS code pages, these bytes are hardly ever
-// letters.
-const sure = "ÄÖÜäöüßÉé"
+// unambiguousLetters contains letters that have the same bytes in Windows-1252 and the other
+// Windows code pages of European languages. In DOS and macOS code pages, these bytes are hardly
+// ever letters.
+const unambiguousLetters = "ÄÖÜäöüßÉé"
 
-// western decodes text that is certainly Windows-1252, and returns an error for any other.
-func western(text []byte) ([]byte, error) {
+// decodeWindows1252 decodes text that is certainly Windows-1252, and returns an error for any
+// other.
+func decodeWindows1252(text []byte) ([]byte, error) {
 	rows := bytes.Split(text, []byte("\n"))
 	mixed := slices.ContainsFunc(rows, func(row []byte) bool {
 		return utf8.Valid(row) && utf8.RuneCount(row) < len(row)
@@ -120,7 +121,7 @@ func western(text []byte) ([]byte, error) {
 			return nil, err
 		}
 
-		if mixed || slices.ContainsFunc(words(decoded), isForeign) {
+		if mixed || slices.ContainsFunc(splitWords(decoded), isForeign) {
 			return nil, fmt.Errorf(
 				"line %d: some characters are not in UTF-8; save the file as UTF-8 (of a table: \"CSV UTF-8\")",
 				i+1)
@@ -130,16 +131,18 @@ func western(text []byte) ([]byte, error) {
 	return decoder.Bytes(text)
 }
 
-// words splits a text at ASCII blanks, digits and punctuation.
-func words(text []byte) []string {
+// splitWords splits a text at ASCII blanks, digits and punctuation.
+func splitWords(text []byte) []string {
 	return strings.FieldsFunc(string(text), func(r rune) bool { return r < utf8.RuneSelf && !unicode.IsLetter(r) })
 }
 
 // isForeign reports whether a word suggests another code page: it has non-ASCII letters that
 // are not in unambiguousLetters, or no ASCII letters at all, as in other alphabets.
 func isForeign(word string) bool {
-	return strings.Trim(word, sure) == "" ||
-		strings.ContainsFunc(word, func(r rune) bool { return r >= utf8.RuneSelf && !strings.ContainsRune(sure, r) })
+	return strings.Trim(word, unambiguousLetters) == "" ||
+		strings.ContainsFunc(word, func(r rune) bool {
+			return r >= utf8.RuneSelf && !strings.ContainsRune(unambiguousLetters, r)
+		})
 }
 
 // ErrEmpty is wrapped by the error for a file whose first line is empty.

@@ -29,7 +29,7 @@ func ReadPEM(path string) ([]byte, error) {
 // ReadPEMFrom is like [ReadPEM] for an open file or standard input. Errors refer to it by
 // name.
 func ReadPEMFrom(r io.Reader, name string) ([]byte, error) {
-	data, err := raw(r, name, maxPEM)
+	data, err := readLimited(r, name, maxPEM)
 	if err != nil {
 		return nil, err
 	}
@@ -96,23 +96,23 @@ func otherFormat(data []byte) (format, convert string) {
 		}
 	)
 
-	is := func(to any) bool {
+	parsesAs := func(to any) bool {
 		_, err := asn1.Unmarshal(data, to)
 		return err == nil
 	}
-	if len(data) == 0 || data[0] != 0x30 || !is(&content) {
+	if len(data) == 0 || data[0] != 0x30 || !parsesAs(&content) {
 		return "", ""
 	}
 
 	switch _, err := x509.ParseCertificates(data); {
 	case err == nil:
 		return "a certificate in DER", "openssl x509 -inform der -in FILE -out cert.pem"
-	case is(&versioned) && versioned.Version == 3:
+	case parsesAs(&versioned) && versioned.Version == 3:
 		return "a PKCS #12 (PFX) file", "openssl pkcs12 -in FILE -nokeys -out cert.pem, " +
 			"and openssl pkcs12 -in FILE -nocerts -nodes -out key.pem"
-	case is(&signed):
+	case parsesAs(&signed):
 		return "a PKCS #7 file", "openssl pkcs7 -inform der -print_certs -in FILE -out cert.pem"
-	case is(&versioned) && versioned.Version <= 1, is(&encrypted):
+	case parsesAs(&versioned) && versioned.Version <= 1, parsesAs(&encrypted):
 		return "a private key in DER", "openssl pkey -inform der -in FILE -out key.pem"
 	}
 

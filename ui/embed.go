@@ -11,14 +11,14 @@ var built embed.FS
 //go:embed fallback
 var fallback embed.FS
 
-// console returns the files to serve: the built console, or the fallback page if the binary
+// consoleFiles returns the files to serve: the built console, or the fallback page if the binary
 // was built without it. It checks for the page itself, because the folder always exists.
-func console() (fs.FS, error) {
+func consoleFiles() (fs.FS, error) {
 	dist, err := fs.Sub(built, "dist")
 	if err != nil {
 		return nil, err
 	}
-	if _, err := fs.Stat(dist, page); err == nil {
+	if _, err := fs.Stat(dist, indexPage); err == nil {
 		return dist, nil
 	}
 
@@ -27,6 +27,6 @@ func console() (fs.FS, error) {
 
 // Built reports whether the binary contains the console and not only the fallback page.
 func Built() bool {
-	_, err := fs.Stat(built, "dist/"+page)
+	_, err := fs.Stat(built, "dist/"+indexPage)
 	return err == nil
 }

@@ -9,16 +9,16 @@ import (
 // identity is the name of the encoding without compression.
 const identity = "identity"
 
-// choose returns the content encoding of a response. available lists the encodings in the
+// chooseEncoding returns the content encoding of a response. available lists the encodings in the
 // server's order of preference. Accept-Encoding is interpreted as in RFC 9110, section 12.5.3:
 // the greatest weight wins, zero forbids an encoding, "*" stands for all that are not listed,
 // and identity is allowed unless it is forbidden. If nothing is allowed, it returns
 // identity, which every client understands.
-func choose(accept string, have []string) string {
+func chooseEncoding(accept string, available []string) string {
 	best, top := identity, 0.0
 	weights := parseAccept(accept)
-	for _, name := range append(slices.Clone(have), identity) {
-		if w := weights.of(name); w > top {
+	for _, name := range append(slices.Clone(available), identity) {
+		if w := weights.get(name); w > top {
 			best, top = name, w
 		}
 	}
@@ -26,12 +26,12 @@ func choose(accept string, have []string) string {
 	return best
 }
 
-// accepted maps encodings to the weights that the client sent.
-type accepted map[string]float64
+// encodingWeights maps encodings to the weights that the client sent.
+type encodingWeights map[string]float64
 
-// of returns the weight of an encoding. An identity that is not listed has a weight just above
+// get returns the weight of an encoding. An identity that is not listed has a weight just above
 // zero, so that any other accepted encoding wins.
-func (a accepted) of(name string) float64 {
+func (a encodingWeights) get(name string) float64 {
 	if w, ok := a[name]; ok {
 		return w
 	}
@@ -47,8 +47,8 @@ func (a accepted) of(name string) float64 {
 
 // parseAccept parses the Accept-Encoding header. Encodings with an invalid weight count as
 // forbidden.
-func parseAccept(header string) accepted {
-	weights := accepted{}
+func parseAccept(header string) encodingWeights {
+	weights := encodingWeights{}
 	for part := range strings.SplitSeq(header, ",") {
 		name, params, _ := strings.Cut(part, ";")
 		name = strings.ToLower(strings.TrimSpace(name))
@@ -59,14 +59,14 @@ func parseAccept(header string) accepted {
 			name = "gzip"
 		}
 
-		weights[name] = weight(params)
+		weights[name] = parseWeight(params)
 	}
 
 	return weights
 }
 
-// weight returns the value of the q parameter: 1 if it is missing, 0 if it is invalid.
-func weight(params string) float64 {
+// parseWeight returns the value of the q parameter: 1 if it is missing, 0 if it is invalid.
+func parseWeight(params string) float64 {
 	for param := range strings.SplitSeq(params, ";") {
 		key, value, _ := strings.Cut(strings.TrimSpace(param), "=")
 		if !strings.EqualFold(strings.TrimSpace(key), "q") {

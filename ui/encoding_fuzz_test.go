@@ -12,12 +12,12 @@ func FuzzChoose(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, header string) {
-		got := choose(header, []string{"br", "gzip"})
+		got := chooseEncoding(header, []string{"br", "gzip"})
 		if got != "br" && got != "gzip" && got != identity {
 			t.Fatalf("choose(%q) = %q", header, got)
 		}
 		w := parseAccept(header)
-		if got != identity && w.of(got) <= 0 {
+		if got != identity && w.get(got) <= 0 {
 			t.Fatalf("choose(%q) = %q, which is forbidden", header, got)
 		}
 	})

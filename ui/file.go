@@ -14,15 +14,15 @@ import (
 	"strings"
 )
 
-// page is the only HTML file. It is served for every path that is not a file.
-const page = "index.html"
+// indexPage is the only HTML file. It is served for every path that is not a file.
+const indexPage = "index.html"
 
 // file is a file of the console in all its encodings.
 type file struct {
-	kind  string            // Content-Type
-	forms map[string][]byte // by encoding; at least one
-	tags  map[string]string // by encoding: ETag of the encoded bytes
-	names []string          // encodings other than identity, best first
+	contentType string            // Content-Type
+	bodies      map[string][]byte // by encoding; at least one
+	etags       map[string]string // by encoding: ETag of the encoded bytes
+	encodings   []string          // encodings other than identity, best first
 }
 
 // readFiles loads all files of a tree. The build stores a compressible file as NAME.br and
@@ -39,13 +39,13 @@ func readFiles(tree fs.FS) (map[string]*file, error) {
 			return err
 		}
 
-		plain, encoding := split(name)
+		plain, encoding := splitEncoding(name)
 		f := files[plain]
 		if f == nil {
 			f = &file{
-				kind:  kind(plain),
-				forms: map[string][]byte{},
-				tags:  map[string]string{},
+				contentType: contentTypeOf(plain),
+				bodies:      map[string][]byte{},
+				etags:       map[string]string{},
 			}
 
 			files[plain] = f
@@ -67,8 +67,8 @@ func readFiles(tree fs.FS) (map[string]*file, error) {
 	return files, nil
 }
 
-// split returns the public name of a stored file, and its encoding.
-func split(name string) (plain, encoding string) {
+// splitEncoding returns the public name of a stored file, and its encoding.
+func splitEncoding(name string) (plain, encoding string) {
 	if p, ok := strings.CutSuffix(name, ".br"); ok {
 		return p, "br"
 	}
@@ -80,38 +80,38 @@ func split(name string) (plain, encoding string) {
 }
 
 func (f *file) add(encoding string, body []byte) {
-	f.forms[encoding] = body
-	f.tags[encoding] = etag(body, "")
+	f.bodies[encoding] = body
+	f.etags[encoding] = etag(body, "")
 	if encoding != identity {
-		f.names = append(f.names, encoding)
-		slices.Sort(f.names) // br before gzip
+		f.encodings = append(f.encodings, encoding)
+		slices.Sort(f.encodings) // br before gzip
 	}
 }
 
 // complete checks that the file can be sent to clients without support for compression, and
 // sets the ETag of the uncompressed form.
 func (f *file) complete() error {
-	if _, ok := f.forms[identity]; ok {
+	if _, ok := f.bodies[identity]; ok {
 		return nil
 	}
 
-	packed, ok := f.forms["gzip"]
+	packed, ok := f.bodies["gzip"]
 	if !ok {
 		return fmt.Errorf("there is neither a plain nor a gzip form")
 	}
 
-	f.tags[identity] = etag(packed, "-plain")
+	f.etags[identity] = etag(packed, "-plain")
 	return nil
 }
 
 // body returns the file in an encoding. The uncompressed form of a compressed file is created
 // on request: hardly any client needs it, so it should not take up memory.
 func (f *file) body(encoding string) ([]byte, error) {
-	if body, ok := f.forms[encoding]; ok {
+	if body, ok := f.bodies[encoding]; ok {
 		return body, nil
 	}
 
-	unpack, err := gzip.NewReader(bytes.NewReader(f.forms["gzip"]))
+	unpack, err := gzip.NewReader(bytes.NewReader(f.bodies["gzip"]))
 	if err != nil {
 		return nil, err
 	}
@@ -126,9 +126,9 @@ func etag(body []byte, suffix string) string {
 	return `"` + hex.EncodeToString(sum[:12]) + suffix + `"`
 }
 
-// kind returns the Content-Type for a file name extension. It has its own table, because the
-// system's table differs from machine to machine.
-func kind(name string) string {
+// contentTypeOf returns the Content-Type for a file name extension. It has its own table, because
+// the system's table differs from machine to machine.
+func contentTypeOf(name string) string {
 	switch path.Ext(name) {
 	case ".html":
 		return "text/html; charset=utf-8"

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// nonceMark is the placeholder in the page that is replaced by the nonce of the response. The
-// build inserts it (vite.config.ts, html.cspNonce).
-const nonceMark = "BCM_NONCE"
+// noncePlaceholder is the placeholder in the page that is replaced by the nonce of the response.
+// The build inserts it (vite.config.ts, html.cspNonce).
+const noncePlaceholder = "BCM_NONCE"
 
-// policy is the Content-Security-Policy. It allows only files of the console itself and no
+// securityPolicy is the Content-Security-Policy. It allows only files of the console itself and no
 // inline scripts. The nonce lets the component library add its style elements. No site may
 // embed the console in a frame.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; " +
+const securityPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; " +
 	"img-src 'self' data:; font-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
@@ -33,7 +33,7 @@ const prefixHeader = "X-Forwarded-Prefix"
 // Handler panics if the files in the binary can't be read, which only a broken build can
 // cause.
 func Handler() http.Handler {
-	tree, err := console()
+	tree, err := consoleFiles()
 	if err != nil {
 		panic(fmt.Sprintf("ui: embedded console: %v", err))
 	}
@@ -53,7 +53,7 @@ type site struct {
 
 // ServeHTTP implements [http.Handler].
 func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	secure(w.Header())
+	setSecurityHeaders(w.Header())
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
 		http.Error(w, "method not allowed", http.StatusMethodNotAllowed)
@@ -63,20 +63,20 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name := strings.TrimPrefix(path.Clean("/"+r.URL.Path), "/")
 	f, found := s.files[name]
 	switch {
-	case found && name != page:
+	case found && name != indexPage:
 		serveFile(w, r, f, strings.HasPrefix(name, "assets/"))
-	case below(name, "assets"), below(name, "v1"):
+	case isWithin(name, "assets"), isWithin(name, "v1"):
 		http.Error(w, "not found", http.StatusNotFound)
 	default:
 		s.servePage(w, r)
 	}
 }
 
-// below reports whether name is dir or is inside it.
-func below(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
+// isWithin reports whether name is dir or is inside it.
+func isWithin(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
 
-// secure sets the security headers of every response.
-func secure(h http.Header) {
+// setSecurityHeaders sets the security headers of every response.
+func setSecurityHeaders(h http.Header) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Referrer-Policy", "no-referrer")
@@ -85,27 +85,27 @@ func secure(h http.Header) {
 // servePage sends the page with a new nonce. Caches must not store it for that reason.
 func (s *site) servePage(w http.ResponseWriter, r *http.Request) {
 	nonce := rand.Text()
-	body, err := s.files[page].body(identity)
+	body, err := s.files[indexPage].body(identity)
 	if err != nil {
 		http.Error(w, "the page cannot be read", http.StatusInternalServerError)
 		return
 	}
 
 	h := w.Header()
-	h.Set("Content-Security-Policy", fmt.Sprintf(policy, nonce))
+	h.Set("Content-Security-Policy", fmt.Sprintf(securityPolicy, nonce))
 	h.Set("Cache-Control", "no-store")
-	body = bytes.ReplaceAll(body, []byte(nonceMark), []byte(nonce))
+	body = bytes.ReplaceAll(body, []byte(noncePlaceholder), []byte(nonce))
 
 	// The page is served for paths of any depth, so its links must not be relative.
 	body = bytes.ReplaceAll(body, []byte(`="./`), []byte(`="`+r.Header.Get(prefixHeader)+"/"))
-	send(w, r, s.files[page].kind, body)
+	send(w, r, s.files[indexPage].contentType, body)
 }
 
 // serveFile sends a file in the best encoding that the client accepts. Names of assets contain
 // a hash of their content, so clients may cache them forever. Other files are revalidated each
 // time, which costs one 304 response.
 func serveFile(w http.ResponseWriter, r *http.Request, f *file, immutable bool) {
-	encoding := choose(r.Header.Get("Accept-Encoding"), f.names)
+	encoding := chooseEncoding(r.Header.Get("Accept-Encoding"), f.encodings)
 	h := w.Header()
 	if immutable {
 		h.Set("Cache-Control", "public, max-age=31536000, immutable")
@@ -113,12 +113,12 @@ func serveFile(w http.ResponseWriter, r *http.Request, f *file, immutable bool) 
 		h.Set("Cache-Control", "no-cache")
 	}
 
-	if len(f.names) > 0 {
+	if len(f.encodings) > 0 {
 		h.Set("Vary", "Accept-Encoding")
 	}
 
-	h.Set("ETag", f.tags[encoding])
-	if matches(r.Header.Get("If-None-Match"), f.tags[encoding]) {
+	h.Set("ETag", f.etags[encoding])
+	if matchesETag(r.Header.Get("If-None-Match"), f.etags[encoding]) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
@@ -133,12 +133,12 @@ func serveFile(w http.ResponseWriter, r *http.Request, f *file, immutable bool) 
 		h.Set("Content-Encoding", encoding)
 	}
 
-	send(w, r, f.kind, body)
+	send(w, r, f.contentType, body)
 }
 
-// matches reports whether the client already has this version of the file (weak comparison,
+// matchesETag reports whether the client already has this version of the file (weak comparison,
 // RFC 9110, section 13.1.2).
-func matches(header, tag string) bool {
+func matchesETag(header, tag string) bool {
 	for have := range strings.SplitSeq(header, ",") {
 		have = strings.TrimPrefix(strings.TrimSpace(have), "W/")
 		if have == "*" || have == tag {
@@ -149,9 +149,9 @@ func matches(header, tag string) bool {
 	return false
 }
 
-func send(w http.ResponseWriter, r *http.Request, kind string, body []byte) {
+func send(w http.ResponseWriter, r *http.Request, contentType string, body []byte) {
 	h := w.Header()
-	h.Set("Content-Type", kind)
+	h.Set("Content-Type", contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(http.StatusOK)
 

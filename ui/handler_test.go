@@ -13,7 +13,7 @@ import (
 
 const script = "console.log('a script that is long enough')"
 
-func packed(t *testing.T, text string) []byte {
+func gzipped(t *testing.T, text string) []byte {
 	t.Helper()
 	var buf bytes.Buffer
 	w := gzip.NewWriter(&buf)
@@ -35,7 +35,7 @@ func testSite(t *testing.T) *site {
 			Data: []byte(`<html><script nonce="BCM_NONCE" src="./assets/a-1.js"></script></html>`),
 		},
 		"theme.js":             {Data: []byte("theme")},
-		"assets/a-1.js.gz":     {Data: packed(t, script)},
+		"assets/a-1.js.gz":     {Data: gzipped(t, script)},
 		"assets/a-1.js.br":     {Data: []byte("pretend this is brotli")},
 		"assets/inter-2.woff2": {Data: []byte("font")},
 	})
@@ -99,7 +99,8 @@ func TestNonce(t *testing.T) {
 		if !ok || !end || len(nonce) < 20 {
 			t.Fatalf("policy without a nonce: %q", w.Header().Get("Content-Security-Policy"))
 		}
-		if !strings.Contains(w.Body.String(), `nonce="`+nonce+`"`) || strings.Contains(w.Body.String(), nonceMark) {
+		if !strings.Contains(w.Body.String(), `nonce="`+nonce+`"`) ||
+			strings.Contains(w.Body.String(), noncePlaceholder) {
 			t.Fatalf("the page does not contain the nonce of its policy: %s", w.Body)
 		}
 
@@ -177,12 +178,12 @@ func TestChoose(t *testing.T) {
 		{"brotli", identity},
 		{",,;q=1,", identity},
 	} {
-		if got := choose(c.accept, []string{"br", "gzip"}); got != c.want {
+		if got := chooseEncoding(c.accept, []string{"br", "gzip"}); got != c.want {
 			t.Errorf("choose(%q) = %q, want %q", c.accept, got, c.want)
 		}
 	}
 
-	if got := choose("br, gzip", nil); got != identity {
+	if got := chooseEncoding("br, gzip", nil); got != identity {
 		t.Errorf("a file without compressed forms is sent as %q", got)
 	}
 }

@@ -22,25 +22,25 @@ type contender interface {
 	Verify(ctx context.Context) (rival.Cost, error)
 }
 
-// changed is the name of the step before which 1 % of the files are changed.
-const changed = "1 % changed"
+// stepChanged is the name of the step before which 1 % of the files are changed.
+const stepChanged = "1 % changed"
 
 // step is one operation. All contenders complete it before the next one begins.
 type step struct {
 	name string
-	do   func(ctx context.Context, c contender) (rival.Cost, error)
+	run  func(ctx context.Context, c contender) (rival.Cost, error)
 }
 
-// builtRestic returns the path of restic. It builds restic unless a flag names it.
-func (b *bench) builtRestic(ctx context.Context) (string, error) {
+// resticPath returns the path of restic. It builds restic unless a flag names it.
+func (b *bench) resticPath(ctx context.Context) (string, error) {
 	if b.restic != "" {
 		return b.restic, nil
 	}
 	return rival.BuildRestic(ctx)
 }
 
-// builtKopia returns the path of kopia's own program. It builds kopia unless a flag names it.
-func (b *bench) builtKopia(ctx context.Context) (string, error) {
+// kopiaPath returns the path of kopia's own program. It builds kopia unless a flag names it.
+func (b *bench) kopiaPath(ctx context.Context) (string, error) {
 	if b.kopia != "" {
 		return b.kopia, nil
 	}
@@ -49,8 +49,8 @@ func (b *bench) builtKopia(ctx context.Context) (string, error) {
 
 // measureRestic compares bcm, restic and kopia: all back up, restore and verify the same tree.
 func (b *bench) measureRestic(ctx context.Context) (err error) {
-	restic, err := b.builtRestic(ctx)
-	kopia, kopiaErr := b.builtKopia(ctx)
+	restic, err := b.resticPath(ctx)
+	kopia, kopiaErr := b.kopiaPath(ctx)
 	if err := errors.Join(err, kopiaErr); err != nil {
 		b.report.Note("SKIPPED the comparison with restic and kopia: " + err.Error())
 		return nil
@@ -62,19 +62,19 @@ func (b *bench) measureRestic(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	t, err := growTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
+	t, err := generateTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
 	if err != nil {
 		return err
 	}
 
-	s, err := b.newService(ctx, 1)
+	s, err := b.startBackupGrid(ctx, 1)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
 
-	all := []contender{
-		&ours{service: s, sources: [][]string{{t.dir}}},
+	contenders := []contender{
+		&bcmContender{backupGrid: s, sources: [][]string{{t.dir}}},
 		&rival.Restic{
 			Binary: restic,
 			Dir:    dir,
@@ -88,7 +88,7 @@ func (b *bench) measureRestic(ctx context.Context) (err error) {
 	}
 
 	if server, err := exec.LookPath(b.restServer); err == nil {
-		all = append(all, &rival.Restic{
+		contenders = append(contenders, &rival.Restic{
 			Binary: restic,
 			Server: server,
 			Dir:    dir,
@@ -104,88 +104,93 @@ func (b *bench) measureRestic(ctx context.Context) (err error) {
 			"bcm's CPU seconds are those of the agent and of the storage",
 		len(t.files), t.bytes>>20, rival.VersionOf(ctx, restic, "version"), rival.VersionOf(ctx, kopia, "--version")))
 
-	return b.contest(ctx, t, all)
+	return b.compareContenders(ctx, t, contenders)
 }
 
-// contest runs the rounds and reports the results. Files are restored to memory: on a disk's
-// file system, creating files gets slower after many deletions, so the second contender would
-// be at a disadvantage.
-func (b *bench) contest(ctx context.Context, t *tree, all []contender) (err error) {
+// compareContenders runs the rounds and reports the results. Files are restored to memory: on a
+// disk's file system, creating files gets slower after many deletions, so the second contender
+// would be at a disadvantage.
+func (b *bench) compareContenders(ctx context.Context, t *tree, contenders []contender) (err error) {
 	dir, err := os.MkdirTemp(benchgrid.MemoryDir(), "bcmbench-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	steps := stepsOf(t, filepath.Join(dir, "restored"))
-	took, err := b.runRounds(ctx, t, all, steps)
+	steps := roundSteps(t, filepath.Join(dir, "restored"))
+	costs, err := b.runRounds(ctx, t, contenders, steps)
 	if err != nil {
 		return err
 	}
 
 	for i, s := range steps {
-		b.compare(s.name, all, took[i])
+		b.reportCosts(s.name, contenders, costs[i])
 	}
 
 	return nil
 }
 
-// stepsOf returns the steps of a round.
-func stepsOf(t *tree, to string) []step {
+// roundSteps returns the steps of a round.
+func roundSteps(t *tree, to string) []step {
 	backup := func(ctx context.Context, c contender) (rival.Cost, error) { return c.Backup(ctx) }
 	return []step{
 		{"first backup", backup},
 		{"unchanged", backup},
-		{changed, backup},
+		{stepChanged, backup},
 		{"restore", func(ctx context.Context, c contender) (rival.Cost, error) {
-			took, err := c.Restore(ctx, to)
+			costs, err := c.Restore(ctx, to)
 			if err == nil {
-				err = t.restored(to)
+				err = t.checkRestored(to)
 			}
-			return took, errors.Join(err, os.RemoveAll(to))
+			return costs, errors.Join(err, os.RemoveAll(to))
 		}},
 		{"verify all", func(ctx context.Context, c contender) (rival.Cost, error) { return c.Verify(ctx) }},
 	}
 }
 
 // runRounds runs the rounds and returns the costs by step, contender and round.
-func (b *bench) runRounds(ctx context.Context, t *tree, all []contender, steps []step) ([][][]rival.Cost, error) {
-	took := make([][][]rival.Cost, len(steps))
-	for i := range took {
-		took[i] = make([][]rival.Cost, len(all))
+func (b *bench) runRounds(
+	ctx context.Context,
+	t *tree,
+	contenders []contender,
+	steps []step,
+) ([][][]rival.Cost, error) {
+	costs := make([][][]rival.Cost, len(steps))
+	for i := range costs {
+		costs[i] = make([][]rival.Cost, len(contenders))
 	}
 
 	for round := range b.rounds {
-		for _, c := range all {
+		for _, c := range contenders {
 			if err := c.Reset(ctx, round); err != nil {
 				return nil, fmt.Errorf("%s: %w", c.Name(), err)
 			}
 		}
 
 		for i, s := range steps {
-			if s.name == changed {
+			if s.name == stepChanged {
 				if err := t.change(); err != nil {
 					return nil, err
 				}
 			}
 
-			for k := range all {
-				at := (k + round) % len(all) // alternate, because the first one reads from a colder disk cache
-				one, err := s.do(ctx, all[at])
+			for k := range contenders {
+				at := (k + round) % len(contenders) // alternate, because the first one reads from a colder disk cache
+				cost, err := s.run(ctx, contenders[at])
 				if err != nil {
-					return nil, fmt.Errorf("%s, %s: %w", all[at].Name(), s.name, err)
+					return nil, fmt.Errorf("%s, %s: %w", contenders[at].Name(), s.name, err)
 				}
 
-				took[i][at] = append(took[i][at], one)
+				costs[i][at] = append(costs[i][at], cost)
 			}
 		}
 	}
 
-	return took, nil
+	return costs, nil
 }
 
-// compare reports the costs of one step, and bcm's as a multiple of the others'.
-func (b *bench) compare(step string, all []contender, took [][]rival.Cost) {
+// reportCosts reports the costs of one step, and bcm's as a multiple of the others'.
+func (b *bench) reportCosts(step string, contenders []contender, costs [][]rival.Cost) {
 	cpu := func(c rival.Cost) float64 { return c.CPU.Seconds() }
 	wall := func(c rival.Cost) float64 { return c.Wall.Seconds() }
 	metrics := []struct {
@@ -194,22 +199,22 @@ func (b *bench) compare(step string, all []contender, took [][]rival.Cost) {
 	}{{"CPU", cpu}, {"wall", wall}}
 
 	for _, kind := range metrics {
-		for i, c := range all {
+		for i, c := range contenders {
 			var values []float64
-			for _, one := range took[i] {
-				values = append(values, kind.seconds(one))
+			for _, cost := range costs[i] {
+				values = append(values, kind.seconds(cost))
 			}
 			b.report.Add(fmt.Sprintf("%s, %s of %s", step, kind.name, c.Name()), "s", report.Goal{}, values...)
 		}
 
-		for i := 1; i < len(all); i++ {
+		for i := 1; i < len(contenders); i++ {
 			var ratios []float64
-			for round, one := range took[i] {
-				ratios = append(ratios, kind.seconds(took[0][round])/max(kind.seconds(one), 1e-3))
+			for round, cost := range costs[i] {
+				ratios = append(ratios, kind.seconds(costs[0][round])/max(kind.seconds(cost), 1e-3))
 			}
 
-			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, all[0].Name(), all[i].Name()),
-				"x", report.Goal{Most: 1}, ratios...)
+			b.report.Add(fmt.Sprintf("  %s of %s / of %s", kind.name, contenders[0].Name(), contenders[i].Name()),
+				"x", report.Goal{Max: 1}, ratios...)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	clientsRest  = 20 * time.Second // until the managers have handled the first reports of new nodes
-	clientsWatch = 15 * time.Second // length of a round
+	clientsSettleTime = 20 * time.Second // until the managers have handled the first reports of new nodes
+	clientsRoundTime  = 15 * time.Second // length of a round
 )
 
 // measureClients measures what idle clients with an agent cost the managers. Each client has a
@@ -49,15 +49,15 @@ func (b *bench) measureClients(ctx context.Context) (err error) {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
 
-		var each []float64
+		var cpuPerClient []float64
 		for _, cpu := range u.cpu {
-			each = append(each, float64(len(c.Managers))*(cpu-report.Median(base.cpu))/float64(n))
+			cpuPerClient = append(cpuPerClient, float64(len(c.Managers))*(cpu-report.Median(base.cpu))/float64(n))
 		}
 
 		b.report.Add(fmt.Sprintf("memory of a manager, %d idle clients", n), "MiB", report.Goal{}, u.memory...)
 		b.report.Add("  traffic", "KiB/s", report.Goal{}, u.traffic...)
 		b.report.Add("  CPU", "ms/s", report.Goal{}, u.cpu...)
-		b.report.Add("  CPU of all managers for each client", "ms/s", report.Goal{Most: 0.1}, each...)
+		b.report.Add("  CPU of all managers for each client", "ms/s", report.Goal{Max: 0.1}, cpuPerClient...)
 
 		if n == b.clients {
 			break
@@ -67,47 +67,47 @@ func (b *bench) measureClients(ctx context.Context) (err error) {
 	return nil
 }
 
-// managerUse is what a manager uses on average, by round.
-type managerUse struct {
+// managerUsage is what a manager uses on average, by round.
+type managerUsage struct {
 	cpu     []float64 // milliseconds a second
 	memory  []float64 // MiB
 	traffic []float64 // KiB a second, in both directions
 }
 
 // watchManagers measures the managers of a grid in which nothing happens.
-func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u managerUse, err error) {
-	if err := backoff.Sleep(ctx, clientsRest); err != nil {
+func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u managerUsage, err error) {
+	if err := backoff.Sleep(ctx, clientsSettleTime); err != nil {
 		return u, err
 	}
 
 	for range b.rounds {
-		cpu, traffic, _, err := useOf(c.Managers)
+		cpu, traffic, _, err := totalUsage(c.Managers)
 		if err != nil {
 			return u, err
 		}
 
 		began := time.Now()
-		if err := backoff.Sleep(ctx, clientsWatch); err != nil {
+		if err := backoff.Sleep(ctx, clientsRoundTime); err != nil {
 			return u, err
 		}
 
-		cpuAfter, trafficAfter, memory, err := useOf(c.Managers)
+		cpuAfter, trafficAfter, memory, err := totalUsage(c.Managers)
 		if err != nil {
 			return u, err
 		}
 
-		all := time.Since(began).Seconds() * float64(len(c.Managers))
-		u.cpu = append(u.cpu, 1000*(cpuAfter-cpu).Seconds()/all)
-		u.traffic = append(u.traffic, float64(trafficAfter-traffic)/1024/all)
+		managerSeconds := time.Since(began).Seconds() * float64(len(c.Managers))
+		u.cpu = append(u.cpu, 1000*(cpuAfter-cpu).Seconds()/managerSeconds)
+		u.traffic = append(u.traffic, float64(trafficAfter-traffic)/1024/managerSeconds)
 		u.memory = append(u.memory, memory/float64(len(c.Managers)))
 	}
 
 	return u, nil
 }
 
-// useOf returns what managers have used since their start, and their present memory in MiB. All are
-// sums.
-func useOf(managers []*benchgrid.Manager) (cpu time.Duration, traffic int64, memory float64, err error) {
+// totalUsage returns what managers have used since their start, and their present memory in MiB.
+// All are sums.
+func totalUsage(managers []*benchgrid.Manager) (cpu time.Duration, traffic int64, memory float64, err error) {
 	for _, m := range managers {
 		used, err := m.CPU()
 		if err != nil {

@@ -66,7 +66,7 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 
 	b.report.Add(what+"made, worst", "s", report.Goal{}, lastCreated...)
 	b.report.Add(what+"begun, p50", "s", report.Goal{}, p50...)
-	b.report.Add(what+"begun, p95", "s", report.Goal{Most: 1}, p95...)
+	b.report.Add(what+"begun, p95", "s", report.Goal{Max: 1}, p95...)
 	b.report.Add(what+"begun, worst", "s", report.Goal{}, worst...)
 
 	return err
@@ -85,7 +85,7 @@ func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (creat
 		return nil, nil, err
 	}
 
-	all, err := c.Settle(ctx, before+tasks, 5*time.Minute, benchgrid.BackupTimes.Finished)
+	all, err := c.AwaitBackups(ctx, before+tasks, 5*time.Minute, benchgrid.BackupTimes.Finished)
 	for _, r := range all {
 		if r.Slot != nil && r.StartedAt != nil && r.Slot.Equal(at) {
 			created = append(created, r.CreatedAt.Sub(at).Seconds())

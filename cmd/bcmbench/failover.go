@@ -15,7 +15,7 @@ import (
 // measureFailover measures the time from killing the leader to the next accepted write, then
 // restarts the killed manager.
 func (b *bench) measureFailover(ctx context.Context) error {
-	g, err := b.prepared(ctx)
+	g, err := b.gridWithLoadObjects(ctx)
 	if err != nil {
 		return err
 	}
@@ -41,14 +41,14 @@ func (b *bench) measureFailover(ctx context.Context) error {
 		}
 	}
 
-	b.report.Add("kill -9 of the leader to the next write", "s", report.Goal{Most: 0.7, Worst: 1.0}, gaps...)
+	b.report.Add("kill -9 of the leader to the next write", "s", report.Goal{Max: 0.7, Worst: 1.0}, gaps...)
 	return nil
 }
 
 // measureHandover measures the time from a planned transfer of leadership to the next accepted
 // write.
 func (b *bench) measureHandover(ctx context.Context) error {
-	g, err := b.prepared(ctx)
+	g, err := b.gridWithLoadObjects(ctx)
 	if err != nil {
 		return err
 	}
@@ -72,18 +72,18 @@ func (b *bench) measureHandover(ctx context.Context) error {
 		took = append(took, float64(time.Since(begin).Microseconds())/1000)
 	}
 
-	b.report.Add("planned handover to the next write", "ms", report.Goal{Most: 50}, took...)
+	b.report.Add("planned handover to the next write", "ms", report.Goal{Max: 50}, took...)
 	return nil
 }
 
 // measureRestart kills and restarts all managers of a grid with many objects and measures the
 // time until a write is accepted.
 func (b *bench) measureRestart(ctx context.Context) error {
-	g, err := b.prepared(ctx)
+	g, err := b.gridWithLoadObjects(ctx)
 	if err != nil {
 		return err
 	}
-	if err := fill(ctx, g, b.objects); err != nil {
+	if err := fillWithClients(ctx, g, b.objects); err != nil {
 		return err
 	}
 
@@ -104,24 +104,24 @@ func (b *bench) measureRestart(ctx context.Context) error {
 	b.report.Add(
 		fmt.Sprintf("kill -9 of all, with %d objects, to the next write", b.objects),
 		"s",
-		report.Goal{Most: 0.7},
+		report.Goal{Max: 0.7},
 		took...,
 	)
 
 	return nil
 }
 
-// fill creates clients until there are about that many objects. Each client comes with a
+// fillWithClients creates clients until there are about that many objects. Each client comes with a
 // repository.
-func fill(ctx context.Context, g *benchgrid.Grid, objects int) error {
-	for made := 0; made < objects/2; {
-		l := &load.Load{What: "filling the grid", Clients: 64}
+func fillWithClients(ctx context.Context, g *benchgrid.Grid, objects int) error {
+	for created := 0; created < objects/2; {
+		l := &load.Load{Name: "filling the grid", Clients: 64}
 		var mu sync.Mutex
 		l.Request = func(int, int) string {
 			mu.Lock()
 			defer mu.Unlock()
-			made++
-			return g.Request(http.MethodPost, "/v1/clients", fmt.Sprintf(`{"name":"many-%d"}`, made))
+			created++
+			return g.Request(http.MethodPost, "/v1/clients", fmt.Sprintf(`{"name":"many-%d"}`, created))
 		}
 		if err := l.Round(ctx, g, time.Second); err != nil {
 			return err

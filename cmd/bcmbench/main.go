@@ -20,23 +20,23 @@ import (
 
 // options are the command-line flags.
 type options struct {
-	bcm     string
-	only    string
-	rounds  int
-	length  time.Duration
-	trials  int
-	objects int
-	records int
-	tasks   int
-	nodes   int
-	clients int
-	files   int
-	many    int
-	mib     int64
-	slots   int
-	servers int
-	users   int
-	seed    uint64
+	bcm            string
+	only           string
+	rounds         int
+	roundLength    time.Duration
+	trials         int
+	objects        int
+	records        int
+	tasks          int
+	nodes          int
+	clients        int
+	files          int
+	unchangedFiles int
+	mib            int64
+	slots          int
+	servers        int
+	users          int
+	seed           uint64
 	rivalPaths
 }
 
@@ -70,7 +70,7 @@ func parts() []part {
 		{"size", (*bench).measureSize},
 		{"servers", (*bench).measureServers},
 		{"proxy", (*bench).measureProxy},
-		{"carry", (*bench).measureCarry},
+		{"carry", (*bench).measureProxyFailover},
 		{"dispatch", (*bench).measureDispatch},
 		{"scale", (*bench).measureScale},
 		{"clients", (*bench).measureClients},
@@ -97,7 +97,7 @@ func main() {
 	flag.StringVar(&b.bcm, "bcm", filepath.Join(filepath.Dir(self), "bcm"), "the bcm binary to measure")
 	flag.StringVar(&b.only, "only", strings.Join(names, ","), "what to measure; tables needs the source and Go")
 	flag.IntVar(&b.rounds, "rounds", 3, "number of interleaved rounds")
-	flag.DurationVar(&b.length, "length", 3*time.Second, "length of one round")
+	flag.DurationVar(&b.roundLength, "length", 3*time.Second, "length of one round")
 	flag.IntVar(&b.trials, "trials", 10, "number of failovers and of planned handovers")
 	flag.IntVar(&b.objects, "objects", 100_000,
 		"objects in the grid for the part restart, and clients in the large grid of the part size")
@@ -106,7 +106,7 @@ func main() {
 	flag.IntVar(&b.nodes, "nodes", 1000, "simulated nodes of the largest grid")
 	flag.IntVar(&b.clients, "clients", 10_000, "idle clients with an agent in the largest grid")
 	flag.IntVar(&b.files, "files", 20_000, "files to back up")
-	flag.IntVar(&b.many, "many", 1_000_000, "files in the part unchanged")
+	flag.IntVar(&b.unchangedFiles, "many", 1_000_000, "files in the part unchanged")
 	flag.Int64Var(&b.mib, "mib", 500, "total size of these files, and size of a proxied stream, in MiB")
 	flag.StringVar(&b.etcd, "etcd", "", "etcd binary to compare with; by default one is built from the Go module proxy")
 	flag.StringVar(&b.restic, "restic", "", "restic binary to compare with; by default one is built like etcd")
@@ -120,7 +120,7 @@ func main() {
 	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random kills in the part chaos")
 	flag.Parse()
 
-	chosen, err := b.chosen()
+	chosen, err := b.selectParts()
 	if err != nil {
 		fail(2, err)
 	}
@@ -139,15 +139,15 @@ func fail(code int, err error) {
 	os.Exit(code)
 }
 
-// chosen validates the flags and returns the parts to measure.
-func (b *bench) chosen() ([]part, error) {
+// selectParts validates the flags and returns the parts to measure.
+func (b *bench) selectParts() ([]part, error) {
 	if flag.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected arguments %q; see -help", flag.Args())
 	}
 
 	lowestCount := min(b.rounds, b.trials, b.objects, b.records, b.tasks, b.nodes, b.clients,
-		b.files, b.many, b.slots, b.users)
-	allPositive := lowestCount > 0 && b.mib > 0 && b.length > 0
+		b.files, b.unchangedFiles, b.slots, b.users)
+	allPositive := lowestCount > 0 && b.mib > 0 && b.roundLength > 0
 	if !allPositive || b.servers < 2 {
 		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, " +
 			"-files, -many, -mib, -slots, -users and -length must be positive, and -servers at least 2")
@@ -197,8 +197,8 @@ func (b *bench) runChaos(ctx context.Context) error {
 	}, &b.report)
 }
 
-// started returns the shared grid, starting it if needed.
-func (b *bench) started(ctx context.Context) (*benchgrid.Grid, error) {
+// sharedGrid returns the shared grid, starting it if needed.
+func (b *bench) sharedGrid(ctx context.Context) (*benchgrid.Grid, error) {
 	if b.grid != nil {
 		return b.grid, nil
 	}

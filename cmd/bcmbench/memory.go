@@ -18,7 +18,7 @@ import (
 
 // measureIdle measures the resident memory and the CPU usage of idle managers.
 func (b *bench) measureIdle(ctx context.Context) error {
-	g, err := b.started(ctx)
+	g, err := b.sharedGrid(ctx)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (b *bench) measureIdle(ctx context.Context) error {
 		sizes = append(sizes, size)
 	}
 
-	b.report.Add("resident memory of an idle manager", "MiB", report.Goal{Most: 40}, sizes...)
+	b.report.Add("resident memory of an idle manager", "MiB", report.Goal{Max: 40}, sizes...)
 	b.report.Add("CPU of an idle manager", "% of a core",
 		report.Goal{}, 100*float64(after-before)/float64(watch)/float64(len(g.Managers)))
 
@@ -58,7 +58,7 @@ func (b *bench) measureIdle(ctx context.Context) error {
 
 // measureUnchanged compares bcm and restic on repeated backups of many unchanged files.
 func (b *bench) measureUnchanged(ctx context.Context) (err error) {
-	restic, err := b.builtRestic(ctx)
+	restic, err := b.resticPath(ctx)
 	if err != nil {
 		b.report.Note("SKIPPED the comparison with restic: " + err.Error())
 		return nil
@@ -70,19 +70,19 @@ func (b *bench) measureUnchanged(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	t, err := growTree(filepath.Join(dir, "tree"), b.many, 1<<20)
+	t, err := generateTree(filepath.Join(dir, "tree"), b.unchangedFiles, 1<<20)
 	if err != nil {
 		return err
 	}
 
-	s, err := b.newService(ctx, 1)
+	s, err := b.startBackupGrid(ctx, 1)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
 
 	all := []contender{
-		&ours{service: s, sources: [][]string{{t.dir}}},
+		&bcmContender{backupGrid: s, sources: [][]string{{t.dir}}},
 		&rival.Restic{
 			Binary: restic,
 			Dir:    dir,
@@ -112,23 +112,23 @@ func (b *bench) measureUnchanged(ctx context.Context) (err error) {
 		}
 	}
 
-	b.compare(fmt.Sprintf("%d files, unchanged", b.many), all, took)
-	return s.reportPeak(&b.report, fmt.Sprintf("  memory of the agent, %d files", b.many), report.Goal{})
+	b.reportCosts(fmt.Sprintf("%d files, unchanged", b.unchangedFiles), all, took)
+	return s.reportPeak(&b.report, fmt.Sprintf("  memory of the agent, %d files", b.unchangedFiles), report.Goal{})
 }
 
 // reportPeak adds the peak memory of the backup manager since the last call to the report.
-func (s *service) reportPeak(r *report.Report, what string, g report.Goal) error {
+func (s *backupGrid) reportPeak(r *report.Report, what string, g report.Goal) error {
 	for _, n := range s.Nodes {
 		if n.Role != grid.RoleBackupManager {
 			continue
 		}
 
-		most, err := n.Peak()
+		peak, err := n.PeakResident()
 		if err != nil {
 			return err
 		}
 
-		r.Add(what, "MiB", g, most)
+		r.Add(what, "MiB", g, peak)
 		if err := n.ResetPeak(); err != nil {
 			return err
 		}
@@ -138,8 +138,8 @@ func (s *service) reportPeak(r *report.Report, what string, g report.Goal) error
 }
 
 const (
-	inOneFolder = 200_000
-	browsed     = 100 // repositories
+	largeFolderFiles    = 200_000
+	browsedRepositories = 100 // repositories
 )
 
 // measureMemory measures the peak memory when a large folder is backed up and when many
@@ -151,20 +151,20 @@ func (b *bench) measureMemory(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	for i := range inOneFolder {
+	for i := range largeFolderFiles {
 		err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("file-%06d", i)), fmt.Appendf(nil, "content %d", i), 0o600)
 		if err != nil {
 			return err
 		}
 	}
 
-	s, err := b.newService(ctx, 1)
+	s, err := b.startBackupGrid(ctx, 1)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
 
-	o := &ours{service: s, sources: [][]string{{dir}}}
+	o := &bcmContender{backupGrid: s, sources: [][]string{{dir}}}
 	if err := o.Reset(ctx, 0); err != nil {
 		return err
 	}
@@ -176,8 +176,8 @@ func (b *bench) measureMemory(ctx context.Context) (err error) {
 
 		err := s.reportPeak(
 			&b.report,
-			fmt.Sprintf("memory of an agent, a folder of %d files, %s", inOneFolder, when),
-			report.Goal{Most: 250},
+			fmt.Sprintf("memory of an agent, a folder of %d files, %s", largeFolderFiles, when),
+			report.Goal{Max: 250},
 		)
 		if err != nil {
 			return err
@@ -188,7 +188,7 @@ func (b *bench) measureMemory(ctx context.Context) (err error) {
 }
 
 // measureBrowsing lists a folder in each of many repositories.
-func (b *bench) measureBrowsing(ctx context.Context, s *service) error {
+func (b *bench) measureBrowsing(ctx context.Context, s *backupGrid) error {
 	small, err := os.MkdirTemp("", "bcmbench-")
 	if err != nil {
 		return err
@@ -200,13 +200,13 @@ func (b *bench) measureBrowsing(ctx context.Context, s *service) error {
 	}
 
 	var backups []string
-	for i := range browsed {
-		o := &ours{service: s, sources: [][]string{{small}}}
+	for i := range browsedRepositories {
+		o := &bcmContender{backupGrid: s, sources: [][]string{{small}}}
 		if err := o.Reset(ctx, i+1); err != nil {
 			return err
 		}
 
-		w, err := s.begin(ctx, "/v1/backups", map[string]any{"task": o.tasks[0]})
+		w, err := s.submit(ctx, "/v1/backups", map[string]any{"task": o.tasks[0]})
 		if err != nil {
 			return err
 		}
@@ -215,7 +215,7 @@ func (b *bench) measureBrowsing(ctx context.Context, s *service) error {
 	}
 
 	for _, id := range backups {
-		if _, err := s.ended(ctx, "backups", id); err != nil {
+		if _, err := s.awaitSuccess(ctx, "backups", id); err != nil {
 			return err
 		}
 	}
@@ -237,12 +237,12 @@ func (b *bench) measureBrowsing(ctx context.Context, s *service) error {
 		return err
 	}
 
-	most, err := s.leader.Peak()
+	peak, err := s.leader.PeakResident()
 	b.report.Add(
-		fmt.Sprintf("memory of a manager, growth by browsing %d repositories", browsed),
+		fmt.Sprintf("memory of a manager, growth by browsing %d repositories", browsedRepositories),
 		"MiB",
-		report.Goal{Most: 200},
-		most-before,
+		report.Goal{Max: 200},
+		peak-before,
 	)
 
 	return err

@@ -24,15 +24,15 @@ import (
 	"bcm/pki"
 )
 
-// proxied is a reverse proxy for the origin.
-type proxied struct {
+// proxyTarget is a reverse proxy for the origin.
+type proxyTarget struct {
 	name, host, prefix string
 	trust              *tls.Config
 	processes          []*process.Process
 }
 
-// small has about the size of a SEP sesam server's most frequent responses.
-var small = `{"name":"` + strings.Repeat("x", 288) + `"}`
+// smallResponse has about the size of a SEP sesam server's most frequent responses.
+var smallResponse = `{"name":"` + strings.Repeat("x", 288) + `"}`
 
 // measureProxy compares bcm's proxy for SEP sesam servers with nginx: requests, streams and
 // memory, with TLS on both sides.
@@ -40,12 +40,12 @@ func (b *bench) measureProxy(ctx context.Context) error {
 	origin := httptest.NewTLSServer(http.HandlerFunc(handleOrigin))
 	defer origin.Close()
 
-	g, err := b.started(ctx)
+	g, err := b.sharedGrid(ctx)
 	if err != nil {
 		return err
 	}
 
-	all, err := b.proxies(ctx, g, origin)
+	all, err := b.registerOrigin(ctx, g, origin)
 	if err != nil {
 		return err
 	}
@@ -60,11 +60,11 @@ func (b *bench) measureProxy(ctx context.Context) error {
 		b.report.Note("proxy: SKIPPED the comparison with nginx: " + err.Error())
 	} else {
 		defer n.Stop()
-		all = append(all, &proxied{
+		all = append(all, &proxyTarget{
 			name:      nginxName,
 			host:      n.Host,
 			prefix:    "",
-			trust:     n.Trust,
+			trust:     n.TLSConfig,
 			processes: n.Processes,
 		})
 	}
@@ -96,13 +96,13 @@ func (b *bench) compareProxies(rates map[string][]float64) {
 		figure          int
 		minShare        float64
 	}{
-		{bcmName, nginxName, figureManyClients, 0.7},
-		{bcmPort, nginxName, figureManyClients, 0.7},
-		{bcmName, nginxName, figureStream, 0.9},
-		{bcmPort, nginxName, figureStream, 0.9},
-		{throughTunnel, bcmName, figureOneClient, 0.5},
-		{throughTunnel, bcmName, figureManyClients, 0.5},
-		{throughTunnel, bcmName, figureStream, 0.5},
+		{directName, nginxName, figureManyClients, 0.7},
+		{portName, nginxName, figureManyClients, 0.7},
+		{directName, nginxName, figureStream, 0.9},
+		{portName, nginxName, figureStream, 0.9},
+		{tunnelName, directName, figureOneClient, 0.5},
+		{tunnelName, directName, figureManyClients, 0.5},
+		{tunnelName, directName, figureStream, 0.5},
 	}
 
 	for _, c := range comparisons {
@@ -114,16 +114,16 @@ func (b *bench) compareProxies(rates map[string][]float64) {
 		}
 
 		title := fmt.Sprintf("%s, %s of %s", name, c.proxy, c.baseline)
-		b.report.Add(title, "", report.Goal{Least: c.minShare}, shares...)
+		b.report.Add(title, "", report.Goal{Min: c.minShare}, shares...)
 	}
 }
 
 // Names of the proxies in the report.
 const (
-	bcmName       = "bcm"
-	throughTunnel = "bcm through a tunnel"
-	bcmPort       = "bcm by a port"
-	nginxName     = "nginx"
+	directName = "bcm"
+	tunnelName = "bcm through a tunnel"
+	portName   = "bcm by a port"
+	nginxName  = "nginx"
 )
 
 // Indexes of proxyFigures.
@@ -149,7 +149,7 @@ func handleOrigin(w http.ResponseWriter, r *http.Request) {
 	n, err := strconv.Atoi(strings.TrimPrefix(r.URL.Path, "/stream/"))
 	if err != nil {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = io.WriteString(w, small)
+		_, _ = io.WriteString(w, smallResponse)
 		return
 	}
 
@@ -161,8 +161,13 @@ func handleOrigin(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// proxies registers the origin as a server of the grid, once directly and once through a node.
-func (b *bench) proxies(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) ([]*proxied, error) {
+// registerOrigin registers the origin as a server of the grid, once directly and once through a
+// node.
+func (b *bench) registerOrigin(
+	ctx context.Context,
+	g *benchgrid.Grid,
+	origin *httptest.Server,
+) ([]*proxyTarget, error) {
 	leader, err := g.Leader(ctx, true)
 	if err != nil {
 		return nil, err
@@ -189,33 +194,34 @@ func (b *bench) proxies(ctx context.Context, g *benchgrid.Grid, origin *httptest
 		return nil, err
 	}
 
-	trust := g.Trust.Clone()
+	trust := g.TLSConfig.Clone()
 	trust.ServerName, _, _ = strings.Cut(leader.Host, ":")
-	direct := &proxied{
-		name:      bcmName,
+	direct := &proxyTarget{
+		name:      directName,
 		host:      leader.Host,
 		prefix:    "/sesam/origin",
 		trust:     trust,
 		processes: []*process.Process{leader.Process},
 	}
-	tunnelled := &proxied{
-		name:      throughTunnel,
+
+	tunnelled := &proxyTarget{
+		name:      tunnelName,
 		host:      leader.Host,
 		prefix:    "/sesam/far",
 		trust:     trust,
 		processes: []*process.Process{leader.Process, via.Process},
 	}
 
-	return []*proxied{direct, tunnelled}, nil
+	return []*proxyTarget{direct, tunnelled}, nil
 }
 
 // proxyRound runs one round for one proxy.
-func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]float64) error {
+func (b *bench) proxyRound(ctx context.Context, p *proxyTarget, rates map[string][]float64) error {
 	note := func(i int, v float64) {
 		rates[p.name+proxyFigures[i].name] = append(rates[p.name+proxyFigures[i].name], v)
 	}
 	for i, clients := range []int{1, 64} {
-		lines := make([]*load.Line, clients)
+		lines := make([]*load.Connection, clients)
 		for j := range lines {
 			var err error
 			if lines[j], err = load.Dial(ctx, p.trust, p.host); err != nil {
@@ -234,7 +240,7 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 		}
 		begin := time.Now()
 
-		times, last := l.Send(lines, begin, b.length)
+		times, last := l.Send(lines, begin, b.roundLength)
 		if len(times) == 0 || l.Failed > 0 {
 			return fmt.Errorf("%d of %d clients failed: %w", l.Failed, clients, last)
 		}
@@ -251,7 +257,7 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 		}
 	}
 
-	rate, gained, err := b.stream(ctx, p)
+	rate, gained, err := b.measureStream(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -261,9 +267,9 @@ func (b *bench) proxyRound(ctx context.Context, p *proxied, rates map[string][]f
 	return nil
 }
 
-// stream reads a response of b.mib MiB and returns the rate and the growth of the proxy's
+// measureStream reads a response of b.mib MiB and returns the rate and the growth of the proxy's
 // memory.
-func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, err error) {
+func (b *bench) measureStream(ctx context.Context, p *proxyTarget) (rate, gained float64, err error) {
 	l, err := load.Dial(ctx, p.trust, p.host)
 	if err != nil {
 		return 0, 0, err
@@ -280,7 +286,7 @@ func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, e
 		return 0, 0, err
 	}
 
-	resp, err := http.ReadResponse(l.In, nil)
+	resp, err := http.ReadResponse(l.Reader, nil)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -313,7 +319,7 @@ func (b *bench) stream(ctx context.Context, p *proxied) (rate, gained float64, e
 	return float64(b.mib) / time.Since(begin).Seconds(), highest - before, nil
 }
 
-func (p *proxied) cpu() (sum time.Duration, err error) {
+func (p *proxyTarget) cpu() (sum time.Duration, err error) {
 	for _, one := range p.processes {
 		used, err := one.CPU()
 		if err != nil {
@@ -325,7 +331,7 @@ func (p *proxied) cpu() (sum time.Duration, err error) {
 	return sum, nil
 }
 
-func (p *proxied) resident() (sum float64, err error) {
+func (p *proxyTarget) resident() (sum float64, err error) {
 	for _, one := range p.processes {
 		size, err := one.Resident()
 		if err != nil {
@@ -339,7 +345,7 @@ func (p *proxied) resident() (sum float64, err error) {
 
 // openPort opens a port for the origin on the managers. As they share a host, only one of them
 // gets it.
-func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (*proxied, error) {
+func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (*proxyTarget, error) {
 	host, err := process.ReserveAddress(ctx)
 	if err != nil {
 		return nil, err
@@ -373,11 +379,11 @@ func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (
 
 			for _, m := range g.Managers {
 				if w.Closed[m.Name] == "" {
-					return &proxied{
-						name:      bcmPort,
+					return &proxyTarget{
+						name:      portName,
 						host:      host,
 						prefix:    "",
-						trust:     load.Trust(origin),
+						trust:     load.TLSConfig(origin),
 						processes: []*process.Process{m.Process},
 					}, nil
 				}

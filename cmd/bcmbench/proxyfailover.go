@@ -29,10 +29,10 @@ const (
 	killInterval = 4 * time.Second // between two kills
 )
 
-// measureCarry kills leaders while 64 clients use SEP sesam servers through the proxy, each in
-// its own session. It reports which requests fail and checks that every client gets the
+// measureProxyFailover kills leaders while 64 clients use SEP sesam servers through the proxy, each
+// in its own session. It reports which requests fail and checks that every client gets the
 // responses of its own session and server.
-func (b *bench) measureCarry(ctx context.Context) (err error) {
+func (b *bench) measureProxyFailover(ctx context.Context) (err error) {
 	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3})
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (b *bench) measureCarry(ctx context.Context) (err error) {
 
 	c := &proxyTest{Grid: g}
 	for i := range proxyServers {
-		origin := newSessions(fmt.Sprint("origin-", i))
+		origin := newSessionEchoServer(fmt.Sprint("origin-", i))
 		defer origin.Close()
 		err := g.Call(ctx, http.MethodPost, "/v1/nodes",
 			map[string]any{
@@ -63,16 +63,16 @@ func (b *bench) measureCarry(ctx context.Context) (err error) {
 		}
 	}
 
-	working, rest := context.WithCancel(ctx)
-	defer rest()
+	working, stopClients := context.WithCancel(ctx)
+	defer stopClients()
 
 	var wg sync.WaitGroup
 	for i := range proxyClients {
-		wg.Go(func() { c.work(working, i) })
+		wg.Go(func() { c.runClient(working, i) })
 	}
 
-	err = c.storm(ctx)
-	rest()
+	err = c.killLeaders(ctx)
+	stopClients()
 	wg.Wait()
 
 	if err != nil {
@@ -85,15 +85,15 @@ func (b *bench) measureCarry(ctx context.Context) (err error) {
 // proxyTest collects the results of the clients.
 type proxyTest struct {
 	*benchgrid.Grid
-	mu       sync.Mutex
-	kills    []time.Time
-	failed   []time.Time
-	answered atomic.Int64
-	crossed  atomic.Int64 // responses of another session or server
+	mu        sync.Mutex
+	kills     []time.Time
+	failed    []time.Time
+	answered  atomic.Int64
+	misrouted atomic.Int64 // responses of another session or server
 }
 
-// storm kills the leader several times.
-func (c *proxyTest) storm(ctx context.Context) error {
+// killLeaders kills the leader several times.
+func (c *proxyTest) killLeaders(ctx context.Context) error {
 	for range proxyKills {
 		if err := backoff.Sleep(ctx, killInterval); err != nil {
 			return err
@@ -116,12 +116,12 @@ func (c *proxyTest) storm(ctx context.Context) error {
 	return backoff.Sleep(ctx, killInterval)
 }
 
-// work sends requests in one session until ctx ends. Like a real client it follows redirects
+// runClient sends requests in one session until ctx ends. Like a real client it follows redirects
 // and tries the next manager after an error.
-func (c *proxyTest) work(ctx context.Context, client int) {
+func (c *proxyTest) runClient(ctx context.Context, client int) {
 	api := &http.Client{
 		Timeout:       process.CallLimit,
-		Transport:     &http.Transport{TLSClientConfig: c.Trust.Clone()},
+		Transport:     &http.Transport{TLSClientConfig: c.TLSConfig.Clone()},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	defer api.CloseIdleConnections()
@@ -144,7 +144,7 @@ func (c *proxyTest) work(ctx context.Context, client int) {
 			at = (at + 1) % len(c.Managers)
 			host = c.Managers[at].Host
 		case body != origin+" "+session:
-			c.crossed.Add(1)
+			c.misrouted.Add(1)
 		default:
 			c.answered.Add(1)
 		}
@@ -190,7 +190,7 @@ func (c *proxyTest) request(
 // addToReport reports the time from each kill to the last failed request.
 func (c *proxyTest) addToReport(b *bench) error {
 	last := make([]float64, len(c.kills))
-	calm := 0
+	beforeFirstKill := 0
 	for _, at := range c.failed {
 		kill := -1
 		for i, k := range c.kills {
@@ -200,7 +200,7 @@ func (c *proxyTest) addToReport(b *bench) error {
 		}
 
 		if kill < 0 {
-			calm++
+			beforeFirstKill++
 			continue
 		}
 
@@ -210,30 +210,30 @@ func (c *proxyTest) addToReport(b *bench) error {
 	b.report.Add(
 		fmt.Sprintf("last failed request of %d clients after the leader was killed", proxyClients),
 		"s",
-		report.Goal{Most: 0.7, Worst: 1},
+		report.Goal{Max: 0.7, Worst: 1},
 		last...,
 	)
 
-	b.report.Add("  requests that failed before the first kill", "", report.Goal{None: true}, float64(calm))
-	b.report.Add("  responses of another session or server", "", report.Goal{None: true}, float64(c.crossed.Load()))
+	b.report.Add("  requests that failed before the first kill", "", report.Goal{Zero: true}, float64(beforeFirstKill))
+	b.report.Add("  responses of another session or server", "", report.Goal{Zero: true}, float64(c.misrouted.Load()))
 	b.report.Note(fmt.Sprintf("carry: %d requests were answered, %d failed", c.answered.Load(), len(c.failed)))
 
-	if c.crossed.Load() > 0 || calm > 0 || c.answered.Load() == 0 {
+	if c.misrouted.Load() > 0 || beforeFirstKill > 0 || c.answered.Load() == 0 {
 		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses",
-			c.crossed.Load(), calm, c.answered.Load())
+			c.misrouted.Load(), beforeFirstKill, c.answered.Load())
 	}
 
 	return nil
 }
 
-// sessions is a server whose responses contain its name and the request's session.
-type sessions struct {
+// sessionEchoServer is a server whose responses contain its name and the request's session.
+type sessionEchoServer struct {
 	*httptest.Server
 	name string
 }
 
-func newSessions(name string) *sessions {
-	return &sessions{
+func newSessionEchoServer(name string) *sessionEchoServer {
+	return &sessionEchoServer{
 		name: name,
 		Server: httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, "/whoami") {

@@ -14,12 +14,12 @@ import (
 
 // measureWrites measures durable, authenticated writes over HTTPS.
 func (b *bench) measureWrites(ctx context.Context) (err error) {
-	g, err := b.prepared(ctx)
+	g, err := b.gridWithLoadObjects(ctx)
 	if err != nil {
 		return err
 	}
 
-	e := b.startRival(ctx)
+	e := b.startEtcd(ctx)
 	defer func() { err = errors.Join(err, e.Stop()) }()
 
 	write := func(client, call int) string {
@@ -30,36 +30,36 @@ func (b *bench) measureWrites(ctx context.Context) (err error) {
 		)
 	}
 
-	return b.measure(ctx, g, e, []*load.Load{
+	return b.measureLoads(ctx, g, e, []*load.Load{
 		{
-			What:    "writes, 1 client",
-			Clients: 1,
-			Request: write,
-			Rival:   e.Put,
-			Delay:   report.Goal{Most: 1},
+			Name:        "writes, 1 client",
+			Clients:     1,
+			Request:     write,
+			EtcdRequest: e.Put,
+			LatencyGoal: report.Goal{Max: 1},
 		},
 		{
-			What:    "writes, 64 clients",
-			Clients: 64,
-			Request: write,
-			Rival:   e.Put,
-			Times:   report.Goal{Least: 1.6},
+			Name:        "writes, 64 clients",
+			Clients:     64,
+			Request:     write,
+			EtcdRequest: e.Put,
+			RateGoal:    report.Goal{Min: 1.6},
 		},
 		{
-			What:     "writes through a follower, 64 clients",
-			Clients:  64,
-			Follower: true,
-			Request:  write,
-			Rival:    e.Put,
-			Times:    report.Goal{Least: 1.2},
+			Name:        "writes through a follower, 64 clients",
+			Clients:     64,
+			Follower:    true,
+			Request:     write,
+			EtcdRequest: e.Put,
+			RateGoal:    report.Goal{Min: 1.2},
 		},
 		{
-			What:    "writes, 256 clients",
+			Name:    "writes, 256 clients",
 			Clients: 256,
 			Request: write,
 		},
 		{
-			What:     "writes through a follower, 256 clients",
+			Name:     "writes through a follower, 256 clients",
 			Clients:  256,
 			Follower: true,
 			Request:  write,
@@ -69,12 +69,12 @@ func (b *bench) measureWrites(ctx context.Context) (err error) {
 
 // measureReads measures authenticated reads over HTTPS from the leader.
 func (b *bench) measureReads(ctx context.Context) (err error) {
-	g, err := b.prepared(ctx)
+	g, err := b.gridWithLoadObjects(ctx)
 	if err != nil {
 		return err
 	}
 
-	e := b.startRival(ctx)
+	e := b.startEtcd(ctx)
 	defer func() { err = errors.Join(err, e.Stop()) }()
 
 	read := func(query string) func(int, int) string {
@@ -83,27 +83,27 @@ func (b *bench) measureReads(ctx context.Context) (err error) {
 		}
 	}
 
-	return b.measure(ctx, g, e, []*load.Load{
+	return b.measureLoads(ctx, g, e, []*load.Load{
 		{
-			What:    "linearizable reads, 64 clients",
-			Clients: 64,
-			Request: read("?consistent"),
-			Rival:   e.Get,
-			Times:   report.Goal{Least: 2.2},
+			Name:        "linearizable reads, 64 clients",
+			Clients:     64,
+			Request:     read("?consistent"),
+			EtcdRequest: e.Get,
+			RateGoal:    report.Goal{Min: 2.2},
 		},
 		{
-			What:    "local reads, 64 clients",
-			Clients: 64,
-			Request: read(""),
-			Rival:   e.GetLocal,
-			Times:   report.Goal{Least: 2.5},
+			Name:        "local reads, 64 clients",
+			Clients:     64,
+			Request:     read(""),
+			EtcdRequest: e.GetLocal,
+			RateGoal:    report.Goal{Min: 2.5},
 		},
 	})
 }
 
-// startRival starts an etcd cluster for comparison. If that fails, it notes the reason in the
+// startEtcd starts an etcd cluster for comparison. If that fails, it notes the reason in the
 // report and returns nil.
-func (b *bench) startRival(ctx context.Context) *rival.Etcd {
+func (b *bench) startEtcd(ctx context.Context) *rival.Etcd {
 	var err error
 	if b.etcd == "" {
 		b.etcd, err = rival.BuildEtcd(ctx)
@@ -120,9 +120,9 @@ func (b *bench) startRival(ctx context.Context) *rival.Etcd {
 	return e
 }
 
-// prepared returns the shared grid with the objects that the load uses.
-func (b *bench) prepared(ctx context.Context) (*benchgrid.Grid, error) {
-	g, err := b.started(ctx)
+// gridWithLoadObjects returns the shared grid with the objects that the load uses.
+func (b *bench) gridWithLoadObjects(ctx context.Context) (*benchgrid.Grid, error) {
+	g, err := b.sharedGrid(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -148,28 +148,28 @@ func (b *bench) prepared(ctx context.Context) (*benchgrid.Grid, error) {
 	return g, nil
 }
 
-// measure runs interleaved rounds of all loads, each followed by the same load on etcd.
-func (b *bench) measure(ctx context.Context, g *benchgrid.Grid, e *rival.Etcd, loads []*load.Load) error {
+// measureLoads runs interleaved rounds of all loads, each followed by the same load on etcd.
+func (b *bench) measureLoads(ctx context.Context, g *benchgrid.Grid, e *rival.Etcd, loads []*load.Load) error {
 	rivals := make([]*load.Load, len(loads))
 	for i, l := range loads {
 		rivals[i] = &load.Load{
-			What:     "  etcd",
+			Name:     "  etcd",
 			Clients:  l.Clients,
 			Follower: l.Follower,
-			Request:  l.Rival,
+			Request:  l.EtcdRequest,
 		}
 	}
 
 	for range b.rounds {
 		for i, l := range loads {
-			if err := l.Round(ctx, g, b.length); err != nil {
-				return fmt.Errorf("%s: %w", l.What, err)
+			if err := l.Round(ctx, g, b.roundLength); err != nil {
+				return fmt.Errorf("%s: %w", l.Name, err)
 			}
-			if e == nil || l.Rival == nil {
+			if e == nil || l.EtcdRequest == nil {
 				continue
 			}
-			if err := rivals[i].Round(ctx, e, b.length); err != nil {
-				return fmt.Errorf("%s at etcd: %w", l.What, err)
+			if err := rivals[i].Round(ctx, e, b.roundLength); err != nil {
+				return fmt.Errorf("%s at etcd: %w", l.Name, err)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ func TestWithoutEtcd(t *testing.T) {
 	t.Setenv("GOMODCACHE", t.TempDir())
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var b bench
-	if e := b.startRival(t.Context()); e != nil {
+	if e := b.startEtcd(t.Context()); e != nil {
 		t.Fatal("a cluster was started")
 	}
 

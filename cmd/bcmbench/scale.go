@@ -24,22 +24,22 @@ const (
 // with the theoretical maximum.
 func (b *bench) measureScale(ctx context.Context) error {
 	for nodes := min(10, b.nodes); ; nodes = min(nodes*10, b.nodes) {
-		share, rate, err := b.scaled(ctx, nodes)
+		share, rate, err := b.measureThroughput(ctx, nodes)
 		if err != nil {
 			return fmt.Errorf("with %d nodes: %w", nodes, err)
 		}
 
 		b.report.Add(fmt.Sprintf("throughput of %d simulated nodes of 1 MiB/s", nodes), "MiB/s", report.Goal{}, rate)
-		b.report.Add("  share of what they could do", "%", report.Goal{Least: 90}, 100*share)
+		b.report.Add("  share of what they could do", "%", report.Goal{Min: 90}, 100*share)
 		if nodes == b.nodes {
 			return nil
 		}
 	}
 }
 
-// scaled measures a grid with that many nodes, from the start of the first backup to the end of
-// the last one. Ideally that takes as long as the backups of a single node.
-func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err error) {
+// measureThroughput measures a grid with that many nodes, from the start of the first backup to the
+// end of the last one. Ideally that takes as long as the backups of a single node.
+func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate float64, err error) {
 	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: nodes,
 		Slots: 1,
@@ -63,7 +63,7 @@ func (b *bench) scaled(ctx context.Context, nodes int) (share, rate float64, err
 	}
 
 	best := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
-	all, err := c.Settle(ctx, work, 10*best, benchgrid.BackupTimes.Finished)
+	all, err := c.AwaitBackups(ctx, work, 10*best, benchgrid.BackupTimes.Finished)
 	if err != nil {
 		return 0, 0, err
 	}

@@ -21,7 +21,7 @@ func (b *bench) measureScaleOut(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	t, err := growTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
+	t, err := generateTree(filepath.Join(dir, "tree"), b.files, b.mib<<20)
 	if err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (b *bench) measureScaleOut(ctx context.Context) (err error) {
 	b.report.Note(fmt.Sprintf("scale-out: %d files of %d MiB, one repository", len(t.files), t.bytes>>20))
 	var alone float64
 	for _, n := range []int{1, 2, 4} {
-		perGiB, err := b.scaledOut(ctx, t, n)
+		perGiB, err := b.measureBackupManagers(ctx, t, n)
 		if err != nil {
 			return fmt.Errorf("with %d backup managers: %w", n, err)
 		}
@@ -44,19 +44,19 @@ func (b *bench) measureScaleOut(ctx context.Context) (err error) {
 	return nil
 }
 
-// scaledOut measures first backups by n backup managers at once and returns the median of the
-// CPU seconds per GiB.
-func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, err error) {
-	s, err := b.newService(ctx, n)
+// measureBackupManagers measures first backups by n backup managers at once and returns the median
+// of the CPU seconds per GiB.
+func (b *bench) measureBackupManagers(ctx context.Context, t *tree, n int) (median float64, err error) {
+	s, err := b.startBackupGrid(ctx, n)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, s.Stop()) }()
 
-	o := &ours{
-		service: s,
-		sources: t.parts(n),
-		spread:  true,
+	o := &bcmContender{
+		backupGrid: s,
+		sources:    t.split(n),
+		spread:     true,
 	}
 
 	gib := float64(t.bytes) / (1 << 30)
@@ -70,15 +70,15 @@ func (b *bench) scaledOut(ctx context.Context, t *tree, n int) (median float64, 
 		if err != nil {
 			return 0, err
 		}
-		if o.used() != n {
-			return 0, fmt.Errorf("only %d of them were used", o.used())
+		if o.nodesUsed() != n {
+			return 0, fmt.Errorf("only %d of them were used", o.nodesUsed())
 		}
 
 		cpu = append(cpu, took.CPU.Seconds()/gib)
-		manager = append(manager, o.manager.Seconds()/gib)
+		manager = append(manager, o.managerCPU.Seconds()/gib)
 		wall = append(wall, took.Wall.Seconds())
 		var waited, all time.Duration
-		for _, w := range o.last {
+		for _, w := range o.latestBackups {
 			waited += w.StartedAt.Sub(w.CreatedAt)
 			all += w.FinishedAt.Sub(w.CreatedAt)
 		}

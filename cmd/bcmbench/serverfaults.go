@@ -17,17 +17,17 @@ import (
 
 // Number of servers that fail while users are created, and of users per round.
 const (
-	faultyServers = 10 // half of them are killed, the others return errors
-	faultyUsers   = 20
-	faultyAway    = 3 * time.Second
+	faultyServers     = 10 // half of them are killed, the others return errors
+	faultyUsers       = 20
+	faultyMaxDowntime = 3 * time.Second
 )
 
-// failing creates and removes users while servers are killed or fail at random and the leader
-// is killed. It measures how long after the last fault the servers are synchronised.
-func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
-	dice := rand.New(rand.NewPCG(s.bench.seed, 1)) //nolint:gosec // not security-relevant
+// measureRecovery creates and removes users while servers are killed or fail at random and the
+// leader is killed. It measures how long after the last fault the servers are synchronised.
+func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) error {
+	random := rand.New(rand.NewPCG(s.bench.seed, 1)) //nolint:gosec // not security-relevant
 	var chosen []*benchgrid.Server
-	for _, i := range dice.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
+	for _, i := range random.Perm(len(s.Servers))[:min(faultyServers, len(s.Servers))] {
 		chosen = append(chosen, s.Servers[i])
 	}
 
@@ -35,7 +35,7 @@ func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
 	failing := chosen[len(chosen)/2:]
 	for i, one := range failing {
 		when := []string{"before", "after"}[i%2]
-		err := s.each(
+		err := s.setFaults(
 			[]*benchgrid.Server{one},
 			map[string]any{"latency": "20ms", "error_rate": 0.2, "disconnect_rate": 0.1, "when": when},
 		)
@@ -44,18 +44,18 @@ func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
 		}
 	}
 
-	stormy, calm := context.WithCancel(ctx)
-	defer calm()
+	killing, stopKilling := context.WithCancel(ctx)
+	defer stopKilling()
 
 	var wg sync.WaitGroup
 	errs := make([]error, len(dying))
 	kills := make([]int, len(dying))
 	for i, one := range dying {
-		wg.Go(func() { kills[i], errs[i] = killRepeatedly(stormy, one, dice.Uint64()) })
+		wg.Go(func() { kills[i], errs[i] = killRepeatedly(killing, one, random.Uint64()) })
 	}
 
-	err := s.change(ctx)
-	calm()
+	err := s.changeUsers(ctx)
+	stopKilling()
 	wg.Wait()
 
 	if err := errors.Join(append(errs, err)...); err != nil {
@@ -63,7 +63,7 @@ func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
 	}
 
 	begin := time.Now()
-	if err := s.each(s.Servers, map[string]any{"latency": "20ms"}); err != nil {
+	if err := s.setFaults(s.Servers, map[string]any{"latency": "20ms"}); err != nil {
 		return err
 	}
 	if err := s.awaitSync(ctx); err != nil {
@@ -83,11 +83,11 @@ func (s *syncTest) failing(ctx context.Context, _ *benchgrid.Server) error {
 	return nil
 }
 
-// change creates users, removes some, and kills the leader halfway.
-func (s *syncTest) change(ctx context.Context) error {
+// changeUsers creates users, removes some, and kills the leader halfway.
+func (s *syncTest) changeUsers(ctx context.Context) error {
 	for i := range s.bench.rounds * faultyUsers {
 		name := fmt.Sprint("stormy-", i)
-		if err := s.add(ctx, name, "Operators"); err != nil {
+		if err := s.addUser(ctx, name, "Operators"); err != nil {
 			return err
 		}
 
@@ -120,20 +120,20 @@ func (s *syncTest) change(ctx context.Context) error {
 // killRepeatedly kills and restarts a server at random until ctx ends. When it returns, the
 // server is running.
 func killRepeatedly(ctx context.Context, s *benchgrid.Server, seed uint64) (kills int, err error) {
-	dice := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-relevant
-	for err == nil && backoff.Sleep(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) == nil {
+	random := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-relevant
+	for err == nil && backoff.Sleep(ctx, time.Duration(random.Int64N(int64(faultyMaxDowntime)))) == nil {
 		err = s.Kill(context.WithoutCancel(ctx))
-		_ = backoff.Sleep(ctx, time.Duration(dice.Int64N(int64(faultyAway)))) // shorter if ctx ends
+		_ = backoff.Sleep(ctx, time.Duration(random.Int64N(int64(faultyMaxDowntime)))) // shorter if ctx ends
 		err = errors.Join(err, s.Start())
 		kills++
 	}
 
-	return kills, errors.Join(err, await(s))
+	return kills, errors.Join(err, awaitServer(s))
 }
 
-// await waits until a server responds.
-func await(s *benchgrid.Server) error {
+// awaitServer waits until a server responds.
+func awaitServer(s *benchgrid.Server) error {
 	return process.Until(context.Background(), process.StartLimit, func() error {
-		return s.Ask(http.MethodGet, "/sesamsim/v1/status", nil, nil)
+		return s.Call(http.MethodGet, "/sesamsim/v1/status", nil, nil)
 	})
 }

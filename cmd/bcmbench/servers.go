@@ -44,12 +44,16 @@ func (b *bench) measureServers(ctx context.Context) (err error) {
 
 	b.report.Add(fmt.Sprintf("%d servers taken over and synchronised", len(g.Servers)-1), "s",
 		report.Goal{}, time.Since(begin).Seconds())
-	if err := s.each(g.Servers, map[string]any{"latency": "20ms"}); err != nil {
+	if err := s.setFaults(g.Servers, map[string]any{"latency": "20ms"}); err != nil {
 		return err
 	}
 
-	for _, do := range []func(context.Context, *benchgrid.Server) error{s.oneUser, s.newServer, s.failing} {
-		if err := do(ctx, last); err != nil {
+	for _, measure := range []func(context.Context, *benchgrid.Server) error{
+		s.measureOneUser,
+		s.measureNewServer,
+		s.measureRecovery,
+	} {
+		if err := measure(ctx, last); err != nil {
 			return err
 		}
 	}
@@ -107,8 +111,8 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 	}
 }
 
-// add creates a user in the cluster.
-func (s *syncTest) add(ctx context.Context, name, group string) error {
+// addUser creates a user in the cluster.
+func (s *syncTest) addUser(ctx context.Context, name, group string) error {
 	err := s.Call(ctx, http.MethodPost, "/v1/users",
 		map[string]any{"name": name, "password": serversPassword, "groups": []string{group}}, nil)
 	s.users[name] = group
@@ -117,12 +121,12 @@ func (s *syncTest) add(ctx context.Context, name, group string) error {
 
 const serversPassword = "Correct-horse-7-battery"
 
-// oneUser measures how long it takes until a new user is on all servers.
-func (s *syncTest) oneUser(ctx context.Context, _ *benchgrid.Server) error {
+// measureOneUser measures how long it takes until a new user is on all servers.
+func (s *syncTest) measureOneUser(ctx context.Context, _ *benchgrid.Server) error {
 	var took []float64
 	for i := range s.bench.rounds {
 		begin := time.Now()
-		if err := s.add(ctx, fmt.Sprint("one-", i), "Operators"); err != nil {
+		if err := s.addUser(ctx, fmt.Sprint("one-", i), "Operators"); err != nil {
 			return err
 		}
 		if err := s.awaitSync(ctx); err != nil {
@@ -133,13 +137,13 @@ func (s *syncTest) oneUser(ctx context.Context, _ *benchgrid.Server) error {
 	}
 
 	s.bench.report.Add(fmt.Sprintf("one user on %d servers, latency 20 ms", len(s.Servers)-1), "s",
-		report.Goal{Most: 2}, took...)
+		report.Goal{Max: 2}, took...)
 	return nil
 }
 
-// newServer measures how long it takes until a new server has all users and groups of the
+// measureNewServer measures how long it takes until a new server has all users and groups of the
 // cluster.
-func (s *syncTest) newServer(ctx context.Context, fresh *benchgrid.Server) error {
+func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server) error {
 	for _, one := range s.Servers { // exclude the other servers from the measurement
 		if one != fresh {
 			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
@@ -158,7 +162,7 @@ func (s *syncTest) newServer(ctx context.Context, fresh *benchgrid.Server) error
 	}
 
 	for i := range s.bench.users {
-		if err := s.add(ctx, fmt.Sprint("many-", i), fmt.Sprint("group-", i/groupSize)); err != nil {
+		if err := s.addUser(ctx, fmt.Sprint("many-", i), fmt.Sprint("group-", i/groupSize)); err != nil {
 			return err
 		}
 	}
@@ -171,7 +175,7 @@ func (s *syncTest) newServer(ctx context.Context, fresh *benchgrid.Server) error
 	s.bench.report.Add(
 		fmt.Sprintf("%d users and %d groups on a new server", s.bench.users, s.bench.users/groupSize),
 		"s",
-		report.Goal{Most: 30},
+		report.Goal{Max: 30},
 		time.Since(begin).Seconds(),
 	)
 
@@ -185,10 +189,10 @@ func (s *syncTest) newServer(ctx context.Context, fresh *benchgrid.Server) error
 	return nil
 }
 
-// each configures the faults of simulated servers.
-func (s *syncTest) each(all []*benchgrid.Server, faults map[string]any) error {
+// setFaults configures the faults of simulated servers.
+func (s *syncTest) setFaults(all []*benchgrid.Server, faults map[string]any) error {
 	for _, one := range all {
-		if err := one.Ask(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
+		if err := one.Call(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
 			return err
 		}
 	}
@@ -204,7 +208,7 @@ func (s *syncTest) verify(ctx context.Context) error {
 			Name   string
 			Groups []struct{ Name string }
 		}
-		if err := one.Ask(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
+		if err := one.Call(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
 			return err
 		}
 
@@ -215,7 +219,7 @@ func (s *syncTest) verify(ctx context.Context) error {
 				groups = append(groups, g.Name)
 			}
 
-			if want := serversGroup(s.users[u.Name]); slices.Equal(groups, []string{want}) {
+			if want := groupNameOnServer(s.users[u.Name]); slices.Equal(groups, []string{want}) {
 				seen[u.Name]++
 			}
 		}
@@ -229,7 +233,7 @@ func (s *syncTest) verify(ctx context.Context) error {
 
 	s.bench.report.Add(
 		"users missing, duplicated or different on a server, of "+strconv.Itoa(len(s.users)*len(s.Servers)),
-		"", report.Goal{None: true}, float64(wrong))
+		"", report.Goal{Zero: true}, float64(wrong))
 
 	if wrong > 0 {
 		return fmt.Errorf("%d users are missing, duplicated or different", wrong)
@@ -238,8 +242,8 @@ func (s *syncTest) verify(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// serversGroup returns the servers' name of a group of the cluster.
-func serversGroup(name string) string {
+// groupNameOnServer returns the servers' name of a group of the cluster.
+func groupNameOnServer(name string) string {
 	if name == "Operators" {
 		return "OPERATOR"
 	}

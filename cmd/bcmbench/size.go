@@ -13,10 +13,10 @@ import (
 	"bcm/cmd/bcmbench/report"
 )
 
-// grown is a large state, with the goal for the write rate in percent of an empty grid's.
-type grown struct {
+// largeState is a large state, with the goal for the write rate in percent of an empty grid's.
+type largeState struct {
 	benchgrid.Size
-	share float64
+	minShare float64
 }
 
 // measureSize compares the write rate of grids with a large state with that of an empty one, in
@@ -35,8 +35,8 @@ func (b *bench) measureSize(ctx context.Context) (err error) {
 		Backups: b.records,
 	}
 
-	for _, s := range []grown{{medium, 80}, {large, 50}} {
-		if err := b.measureGrown(ctx, empty, s); err != nil {
+	for _, s := range []largeState{{medium, 80}, {large, 50}} {
+		if err := b.measureLargeState(ctx, empty, s); err != nil {
 			return fmt.Errorf("with %d clients: %w", s.Clients, err)
 		}
 	}
@@ -51,8 +51,8 @@ var sizedGrid = benchgrid.Shape{
 	Storages:       2,
 }
 
-// measureGrown measures a grid of one size together with an empty one.
-func (b *bench) measureGrown(ctx context.Context, empty *benchgrid.Grid, s grown) (err error) {
+// measureLargeState measures a grid of one size together with an empty one.
+func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s largeState) (err error) {
 	g, err := benchgrid.Start(ctx, b.bcm, sizedGrid)
 	if err != nil {
 		return err
@@ -69,21 +69,23 @@ func (b *bench) measureGrown(ctx context.Context, empty *benchgrid.Grid, s grown
 	}
 
 	what := fmt.Sprintf("%d clients, %d tasks, %d backups", s.Clients, s.Tasks, s.Backups)
-	few := writesTo(empty, "an empty grid")
-	many := writesTo(g, what)
+	emptyLoad := newWriteLoad(empty, "an empty grid")
+	largeLoad := newWriteLoad(g, what)
 	for range b.rounds {
-		if err := few.Round(ctx, empty, b.length); err != nil {
+		if err := emptyLoad.Round(ctx, empty, b.roundLength); err != nil {
 			return err
 		}
-		if err := many.Round(ctx, g, b.length); err != nil {
+		if err := largeLoad.Round(ctx, g, b.roundLength); err != nil {
 			return err
 		}
 	}
 
-	few.AddTo(&b.report)
-	many.AddTo(&b.report)
-	b.report.Add("  writes, share of an empty grid", "%", report.Goal{Least: s.share}, shares(many.Rates, few.Rates)...)
-	b.report.Add("  CPU of a write, share of an empty grid", "%", report.Goal{}, shares(many.Server, few.Server)...)
+	emptyLoad.AddTo(&b.report)
+	largeLoad.AddTo(&b.report)
+	b.report.Add("  writes, share of an empty grid", "%",
+		report.Goal{Min: s.minShare}, percentages(largeLoad.Rates, emptyLoad.Rates)...)
+	b.report.Add("  CPU of a write, share of an empty grid", "%",
+		report.Goal{}, percentages(largeLoad.ServerCPU, emptyLoad.ServerCPU)...)
 
 	after, err := g.Leader(ctx, false)
 	if err != nil {
@@ -93,21 +95,21 @@ func (b *bench) measureGrown(ctx context.Context, empty *benchgrid.Grid, s grown
 		b.report.Note("the leader changed while writes were measured with " + what)
 	}
 
-	return b.measureWhole(ctx, g)
+	return b.measureMemoryAndRestart(ctx, g)
 }
 
-// shares returns each value in percent of that of the same round.
-func shares(of, all []float64) []float64 {
-	out := make([]float64, len(of))
-	for i := range of {
-		out[i] = 100 * of[i] / all[i]
+// percentages returns each value in percent of that of the same round.
+func percentages(values, baseline []float64) []float64 {
+	out := make([]float64, len(values))
+	for i := range values {
+		out[i] = 100 * values[i] / baseline[i]
 	}
 	return out
 }
 
-// measureWhole measures the memory of the managers and the time from killing all of them to the
-// next accepted write.
-func (b *bench) measureWhole(ctx context.Context, g *benchgrid.Grid) error {
+// measureMemoryAndRestart measures the memory of the managers and the time from killing all of them
+// to the next accepted write.
+func (b *bench) measureMemoryAndRestart(ctx context.Context, g *benchgrid.Grid) error {
 	var sizes []float64
 	for _, m := range g.Managers {
 		resident, err := m.Resident()
@@ -117,25 +119,25 @@ func (b *bench) measureWhole(ctx context.Context, g *benchgrid.Grid) error {
 		sizes = append(sizes, resident)
 	}
 
-	b.report.Add("  resident memory of a manager", "MiB", report.Goal{Most: 1536}, sizes...)
+	b.report.Add("  resident memory of a manager", "MiB", report.Goal{Max: 1536}, sizes...)
 	took, err := g.RestartAll(ctx)
 	if err != nil {
 		return err
 	}
 
-	b.report.Add("  kill -9 of all, to the next write", "s", report.Goal{Most: 10}, took)
+	b.report.Add("  kill -9 of all, to the next write", "s", report.Goal{Max: 10}, took)
 	return nil
 }
 
-// writesTo returns a load that creates clients.
-func writesTo(g *benchgrid.Grid, what string) *load.Load {
-	var made atomic.Int64
+// newWriteLoad returns a load that creates clients.
+func newWriteLoad(g *benchgrid.Grid, what string) *load.Load {
+	var created atomic.Int64
 	return &load.Load{
-		What:    "writes with " + what,
+		Name:    "writes with " + what,
 		Clients: 8,
 		Request: func(int, int) string {
 			return g.Request(http.MethodPost, "/v1/clients",
-				fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), made.Add(1)))
+				fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), created.Add(1)))
 		},
 	}
 }

@@ -13,12 +13,12 @@ import (
 	"bcm/cmd/bcmbench/report"
 )
 
-// goalsOfTables returns the goals for the benchmarks of package fsm, by name and unit.
-func goalsOfTables() map[string]report.Goal {
+// tableGoals returns the goals for the benchmarks of package fsm, by name and unit.
+func tableGoals() map[string]report.Goal {
 	return map[string]report.Goal{
-		"TableSearch ms-p99":   {Most: 50},
-		"TablePage ms-p99":     {Most: 5},
-		"TableMemory B/record": {Most: 600},
+		"TableSearch ms-p99":   {Max: 50},
+		"TablePage ms-p99":     {Max: 5},
+		"TableMemory B/record": {Max: 600},
 	}
 }
 
@@ -65,7 +65,7 @@ func (b *bench) measureTables(ctx context.Context) error {
 	for _, key := range order {
 		name, unit, _ := strings.Cut(key, " ")
 		if unit != "ns/op" {
-			b.report.Add(name+" at a million", unit, goalsOfTables()[key], figures[key]...)
+			b.report.Add(name+" at a million", unit, tableGoals()[key], figures[key]...)
 		}
 	}
 

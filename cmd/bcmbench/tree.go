@@ -27,8 +27,8 @@ const (
 	perFolder = 200
 )
 
-// growTree creates files with the given total size in a new directory.
-func growTree(dir string, files int, size int64) (*tree, error) {
+// generateTree creates files with the given total size in a new directory.
+func generateTree(dir string, files int, size int64) (*tree, error) {
 	t := &tree{dir: dir, rand: rand.New(rand.NewPCG(1, 2))}
 	for range 1024 {
 		t.words = append(t.words, fmt.Sprintf("%0*x ", 2+t.rand.IntN(9), t.rand.Uint64()&0xffff))
@@ -69,13 +69,13 @@ func (t *tree) content(i, size int) ([]byte, error) {
 	case i%6 == 5: // duplicate of an earlier file of about the same size
 		return os.ReadFile(t.files[i-3])
 	case i%3 == 1:
-		return t.text(size), nil
+		return t.randomText(size), nil
 	}
 
-	return t.noise(size), nil
+	return t.randomBytes(size), nil
 }
 
-func (t *tree) noise(size int) []byte {
+func (t *tree) randomBytes(size int) []byte {
 	data := make([]byte, size+8)
 	for at := 0; at < size; at += 8 {
 		v := t.rand.Uint64()
@@ -87,7 +87,7 @@ func (t *tree) noise(size int) []byte {
 	return data[:size]
 }
 
-func (t *tree) text(size int) []byte {
+func (t *tree) randomText(size int) []byte {
 	data := make([]byte, 0, size+64)
 	for len(data) < size {
 		for v, k := t.rand.Uint64(), 0; k < 6; k++ {
@@ -111,7 +111,7 @@ func (t *tree) change() error {
 		info, err := f.Stat()
 		if err == nil {
 			size := min(int(info.Size()), 64<<10)
-			_, err = f.WriteAt(t.noise(size), (info.Size()-int64(size))/2)
+			_, err = f.WriteAt(t.randomBytes(size), (info.Size()-int64(size))/2)
 		}
 
 		if err := errors.Join(err, f.Close()); err != nil {
@@ -122,17 +122,17 @@ func (t *tree) change() error {
 	return nil
 }
 
-// parts divides the top-level folders into n lists.
-func (t *tree) parts(n int) [][]string {
-	heaps := make([][]string, n)
+// split divides the top-level folders into n lists.
+func (t *tree) split(n int) [][]string {
+	lists := make([][]string, n)
 	for i := range min(folders, len(t.files)) {
-		heaps[i%n] = append(heaps[i%n], filepath.Join(t.dir, fmt.Sprintf("part-%02d", i)))
+		lists[i%n] = append(lists[i%n], filepath.Join(t.dir, fmt.Sprintf("part-%02d", i)))
 	}
-	return heaps
+	return lists
 }
 
-// restored checks that a directory has the same files as the tree.
-func (t *tree) restored(dir string) error {
+// checkRestored checks that a directory has the same files as the tree.
+func (t *tree) checkRestored(dir string) error {
 	files := 0
 	err := filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {

@@ -25,13 +25,13 @@ func TestLoginShapes(t *testing.T) {
 		},
 	} {
 		t.Run(release, func(t *testing.T) {
-			x := newSim(t, "--release="+release)
+			x := newTestEnv(t, "--release="+release)
 			for _, kind := range []string{"CLASSIC", "DEFAULT", "WEB"} {
 				id := shape(x.as(nil).post("auth/login", strings.Replace(goodLogin, "CLASSIC", kind, 1)).json())
 				if len(id) < 16 {
 					t.Fatalf("no session: %q", id)
 				}
-				x.as(header("x-sep-session", id)).get("clients").lists("id", `[0]`)
+				x.as(header("x-sep-session", id)).get("clients").wantColumn("id", `[0]`)
 			}
 
 			full := x.get("server/info").object()["release"].(string)
@@ -43,25 +43,25 @@ func TestLoginShapes(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	first, second := x.session(t), x.session(t)
-	x.as(first).get("auth/logout").is("null")
-	x.as(first).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(first).get("auth/logout").is("null")
-	x.clock.move(29 * time.Minute)
-	x.as(second).get("clients").lists("id", `[0]`)
-	x.clock.move(29 * time.Minute) // the session is alive because it was used in between
-	x.as(second).get("clients").lists("id", `[0]`)
-	x.clock.move(31 * time.Minute)
-	x.as(second).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(first).get("auth/logout").wantJSON("null")
+	x.as(first).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(first).get("auth/logout").wantJSON("null")
+	x.clock.advance(29 * time.Minute)
+	x.as(second).get("clients").wantColumn("id", `[0]`)
+	x.clock.advance(29 * time.Minute) // the session is alive because it was used in between
+	x.as(second).get("clients").wantColumn("id", `[0]`)
+	x.clock.advance(31 * time.Minute)
+	x.as(second).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 
 	// An expired session together with valid credentials is accepted.
-	x.do("GET", "clients", "", header(sessionHeader, "dead")).lists("id", `[0]`)
-	x.as(nil).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.do("GET", "clients", "", header(sessionHeader, "dead")).wantColumn("id", `[0]`)
+	x.as(nil).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 }
 
 // session logs in as the superuser.
-func (x *sim) session(t *testing.T) func(*http.Request) {
+func (x *testEnv) session(t *testing.T) func(*http.Request) {
 	t.Helper()
 	id, _ := x.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
 	if id == "" {
@@ -72,7 +72,7 @@ func (x *sim) session(t *testing.T) func(*http.Request) {
 }
 
 func TestOldLogin(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	for _, body := range []string{`["Administrator","sesam"]`, `[["Administrator","sesam"]]`} {
 		a := x.as(nil).post(v1+"server/login", body)
 		if a.status != http.StatusOK ||
@@ -81,62 +81,62 @@ func TestOldLogin(t *testing.T) {
 			t.Fatalf("%d %q", a.status, a.text)
 		}
 
-		x.as(header(sessionHeader, a.text)).get("clients").lists("id", `[0]`)
-		x.as(header(sessionHeader, `"`+a.text+`"`)).get(v1 + "server/getInfo").has(`{"restPort":11401}`)
+		x.as(header(sessionHeader, a.text)).get("clients").wantColumn("id", `[0]`)
+		x.as(header(sessionHeader, `"`+a.text+`"`)).get(v1 + "server/getInfo").wantMembers(`{"restPort":11401}`)
 	}
 
 	x.as(nil).post(v1+"server/login", `["Administrator","x"]`).
-		refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(nil).post(v1+"server/login", `["Administrator"]`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(nil).post(v1+"server/login", `["Administrator"]`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }
 
 func TestWrongCredentials(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	for _, body := range []string{
 		`{"username":"Administrator","secret":"x"}`,
 		`{"username":"nobody","secret":"sesam"}`,
 		`{"username":"","secret":""}`,
 	} {
-		x.as(nil).post("auth/login", body).refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		x.as(nil).post("auth/login", body).wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
-	x.as(basic("Administrator", "x")).get(v1+"roles").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(basic("Administrator", "")).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(basic("Administrator", "x")).get(v1+"roles").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(basic("Administrator", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 
 	// A user without a password can't log in with an empty one.
 	x.post("users/create", `{"name":"bare","groups":["ADMIN"]}`)
-	x.as(basic("bare", "")).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(basic("bare", "")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 }
 
 func TestAccountLock(t *testing.T) {
-	x := newSim(t, "--lock-after=3")
+	x := newTestEnv(t, "--lock-after=3")
 	x.post("users/create", `{"name":"ada","password":"right","groups":["ADMIN"]}`)
 	ada := x.as(basic("ada", "right"))
 	wrong := x.as(basic("ada", "wrong"))
 	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"right"}`).object()["sessionId"].(string)
 
 	for range 2 {
-		wrong.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		wrong.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
-	ada.get("clients").lists("id", `[0]`) // resets the count
+	ada.get("clients").wantColumn("id", `[0]`) // resets the count
 	for range 3 {
-		wrong.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		wrong.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
-	ada.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.as(header(sessionHeader, session)).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post(controlPath+"users/unlock", `{"user":"ada"}`).is(`{"locked":false}`)
-	ada.get("clients").lists("id", `[0]`)
-	x.post(controlPath+"users/lock", `{"user":"ada"}`).is(`{"locked":true}`)
-	ada.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.post(controlPath+"users/unlock", `{"user":"ada"}`).wantJSON(`{"locked":false}`)
+	ada.get("clients").wantColumn("id", `[0]`)
+	x.post(controlPath+"users/lock", `{"user":"ada"}`).wantJSON(`{"locked":true}`)
+	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	password, _ := x.post("users/ada/resetPassword", "").json().(string)
-	x.as(basic("ada", password)).get("clients").lists("id", `[0]`)
-	x.post(controlPath+"users/lock", `{"user":"nobody"}`).refused(http.StatusNotFound, "object.not.found.id")
+	x.as(basic("ada", password)).get("clients").wantColumn("id", `[0]`)
+	x.post(controlPath+"users/lock", `{"user":"nobody"}`).wantError(http.StatusNotFound, "object.not.found.id")
 }
 
 func TestUsers(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	u := x.post("users/create",
 		`{"name":"ada","password":"one","groups":["ADMIN",{"id":4},2,{"name":"ADMIN"}]}`).object()
 	for _, never := range []string{"password", "hash", "locked", "made"} {
@@ -145,28 +145,29 @@ func TestUsers(t *testing.T) {
 		}
 	}
 
-	x.get("users/2").has(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,` +
+	x.get("users/2").wantMembers(`{"enabled":true,"groups":[{"id":1,"name":"ADMIN"},{"id":4,` +
 		`"name":"BACKUP"},{"id":2,"name":"OPERATOR"}]}`)
 	ada := x.as(basic("ada", "one"))
-	ada.get("clients").lists("id", `[0]`)
-	ada.post("users/update", `{"id":2,"groups":["SUPERUSER"]}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	ada.get("clients").wantColumn("id", `[0]`)
+	ada.post("users/update", `{"id":2,"groups":["SUPERUSER"]}`).
+		wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	x.post("users/update", `{"id":2,"password":"two"}`)
-	ada.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	ada = x.as(basic("ada", "two"))
-	ada.get("clients").lists("id", `[0]`)
+	ada.get("clients").wantColumn("id", `[0]`)
 	x.post("users/update", `{"name":"ada","enabled":false}`)
-	ada.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	ada.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.post("users/update", `{"name":"ada","enabled":true,"password":null}`)
 	session := x.as(nil).post("auth/login", `{"username":"ada","secret":"two"}`).object()["sessionId"].(string)
 	reset := x.post("users/2/resetPassword", `{}`).json().(string)
-	x.as(basic("ada", reset)).get("clients").lists("id", `[0]`)
-	x.post("users/delete", "2").is("2")
+	x.as(basic("ada", reset)).get("clients").wantColumn("id", `[0]`)
+	x.post("users/delete", "2").wantJSON("2")
 
 	// The next user gets the same id but must not get the old session.
-	x.clock.move(time.Second)
-	x.post("users/create", `{"name":"bob","password":"b","groups":["SUPERUSER"]}`).has(`{"id":2}`)
-	x.as(header(sessionHeader, session)).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	x.post("users/9/resetPassword", "").refused(http.StatusNotFound, "object.not.found.id")
+	x.clock.advance(time.Second)
+	x.post("users/create", `{"name":"bob","password":"b","groups":["SUPERUSER"]}`).wantMembers(`{"id":2}`)
+	x.as(header(sessionHeader, session)).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	x.post("users/9/resetPassword", "").wantError(http.StatusNotFound, "object.not.found.id")
 
 	for _, c := range [][2]string{
 		{"delete", "1"},
@@ -174,7 +175,7 @@ func TestUsers(t *testing.T) {
 		{"update", `{"id":1,"name":"x"}`},
 	} {
 		a := x.post("users/"+c[0], c[1])
-		a.refused(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
+		a.wantError(http.StatusMethodNotAllowed, "CLIENT_ERROR_METHOD_NOT_ALLOWED")
 		if !strings.Contains(a.text, `"type":"NOT_EDITABLE"`) {
 			t.Error(a.text)
 		}
@@ -182,38 +183,38 @@ func TestUsers(t *testing.T) {
 }
 
 func TestWithoutUsers(t *testing.T) {
-	x := newSim(t, "--users=false", "--cluster-mode=false")
+	x := newTestEnv(t, "--users=false", "--cluster-mode=false")
 	for _, p := range []string{"users", "users/1", "/bcm-ext/v1/cluster-mode"} {
-		x.get(p).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+		x.get(p).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
 	}
 
-	x.post("users/create", `{"name":"a"}`).refused(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
-	x.get("clients").lists("id", `[0]`)
+	x.post("users/create", `{"name":"a"}`).wantError(http.StatusNotFound, "CLIENT_ERROR_NOT_FOUND")
+	x.get("clients").wantColumn("id", `[0]`)
 }
 
 func TestPasswordPolicy(t *testing.T) {
-	x := newSim(t, "--password-policy=complex")
+	x := newTestEnv(t, "--password-policy=complex")
 	for _, p := range []string{"short1A", "alllower1", "ALLUPPER1", "NoDigitsHere"} {
 		x.post("users/create", fmt.Sprintf(`{"name":"ada","password":%q}`, p)).
-			refused(http.StatusBadRequest, "password.policy")
+			wantError(http.StatusBadRequest, "password.policy")
 	}
 
-	x.post("users/create", `{"name":"ada","password":"Good-Enough-1"}`).has(`{"id":2}`)
+	x.post("users/create", `{"name":"ada","password":"Good-Enough-1"}`).wantMembers(`{"id":2}`)
 	x.post("users/update", `{"id":2,"password":"bad","usercomment":"x"}`).
-		refused(http.StatusBadRequest, "password.policy")
-	x.get("users/2").has(`{"usercomment":null}`)
+		wantError(http.StatusBadRequest, "password.policy")
+	x.get("users/2").wantMembers(`{"usercomment":null}`)
 }
 
 func TestLocalAccess(t *testing.T) {
-	x := newSim(t, "--local-full-access")
-	x.as(nil).get("users").lists("id", `[1]`)
+	x := newTestEnv(t, "--local-full-access")
+	x.as(nil).get("users").wantColumn("id", `[1]`)
 	dir := t.TempDir()
 	err := os.WriteFile(filepath.Join(dir, "sm.ini"), []byte("; settings\n[UI]\nlocalFullAccess = true\n"), 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	newSim(t, "--ini-dir="+dir).as(nil).post("externalgroups/find", "{}").lists("id", `[]`)
+	newTestEnv(t, "--ini-dir="+dir).as(nil).post("externalgroups/find", "{}").wantColumn("id", `[]`)
 }
 
 // TestDirectory checks that a directory user needs a matching external group to log in.
@@ -226,11 +227,11 @@ func TestDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	x := newSim(t, "--profile="+path)
+	x := newTestEnv(t, "--profile="+path)
 	eve := x.as(basic("eve", "e"))
 	none := func() {
 		t.Helper()
-		eve.get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		eve.get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	}
 
 	none()
@@ -239,10 +240,10 @@ func TestDirectory(t *testing.T) {
 	x.post("externalgroups/create", `{"externalId":"cn=ops"}`)
 	none()
 	x.post("externalgroups/1/groups", `[["OPERATOR"]]`)
-	eve.get("clients").lists("id", `[0]`)
-	eve.post("clients/create", `{"name":"a"}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	x.as(basic("Administrator", "other")).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	eve.get("clients").wantColumn("id", `[0]`)
+	eve.post("clients/create", `{"name":"a"}`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	x.as(basic("Administrator", "other")).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 	x.post("credentials/update", `{"id":1,"enabled":false}`)
 	none()
-	x.get(v1+"roles").lists("name", `["Custom"]`)
+	x.get(v1+"roles").wantColumn("name", `["Custom"]`)
 }

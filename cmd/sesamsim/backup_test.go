@@ -11,47 +11,48 @@ import (
 )
 
 func TestTasks(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	x.post("clients/create", `{"name":"a"}`)
 	x.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).
-		has(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},"exec":true,"resultsSts":"NONE"}`)
+		wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},` +
+			`"exec":true,"resultsSts":"NONE"}`)
 
 	for i, client := range []string{`1`, `"1"`, `"a"`, `{"id":1}`, `{"name":"a"}`} {
 		x.post("backups/createTask",
 			fmt.Sprintf(`{"name":"t%d","client":%s,"type":"MySQL","groupName":"G"}`, i, client)).
-			has(`{"client":{"id":1,"name":"a"},"type":{"name":"MySQL"}}`)
+			wantMembers(`{"client":{"id":1,"name":"a"},"type":{"name":"MySQL"}}`)
 	}
 
-	x.post("backups/createTask", `{"name":"u","client":"nobody"}`).refused(http.StatusNotFound, "object.not.found.id")
-	x.post("backups/createTask", `{"name":"u"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/createTask", `{"name":"t","client":0}`).refused(http.StatusConflict, "duplicate.entry")
+	x.post("backups/createTask", `{"name":"u","client":"nobody"}`).wantError(http.StatusNotFound, "object.not.found.id")
+	x.post("backups/createTask", `{"name":"u"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("backups/createTask", `{"name":"t","client":0}`).wantError(http.StatusConflict, "duplicate.entry")
 	x.post("backups/updateTask", `{"name":"t","exec":"false","comment":"c"}`).
-		has(`{"exec":false,"comment":"c","source":"/etc"}`)
-	x.get("backups/findTasks").lists("name", `["t","t0","t1","t2","t3","t4"]`)
-	x.post("backups/findTasks/", `{}`).lists("name", `["t","t0","t1","t2","t3","t4"]`)
-	x.get("backups/tasks/t").has(`{"name":"t","client":{"id":0,"name":"sesam"}}`)
-	x.get("backupgroups/G/tasks").lists("name", `["t0","t1","t2","t3","t4"]`)
-	x.post("clients/delete", "1").refused(http.StatusConflict, "object.in.use")
+		wantMembers(`{"exec":false,"comment":"c","source":"/etc"}`)
+	x.get("backups/findTasks").wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
+	x.post("backups/findTasks/", `{}`).wantColumn("name", `["t","t0","t1","t2","t3","t4"]`)
+	x.get("backups/tasks/t").wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"}}`)
+	x.get("backupgroups/G/tasks").wantColumn("name", `["t0","t1","t2","t3","t4"]`)
+	x.post("clients/delete", "1").wantError(http.StatusConflict, "object.in.use")
 	x.post("clients/update", `{"id":1,"name":"renamed"}`)
-	x.get("backups/tasks/t0").has(`{"client":{"id":1,"name":"renamed"}}`)
+	x.get("backups/tasks/t0").wantMembers(`{"client":{"id":1,"name":"renamed"}}`)
 
 	for i := range 5 {
-		x.post(fmt.Sprintf("backups/t%d/deleteTask", i), `{}`).is(fmt.Sprintf(`"t%d"`, i))
+		x.post(fmt.Sprintf("backups/t%d/deleteTask", i), `{}`).wantJSON(fmt.Sprintf(`"t%d"`, i))
 	}
 
-	x.get("backupgroups").is("[]")
-	x.post("clients/delete", "1").is("1")
-	x.post("backups/t/deleteTask", ``).is(`"t"`)
-	x.get("backups/tasks/t").refused(http.StatusNotFound, "object.not.found.id")
-	x.get(v1 + "tasks").is("[]")
+	x.get("backupgroups").wantJSON("[]")
+	x.post("clients/delete", "1").wantJSON("1")
+	x.post("backups/t/deleteTask", ``).wantJSON(`"t"`)
+	x.get("backups/tasks/t").wantError(http.StatusNotFound, "object.not.found.id")
+	x.get(v1 + "tasks").wantJSON("[]")
 	x.post(v1+"tasks", `{"name":"old","client":0}`)
-	x.get(v1 + "tasks/old/forceRemove").is(`"old"`)
+	x.get(v1 + "tasks/old/forceRemove").wantJSON(`"old"`)
 }
 
 // TestOddNames checks that literal paths win over parameters and that names may have any
 // characters.
 func TestOddNames(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	for _, name := range []string{"tasks", "find", "findTasks", "a/b", "a b", "ä%41", "..", "x?y#z", "'\"<>&"} {
 		b, err := api.JSON(map[string]any{"name": name, "client": 0})
 		if err != nil {
@@ -63,11 +64,11 @@ func TestOddNames(t *testing.T) {
 		}
 
 		x.post("backups/createTask", string(b))
-		x.get("backups/tasks/" + escape(name)).has(`{"name":` + string(want) + `}`)
-		x.post("backups/"+escape(name)+"/deleteTask", "{}").is(string(want))
+		x.get("backups/tasks/" + escape(name)).wantMembers(`{"name":` + string(want) + `}`)
+		x.post("backups/"+escape(name)+"/deleteTask", "{}").wantJSON(string(want))
 	}
 
-	x.get("backups/findTasks").is("[]")
+	x.get("backups/findTasks").wantJSON("[]")
 }
 
 // escape escapes every byte, so that the client doesn't normalise the path.
@@ -80,21 +81,21 @@ func escape(s string) string {
 }
 
 func TestEvents(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 	x.post("backupevents/create",
 		`{"object":"mail","name":"e","scheduleName":"DAILY-INCR","fdiType":{"value":"F",`+
 			`"cfdi":"FULL"},"mediaPool":"DISK"}`).
-		has(`{"id":3,"fdiType":{"value":"F","cfdi":"FULL"},"priority":1}`)
+		wantMembers(`{"id":3,"fdiType":{"value":"F","cfdi":"FULL"},"priority":1}`)
 
 	x.post("backupevents/update", `{"id":3,"fdiType":"COPY","priority":"0"}`).
-		has(`{"fdiType":{"value":"C","cfdi":"COPY"},"priority":0}`)
+		wantMembers(`{"fdiType":{"value":"C","cfdi":"COPY"},"priority":0}`)
 
 	for _, bad := range []string{
 		`{"object":"nothing"}`,
 		`{"object":"mail","scheduleName":"x"}`,
 		`{"object":"mail","mediaPool":"x"}`,
 	} {
-		x.post("backupevents/create", bad).refused(http.StatusNotFound, "object.not.found.id")
+		x.post("backupevents/create", bad).wantError(http.StatusNotFound, "object.not.found.id")
 	}
 
 	for _, bad := range []string{
@@ -103,44 +104,44 @@ func TestEvents(t *testing.T) {
 		`{"object":"mail","fdiType":{}}`,
 		`{"object":"mail","name":"` + strings.Repeat("x", 256) + `"}`,
 	} {
-		x.post("backupevents/create", bad).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		x.post("backupevents/create", bad).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 
-	x.post("schedules/delete", `"DAILY-INCR"`).is(`"DAILY-INCR"`)
-	x.get("backupevents/3").has(`{"scheduleName":null,"object":"mail"}`)
+	x.post("schedules/delete", `"DAILY-INCR"`).wantJSON(`"DAILY-INCR"`)
+	x.get("backupevents/3").wantMembers(`{"scheduleName":null,"object":"mail"}`)
 	x.post("backups/mail/deleteTask", "{}")
-	x.get("backupevents").lists("object", `["DAILY"]`)
+	x.get("backupevents").wantColumn("object", `["DAILY"]`)
 	x.post("backups/web-files/deleteTask", "{}")
-	x.get("backupevents").lists("object", `["DAILY"]`)
+	x.get("backupevents").wantColumn("object", `["DAILY"]`)
 	x.post("backups/db-dump/deleteTask", "{}") // the last task of its group
-	x.get("backupevents").is("[]")
+	x.get("backupevents").wantJSON("[]")
 }
 
 func TestCommandEvents(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	x.post("commands/create", `{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`).
-		has(`{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`)
+		wantMembers(`{"name":"c","owner":"root","type":"EXECUTE","command":"ls"}`)
 	x.post("schedules/create", `{"name":"s"}`)
 	x.post("commandevents/create", `{"name":"e","commandName":"c","clientId":0}`).
-		has(`{"id":1,"object":"c","clientId":0}`)
-	x.post("commandevents/find", `{"commandName":"c"}`).lists("id", `[]`) // the event has no schedule
+		wantMembers(`{"id":1,"object":"c","clientId":0}`)
+	x.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[]`) // the event has no schedule
 	x.post("commandevents/update", `{"id":1,"name":"e","scheduleName":"s"}`).
-		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	x.post("commandevents/update", `{"id":"1","name":"f","clientId":"0","scheduleName":"s"}`).
-		has(`{"name":"f","scheduleName":"s"}`)
-	x.post("commandevents/find", `{"commandName":"c"}`).lists("id", `[1]`)
-	x.post("commandevents/find", `{"commandName":"d"}`).lists("id", `[]`)
-	x.post("commandevents/create", `{"id":0,"name":"zero","commandName":"c"}`).has(`{"id":0}`)
+		wantMembers(`{"name":"f","scheduleName":"s"}`)
+	x.post("commandevents/find", `{"commandName":"c"}`).wantColumn("id", `[1]`)
+	x.post("commandevents/find", `{"commandName":"d"}`).wantColumn("id", `[]`)
+	x.post("commandevents/create", `{"id":0,"name":"zero","commandName":"c"}`).wantMembers(`{"id":0}`)
 	x.post("commandevents/create", `{"name":"g","commandName":"nothing"}`).
-		refused(http.StatusNotFound, "object.not.found.id")
-	x.post("commandevents/delete", "0").is("0")
-	x.post("commands/delete", `c`).is(`"c"`)
-	x.get("commandevents").is("[]")
+		wantError(http.StatusNotFound, "object.not.found.id")
+	x.post("commandevents/delete", "0").wantJSON("0")
+	x.post("commands/delete", `c`).wantJSON(`"c"`)
+	x.get("commandevents").wantJSON("[]")
 }
 
 // TestRun follows a backup from the queue to its end.
 func TestRun(t *testing.T) {
-	x := newSim(t, "--demo", "--queue-time=10s", "--run-time=100s")
+	x := newTestEnv(t, "--demo", "--queue-time=10s", "--run-time=100s")
 	started := x.post("backups/start",
 		`[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"I"}]`).json().([]any)[0].(map[string]any)
 	id, _ := started["savesetId"].(string)
@@ -157,15 +158,15 @@ func TestRun(t *testing.T) {
 		{time.Second, "ACTIVE", "a", "ACTIVE", 0}, {50 * time.Second, "ACTIVE", "a", "ACTIVE", 0.5},
 		{50 * time.Second, "SUCCESSFUL", "0", "SUCCESSFUL", 1}, {time.Hour, "SUCCESSFUL", "0", "SUCCESSFUL", 1},
 	} {
-		x.clock.move(step.wait)
+		x.clock.advance(step.wait)
 		r := x.get("backups/" + id).object()
 		if r["state"] != step.state || r["resultsSts"] != step.sts {
 			t.Fatalf("after %v: %v", step.wait, r)
 		}
 
-		x.get("backups/tasks/mail").has(`{"resultsSts":"` + step.group + `"}`)
+		x.get("backups/tasks/mail").wantMembers(`{"resultsSts":"` + step.group + `"}`)
 		x.post("backups/find", `{"task":"mail","state":["`+step.state+`"],"savesetId":"`+id+`"}`).
-			lists("savesetId", `["`+id+`"]`)
+			wantColumn("savesetId", `["`+id+`"]`)
 
 		if step.size == 1 && (r["stopTime"] == nil || r["dataSize"].(float64) <= 0 || r["blocks"].(float64) <= 0) {
 			t.Errorf("a finished backup: %v", r)
@@ -175,50 +176,52 @@ func TestRun(t *testing.T) {
 		}
 	}
 
-	x.get("backups/" + id).has(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR",` +
+	x.get("backups/" + id).wantMembers(`{"task":"mail","mediaPool":"DISK","backupLevel":"INCR",` +
 		`"fdiType":{"value":"I","cfdi":"INCR"},"client":{"id":3,"name":"mail-1"}}`)
-	x.post("clients/find", `{"matchWithSavesetID":"`+id+`"}`).lists("name", `["mail-1"]`)
+	x.post("clients/find", `{"matchWithSavesetID":"`+id+`"}`).wantColumn("name", `["mail-1"]`)
 }
 
 func TestFinalStates(t *testing.T) {
-	x := newSim(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
+	x := newTestEnv(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
 	x.do("PUT", controlPath+"runs",
 		`{"queue_time":"0s","run_time":"2s","ends":{"ERROR":3},"next":["INFO","CANCELLED"]}`).json()
 	x.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).
-		lists("taskName", `["mail","web-files"]`)
+		wantColumn("taskName", `["mail","web-files"]`)
 	x.post("backups/start", `{"taskName":"db-dump"}`)
-	x.clock.move(3 * time.Second)
+	x.clock.advance(3 * time.Second)
 
 	for task, state := range map[string]string{"mail": "INFO", "web-files": "CANCELLED", "db-dump": "ERROR"} {
-		x.get("backups/tasks/" + task).has(`{"resultsSts":"` + state + `"}`)
+		x.get("backups/tasks/" + task).wantMembers(`{"resultsSts":"` + state + `"}`)
 	}
 
-	x.get("backupgroups/DAILY").has(`{"resultsSts":"ERROR"}`) // the worst state in the group
+	x.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"ERROR"}`) // the worst state in the group
 	x.post("backups/start", `[{"taskName":"mail"},{"taskName":"nothing"}]`).
-		refused(http.StatusNotFound, "object.not.found.id")
+		wantError(http.StatusNotFound, "object.not.found.id")
 	x.post("backups/start", `[{"taskName":"mail","mediaPoolName":"nothing"}]`).
-		refused(http.StatusNotFound, "object.not.found.id")
+		wantError(http.StatusNotFound, "object.not.found.id")
 	x.post("backups/start", `[{"taskName":"mail","backupLevel":"X"}]`).
-		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 
 	if n := len(x.post("backups/find", `{"state":["IN_QUEUE","ACTIVE"]}`).column("id")); n != 0 {
 		t.Errorf("%d backups were started by refused requests", n)
 	}
 
-	x.get("backups/tasks/mail").has(`{"resultsSts":"INFO"}`)
+	x.get("backups/tasks/mail").wantMembers(`{"resultsSts":"INFO"}`)
 }
 
 func TestResults(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 	x.post("backups/create", `{"savesetId":"EXT-1","task":"foreign","state":"d","startTime":"1585004400000"}`).
-		has(`{"savesetId":"EXT-1","state":"d","resultsSts":"d","startTime":1585004400000,"sesamDate":1585004400000}`)
-	x.post("backups/update", `{"savesetId":"EXT-1","sepcomment":"seen"}`).has(`{"sepcomment":"seen","task":"foreign"}`)
-	x.post("backups/create", `{"savesetId":"EXT-1"}`).refused(http.StatusConflict, "duplicate.entry")
-	x.post("backups/create", `{"state":"nonsense"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/find", `{"sesamDate":["2020-03-24","2020-03-25"]}`).lists("savesetId", `["EXT-1"]`)
-	x.post("backups/find", `{"task":{"name":"foreign"}}`).lists("savesetId", `["EXT-1"]`)
+		wantMembers(`{"savesetId":"EXT-1","state":"d","resultsSts":"d","startTime":1585004400000,` +
+			`"sesamDate":1585004400000}`)
+	x.post("backups/update", `{"savesetId":"EXT-1","sepcomment":"seen"}`).
+		wantMembers(`{"sepcomment":"seen","task":"foreign"}`)
+	x.post("backups/create", `{"savesetId":"EXT-1"}`).wantError(http.StatusConflict, "duplicate.entry")
+	x.post("backups/create", `{"state":"nonsense"}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("backups/find", `{"sesamDate":["2020-03-24","2020-03-25"]}`).wantColumn("savesetId", `["EXT-1"]`)
+	x.post("backups/find", `{"task":{"name":"foreign"}}`).wantColumn("savesetId", `["EXT-1"]`)
 	x.post("backups/find", `{"client":{"name":"web-1"},"state":"INFO"}`).
-		lists("task", `["web-files","web-files","web-files"]`)
+		wantColumn("task", `["web-files","web-files","web-files"]`)
 
 	with := header("X-Sesam-Dateformat", "yyyy-MM-dd HH:mm:ss")
 	if at := x.do("GET", "backups/EXT-1", "", with).object()["startTime"]; at != "2020-03-24 00:00:00" {

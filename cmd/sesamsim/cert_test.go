@@ -56,13 +56,13 @@ func write(t *testing.T, path, content string) {
 	}
 }
 
-// served returns the fingerprint that a new connection gets.
-func (x *sim) served() string {
+// servedFingerprint returns the fingerprint that a new connection gets.
+func (x *testEnv) servedFingerprint() string {
 	x.Helper()
-	return x.servedAt(x.url())
+	return x.fingerprintAt(x.url())
 }
 
-func (x *sim) servedAt(url string) string {
+func (x *testEnv) fingerprintAt(url string) string {
 	x.Helper()
 	d := tls.Dialer{
 		Config: &tls.Config{InsecureSkipVerify: true},
@@ -83,9 +83,9 @@ func TestSelfSignedCertificatePerStart(t *testing.T) {
 	dir := t.TempDir()
 	seen := map[string]bool{}
 	for range 3 {
-		x := newSim(t, "--data-dir="+dir)
-		seen[x.served()] = true
-		if f := x.served(); !seen[f] {
+		x := newTestEnv(t, "--data-dir="+dir)
+		seen[x.servedFingerprint()] = true
+		if f := x.servedFingerprint(); !seen[f] {
 			t.Error("the certificate changes while the server runs")
 		}
 
@@ -104,13 +104,13 @@ func TestCertificatePlaces(t *testing.T) {
 	ini := filepath.Join(dir, "ini", "ssl")
 	named := filepath.Join(dir, "named")
 	env := filepath.Join(dir, "env")
-	x := newSim(t, "--data-dir="+dir)
-	own := x.served()
+	x := newTestEnv(t, "--data-dir="+dir)
+	own := x.servedFingerprint()
 
 	reload := func(want, where string) {
 		t.Helper()
-		x.post(controlPath+"reload", "").is(`{"fingerprint":"` + want + `"}`)
-		if got := x.served(); got != want {
+		x.post(controlPath+"reload", "").wantJSON(`{"fingerprint":"` + want + `"}`)
+		if got := x.servedFingerprint(); got != want {
 			t.Errorf("%s: served %s, want %s", where, got, want)
 		}
 	}
@@ -119,7 +119,7 @@ func TestCertificatePlaces(t *testing.T) {
 	t.Setenv("SESAM_SSL_CERT", filepath.Join(env, "sesam.https.crt"))
 	t.Setenv("SESAM_SSL_KEY", filepath.Join(env, "sesam.https.key"))
 
-	if x.served() != own {
+	if x.servedFingerprint() != own {
 		t.Error("a pair was taken before the reload")
 	}
 
@@ -129,13 +129,13 @@ func TestCertificatePlaces(t *testing.T) {
 	reload(fNamed, "sm.ini")
 	reload(writePair(t, ini), "ini directory")
 	reload(writePair(t, ini), "ini directory, replaced")
-	x.get("clients").lists("id", `[0]`) // sessions and connections survive
+	x.get("clients").wantColumn("id", `[0]`) // sessions and connections survive
 	x.end()
 	fFlag := writePair(t, flag)
 
-	x = newSim(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"),
+	x = newTestEnv(t, "--data-dir="+dir, "-z="+filepath.Join(flag, "sesam.https.crt"),
 		"-k="+filepath.Join(flag, "sesam.https.key"))
-	if got := x.served(); got != fFlag {
+	if got := x.servedFingerprint(); got != fFlag {
 		t.Errorf("flag: served %s, want %s", got, fFlag)
 	}
 }
@@ -146,7 +146,7 @@ func TestUnusableCertificate(t *testing.T) {
 	dir := t.TempDir()
 	ssl := filepath.Join(dir, "ini", "ssl")
 	good := writePair(t, ssl)
-	x := newSim(t, "--data-dir="+dir)
+	x := newTestEnv(t, "--data-dir="+dir)
 
 	key, err := os.ReadFile(filepath.Join(ssl, "sesam.https.key"))
 	if err != nil {
@@ -166,14 +166,14 @@ func TestUnusableCertificate(t *testing.T) {
 		},
 	} {
 		sendWrong()
-		x.post(controlPath+"reload", "").refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-		if x.served() != good {
+		x.post(controlPath+"reload", "").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		if x.servedFingerprint() != good {
 			t.Errorf("%s: the old certificate is gone", name)
 		}
 	}
 
 	x.end()
-	if x = newSim(t, "--data-dir="+dir); x.served() == good {
+	if x = newTestEnv(t, "--data-dir="+dir); x.servedFingerprint() == good {
 		t.Error("an unusable certificate is in use")
 	}
 }
@@ -181,7 +181,7 @@ func TestUnusableCertificate(t *testing.T) {
 // TestNoResumption checks that TLS sessions aren't resumed, because they would keep the old
 // certificate.
 func TestNoResumption(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	tr := &http.Transport{
 		DisableKeepAlives: true,
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(8)},
@@ -207,20 +207,20 @@ func TestNoResumption(t *testing.T) {
 }
 
 func TestOnePortForBoth(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	plain := *x
 	plain.base = "http" + strings.TrimPrefix(x.base, "https")
 	for range 3 {
-		x.get("clients").lists("id", `[0]`)
-		plain.get("clients").lists("id", `[0]`)
-		plain.post("clients/find/", `{"id":0}`).lists("id", `[0]`)
+		x.get("clients").wantColumn("id", `[0]`)
+		plain.get("clients").wantColumn("id", `[0]`)
+		plain.post("clients/find/", `{"id":0}`).wantColumn("id", `[0]`)
 	}
 
 	id := plain.as(nil).post("auth/login", goodLogin).object()["sessionId"].(string)
-	x.as(header(sessionHeader, id)).get("clients").lists("id", `[0]`)
+	x.as(header(sessionHeader, id)).get("clients").wantColumn("id", `[0]`)
 
-	only := newSim(t, "--https-only")
-	only.get("clients").lists("id", `[0]`)
+	only := newTestEnv(t, "--https-only")
+	only.get("clients").wantColumn("id", `[0]`)
 	only.base = "http" + strings.TrimPrefix(only.base, "https")
 	if a, err := only.try("GET", "clients", ""); err == nil {
 		t.Errorf("plain http was answered: %d %s", a.status, a.text)
@@ -230,7 +230,7 @@ func TestOnePortForBoth(t *testing.T) {
 // TestInvalidConnections checks that garbage and silent connections block neither the server nor
 // its shutdown.
 func TestInvalidConnections(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	address := strings.TrimPrefix(x.url(), "https://")
 	var d net.Dialer
 	for _, first := range []string{"", "\x16", "\x16\x03\x01garbage garbage", "\x00\x01", "GET", "NONSENSE\r\n\r\n"} {
@@ -244,7 +244,7 @@ func TestInvalidConnections(t *testing.T) {
 		}
 	}
 
-	x.get("clients").lists("id", `[0]`)
+	x.get("clients").wantColumn("id", `[0]`)
 	silent, err := d.DialContext(context.Background(), "tcp", address)
 	if err != nil {
 		t.Fatal(err)
@@ -268,7 +268,7 @@ func isTimeout(err error) bool {
 
 // TestSlowRequest checks that a request may arrive byte by byte.
 func TestSlowRequest(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	var d net.Dialer
 	conn, err := d.DialContext(context.Background(), "tcp", strings.TrimPrefix(x.url(), "https://"))
 	if err != nil {
@@ -290,7 +290,7 @@ func TestSlowRequest(t *testing.T) {
 }
 
 func TestListenFails(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	o := defaults(t, "--data-dir="+t.TempDir())
 	o.listen = strings.TrimPrefix(x.url(), "https://")
 	if _, err := newServer(o, time.Now, nullLogger()); err == nil {

@@ -14,7 +14,7 @@ func TestConcurrentClients(t *testing.T) {
 	t.Parallel()
 
 	dir := t.TempDir()
-	x := newSim(t, "--data-dir="+dir, "--demo", "--queue-time=0s", "--run-time=1s")
+	x := newTestEnv(t, "--data-dir="+dir, "--demo", "--queue-time=0s", "--run-time=1s")
 	const workers, each = 8, 10
 	var mu sync.Mutex
 	given := map[float64]int{}
@@ -37,7 +37,7 @@ func TestConcurrentClients(t *testing.T) {
 				mine.get("backups")
 				mine.post("backups/start", `[{"taskName":"mail"}]`)
 				mine.post("acls/find", `{}`)
-				x.clock.move(100 * time.Millisecond)
+				x.clock.advance(100 * time.Millisecond)
 				mu.Lock()
 				given[u["id"].(float64)]++
 
@@ -58,10 +58,10 @@ func TestConcurrentClients(t *testing.T) {
 		t.Errorf("%d clients refused as duplicates, want %d", refused, (workers-1)*each)
 	}
 
-	x.clock.move(time.Minute)
+	x.clock.advance(time.Minute)
 	x.get("clients")
 	x.end()
-	y := newSim(t, "--data-dir="+dir)
+	y := newTestEnv(t, "--data-dir="+dir)
 	if n := len(y.post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
 		t.Errorf("%d users after a restart, want %d", n, workers*each)
 	}
@@ -76,7 +76,7 @@ func TestConcurrentClients(t *testing.T) {
 func TestConcurrentEverything(t *testing.T) {
 	t.Parallel()
 
-	x := newSim(t, "--lock-after=3", "--session-ttl=1s", "--demo")
+	x := newTestEnv(t, "--lock-after=3", "--session-ttl=1s", "--demo")
 	var wg sync.WaitGroup
 	for _, do := range []func(int){
 		func(int) { x.do("PUT", controlPath+"faults", `{"jitter":"1ms","error_rate":0.1}`) },
@@ -90,7 +90,7 @@ func TestConcurrentEverything(t *testing.T) {
 		func(int) { x.as(nil).post("auth/login", goodLogin) },
 		func(int) {
 			x.post("backups/start", `[{"taskName":"mail"}]`)
-			x.clock.move(time.Second)
+			x.clock.advance(time.Second)
 		},
 	} {
 		wg.Go(func() {
@@ -101,15 +101,15 @@ func TestConcurrentEverything(t *testing.T) {
 	}
 
 	wg.Wait()
-	x.faults(`{}`)
-	x.get("locations").lists("name", `["LOCAL","GERMANY","FRANCE","MUC"]`)
+	x.setFaults(`{}`)
+	x.get("locations").wantColumn("name", `["LOCAL","GERMANY","FRANCE","MUC"]`)
 }
 
 // TestThousandUsers has about the load of the first synchronisation of a server.
 func TestThousandUsers(t *testing.T) {
 	t.Parallel()
 
-	x := newSim(t)
+	x := newTestEnv(t)
 	started := time.Now()
 	const users, workers = 1000, 8
 	var wg sync.WaitGroup

@@ -135,10 +135,10 @@ func (o *options) complete() error {
 	if o.iniDir == "" && o.dataDir != "" {
 		o.iniDir = filepath.Join(o.dataDir, "ini")
 	}
-	if err := o.faults.Valid(); err != nil {
+	if err := o.faults.Validate(); err != nil {
 		return err
 	}
-	if err := o.runs.Valid(); err != nil {
+	if err := o.runs.Validate(); err != nil {
 		return err
 	}
 
@@ -146,8 +146,8 @@ func (o *options) complete() error {
 	return err
 }
 
-// simulated returns the configuration of the resources.
-func (o *options) simulated(now func() time.Time, random func(int) int) resource.Config {
+// resourceConfig returns the configuration of the resources.
+func (o *options) resourceConfig(now func() time.Time, random func(int) int) resource.Config {
 	return resource.Config{
 		Name:             o.name,
 		Release:          o.release,

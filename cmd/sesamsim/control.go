@@ -18,14 +18,14 @@ import (
 // from the request log.
 const controlPath = "/sesamsim/v1/"
 
-// controlled handles a request to the control endpoint. Its credentials are those of the
+// handleControl handles a request to the control endpoint. Its credentials are those of the
 // command line, even if the superuser's password has changed.
-func (s *server) controlled(r *http.Request) api.Reply {
+func (s *server) handleControl(r *http.Request) api.Reply {
 	name, password, _ := r.BasicAuth()
 	given := []byte(name + "\x00" + password)
 	expected := []byte(s.opt.admin + "\x00" + s.opt.password)
 	if subtle.ConstantTimeCompare(given, expected) != 1 {
-		return s.api.Refuse(
+		return s.api.ErrorReply(
 			apierror.Unauthorized("the control endpoint requires the credentials of --admin and --password"),
 			r.URL.String(),
 		)
@@ -33,41 +33,41 @@ func (s *server) controlled(r *http.Request) api.Reply {
 
 	body, err := api.ReadBody(r)
 	if err != nil {
-		return s.api.Refuse(err, r.URL.String())
+		return s.api.ErrorReply(err, r.URL.String())
 	}
 
 	out, err := s.control(r.Method+" "+strings.TrimPrefix(r.URL.Path, controlPath), body)
 	if err != nil {
-		return s.api.Refuse(err, r.URL.String())
+		return s.api.ErrorReply(err, r.URL.String())
 	}
 
-	return s.api.Answer(out)
+	return s.api.Reply(out)
 }
 
-func (s *server) control(what string, body []byte) (any, error) {
-	switch what {
+func (s *server) control(endpoint string, body []byte) (any, error) {
+	switch endpoint {
 	case "GET status":
 		return map[string]any{
-			"requests":    s.record.total.Load(),
+			"requests":    s.requests.total.Load(),
 			"sessions":    s.sim.Accounts.Sessions(),
 			"fingerprint": s.cert.Fingerprint(),
 			"release":     s.opt.release.Full,
 			"version":     version,
 		}, nil
 	case "GET requests":
-		return s.record.list(), nil
+		return s.requests.list(), nil
 	case "GET faults":
-		return s.dice.Get(), nil
+		return s.faults.Get(), nil
 	case "PUT faults":
 		var f fault.Config
-		if err := strict(body, &f); err != nil {
+		if err := decodeStrict(body, &f); err != nil {
 			return nil, err
 		}
-		if err := f.Valid(); err != nil {
+		if err := f.Validate(); err != nil {
 			return nil, apierror.BadRequest("%v", err)
 		}
 
-		s.dice.Set(f)
+		s.faults.Set(f)
 		return f, nil
 	case "GET runs":
 		return s.sim.Results.Runs(), nil
@@ -75,10 +75,10 @@ func (s *server) control(what string, body []byte) (any, error) {
 		r := s.sim.Results.Runs()
 		r.Next = nil
 		r.Ends = nil
-		if err := strict(body, &r); err != nil {
+		if err := decodeStrict(body, &r); err != nil {
 			return nil, err
 		}
-		if err := r.Valid(); err != nil {
+		if err := r.Validate(); err != nil {
 			return nil, apierror.BadRequest("%v", err)
 		}
 
@@ -91,32 +91,32 @@ func (s *server) control(what string, body []byte) (any, error) {
 		return map[string]any{"fingerprint": s.cert.Fingerprint()}, nil
 	}
 
-	return s.controlUsers(what, body)
+	return s.controlUsers(endpoint, body)
 }
 
 // controlUsers expires sessions and locks accounts.
-func (s *server) controlUsers(what string, body []byte) (any, error) {
-	var of struct {
+func (s *server) controlUsers(endpoint string, body []byte) (any, error) {
+	var target struct {
 		User string `json:"user"`
 	}
-	if err := strict(body, &of); err != nil {
+	if err := decodeStrict(body, &target); err != nil {
 		return nil, err
 	}
 
-	switch what {
+	switch endpoint {
 	case "POST sessions/expire":
-		return map[string]any{"expired": s.sim.Accounts.Expire(of.User)}, nil
+		return map[string]any{"expired": s.sim.Accounts.Expire(target.User)}, nil
 	case "POST users/lock":
-		return map[string]any{"locked": true}, s.sim.Accounts.Lock(of.User, true)
+		return map[string]any{"locked": true}, s.sim.Accounts.Lock(target.User, true)
 	case "POST users/unlock":
-		return map[string]any{"locked": false}, s.sim.Accounts.Lock(of.User, false)
+		return map[string]any{"locked": false}, s.sim.Accounts.Lock(target.User, false)
 	}
 
-	return nil, apierror.NoEndpoint(what)
+	return nil, apierror.NoEndpoint(endpoint)
 }
 
-// strict decodes a body and refuses unknown members. An empty body is an empty object.
-func strict(body []byte, to any) error {
+// decodeStrict decodes a body and refuses unknown members. An empty body is an empty object.
+func decodeStrict(body []byte, to any) error {
 	if len(body) == 0 {
 		return nil
 	}

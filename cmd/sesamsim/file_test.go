@@ -16,7 +16,7 @@ import (
 // TestRestart checks that after a restart everything acknowledged exists, and nothing else.
 func TestRestart(t *testing.T) {
 	dir := t.TempDir()
-	x := newSim(t, "--data-dir="+dir, "--demo")
+	x := newTestEnv(t, "--data-dir="+dir, "--demo")
 	x.post("users/create", `{"name":"eve","password":"e","groups":["ADMIN",4]}`)
 	x.post("credentials/create", `{"type":"LDAP","secret":"s","port":389}`)
 	x.post("externalgroups/create", `{"externalId":"e"}`)
@@ -58,9 +58,9 @@ func TestRestart(t *testing.T) {
 	results := len(x.get("backups").column("id"))
 	x.end()
 
-	y := newSim(t, "--data-dir="+dir) // without --demo, as everything is in the file
-	y.clock.move(time.Hour)
-	y.get("backups/" + id).has(`{"state":"CANCELLED","resultsSts":"3"}`) // the running backup was cancelled
+	y := newTestEnv(t, "--data-dir="+dir) // without --demo, as everything is in the file
+	y.clock.advance(time.Hour)
+	y.get("backups/" + id).wantMembers(`{"state":"CANCELLED","resultsSts":"3"}`) // the running backup was cancelled
 
 	for _, p := range paths {
 		after := y.get(p).text
@@ -77,18 +77,18 @@ func TestRestart(t *testing.T) {
 	}
 
 	y.as(basic("eve", "e")).get("clients")
-	y.as(session).get("clients").refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	y.post("backups/start", `[{"taskName":"mail"}]`).lists("state", `["IN_QUEUE"]`)
+	y.as(session).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+	y.post("backups/start", `[{"taskName":"mail"}]`).wantColumn("state", `["IN_QUEUE"]`)
 }
 
 func TestOneServerPerDirectory(t *testing.T) {
 	dir := t.TempDir()
-	x := newSim(t, "--data-dir="+dir)
+	x := newTestEnv(t, "--data-dir="+dir)
 	if _, err := newServer(defaults(t, "--data-dir="+dir), time.Now, nullLogger()); err == nil {
 		t.Fatal("two servers share a directory")
 	}
 
-	x.get("clients").lists("id", `[0]`)
+	x.get("clients").wantColumn("id", `[0]`)
 }
 
 func TestBadDataFile(t *testing.T) {
@@ -121,7 +121,7 @@ func TestBadDataFile(t *testing.T) {
 // refused.
 func TestChangesAreAppended(t *testing.T) {
 	dir := t.TempDir()
-	x := newSim(t, "--data-dir="+dir, "--demo")
+	x := newTestEnv(t, "--data-dir="+dir, "--demo")
 	file := filepath.Join(dir, "sesam.json")
 	document := read(t, file)
 	x.post("clients/create", `{"name":"a"}`)
@@ -141,7 +141,7 @@ func TestChangesAreAppended(t *testing.T) {
 		{"no JSON", document + "x" + changes, ""},
 		{"unknown table", document + `[{"table":"nope","gone":1}]`, ""},
 	} {
-		db, err := opened(t, x, t.TempDir(), c.content)
+		db, err := openDataFile(t, x, t.TempDir(), c.content)
 		if (err != nil) != (c.want == "") || (err == nil && string(db.Document()) != c.want) {
 			t.Errorf("%s: error %v, or the state differs", c.what, err)
 		}
@@ -156,8 +156,8 @@ func TestChangesAreAppended(t *testing.T) {
 	}
 }
 
-// opened returns a database with the content of a data file, which it writes to dir.
-func opened(t *testing.T, x *sim, dir, content string) (*table.DB, error) {
+// openDataFile returns a database with the content of a data file, which it writes to dir.
+func openDataFile(t *testing.T, x *testEnv, dir, content string) (*table.DB, error) {
 	t.Helper()
 	write(t, filepath.Join(dir, "sesam.json"), content)
 	db := table.New(x.sim.Tables(), nullLogger())
@@ -182,7 +182,7 @@ func read(t *testing.T, path string) string {
 // TestWriteFails checks that a change that can't be written isn't acknowledged.
 func TestWriteFails(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	x := newSim(t, "--data-dir="+dir)
+	x := newTestEnv(t, "--data-dir="+dir)
 	move := func(from, to string) {
 		t.Helper()
 		if err := os.Rename(from, to); err != nil {
@@ -191,15 +191,15 @@ func TestWriteFails(t *testing.T) {
 	}
 
 	move(dir, dir+"-gone")
-	x.post("clients/create", `{"name":"a"}`).refused(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
-	x.get("clients/0").has(`{"id":0}`)
+	x.post("clients/create", `{"name":"a"}`).wantError(http.StatusInternalServerError, "SERVER_ERROR_INTERNAL")
+	x.get("clients/0").wantMembers(`{"id":0}`)
 	move(dir+"-gone", dir)
 	x.post("clients/create", `{"name":"b"}`)
 }
 
 // TestChangeIsAtomic checks that a change that fails halfway has no effect.
 func TestChangeIsAtomic(t *testing.T) {
-	x := newSim(t, "--data-dir="+t.TempDir(), "--demo")
+	x := newTestEnv(t, "--data-dir="+t.TempDir(), "--demo")
 	content := x.sim.DB.Document()
 	before := string(content)
 	boom := errors.New("boom")
@@ -232,13 +232,13 @@ func TestChangeIsAtomic(t *testing.T) {
 	}
 
 	// Ids are released as well: the next one is the same as without the failed changes.
-	x.post("users/create", `{"name":"next"}`).has(`{"id":5}`)
+	x.post("users/create", `{"name":"next"}`).wantMembers(`{"id":5}`)
 }
 
 // TestFileIsAtomic checks that the file is complete at any moment.
 func TestFileIsAtomic(t *testing.T) {
 	dir := t.TempDir()
-	x := newSim(t, "--data-dir="+dir)
+	x := newTestEnv(t, "--data-dir="+dir)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -257,7 +257,7 @@ func TestFileIsAtomic(t *testing.T) {
 		default:
 		}
 
-		db, err := opened(t, x, copied, read(t, filepath.Join(dir, "sesam.json")))
+		db, err := openDataFile(t, x, copied, read(t, filepath.Join(dir, "sesam.json")))
 		if err != nil {
 			t.Fatal(err)
 		}

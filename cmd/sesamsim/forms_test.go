@@ -11,9 +11,10 @@ import (
 
 // TestRequestForms sends requests in the forms that programs for real servers use.
 func TestRequestForms(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 	x.post("commands/create", `{"name":"c","command":"ls"}`)
-	x.post("commands/create", `{"command":{"name":"other","command":"df"}}`).has(`{"name":"other","command":"df"}`)
+	x.post("commands/create", `{"command":{"name":"other","command":"df"}}`).
+		wantMembers(`{"name":"other","command":"df"}`)
 
 	for _, c := range []struct{ path, body, want string }{
 		// wrapped bodies
@@ -64,18 +65,19 @@ func TestRequestForms(t *testing.T) {
 		},
 		{"mediapools/update", `{"name":"P","driveGroupId":1,"driveGroupName":"ds-STORE-1"}`, `{"driveGroupId":1}`},
 	} {
-		x.post(c.path, c.body).has(c.want)
+		x.post(c.path, c.body).wantMembers(c.want)
 	}
 
-	x.get("commandevents").lists("commandName", `["c"]`)
-	x.post("media/create", `{"label":"N"}`).refused(http.StatusConflict, "duplicate.entry")
-	x.post("media/create", `{"slot":1}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("media/create", `{"name":"O","sesamDate":"soon"}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("backups/start", `[{"task":{"name":"t1"},"mediaPool":{"name":"P"}}]`).lists("taskName", `["t1"]`)
+	x.get("commandevents").wantColumn("commandName", `["c"]`)
+	x.post("media/create", `{"label":"N"}`).wantError(http.StatusConflict, "duplicate.entry")
+	x.post("media/create", `{"slot":1}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("media/create", `{"name":"O","sesamDate":"soon"}`).
+		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("backups/start", `[{"task":{"name":"t1"},"mediaPool":{"name":"P"}}]`).wantColumn("taskName", `["t1"]`)
 }
 
 func TestFilterForms(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 
 	for _, c := range []struct{ path, filter, want string }{
 		{"clients/find", `{"filter":{"name":"db-1"}}`, `["db-1"]`},
@@ -91,59 +93,60 @@ func TestFilterForms(t *testing.T) {
 		{"backupevents/find", `{"taskName":"mail"}`, `["weekly-mail"]`},
 		{"backupgroups/find", `{"resultsSts":"ERROR"}`, `[]`},
 	} {
-		x.post(c.path, c.filter).lists("name", c.want)
+		x.post(c.path, c.filter).wantColumn("name", c.want)
 	}
 }
 
 func TestNamesInsteadOfIDs(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 
-	x.get("clients/web-1").has(`{"id":1}`)
-	x.get("clients/nobody").is("null")
-	x.get("groups/ADMIN/roles").is("[]")
-	x.post("users/delete", `"rosa"`).is("4")
-	x.post("users/deleteByEntity", `{"user":{"name":"otto"}}`).is("3")
-	x.post("users/delete", `nobody`).refused(http.StatusNotFound, "object.not.found.id")
+	x.get("clients/web-1").wantMembers(`{"id":1}`)
+	x.get("clients/nobody").wantJSON("null")
+	x.get("groups/ADMIN/roles").wantJSON("[]")
+	x.post("users/delete", `"rosa"`).wantJSON("4")
+	x.post("users/deleteByEntity", `{"user":{"name":"otto"}}`).wantJSON("3")
+	x.post("users/delete", `nobody`).wantError(http.StatusNotFound, "object.not.found.id")
 
 	x.post("locations/create", `{"name":"MUC","parentId":2}`)
-	x.post("locations/delete", `"MUC"`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("locations/delete", `"MUC"`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }
 
 func TestDriveGroups(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 
-	x.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).has(`{"id":2,"name":"dg","usercomment":"x"}`)
-	x.post("drivegroups/delete", `1`).is("1")
-	x.get("drives").is("[]")
+	x.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).
+		wantMembers(`{"id":2,"name":"dg","usercomment":"x"}`)
+	x.post("drivegroups/delete", `1`).wantJSON("1")
+	x.get("drives").wantJSON("[]")
 
 	x.post("mediapools/create", `{"name":"P","driveGroupId":2}`)
-	x.post("drivegroups/delete", `2`).refused(http.StatusConflict, "object.in.use")
+	x.post("drivegroups/delete", `2`).wantError(http.StatusConflict, "object.in.use")
 
 	x.post("datastores/create", `{"name":"X"}`)
-	x.post("drivegroups/delete", `"ds-X"`).refused(http.StatusConflict, "object.in.use")
-	x.post("drivegroups/update", `{"id":3,"name":"y"}`).refused(http.StatusConflict, "object.in.use")
-	x.get("datastores/X/drives").lists("name", `["ds-X"]`)
+	x.post("drivegroups/delete", `"ds-X"`).wantError(http.StatusConflict, "object.in.use")
+	x.post("drivegroups/update", `{"id":3,"name":"y"}`).wantError(http.StatusConflict, "object.in.use")
+	x.get("datastores/X/drives").wantColumn("name", `["ds-X"]`)
 }
 
 func TestTaskGroups(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 
 	x.post("backupgroups/create", `{"name":"kept"}`)
 	x.post("backupevents/create", `{"object":"kept"}`)
 	x.post("backups/createTask", `{"name":"t","client":0,"groupName":"implied"}`)
-	x.get("backupgroups").lists("name", `["implied","kept"]`)
+	x.get("backupgroups").wantColumn("name", `["implied","kept"]`)
 
 	x.post("backups/updateTask", `{"name":"t","groupName":"kept"}`)
-	x.get("backupgroups").lists("name", `["kept"]`)
-	x.get("backupgroups/kept/tasks").lists("name", `["t"]`)
+	x.get("backupgroups").wantColumn("name", `["kept"]`)
+	x.get("backupgroups/kept/tasks").wantColumn("name", `["t"]`)
 
-	x.post("backupgroups/delete", `"kept"`).is(`"kept"`)
-	x.get("backups/tasks/t").has(`{"groupName":null}`)
-	x.get("backupevents").is("[]")
+	x.post("backupgroups/delete", `"kept"`).wantJSON(`"kept"`)
+	x.get("backups/tasks/t").wantMembers(`{"groupName":null}`)
+	x.get("backupevents").wantJSON("[]")
 }
 
 func TestSavesets(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 
 	ids := x.post("backups/start", `[{"taskName":"mail","backupLevel":"COPY"},{"taskName":"mail","backupLevel":"C"}]`).
 		column("savesetId")
@@ -159,25 +162,27 @@ func TestSavesets(t *testing.T) {
 		t.Errorf("got %v as the last result, want the newest, %s", all[len(all)-1], id)
 	}
 
-	x.get("backups/" + escape(id)).has(`{"backupLevel":"COPY"}`)
-	x.post("backups/delete", id).is(`"` + id + `"`)
-	x.get("backups/" + id).is("null")
+	x.get("backups/" + escape(id)).wantMembers(`{"backupLevel":"COPY"}`)
+	x.post("backups/delete", id).wantJSON(`"` + id + `"`)
+	x.get("backups/" + id).wantJSON("null")
 }
 
 func TestUndocumentedStates(t *testing.T) {
-	x := newSim(t, "--demo", "--backup-ends=z=1")
+	x := newTestEnv(t, "--demo", "--backup-ends=z=1")
 
-	x.post("backups/create", `{"task":"db-dump","state":"d"}`).has(`{"state":"d","client":{"id":2,"name":"db-1"}}`)
+	x.post("backups/create", `{"task":"db-dump","state":"d"}`).
+		wantMembers(`{"state":"d","client":{"id":2,"name":"db-1"}}`)
 	x.post("backups/create", `{"task":"db-dump","state":"0","startTime":5}`) // older, so it doesn't count
-	x.get("backups/tasks/db-dump").has(`{"resultsSts":"d"}`)
-	x.get("backupgroups/DAILY").has(`{"resultsSts":"d"}`)
+	x.get("backups/tasks/db-dump").wantMembers(`{"resultsSts":"d"}`)
+	x.get("backupgroups/DAILY").wantMembers(`{"resultsSts":"d"}`)
 
 	ids := x.post("backups/start", `[{"taskName":"mail"},{"taskName":"web-files"}]`).column("savesetId")
-	x.post("backups/update", `{"savesetId":"`+ids[1].(string)+`","state":"X"}`).has(`{"stopTime":1772366400000}`)
-	x.clock.move(time.Minute)
+	x.post("backups/update", `{"savesetId":"`+ids[1].(string)+`","state":"X"}`).
+		wantMembers(`{"stopTime":1772366400000}`)
+	x.clock.advance(time.Minute)
 
-	x.get("backups/" + ids[0].(string)).has(`{"state":"z"}`)
-	x.get("backups/" + ids[1].(string)).has(`{"state":"ERROR"}`)
+	x.get("backups/" + ids[0].(string)).wantMembers(`{"state":"z"}`)
+	x.get("backups/" + ids[1].(string)).wantMembers(`{"state":"ERROR"}`)
 }
 
 // Earlier versions stored no task groups, and backup days as text.
@@ -195,7 +200,7 @@ func TestDataOfEarlierVersions(t *testing.T) {
 		}
 	}
 
-	x := newSim(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
-	x.get("backupgroups/G/tasks").lists("name", `["t"]`)
-	x.get("backups/S1").has(`{"sesamDate":1585004400000}`)
+	x := newTestEnv(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
+	x.get("backupgroups/G/tasks").wantColumn("name", `["t"]`)
+	x.get("backups/S1").wantMembers(`{"sesamDate":1585004400000}`)
 }

@@ -74,7 +74,7 @@ func check(t *testing.T, s *server, method, path, body string) {
 	}
 
 	a, _ := s.api.Handle(r)
-	if a.Kind == "application/json" && !json.Valid(a.Body) {
+	if a.ContentType == "application/json" && !json.Valid(a.Body) {
 		t.Fatalf("%s %s %q: %q is not JSON", method, path, body, a.Body)
 	}
 	if a.Status >= 500 {

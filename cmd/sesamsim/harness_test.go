@@ -65,14 +65,14 @@ func (c *clock) now() time.Time {
 	return c.at
 }
 
-func (c *clock) move(d time.Duration) {
+func (c *clock) advance(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.at = c.at.Add(d)
 }
 
-// sim is a running server and a client with credentials.
-type sim struct {
+// testEnv is a running server and a client with credentials.
+type testEnv struct {
 	*testing.T
 	*server
 	clock *clock
@@ -109,8 +109,8 @@ func trustAny() *http.Client {
 	}
 }
 
-// newSim starts a server. The client uses https and Basic authentication.
-func newSim(t *testing.T, args ...string) *sim {
+// newTestEnv starts a server. The client uses https and Basic authentication.
+func newTestEnv(t *testing.T, args ...string) *testEnv {
 	t.Helper()
 	c := &clock{at: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
 	s, err := newServer(defaults(t, args...), c.now, hclog.NewNullLogger())
@@ -119,7 +119,7 @@ func newSim(t *testing.T, args ...string) *sim {
 	}
 
 	s.serve()
-	x := &sim{
+	x := &testEnv{
 		T:      t,
 		server: s,
 		clock:  c,
@@ -132,7 +132,7 @@ func newSim(t *testing.T, args ...string) *sim {
 	return x
 }
 
-func (x *sim) end() {
+func (x *testEnv) end() {
 	x.http.CloseIdleConnections()
 	if err := x.close(); err != nil {
 		x.Error(err)
@@ -148,14 +148,14 @@ func header(name, value string) func(*http.Request) {
 }
 
 // as returns the same server with other credentials; nil for none.
-func (x *sim) as(auth func(*http.Request)) *sim {
+func (x *testEnv) as(auth func(*http.Request)) *testEnv {
 	c := *x
 	c.auth = auth
 	return &c
 }
 
-// answered is a response.
-type answered struct {
+// response is a response.
+type response struct {
 	*testing.T
 	status int
 	header http.Header
@@ -164,7 +164,7 @@ type answered struct {
 }
 
 // do sends a request. Paths without a leading slash are relative to v2.
-func (x *sim) do(method, path, body string, with ...func(*http.Request)) answered {
+func (x *testEnv) do(method, path, body string, with ...func(*http.Request)) response {
 	x.Helper()
 	a, err := x.try(method, path, body, with...)
 	if err != nil {
@@ -174,13 +174,13 @@ func (x *sim) do(method, path, body string, with ...func(*http.Request)) answere
 	return a
 }
 
-func (x *sim) try(method, path, body string, with ...func(*http.Request)) (answered, error) {
+func (x *testEnv) try(method, path, body string, with ...func(*http.Request)) (response, error) {
 	if !strings.HasPrefix(path, "/") {
 		path = v2 + path
 	}
 	r, err := http.NewRequestWithContext(context.Background(), method, x.base+path, bytes.NewReader([]byte(body)))
 	if err != nil {
-		return answered{}, err
+		return response{}, err
 	}
 	if x.auth != nil {
 		x.auth(r)
@@ -192,26 +192,26 @@ func (x *sim) try(method, path, body string, with ...func(*http.Request)) (answe
 
 	resp, err := x.http.Do(r)
 	if err != nil {
-		return answered{}, err
+		return response{}, err
 	}
 	defer resp.Body.Close()
 
 	b, err := io.ReadAll(resp.Body)
-	return answered{x.T, resp.StatusCode, resp.Header, string(b), method + " " + path + " " + body}, err
+	return response{x.T, resp.StatusCode, resp.Header, string(b), method + " " + path + " " + body}, err
 }
 
-func (x *sim) get(path string) answered {
+func (x *testEnv) get(path string) response {
 	x.Helper()
 	return x.do("GET", path, "")
 }
 
-func (x *sim) post(path, body string) answered {
+func (x *testEnv) post(path, body string) response {
 	x.Helper()
 	return x.do("POST", path, body)
 }
 
 // json decodes the body. Any status but 200 fails the test.
-func (a answered) json() any {
+func (a response) json() any {
 	a.Helper()
 	if a.status != http.StatusOK {
 		a.Fatalf("%s: status %d: %s", a.what, a.status, a.text)
@@ -229,7 +229,7 @@ func decode(t *testing.T, s string) any {
 	return v
 }
 
-func (a answered) object() map[string]any {
+func (a response) object() map[string]any {
 	a.Helper()
 	m, ok := a.json().(map[string]any)
 	if !ok {
@@ -240,7 +240,7 @@ func (a answered) object() map[string]any {
 }
 
 // column returns one member of each object in a list.
-func (a answered) column(name string) []any {
+func (a response) column(name string) []any {
 	a.Helper()
 	l, ok := a.json().([]any)
 	if !ok {
@@ -255,16 +255,16 @@ func (a answered) column(name string) []any {
 	return out
 }
 
-// is compares the whole response with JSON.
-func (a answered) is(want string) {
+// wantJSON compares the whole response with JSON.
+func (a response) wantJSON(want string) {
 	a.Helper()
 	if got := a.json(); !reflect.DeepEqual(got, decode(a.T, want)) {
 		a.Errorf("%s: got %s, want %s", a.what, a.text, want)
 	}
 }
 
-// has compares some members of an object with JSON.
-func (a answered) has(want string) {
+// wantMembers compares some members of an object with JSON.
+func (a response) wantMembers(want string) {
 	a.Helper()
 	got := a.object()
 	for k, w := range decode(a.T, want).(map[string]any) {
@@ -274,17 +274,17 @@ func (a answered) has(want string) {
 	}
 }
 
-// lists compares one member of each object in a list with JSON.
-func (a answered) lists(name, want string) {
+// wantColumn compares one member of each object in a list with JSON.
+func (a response) wantColumn(name, want string) {
 	a.Helper()
 	if got := a.column(name); !reflect.DeepEqual(got, decode(a.T, want)) {
 		a.Errorf("%s: %s are %v, want %s", a.what, name, got, want)
 	}
 }
 
-// refused checks the status and key of an error, and that the body has the five members that
+// wantError checks the status and key of an error, and that the body has the five members that
 // known clients need.
-func (a answered) refused(status int, key string) {
+func (a response) wantError(status int, key string) {
 	a.Helper()
 	if a.status != status {
 		a.Errorf("%s: status %d, want %d: %s", a.what, a.status, status, a.text)

@@ -11,7 +11,7 @@ import (
 
 // TestMethods checks HEAD and OPTIONS, which clients use to explore a path.
 func TestMethods(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	for _, c := range []struct {
 		method, path string
 		status       int
@@ -41,15 +41,15 @@ func TestMethods(t *testing.T) {
 		case c.method == "HEAD" && a.text != "":
 			t.Errorf("%s: unexpected body: %s", a.what, a.text)
 		case c.method == "OPTIONS" && a.status == http.StatusOK:
-			a.is("null")
+			a.wantJSON("null")
 		}
 	}
 
-	x.as(nil).do("HEAD", "clients", "").refusedBare(http.StatusUnauthorized)
-	x.as(nil).do("OPTIONS", "clients", "").is("null") // clients ask before they have credentials
+	x.as(nil).do("HEAD", "clients", "").wantBareError(http.StatusUnauthorized)
+	x.as(nil).do("OPTIONS", "clients", "").wantJSON("null") // clients ask before they have credentials
 }
 
-func (a answered) refusedBare(status int) {
+func (a response) wantBareError(status int) {
 	a.Helper()
 	if a.status != status || a.text != "" {
 		a.Errorf("%s: status %d, body %q, want %d and none", a.what, a.status, a.text, status)
@@ -59,12 +59,12 @@ func (a answered) refusedBare(status int) {
 // TestChallenge checks the header WWW-Authenticate, without which many clients send no
 // password.
 func TestChallenge(t *testing.T) {
-	x := newSim(t)
-	for _, a := range []answered{
+	x := newTestEnv(t)
+	for _, a := range []response{
 		x.as(nil).get("clients"), x.as(nil).get(v1 + "roles"), x.as(basic("Administrator", "wrong")).get("clients"),
 		x.as(header(sessionHeader, "dead")).get("clients"),
 	} {
-		a.refused(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
+		a.wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
 		if got, want := a.header.Get("WWW-Authenticate"), `Basic realm="SEP sesam", charset="UTF-8"`; got != want {
 			t.Errorf("%s: WWW-Authenticate is %q, want %q", a.what, got, want)
 		}
@@ -74,17 +74,17 @@ func TestChallenge(t *testing.T) {
 // TestInvalidUTF8 checks that invalid UTF-8 is refused rather than stored with replaced
 // characters.
 func TestInvalidUTF8(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	latin := header("Content-Type", "application/json;charset=ISO-8859-1")
 	x.do("POST", "clients/create", "{\"name\":\"M\xfcnchen\"}", latin).
-		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("schedules/delete", "M\xfcnchen").refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
-	x.post("clients/create", `{"name":"München"}`).has(`{"name":"München"}`)
+		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("schedules/delete", "M\xfcnchen").wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+	x.post("clients/create", `{"name":"München"}`).wantMembers(`{"name":"München"}`)
 }
 
 // TestRefusedBodyIsRead checks that the whole body is read even if the request is refused.
 func TestRefusedBodyIsRead(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	for path, status := range map[string]int{"clients/create": 400, "nope": 404, "clients": 405} {
 		body := strings.NewReader(strings.Repeat(" ", api.MaxBody+1<<20))
 		r := httptest.NewRequestWithContext(t.Context(), "POST", v2+path, body)
@@ -100,7 +100,7 @@ func TestRefusedBodyIsRead(t *testing.T) {
 
 // TestDateRoundTrip checks that a date can be written in the format in which it was read.
 func TestDateRoundTrip(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	x.post("schedules/create", `{"name":"s","startDate":1585004400000}`)
 
 	for _, c := range [][2]string{
@@ -112,12 +112,12 @@ func TestDateRoundTrip(t *testing.T) {
 	} {
 		as := header("X-Sesam-Dateformat", c[0])
 		read := x.do("GET", "schedules/s", "", as)
-		read.has(`{"startDate":"` + c[1] + `"}`)
-		x.do("POST", "schedules/update", read.text, as).has(`{"startDate":"` + c[1] + `"}`)
-		x.do("POST", "schedules/find", `{"startDate":"`+c[1]+`"}`, as).lists("name", `["s"]`)
-		x.get("schedules/s").has(`{"startDate":1585004400000}`)
+		read.wantMembers(`{"startDate":"` + c[1] + `"}`)
+		x.do("POST", "schedules/update", read.text, as).wantMembers(`{"startDate":"` + c[1] + `"}`)
+		x.do("POST", "schedules/find", `{"startDate":"`+c[1]+`"}`, as).wantColumn("name", `["s"]`)
+		x.get("schedules/s").wantMembers(`{"startDate":1585004400000}`)
 	}
 
 	x.post("schedules/update", `{"name":"s","startDate":"2020-03-24"}`).
-		refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 }

@@ -44,40 +44,41 @@ func readIni(path string) (map[string]map[string]string, error) {
 	return out, nil
 }
 
-// places returns the possible locations of a certificate, in the same order as on a real server.
-func (o *options) places() ([]cert.Place, error) {
-	var out []cert.Place
+// certLocations returns the possible locations of a certificate, in the same order as on a real
+// server.
+func (o *options) certLocations() ([]cert.Location, error) {
+	var out []cert.Location
 	if o.certificate != "" {
-		out = append(out, cert.Place{
+		out = append(out, cert.Location{
 			Certificate: o.certificate,
 			Key:         o.privateKey,
-			Must:        true,
+			Required:    true,
 		})
 	}
 
 	if o.iniDir != "" {
-		out = append(out, inDir(filepath.Join(o.iniDir, "ssl")))
+		out = append(out, certLocationIn(filepath.Join(o.iniDir, "ssl")))
 		ini, err := readIni(filepath.Join(o.iniDir, "sm.ini"))
 		if err != nil {
 			return nil, err
 		}
 		if dir := ini["PATHES"]["gv_ro_ssl"]; dir != "" {
-			out = append(out, inDir(dir))
+			out = append(out, certLocationIn(dir))
 		}
 	}
 
 	c, k := os.Getenv("SESAM_SSL_CERT"), os.Getenv("SESAM_SSL_KEY")
 	if c != "" && k != "" {
-		out = append(out, cert.Place{
+		out = append(out, cert.Location{
 			Certificate: c,
 			Key:         k,
-			Must:        true,
+			Required:    true,
 		})
 	}
 
 	return out, nil
 }
 
-func inDir(dir string) cert.Place {
-	return cert.Place{Certificate: filepath.Join(dir, "sesam.https.crt"), Key: filepath.Join(dir, "sesam.https.key")}
+func certLocationIn(dir string) cert.Location {
+	return cert.Location{Certificate: filepath.Join(dir, "sesam.https.crt"), Key: filepath.Join(dir, "sesam.https.key")}
 }

@@ -78,7 +78,7 @@ func reloadCommand() *cobra.Command {
 		Short: "Make the server that uses DIR load its certificate again",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			pid, err := table.ProcessIn(dir)
+			pid, err := table.ServerPID(dir)
 			if err != nil {
 				return err
 			}
@@ -94,8 +94,8 @@ func reloadCommand() *cobra.Command {
 	return c
 }
 
-// ready is the line with the server's URL and credentials.
-type ready struct {
+// readyLine is the line with the server's URL and credentials.
+type readyLine struct {
 	URL      string `json:"url"`
 	Admin    string `json:"admin"`
 	Password string `json:"password"`
@@ -142,7 +142,7 @@ func run(ctx context.Context, o options, out, logTo io.Writer) error {
 // announce writes the ready line. The password is left empty if it has been changed since the
 // server was created.
 func (s *server) announce(out io.Writer) error {
-	r := ready{
+	r := readyLine{
 		URL:      s.url(),
 		Admin:    s.opt.admin,
 		Password: s.opt.password,
@@ -179,14 +179,14 @@ func (s *server) announce(out io.Writer) error {
 	return err
 }
 
-// portBefore returns the port in the ready file, "" if there is none.
-func (o *options) portBefore() string {
+// lastPort returns the port in the ready file, "" if there is none.
+func (o *options) lastPort() string {
 	data, err := os.ReadFile(o.readyFile)
 	if err != nil {
 		return ""
 	}
 
-	var r ready
+	var r readyLine
 	if err := json.Unmarshal(data, &r); err != nil {
 		return ""
 	}

@@ -20,9 +20,9 @@ import (
 
 // process is the program in a process of its own.
 type process struct {
-	*sim
+	*testEnv
 	cmd   *exec.Cmd
-	ready ready
+	ready readyLine
 	log   *os.File
 }
 
@@ -64,7 +64,7 @@ func spawn(t *testing.T, args ...string) *process {
 	}
 
 	go func() { _, _ = io.Copy(io.Discard, lines) }()
-	p.sim = &sim{
+	p.testEnv = &testEnv{
 		T:    t,
 		http: trustAny(),
 		base: p.ready.URL,
@@ -114,7 +114,7 @@ func TestProcess(t *testing.T) {
 		t.Errorf("ready file %s: %v", written, err)
 	}
 
-	var again ready
+	var again readyLine
 	err = json.Unmarshal(written, &again)
 	if err != nil || again != p.ready {
 		t.Errorf("the file has %v, the line %v", again, p.ready)
@@ -127,8 +127,8 @@ func TestProcess(t *testing.T) {
 		t.Errorf("ready: %v", p.ready)
 	}
 
-	p.get("server/info").has(`{"name":"s1"}`)
-	p.get(controlPath+"status").refused(404, "CLIENT_ERROR_NOT_FOUND")
+	p.get("server/info").wantMembers(`{"name":"s1"}`)
+	p.get(controlPath+"status").wantError(404, "CLIENT_ERROR_NOT_FOUND")
 	p.post("clients/create", `{"name":"kept"}`)
 	p.stop(syscall.SIGTERM)
 
@@ -138,7 +138,7 @@ func TestProcess(t *testing.T) {
 		t.Errorf("at %s after a restart, before at %s", p.ready.URL, again.URL)
 	}
 
-	p.get("clients").lists("name", `["s1","web-1","db-1","mail-1","kept"]`)
+	p.get("clients").wantColumn("name", `["s1","web-1","db-1","mail-1","kept"]`)
 	p.post("users/update", `{"name":"root","password":"new"}`)
 	if err := p.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestProcess(t *testing.T) {
 		t.Errorf("an outdated password is in the ready line: %v", p.ready)
 	}
 
-	p.as(basic("root", "new")).get("clients").lists("name", `["s1","web-1","db-1","mail-1","kept"]`)
+	p.as(basic("root", "new")).get("clients").wantColumn("name", `["s1","web-1","db-1","mail-1","kept"]`)
 	p.stop(os.Interrupt)
 }
 
@@ -169,7 +169,7 @@ func TestReloadBySignal(t *testing.T) {
 		t.Fatalf("%v %s", err, out)
 	}
 
-	p.eventually("the new certificate is served", func() bool { return p.servedAt(p.ready.URL) == want })
+	p.eventually("the new certificate is served", func() bool { return p.fingerprintAt(p.ready.URL) == want })
 	write(t, filepath.Join(dir, "ini", "ssl", "sesam.https.key"), "nonsense")
 	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestReloadBySignal(t *testing.T) {
 		return strings.Contains(p.logged(), "the certificate was not changed")
 	})
 
-	if got := p.servedAt(p.ready.URL); got != want {
+	if got := p.fingerprintAt(p.ready.URL); got != want {
 		t.Errorf("served %s after a bad reload, want %s", got, want)
 	}
 
@@ -187,7 +187,7 @@ func TestReloadBySignal(t *testing.T) {
 }
 
 // eventually waits for a condition in another process, which has a real clock.
-func (x *sim) eventually(what string, holds func() bool) {
+func (x *testEnv) eventually(what string, holds func() bool) {
 	x.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

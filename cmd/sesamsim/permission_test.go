@@ -10,7 +10,7 @@ import (
 )
 
 func TestRanks(t *testing.T) {
-	x := newSim(t, "--demo")
+	x := newTestEnv(t, "--demo")
 	for _, u := range []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP"} {
 		x.post("users/create", `{"name":"`+u+`","password":"p","groups":["`+u+`"]}`)
 	}
@@ -50,33 +50,33 @@ func TestRanks(t *testing.T) {
 // TestAccessLists checks that restore users see what is granted and operators what isn't
 // denied, and that lists are inherited from locations and their parents.
 func TestAccessLists(t *testing.T) {
-	x := newSim(t, "--demo") // grants location 3 (MUC) to the group RESTORE
+	x := newTestEnv(t, "--demo") // grants location 3 (MUC) to the group RESTORE
 	rosa := x.as(basic("rosa", "Rosa-Luxemburg-1"))
 	otto := x.as(basic("otto", "Otto-Lilienthal-1"))
-	rosa.get("locations").lists("name", `["MUC"]`)
-	rosa.get("clients").lists("name", `["web-1","db-1"]`)
-	rosa.get("clients/3").is("null")
-	rosa.get("backups").lists("id", `[]`)
-	rosa.get("backups/tasks/mail").refused(http.StatusNotFound, "object.not.found.id")
-	rosa.post("locations/resolveLocationToId", `"FRANCE"`).refused(http.StatusNotFound, "object.not.found.id")
+	rosa.get("locations").wantColumn("name", `["MUC"]`)
+	rosa.get("clients").wantColumn("name", `["web-1","db-1"]`)
+	rosa.get("clients/3").wantJSON("null")
+	rosa.get("backups").wantColumn("id", `[]`)
+	rosa.get("backups/tasks/mail").wantError(http.StatusNotFound, "object.not.found.id")
+	rosa.post("locations/resolveLocationToId", `"FRANCE"`).wantError(http.StatusNotFound, "object.not.found.id")
 
 	// A denial wins over a grant, and a list of the object itself over an inherited one.
 	x.post("acls/create",
 		`{"object":1,"origin":"ClientsDao","value":"[{\"id\":4,\"type\":\"USER\",`+
 			`\"permissions\":{\"deny\":\"f\"}},{\"id\":3,\"type\":\"GROUP\",\"permissions\":{\"allow\":\"f\"}}]"}`)
-	rosa.get("clients").lists("name", `["db-1"]`)
+	rosa.get("clients").wantColumn("name", `["db-1"]`)
 
 	// Inherited from further up, for operators, who see everything else.
 	x.post("acls/create",
 		`{"object":"1","origin":"Locations","value":"[{\"id\":2,\"type\":\"GROUP\",`+
 			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
-	otto.get("clients").lists("name", `["sesam","mail-1"]`)
-	otto.get("locations").lists("name", `["LOCAL","FRANCE"]`)
+	otto.get("clients").wantColumn("name", `["sesam","mail-1"]`)
+	otto.get("locations").wantColumn("name", `["LOCAL","FRANCE"]`)
 
 	// The default list of an origin.
 	x.post("acls/create",
 		`{"object":"-1","origin":"Tasks","value":[{"id":4,"type":"USER","permissions":{"allow":"f---"}}]}`)
-	rosa.get("backups/findTasks").lists("name", `["db-dump","mail","web-files"]`)
+	rosa.get("backups/findTasks").wantColumn("name", `["db-dump","mail","web-files"]`)
 
 	if n := len(rosa.get("backups").column("id")); n != 42 {
 		t.Errorf("%d results, want 42", n)
@@ -88,15 +88,15 @@ func TestAccessLists(t *testing.T) {
 			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
 	ada := x.as(basic("ada", "Ada-Lovelace-1"))
 	ada.post("backups/updateTask", `{"name":"mail","comment":"x"}`).
-		refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	ada.post("backups/mail/deleteTask", `{}`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	ada.post("backups/start", `[{"taskName":"mail"}]`).refused(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	x.get("backups/tasks/mail").has(`{"comment":null}`)
-	x.post("backups/mail/deleteTask", `{}`).is(`"mail"`)
+		wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	ada.post("backups/mail/deleteTask", `{}`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	ada.post("backups/start", `[{"taskName":"mail"}]`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	x.get("backups/tasks/mail").wantMembers(`{"comment":null}`)
+	x.post("backups/mail/deleteTask", `{}`).wantJSON(`"mail"`)
 }
 
 func TestACLValues(t *testing.T) {
-	x := newSim(t)
+	x := newTestEnv(t)
 	kept := `[ {"type":"USER", "id": 5, "permissions":{"allow":"f---","other":1}, "x-unknown":[1,2]} ]`
 	body, err := api.JSON(map[string]any{"object": 3, "origin": "Locations", "value": kept})
 	if err != nil {
@@ -120,9 +120,9 @@ func TestACLValues(t *testing.T) {
 		`"[{\"id\":1,\"permissions\":{\"allow\":\"fffffffff\"}}]"`,
 		`"[{\"id\":1,\"permissions\":{\"allow\":7}}]"`,
 	} {
-		x.post("acls/update", `{"id":1,"value":`+value+`}`).refused(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
+		x.post("acls/update", `{"id":1,"value":`+value+`}`).wantError(http.StatusBadRequest, "CLIENT_ERROR_BAD_REQUEST")
 	}
 
-	x.post("acls/create", `{"object":"3","origin":"Locations"}`).refused(http.StatusConflict, "duplicate.entry")
-	x.post("acls/create", `{"object":"3","origin":"Clients"}`).has(`{"value":"[]"}`)
+	x.post("acls/create", `{"object":"3","origin":"Locations"}`).wantError(http.StatusConflict, "duplicate.entry")
+	x.post("acls/create", `{"object":"3","origin":"Clients"}`).wantMembers(`{"value":"[]"}`)
 }

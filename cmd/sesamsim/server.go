@@ -23,14 +23,14 @@ import (
 
 // server is one simulated server with its port.
 type server struct {
-	opt    options
-	log    hclog.Logger
-	now    func() time.Time
-	sim    *resource.Server
-	api    *api.Handler
-	dice   *fault.Dice
-	cert   *cert.Loader
-	record *record
+	opt      options
+	log      hclog.Logger
+	now      func() time.Time
+	sim      *resource.Server
+	api      *api.Handler
+	faults   *fault.Injector
+	cert     *cert.Loader
+	requests *requestLog
 
 	port      *listen.Splitter
 	http      [2]*http.Server // plain, secure
@@ -51,19 +51,19 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 	}
 
 	s = &server{
-		opt:    opt,
-		log:    log,
-		now:    now,
-		dice:   fault.NewDice(opt.seed, opt.faults),
-		record: newRecord(),
+		opt:      opt,
+		log:      log,
+		now:      now,
+		faults:   fault.NewInjector(opt.seed, opt.faults),
+		requests: newRequestLog(),
 		cert: &cert.Loader{
-			Name:   opt.name,
-			Places: opt.places,
-			Log:    log,
+			Name:      opt.name,
+			Locations: opt.certLocations,
+			Log:       log,
 		},
 	}
 
-	s.sim = resource.New(opt.simulated(now, s.dice.Below), log)
+	s.sim = resource.New(opt.resourceConfig(now, s.faults.IntN), log)
 	s.api = api.New(api.Config{
 		DB:       s.sim.DB,
 		Accounts: s.sim.Accounts,
@@ -89,7 +89,7 @@ func (s *server) open() error {
 		return err
 	}
 
-	from, err := listen.Open(s.opt.listen, s.opt.portBefore)
+	from, err := listen.Open(s.opt.listen, s.opt.lastPort)
 	if err != nil {
 		return err
 	}
@@ -163,30 +163,30 @@ func (s *server) close() error {
 // ServeHTTP handles a request, possibly with a fault.
 func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, controlPath) && s.opt.control {
-		s.controlled(r).Send(w)
+		s.handleControl(r).Send(w)
 		return
 	}
 
-	m := s.dice.Draw(r.URL.Path)
-	if m.Wait > 0 {
-		timer := time.NewTimer(m.Wait)
+	injected := s.faults.Draw(r.URL.Path)
+	if injected.Wait > 0 {
+		timer := time.NewTimer(injected.Wait)
 		defer timer.Stop()
 		select {
 		case <-timer.C:
 		case <-r.Context().Done():
-			s.record.add(s.now(), r, "", 0, "gone")
+			s.requests.add(s.now(), r, "", 0, "gone")
 			return
 		}
 	}
 
-	var a api.Reply
-	var who string
-	if m.After || !m.Any() || m.Wrong != "" {
-		a, who = s.api.Handle(r)
+	var reply api.Reply
+	var user string
+	if injected.After || !injected.Fails() || injected.Wrong != "" {
+		reply, user = s.api.Handle(r)
 	}
 
-	s.record.add(s.now(), r, who, a.Status, m.Name())
-	if r.Method == http.MethodOptions || a.Status == http.StatusMethodNotAllowed {
+	s.requests.add(s.now(), r, user, reply.Status, injected.Name())
+	if r.Method == http.MethodOptions || reply.Status == http.StatusMethodNotAllowed {
 		if methods := s.api.Allow(r.URL.EscapedPath()); methods != "" {
 			w.Header().Set("Allow", methods)
 		}
@@ -196,17 +196,17 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// sees the response.
 	_, _ = io.Copy(io.Discard, r.Body) // an error means that the client has disconnected
 	switch {
-	case m.Disconnect:
+	case injected.Disconnect:
 		panic(http.ErrAbortHandler)
-	case m.Status == http.StatusServiceUnavailable:
-		s.api.Refuse(apierror.Unavailable("the connection to the server was lost"), r.URL.String()).Send(w)
-	case m.Status != 0:
+	case injected.Status == http.StatusServiceUnavailable:
+		s.api.ErrorReply(apierror.Unavailable("the connection to the server was lost"), r.URL.String()).Send(w)
+	case injected.Status != 0:
 		e := apierror.From(apierror.Internal("something went wrong"))
-		e.Status = m.Status
-		s.api.Refuse(e, r.URL.String()).Send(w)
-	case m.Wrong != "":
-		m.SendWrong(w, a)
+		e.Status = injected.Status
+		s.api.ErrorReply(e, r.URL.String()).Send(w)
+	case injected.Wrong != "":
+		injected.SendWrong(w, reply)
 	default:
-		a.Send(w)
+		reply.Send(w)
 	}
 }

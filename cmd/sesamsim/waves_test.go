@@ -30,20 +30,20 @@ import (
 	"bcm/pki"
 )
 
-// fleet is many simulated servers, each with an agent on its host, and the plan that renews
+// fleetEnv is many simulated servers, each with an agent on its host, and the plan that renews
 // their certificates.
-type fleet struct {
+type fleetEnv struct {
 	t     *testing.T
 	state *machine.FSM
 	ca    *pki.CA
-	sims  map[string]*sim
+	sims  map[string]*testEnv
 	hosts map[string]*sesam.Role
 	keys  map[string]string // of certificates, by id; replaces encryption
 	index uint64
 	now   time.Time
 }
 
-func (f *fleet) do(by string, cmd fsm.Command) {
+func (f *fleetEnv) apply(by string, cmd fsm.Command) {
 	f.t.Helper()
 	e, err := machine.NewEntry(context.Background(), by, cmd)
 	if err != nil {
@@ -62,7 +62,7 @@ func (f *fleet) do(by string, cmd fsm.Command) {
 }
 
 // sign completes a certificate like a manager does.
-func (f *fleet) sign(row *grid.Certificate) {
+func (f *fleetEnv) sign(row *grid.Certificate) {
 	f.t.Helper()
 	p, err := f.ca.NewPair([]string{"127.0.0.1"}, f.now, pki.HTTPSLife)
 	if err != nil {
@@ -77,7 +77,7 @@ func (f *fleet) sign(row *grid.Certificate) {
 	row.NotAfter = fsm.At(p.Leaf.NotAfter)
 }
 
-func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *fleet {
+func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string) *fleetEnv {
 	t.Helper()
 	now := time.Now()
 	ca, err := pki.NewCA("cl", now)
@@ -85,17 +85,17 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 		t.Fatal(err)
 	}
 
-	f := &fleet{
+	f := &fleetEnv{
 		t:     t,
 		state: machine.New(hclog.NewNullLogger()),
 		ca:    ca,
-		sims:  make(map[string]*sim),
+		sims:  make(map[string]*testEnv),
 		hosts: make(map[string]*sesam.Role),
 		keys:  make(map[string]string),
 		now:   now,
 	}
 
-	f.do("system:init", &clustercmd.InitCluster{
+	f.apply("system:init", &clustercmd.InitCluster{
 		Cluster: "cl",
 		Admin: accesscmd.CreateUser{
 			ID:       "u",
@@ -107,7 +107,7 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-m1"}},
 	})
 
-	f.do("system:test", &tokencmd.CreateToken{
+	f.apply("system:test", &tokencmd.CreateToken{
 		ID:    "token",
 		Kind:  access.JoinToken,
 		Hash:  []byte("x"),
@@ -120,11 +120,11 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 		id := fmt.Sprintf("v%02d", i)
 		host := fmt.Sprintf("h%02d", i)
 		ini := t.TempDir()
-		x := newSim(t, "--ini-dir", ini)
+		x := newTestEnv(t, "--ini-dir", ini)
 		first := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		f.sign(&first)
 
-		f.do("system:join", &gridcmd.JoinNode{
+		f.apply("system:join", &gridcmd.JoinNode{
 			Token:       "token",
 			Secret:      []byte("x"),
 			Key:         []byte(host),
@@ -132,8 +132,8 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + host}},
 		})
 
-		f.do("plan:members", &gridcmd.MarkNode{ID: host, From: grid.Joining, To: grid.Online})
-		f.do("user:admin", &sesamcmd.AddServer{
+		f.apply("plan:members", &gridcmd.MarkNode{ID: host, From: grid.Joining, To: grid.Online})
+		f.apply("user:admin", &sesamcmd.AddServer{
 			ID:          id,
 			Name:        id,
 			Address:     x.url(),
@@ -143,8 +143,8 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 			Via:         host,
 		})
 
-		f.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: host})
-		f.do("node:"+host, &sesamcmd.ObserveServer{ID: id})
+		f.apply("plan:sync", &sesamcmd.CarryServer{ID: id, To: host})
+		f.apply("node:"+host, &sesamcmd.ObserveServer{ID: id})
 		f.sims[id] = x
 		f.hosts[host] = sesam.New(sesam.Config{
 			Log:    hclog.NewNullLogger(),
@@ -153,14 +153,14 @@ func newFleet(t *testing.T, servers int, reload func(id, url string) []string) *
 			Host:   sesam.Host{IniDir: ini, Reload: reload(id, x.url()), Patience: 20 * time.Second},
 		})
 		t.Cleanup(f.hosts[host].Close)
-		f.do("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})
+		f.apply("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})
 	}
 
 	return f
 }
 
 // wave runs the plan once and lets the hosts carry out their orders.
-func (f *fleet) wave() (carried int) {
+func (f *fleetEnv) wave() (carried int) {
 	f.t.Helper()
 	for range 2 { // the second run hands out what the first one decided
 		do, _ := plan.Certify(f.state.Now(), f.now)
@@ -168,7 +168,7 @@ func (f *fleet) wave() (carried int) {
 			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
 				f.sign(&c.Certificate)
 			}
-			f.do("plan:certify", cmd)
+			f.apply("plan:certify", cmd)
 		}
 	}
 
@@ -188,7 +188,7 @@ func (f *fleet) wave() (carried int) {
 				if _, err := role.Do(f.t.Context(), o, func(fsm.Progress) {}); err != nil {
 					out = fsm.Outcome{Status: fsm.Failed, Error: err.Error()}
 				}
-				ends <- func() { f.do("node:"+host, &jobcmd.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
+				ends <- func() { f.apply("node:"+host, &jobcmd.FinishJob{ID: o.ID, Attempt: o.Attempt, Outcome: out}) }
 			})
 		}
 	}
@@ -210,7 +210,7 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 
 	const servers, broken = 50, "v07"
 	refuses := filepath.Join(t.TempDir(), "refuses")
-	f := newFleet(t, servers, func(id, url string) []string {
+	f := newFleetEnv(t, servers, func(id, url string) []string {
 		look := []string{
 			"env",
 			endsAtOnce,

@@ -35,20 +35,20 @@ func Each(t *testing.T, test func(t *testing.T, v Version)) {
 }
 
 // Surface returns the JSON that lists the routes and commands of the version.
-func (v Version) Surface(t testing.TB) []byte { return read(t, "surface-"+string(v)+".json") }
+func (v Version) Surface(t testing.TB) []byte { return readEmbedded(t, "surface-"+string(v)+".json") }
 
 // GoSurface lists what the Go package api/client exported in the version, one name with its type a
 // line, and the types of other packages that it mentions.
 func (v Version) GoSurface(t testing.TB) string {
 	t.Helper()
 
-	plain, err := zstd.NewReader(nil)
+	decoder, err := zstd.NewReader(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer plain.Close()
+	defer decoder.Close()
 
-	text, err := plain.DecodeAll(read(t, "client-"+string(v)+".txt.zst"), nil)
+	text, err := decoder.DecodeAll(readEmbedded(t, "client-"+string(v)+".txt.zst"), nil)
 	if err != nil {
 		t.Fatalf("unpack the Go surface of %s: %v", v, err)
 	}
@@ -62,14 +62,14 @@ func (v Version) Unpack(t testing.TB) string {
 	t.Helper()
 
 	root := t.TempDir()
-	if err := unpack(root, read(t, string(v)+".tar.zst")); err != nil {
+	if err := unpack(root, readEmbedded(t, string(v)+".tar.zst")); err != nil {
 		t.Fatalf("unpack the data of %s: %v", v, err)
 	}
 
 	return root
 }
 
-func read(t testing.TB, name string) []byte {
+func readEmbedded(t testing.TB, name string) []byte {
 	t.Helper()
 
 	data, err := files.ReadFile(name)
@@ -81,31 +81,31 @@ func read(t testing.TB, name string) []byte {
 }
 
 func unpack(root string, archive []byte) error {
-	plain, err := zstd.NewReader(bytes.NewReader(archive))
+	decoder, err := zstd.NewReader(bytes.NewReader(archive))
 	if err != nil {
 		return err
 	}
-	defer plain.Close()
+	defer decoder.Close()
 
-	var dated []*tar.Header
-	for r := tar.NewReader(plain); ; {
+	var headers []*tar.Header
+	for r := tar.NewReader(decoder); ; {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			return date(root, dated)
+			return setTimes(root, headers)
 		}
 		if err != nil {
 			return err
 		}
-		if err := write(root, h, r); err != nil {
+		if err := writeEntry(root, h, r); err != nil {
 			return err
 		}
 		if h.Typeflag != tar.TypeSymlink {
-			dated = append(dated, h)
+			headers = append(headers, h)
 		}
 	}
 }
 
-func write(root string, h *tar.Header, content io.Reader) error {
+func writeEntry(root string, h *tar.Header, content io.Reader) error {
 	path := filepath.Join(root, h.Name)
 	switch h.Typeflag {
 	case tar.TypeDir:
@@ -146,8 +146,9 @@ func writeSparse(f *os.File, content io.Reader) error {
 	}
 }
 
-// date sets the times last, since writing into a directory changes its time.
-func date(root string, headers []*tar.Header) error {
+// setTimes sets the modification times. It runs last, since writing into a directory changes its
+// time.
+func setTimes(root string, headers []*tar.Header) error {
 	for _, h := range headers {
 		if err := os.Chtimes(filepath.Join(root, h.Name), h.ModTime, h.ModTime); err != nil {
 			return err

@@ -13,11 +13,11 @@ const (
 	maxWidth  = 300
 )
 
-// framing matches empty lines, and those that "go test" prints around the output of tests.
-var framing = regexp.MustCompile(`^\s*($|=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP)|(PASS|FAIL)($|\t))`)
+// framingLine matches empty lines, and those that "go test" prints around the output of tests.
+var framingLine = regexp.MustCompile(`^\s*($|=== (RUN|PAUSE|CONT|NAME)|--- (PASS|FAIL|SKIP)|(PASS|FAIL)($|\t))`)
 
-// crash matches the first line of a report by the Go runtime.
-var crash = regexp.MustCompile(`^(panic: |fatal error: |WARNING: DATA RACE)`)
+// crashLine matches the first line of a report by the Go runtime.
+var crashLine = regexp.MustCompile(`^(panic: |fatal error: |WARNING: DATA RACE)`)
 
 // excerpt returns the lines of a failure that most likely tell its cause.
 func excerpt(lines []string) []string {
@@ -28,7 +28,7 @@ func excerpt(lines []string) []string {
 
 	gap := []string{fmt.Sprintf("[%d more lines are in %s]", len(lines)-shown, logFile)}
 
-	if first := slices.IndexFunc(lines, crash.MatchString); first >= 0 {
+	if first := slices.IndexFunc(lines, crashLine.MatchString); first >= 0 {
 		first = min(first, len(lines)-shown)
 
 		return slices.Concat(lines[first:first+shown], gap)

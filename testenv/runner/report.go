@@ -155,5 +155,5 @@ func (r *report) takeOutput(id testID) []string {
 	text := strings.Join(r.output[id], "")
 	delete(r.output, id)
 
-	return slices.DeleteFunc(strings.Split(text, "\n"), framing.MatchString)
+	return slices.DeleteFunc(strings.Split(text, "\n"), framingLine.MatchString)
 }

@@ -52,13 +52,13 @@ func (s suite) run(ctx context.Context, report *report) {
 
 	switch {
 	case err != nil && seen.failures == 0:
-		s.conclude(report, "fail", err.Error()+"\n"+seen.text)
+		s.conclude(report, "fail", err.Error()+"\n"+seen.otherOutput)
 	case err != nil:
 		// The failures are printed already.
 	case s.single:
 		s.conclude(report, "pass", "")
 	case seen.results == 0:
-		s.conclude(report, "fail", "no test ran\n"+seen.text)
+		s.conclude(report, "fail", "no test ran\n"+seen.otherOutput)
 	}
 }
 
@@ -82,9 +82,9 @@ func (s suite) conclude(report *report, action, output string) {
 
 // transcript sums up what a suite has printed.
 type transcript struct {
-	results  int
-	failures int
-	text     string // all lines that are not events
+	results     int
+	failures    int
+	otherOutput string // all lines that are not events
 }
 
 func (s suite) execute(ctx context.Context, report *report) (transcript, error) {
@@ -118,7 +118,7 @@ func (s suite) forward(output io.Reader, report *report) (seen transcript) {
 
 		var e event
 		if json.Unmarshal(line, &e) != nil || e.Action == "" {
-			seen.text += string(line)
+			seen.otherOutput += string(line)
 			continue
 		}
 

@@ -23,15 +23,15 @@ import (
 // Crowd is a grid with simulated nodes, which run in separate processes, and a client for their
 // backups.
 type Crowd struct {
-	Leader   *Manager
-	Managers []*Manager
-	grid     *Grid
-	bcm      string
-	of       Simulation
-	nodes    int // backup managers
-	dir      string
-	procs    []*exec.Cmd
-	logs     []*bytes.Buffer
+	Leader     *Manager
+	Managers   []*Manager
+	grid       *Grid
+	bcm        string
+	simulation Simulation
+	nodes      int // backup managers
+	dir        string
+	procs      []*exec.Cmd
+	logs       []*bytes.Buffer
 }
 
 // Simulation configures the simulated nodes.
@@ -45,10 +45,10 @@ type Simulation struct {
 // simStep is the interval of progress reports. It is long, because all simulated nodes share
 // one machine.
 const (
-	simStep     = 30 * time.Second
-	joinLimit   = 15 * time.Minute
-	simStorages = 2
-	maxInOne    = 2500 // nodes in a process: each needs several open files
+	simStep            = 30 * time.Second
+	joinLimit          = 15 * time.Minute
+	simStorages        = 2
+	maxNodesPerProcess = 2500 // nodes in a process: each needs several open files
 )
 
 // StartCrowd starts a grid with simulated nodes and waits until all are online.
@@ -59,10 +59,10 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 	}
 
 	c := &Crowd{
-		grid:     g,
-		Managers: g.Managers,
-		bcm:      bcm,
-		of:       s,
+		grid:       g,
+		Managers:   g.Managers,
+		bcm:        bcm,
+		simulation: s,
 	}
 	if c.dir, err = os.MkdirTemp(MemoryDir(), "bcmbench-"); err != nil {
 		return nil, errors.Join(err, c.Stop())
@@ -71,7 +71,7 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 		return nil, errors.Join(err, c.Stop())
 	}
 
-	token, err := c.token(ctx, "backup-storage", simStorages)
+	token, err := c.joinToken(ctx, "backup-storage", simStorages)
 	if err == nil {
 		err = c.start(ctx, "store", simStorages, "backup-storage", token)
 	}
@@ -91,7 +91,7 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 // Grow adds simulated nodes until there are as many as requested, and waits until all are online.
 func (c *Crowd) Grow(ctx context.Context, nodes int) error {
 	return c.grow(ctx, nodes, "backup-manager", func(more int) ([]string, error) {
-		token, err := c.token(ctx, "backup-manager", more)
+		token, err := c.joinToken(ctx, "backup-manager", more)
 		return []string{token}, err
 	})
 }
@@ -100,7 +100,7 @@ func (c *Crowd) Grow(ctx context.Context, nodes int) error {
 // of them.
 func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(more int) ([]string, error)) error {
 	for c.nodes < nodes {
-		more := min(nodes-c.nodes, maxInOne)
+		more := min(nodes-c.nodes, maxNodesPerProcess)
 		all, err := tokens(more)
 		if err == nil {
 			err = c.start(ctx, fmt.Sprintf("run%d", len(c.procs)), more, role, all...)
@@ -112,7 +112,7 @@ func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(mo
 		c.nodes += more
 	}
 
-	return c.await(ctx, c.nodes+simStorages)
+	return c.awaitOnline(ctx, c.nodes+simStorages)
 }
 
 // MemoryDir returns a directory in memory, "" if there is none. Real nodes have a disk each for
@@ -127,12 +127,12 @@ func MemoryDir() string {
 	return ""
 }
 
-// token returns a join token for a number of nodes.
-func (c *Crowd) token(ctx context.Context, role string, nodes int) (string, error) {
-	var made struct{ Token string }
+// joinToken returns a join token for a number of nodes.
+func (c *Crowd) joinToken(ctx context.Context, role string, nodes int) (string, error) {
+	var created struct{ Token string }
 	err := c.Leader.Call(ctx, http.MethodPost, "/v1/join-tokens",
-		map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &made)
-	return made.Token, err
+		map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &created)
+	return created.Token, err
 }
 
 // start starts a process that simulates a number of nodes. They share one join token, or have one
@@ -148,10 +148,10 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 		"--name", name,
 		"--roles", role,
 		"--data-dir", filepath.Join(c.dir, name),
-		"--slots", strconv.Itoa(c.of.Slots),
+		"--slots", strconv.Itoa(c.simulation.Slots),
 		"--log-level", "error",
-		"--sim-speed", strconv.FormatInt(c.of.Speed, 10),
-		"--sim-size", strconv.FormatInt(c.of.Size, 10),
+		"--sim-speed", strconv.FormatInt(c.simulation.Speed, 10),
+		"--sim-size", strconv.FormatInt(c.simulation.Size, 10),
 		"--sim-spread", "0",
 		"--sim-failures", "0",
 		"--sim-step", simStep.String(),
@@ -171,8 +171,8 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 	return nil
 }
 
-// await waits until that many nodes, in addition to the managers, are online.
-func (c *Crowd) await(ctx context.Context, nodes int) error {
+// awaitOnline waits until that many nodes, in addition to the managers, are online.
+func (c *Crowd) awaitOnline(ctx context.Context, nodes int) error {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
 	for {
@@ -244,8 +244,8 @@ func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
 	}
 }
 
-// Settle waits until there are n backups and done accepts all of them, and returns them.
-func (c *Crowd) Settle(
+// AwaitBackups waits until there are n backups and done accepts all of them, and returns them.
+func (c *Crowd) AwaitBackups(
 	ctx context.Context,
 	n int,
 	limit time.Duration,

@@ -21,18 +21,18 @@ func (c *Crowd) Enrol(ctx context.Context, clients int) error {
 		}
 	}
 
-	return c.grow(ctx, clients, "backup-client", func(more int) ([]string, error) { return c.enrolled(ctx, more) })
+	return c.grow(ctx, clients, "backup-client", func(more int) ([]string, error) { return c.enrolClients(ctx, more) })
 }
 
-// enrolled returns join tokens for the agents of new clients.
-func (c *Crowd) enrolled(ctx context.Context, clients int) ([]string, error) {
+// enrolClients returns join tokens for the agents of new clients.
+func (c *Crowd) enrolClients(ctx context.Context, clients int) ([]string, error) {
 	tokens := make([]string, clients)
 	return tokens, process.Each(clients, func(i int) error {
-		var made struct{ Token string }
+		var created struct{ Token string }
 		client := fmt.Sprintf("client-%d", c.nodes+i+1)
 		err := c.Leader.Call(ctx, http.MethodPost, "/v1/clients/"+client+"/enroll",
-			map[string]any{"task": map[string]any{"schedule": idleSchedule}}, &made)
-		tokens[i] = made.Token
+			map[string]any{"task": map[string]any{"schedule": idleSchedule}}, &created)
+		tokens[i] = created.Token
 
 		return err
 	})

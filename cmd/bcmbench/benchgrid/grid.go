@@ -28,16 +28,16 @@ type Shape struct{ Managers, BackupManagers, Storages, Servers int }
 
 // Grid is a running `bcm dev`.
 type Grid struct {
-	Dir      string
-	cmd      *exec.Cmd
-	log      bytes.Buffer
-	Trust    *tls.Config
-	token    string
-	api      *client.Grid // connects to any manager that answers
-	slowAPI  *client.Grid // like api, with a long timeout
-	Managers []*Manager
-	Nodes    []*Node
-	Servers  []*Server
+	Dir       string
+	cmd       *exec.Cmd
+	log       bytes.Buffer
+	TLSConfig *tls.Config
+	token     string
+	api       *client.Grid // connects to any manager that answers
+	slowAPI   *client.Grid // like api, with a long timeout
+	Managers  []*Manager
+	Nodes     []*Node
+	Servers   []*Server
 }
 
 // Node is a member of the grid that isn't a manager.
@@ -58,7 +58,7 @@ type Manager struct {
 const restoreLimit = 10 * time.Minute // for a complete state
 
 // Start starts a grid on free ports and waits until it is healthy. bcm is the program.
-func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
+func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 	dir, err := os.MkdirTemp("", "bcmbench-")
 	if err != nil {
 		return nil, err
@@ -66,8 +66,8 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 
 	g := &Grid{Dir: dir}
 	g.cmd = exec.CommandContext(ctx, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
-		"--managers", strconv.Itoa(of.Managers), "--backup-managers", strconv.Itoa(of.BackupManagers),
-		"--storages", strconv.Itoa(of.Storages), "--sesam", strconv.Itoa(of.Servers), "--demo=false")
+		"--managers", strconv.Itoa(shape.Managers), "--backup-managers", strconv.Itoa(shape.BackupManagers),
+		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false")
 	g.cmd.Stdout, g.cmd.Stderr = &g.log, &g.log
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
 	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }
@@ -76,15 +76,15 @@ func Start(ctx context.Context, bcm string, of Shape) (*Grid, error) {
 	if err := g.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("starting %s: %w", bcm, err), os.RemoveAll(dir))
 	}
-	if err := g.await(ctx); err != nil {
+	if err := g.awaitHealthy(ctx); err != nil {
 		return nil, errors.Join(err, g.Stop(), fmt.Errorf("its output:\n%s", g.log.String()))
 	}
 
 	return g, nil
 }
 
-// await waits for dev.json, which `bcm dev` writes when the grid is healthy.
-func (g *Grid) await(ctx context.Context) error {
+// awaitHealthy waits for dev.json, which `bcm dev` writes when the grid is healthy.
+func (g *Grid) awaitHealthy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
 	defer cancel()
 	for {
@@ -131,19 +131,19 @@ func (g *Grid) readInfo(data []byte) error {
 		return err
 	}
 
-	g.Trust = &tls.Config{
+	g.TLSConfig = &tls.Config{
 		RootCAs:    x509.NewCertPool(),
 		MinVersion: tls.VersionTLS13,
 		NextProtos: []string{"http/1.1"},
 	}
-	if !g.Trust.RootCAs.AppendCertsFromPEM(pem) {
+	if !g.TLSConfig.RootCAs.AppendCertsFromPEM(pem) {
 		return fmt.Errorf("%s contains no certificate", info.CA)
 	}
 
 	g.token = info.Admin.Token
 	var all []string
 	for _, m := range info.Managers {
-		p, err := process.Of(m.PID, m.Dir)
+		p, err := process.Find(m.PID, m.Dir)
 		if err != nil {
 			return err
 		}
@@ -169,7 +169,7 @@ func (g *Grid) readInfo(data []byte) error {
 	}
 
 	for _, n := range info.Nodes {
-		p, err := process.Of(n.PID, n.Dir)
+		p, err := process.Find(n.PID, n.Dir)
 		if err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func (g *Grid) readInfo(data []byte) error {
 	}
 
 	for _, s := range info.Sesam {
-		p, err := process.Of(s.PID, filepath.Join(g.Dir, "grid", s.Name))
+		p, err := process.Find(s.PID, filepath.Join(g.Dir, "grid", s.Name))
 		if err != nil {
 			return err
 		}
@@ -195,9 +195,9 @@ func (g *Grid) readInfo(data []byte) error {
 }
 
 // connect creates the clients that use any manager.
-func (g *Grid) connect(all []string, pem []byte) (err error) {
+func (g *Grid) connect(addresses []string, pem []byte) (err error) {
 	g.api, err = client.New(client.Config{
-		Addresses: all,
+		Addresses: addresses,
 		Token:     g.token,
 		CA:        pem,
 		Timeout:   process.CallLimit,
@@ -205,7 +205,7 @@ func (g *Grid) connect(all []string, pem []byte) (err error) {
 
 	if err == nil {
 		g.slowAPI, err = client.New(client.Config{
-			Addresses: all,
+			Addresses: addresses,
 			Token:     g.token,
 			CA:        pem,
 			Timeout:   restoreLimit,
@@ -226,16 +226,16 @@ func (g *Grid) Stop() error {
 	}
 
 	for _, n := range g.Nodes {
-		errs = append(errs, n.End())
+		errs = append(errs, n.Stop())
 	}
 
 	for _, s := range g.Servers {
-		errs = append(errs, s.End())
+		errs = append(errs, s.Stop())
 	}
 
 	for _, m := range g.Managers {
 		m.api.Close()
-		errs = append(errs, m.End())
+		errs = append(errs, m.Stop())
 	}
 
 	err := g.cmd.Process.Signal(syscall.SIGTERM)
@@ -277,12 +277,12 @@ func (g *Grid) Call(ctx context.Context, method, path string, in, out any) error
 
 // Leader waits until a manager reports itself as the leader and, if redundant is set, the grid can
 // lose a manager without an interruption.
-func (g *Grid) Leader(ctx context.Context, whole bool) (*Manager, error) {
+func (g *Grid) Leader(ctx context.Context, redundant bool) (*Manager, error) {
 	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
 	defer cancel()
 	for {
-		m, s := g.Leads(ctx)
-		if m != nil && (!whole || s.Tolerance > 0) {
+		m, s := g.CurrentLeader(ctx)
+		if m != nil && (!redundant || s.Tolerance > 0) {
 			return m, nil
 		}
 		if err := backoff.Sleep(ctx, 50*time.Millisecond); err != nil {
@@ -291,9 +291,9 @@ func (g *Grid) Leader(ctx context.Context, whole bool) (*Manager, error) {
 	}
 }
 
-// Leads returns the manager that reports itself as the leader, with its view of the cluster;
-// nil if there is none.
-func (g *Grid) Leads(ctx context.Context) (*Manager, State) {
+// CurrentLeader returns the manager that reports itself as the leader, with its view of the
+// cluster; nil if there is none.
+func (g *Grid) CurrentLeader(ctx context.Context) (*Manager, State) {
 	for _, m := range g.Managers {
 		once, done := context.WithTimeout(ctx, 2*time.Second)
 		s, err := m.State(once)
@@ -347,7 +347,7 @@ func (g *Grid) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		at = g.Others(at)[0]
 	}
 
-	trust := g.Trust.Clone()
+	trust := g.TLSConfig.Clone()
 	trust.ServerName, _, _ = strings.Cut(at.Host, ":")
 	return at.Host, trust, nil
 }

@@ -24,8 +24,8 @@ import (
 // Size is the number of objects in a grid's state.
 type Size struct{ Clients, Tasks, Backups int }
 
-// save downloads the grid's state.
-func (g *Grid) save(ctx context.Context) ([]byte, error) {
+// downloadState downloads the grid's state.
+func (g *Grid) downloadState(ctx context.Context) ([]byte, error) {
 	res, err := g.slowAPI.Call(ctx, http.MethodGet, "/v1/cluster/snapshot", nil, nil)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (g *Grid) save(ctx context.Context) ([]byte, error) {
 // Grow fills the grid's state with objects. The new state is created separately and installed
 // in the managers' directories while they are stopped.
 func (g *Grid) Grow(ctx context.Context, s Size) error {
-	from, err := g.save(ctx)
+	from, err := g.downloadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -53,9 +53,9 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 		index: state.Now().Index + 1_000_000, // after all entries of the managers' logs
 	}
 
-	few := s
-	few.Backups = min(s.Tasks, s.Backups)
-	w.grow(few)
+	initial := s
+	initial.Backups = min(s.Tasks, s.Backups)
+	w.grow(initial)
 
 	if w.err != nil {
 		return w.err
@@ -63,7 +63,7 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	if err := g.killAll(ctx); err != nil {
 		return err
 	}
-	if err := g.install(state.Now(), s.Backups/max(few.Backups, 1)); err != nil {
+	if err := g.install(state.Now(), s.Backups/max(initial.Backups, 1)); err != nil {
 		return err
 	}
 
@@ -113,47 +113,47 @@ type grower struct {
 	ctx     context.Context
 	state   *machine.FSM
 	index   uint64
-	waiting []fsm.Entry
+	pending []fsm.Entry
 	err     error
 }
 
-func (w *grower) do(by string, cmd fsm.Command) {
-	e, err := machine.NewEntry(w.ctx, by, cmd)
+func (w *grower) enqueue(actor string, cmd fsm.Command) {
+	e, err := machine.NewEntry(w.ctx, actor, cmd)
 	if err != nil {
 		w.err = err
 		return
 	}
 
 	e.At = fsm.At(time.Now())
-	w.waiting = append(w.waiting, e)
-	if len(w.waiting) >= 4096 {
+	w.pending = append(w.pending, e)
+	if len(w.pending) >= 4096 {
 		w.flush()
 	}
 }
 
 func (w *grower) flush() {
-	if w.err != nil || len(w.waiting) == 0 {
+	if w.err != nil || len(w.pending) == 0 {
 		return
 	}
 
 	w.index++
-	answers, err := w.state.Replay(w.index, w.waiting...)
+	answers, err := w.state.Replay(w.index, w.pending...)
 	if w.err = err; err != nil {
 		return
 	}
 
 	for i := range answers {
 		if _, err := answers.At(i); err != nil {
-			w.err = fmt.Errorf("%s: %w", w.waiting[i].Kind, err)
+			w.err = fmt.Errorf("%s: %w", w.pending[i].Kind, err)
 			return
 		}
 	}
 
-	w.waiting = nil
+	w.pending = nil
 }
 
 func (w *grower) grow(s Size) {
-	w.do("user:admin", &catalogcmd.CreateClient{
+	w.enqueue("user:admin", &catalogcmd.CreateClient{
 		ID:         "load-0",
 		Name:       "load-0",
 		Repository: catalog.NewRepository{ID: "r-load-0", Password: []byte("sealed")},
@@ -161,7 +161,7 @@ func (w *grower) grow(s Size) {
 
 	for i := 0; i < s.Clients && w.err == nil; i++ {
 		name := fmt.Sprintf("c%07d", i)
-		w.do("user:admin", &catalogcmd.CreateClient{
+		w.enqueue("user:admin", &catalogcmd.CreateClient{
 			ID:         name,
 			Name:       name,
 			Address:    name + ".example.org",
@@ -169,7 +169,7 @@ func (w *grower) grow(s Size) {
 		})
 
 		if i < s.Tasks {
-			w.do("user:admin", &catalogcmd.CreateTask{
+			w.enqueue("user:admin", &catalogcmd.CreateTask{
 				ID:     "t-" + name,
 				Name:   "t-" + name,
 				Client: name,
@@ -181,7 +181,7 @@ func (w *grower) grow(s Size) {
 	w.flush()
 	commands, _ := plan.Assign(w.state.Now(), time.Now())
 	for _, cmd := range commands {
-		w.do("plan:assign", cmd)
+		w.enqueue("plan:assign", cmd)
 	}
 
 	w.flush()
@@ -195,15 +195,15 @@ func (w *grower) grow(s Size) {
 		}
 
 		node := at.Managers[0]
-		w.do("user:admin", &catalogcmd.CreateBackup{ID: id, Task: "t-" + client})
-		w.do("plan:place", &catalogcmd.AssignBackup{
+		w.enqueue("user:admin", &catalogcmd.CreateBackup{ID: id, Task: "t-" + client})
+		w.enqueue("plan:place", &catalogcmd.AssignBackup{
 			ID:       id,
 			From:     fsm.Queued,
 			Node:     node,
 			Storages: at.Storages[:1],
 		})
 
-		w.do("node:"+node, &catalogcmd.FinishBackup{
+		w.enqueue("node:"+node, &catalogcmd.FinishBackup{
 			ID:      id,
 			Attempt: 1,
 			Outcome: fsm.Outcome{

@@ -82,8 +82,8 @@ func multiply(v *fsm.View, out io.Writer, times int) error {
 // multiplyRows writes the rows of the backups, sorted by their new ids.
 func multiplyRows(v *fsm.View, from *bytes.Buffer, w io.Writer, times int) error {
 	type copied struct {
-		id, of string
-		row    []byte
+		id, originalID string
+		row            []byte
 	}
 
 	all := make([]copied, 0, times*v.Backups.Len())
@@ -96,7 +96,7 @@ func multiplyRows(v *fsm.View, from *bytes.Buffer, w io.Writer, times int) error
 
 	slices.SortFunc(all, func(a, b copied) int { return cmp.Compare(a.id, b.id) })
 	for _, c := range all {
-		if err := putRecord(w, bytes.ReplaceAll(c.row, []byte(c.of), []byte(c.id))); err != nil {
+		if err := putRecord(w, bytes.ReplaceAll(c.row, []byte(c.originalID), []byte(c.id))); err != nil {
 			return err
 		}
 	}

@@ -19,8 +19,8 @@ type Server struct {
 	Admin, Password string
 }
 
-// Ask sends a request directly to the server, as its superuser.
-func (s *Server) Ask(method, path string, in, out any) error {
+// Call sends a request directly to the server, as its superuser.
+func (s *Server) Call(method, path string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err

@@ -26,22 +26,22 @@ type chaos struct {
 	clients []string
 	killer  *killer
 
-	acknowledged []string // see [chaos.write]
+	acknowledged []string // see [chaos.writeSchedules]
 }
 
 // The size of a run, and its time limits.
 const (
-	tasksOfClient = 5
-	maxTasks      = 40
-	slotsOfTask   = 3  // at least, unless maxTasks is reached
-	slotsOfKill   = 10 // at most
-	chaosSchedule = "chaos"
-	chaosEvery    = "@every 4s"
-	chaosRate     = 200_000         // bytes per second of a backup, so that kills hit running backups
-	chaosLimit    = 8 * time.Minute // until all slots have been created
-	calmLimit     = 6 * time.Minute // for running backups to finish after the last kill
-	checkLimit    = 5 * time.Minute // per check
-	maxProblems   = 20              // maximum number of problems in the error
+	tasksPerClient = 5
+	maxTasks       = 40
+	slotsPerTask   = 3  // at least, unless maxTasks is reached
+	slotsPerKill   = 10 // at most
+	chaosSchedule  = "chaos"
+	chaosCron      = "@every 4s"
+	chaosRate      = 200_000         // bytes per second of a backup, so that kills hit running backups
+	chaosLimit     = 8 * time.Minute // until all slots have been created
+	finishLimit    = 6 * time.Minute // for running backups to finish after the last kill
+	checkLimit     = 5 * time.Minute // per check
+	maxProblems    = 20              // maximum number of problems in the error
 )
 
 // Options select the program and the extent of the chaos.
@@ -83,18 +83,18 @@ func Run(ctx context.Context, o Options, r *report.Report) (err error) {
 // run kills members, checks the guarantees and fills the report.
 func (c *chaos) run(ctx context.Context, r *report.Report) error {
 	begin := time.Now()
-	if err := c.storm(ctx); err != nil {
+	if err := c.killUntilEnoughSlots(ctx); err != nil {
 		return err
 	}
 
-	stormed := time.Since(begin)
-	j, err := c.judge(ctx)
+	killTime := time.Since(begin)
+	j, err := c.checkGuarantees(ctx)
 	if err != nil {
 		return err
 	}
 
-	j.addTo(r, stormed)
-	return errors.Join(j.wrong[:min(len(j.wrong), maxProblems)]...)
+	j.addTo(r, killTime)
+	return errors.Join(j.problems[:min(len(j.problems), maxProblems)]...)
 }
 
 // start starts a grid with scheduled tasks.
@@ -152,13 +152,13 @@ func (c *chaos) prepare(ctx context.Context) error {
 	}
 
 	err := c.grid.Call(ctx, http.MethodPost, "/v1/schedules",
-		map[string]any{"name": chaosSchedule, "cron": chaosEvery}, nil)
+		map[string]any{"name": chaosSchedule, "cron": chaosCron}, nil)
 	if err != nil {
 		return err
 	}
 
-	for i := range min(max(c.slots/slotsOfTask, 2), maxTasks) {
-		if i%tasksOfClient == 0 {
+	for i := range min(max(c.slots/slotsPerTask, 2), maxTasks) {
+		if i%tasksPerClient == 0 {
 			name := fmt.Sprintf("client-%d", len(c.clients))
 			client := map[string]any{"name": name, "copies": 1 + (len(c.clients)+1)%2}
 			if err := c.grid.Call(ctx, http.MethodPost, "/v1/clients", client, nil); err != nil {
@@ -198,15 +198,16 @@ func (c *chaos) addTask(ctx context.Context, name, client string) error {
 	return c.grid.Call(ctx, http.MethodPost, "/v1/tasks", task, nil)
 }
 
-// storm kills members until there are enough slots and kills, then disables the schedule.
-func (c *chaos) storm(ctx context.Context) error {
-	killing, peace := context.WithCancel(ctx)
-	defer peace()
+// killUntilEnoughSlots kills members until there are enough slots and kills, then disables the
+// schedule.
+func (c *chaos) killUntilEnoughSlots(ctx context.Context) error {
+	killing, stopKilling := context.WithCancel(ctx)
+	defer stopKilling()
 
 	killed := make(chan error, 1)
 	go func() { killed <- c.killer.run(killing) }()
 	written := make(chan []string, 1)
-	go func() { written <- c.write(killing) }()
+	go func() { written <- c.writeSchedules(killing) }()
 
 	err := process.Until(ctx, chaosLimit, func() error {
 		var list struct{ Total int }
@@ -217,10 +218,10 @@ func (c *chaos) storm(ctx context.Context) error {
 			return fmt.Errorf("%d of %d slots were created", list.Total, c.slots)
 		}
 
-		return c.killer.checkKills(c.slots / slotsOfKill)
+		return c.killer.checkKills(c.slots / slotsPerKill)
 	})
 
-	peace()
+	stopKilling()
 	c.acknowledged = <-written
 	if err := errors.Join(err, <-killed); err != nil {
 		return err
@@ -232,8 +233,8 @@ func (c *chaos) storm(ctx context.Context) error {
 	return c.grid.Call(ctx, http.MethodPatch, "/v1/schedules/"+chaosSchedule, map[string]any{"enabled": false}, nil)
 }
 
-// list returns all items of a listing. The path must have a query.
-func list[T any](ctx context.Context, g *benchgrid.Grid, path string) (all []T, err error) {
+// listAll returns all items of a listing. The path must have a query.
+func listAll[T any](ctx context.Context, g *benchgrid.Grid, path string) (all []T, err error) {
 	next := ""
 	for {
 		var page struct {

@@ -41,8 +41,8 @@ func TestLostWriteIsFound(t *testing.T) {
 	v := new(verdict)
 	v.compareWrites([]string{"kept", "missing"}, map[string]bool{"kept": true, "unacknowledged": true})
 
-	if len(v.wrong) != 1 || !strings.Contains(v.wrong[0].Error(), "missing") {
-		t.Errorf("got %v, want one problem about the write missing", v.wrong)
+	if len(v.problems) != 1 || !strings.Contains(v.problems[0].Error(), "missing") {
+		t.Errorf("got %v, want one problem about the write missing", v.problems)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestCrashedMemberIsNamed(t *testing.T) {
 	}
 }
 
-func attemptsOf(t *testing.T, marks string, deaths map[int]time.Time) []*attemptLife {
+func attemptsOf(t *testing.T, marks string, deaths map[int]time.Time) []*observedAttempt {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "marks")
 	if err := os.WriteFile(path, []byte(marks), 0o600); err != nil {
@@ -152,10 +152,10 @@ func TestOverlaps(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			attempts := attemptsOf(t, c.marks, c.deaths)
-			if found := overlaps(attempts, func(l *attemptLife) string { return l.run }); len(found) != c.runs {
+			if found := overlaps(attempts, func(l *observedAttempt) string { return l.run }); len(found) != c.runs {
 				t.Errorf("within a run: %q", found)
 			}
-			if found := overlaps(attempts, func(l *attemptLife) string { return l.task }); len(found) != c.tasks {
+			if found := overlaps(attempts, func(l *observedAttempt) string { return l.task }); len(found) != c.tasks {
 				t.Errorf("within a task: %q", found)
 			}
 		})
@@ -203,8 +203,11 @@ func TestCheckSlots(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			v := &verdict{slots: c.slots}
 			v.checkSlots()
-			if v.twice != c.twice || v.stuck != c.stuck || v.lost != c.lost || len(v.wrong) != c.twice+c.stuck+c.lost {
-				t.Errorf("%d twice, %d stuck, %d lost: %v", v.twice, v.stuck, v.lost, v.wrong)
+			if v.duplicates != c.twice ||
+				v.stuck != c.stuck ||
+				v.lostResults != c.lost ||
+				len(v.problems) != c.twice+c.stuck+c.lost {
+				t.Errorf("%d twice, %d stuck, %d lost: %v", v.duplicates, v.stuck, v.lostResults, v.problems)
 			}
 		})
 	}

@@ -11,8 +11,8 @@ import (
 	"bcm/cmd/bcmbench/process"
 )
 
-// kept is a repository as returned by the API.
-type kept struct {
+// repository is a repository as returned by the API.
+type repository struct {
 	Name     string
 	Storages []string
 	Copies   []struct {
@@ -24,12 +24,12 @@ type kept struct {
 // checkCopies waits until all copies are complete. Then it restores from each one while the
 // repository's first storage is down.
 func (v *verdict) checkCopies(ctx context.Context) error {
-	var all []kept
+	var all []repository
 	err := process.Until(ctx, checkLimit, func() (err error) {
-		if all, err = list[kept](ctx, v.c.grid, "/v1/repositories?sort=name"); err != nil {
+		if all, err = listAll[repository](ctx, v.c.grid, "/v1/repositories?sort=name"); err != nil {
 			return err
 		}
-		return behind(all)
+		return checkComplete(all)
 	})
 
 	if err != nil {
@@ -38,13 +38,13 @@ func (v *verdict) checkCopies(ctx context.Context) error {
 	}
 
 	for _, client := range v.c.clients {
-		i := slices.IndexFunc(all, func(r kept) bool { return r.Name == client })
+		i := slices.IndexFunc(all, func(r repository) bool { return r.Name == client })
 		if i < 0 || len(all[i].Storages) < 2 {
 			continue
 		}
 
 		v.copies++
-		if err := v.without(ctx, all[i], client); err != nil {
+		if err := v.restoreFromCopy(ctx, all[i], client); err != nil {
 			return err
 		}
 	}
@@ -52,8 +52,8 @@ func (v *verdict) checkCopies(ctx context.Context) error {
 	return nil
 }
 
-// behind returns an error for the first incomplete copy.
-func behind(all []kept) error {
+// checkComplete returns an error for the first incomplete copy.
+func checkComplete(all []repository) error {
 	for _, r := range all {
 		for i, c := range r.Copies {
 			if i > 0 && c.State != "whole" {
@@ -65,9 +65,10 @@ func behind(all []kept) error {
 	return nil
 }
 
-// without restores the newest backup of a client while the repository's first storage is down.
-func (v *verdict) without(ctx context.Context, r kept, client string) (err error) {
-	i := slices.IndexFunc(v.slots, func(s *slot) bool { return s.Client == client && s.good() })
+// restoreFromCopy restores the newest backup of a client while the repository's first storage is
+// down.
+func (v *verdict) restoreFromCopy(ctx context.Context, r repository, client string) (err error) {
+	i := slices.IndexFunc(v.slots, func(s *slot) bool { return s.Client == client && s.succeeded() })
 	n := slices.IndexFunc(v.c.grid.Nodes, func(n *benchgrid.Node) bool { return n.Name == r.Storages[0] })
 	if i < 0 || n < 0 {
 		return fmt.Errorf("nothing to restore of client %s from %v", client, r.Storages)
@@ -98,11 +99,11 @@ func (v *verdict) without(ctx context.Context, r kept, client string) (err error
 	}
 
 	if err := v.restore(ctx, s, "copied"); err != nil {
-		v.addProblem(&v.unequal, "restore of backup %s from the copy on %s: %w", s.ID, r.Storages[1], err)
+		v.addProblem(&v.differentTrees, "restore of backup %s from the copy on %s: %w", s.ID, r.Storages[1], err)
 		return nil
 	}
 
-	v.equal++
+	v.equalTrees++
 	v.fromCopies++
 	return nil
 }

@@ -16,9 +16,9 @@ import (
 
 // killer kills members of a grid and restarts them.
 type killer struct {
-	grid  *benchgrid.Grid
-	dice  *rand.Rand
-	limit int // see [Options.Kills]
+	grid   *benchgrid.Grid
+	random *rand.Rand
+	limit  int // see [Options.Kills]
 
 	mu     sync.Mutex
 	down   map[*process.Process]bool
@@ -30,7 +30,7 @@ type killer struct {
 func newKiller(g *benchgrid.Grid, seed uint64) *killer {
 	return &killer{
 		grid:   g,
-		dice:   rand.New(rand.NewPCG(seed, 0)),
+		random: rand.New(rand.NewPCG(seed, 0)),
 		down:   make(map[*process.Process]bool),
 		deaths: make(map[int]time.Time),
 		kills:  make(map[string]int),
@@ -53,57 +53,57 @@ const (
 	storageKind = "storage"
 )
 
-var kinds = []string{leaderKind, agentKind, storageKind}
+var memberKinds = []string{leaderKind, agentKind, storageKind}
 
 // run kills members until ctx ends or the limit is reached, then waits until all are running again.
 func (k *killer) run(ctx context.Context) error {
 	ctx, restartAll := context.WithCancel(ctx)
 
-	var away sync.WaitGroup
-	for backoff.Sleep(ctx, minPause+k.upTo(maxPause-minPause)) == nil {
+	var restarts sync.WaitGroup
+	for backoff.Sleep(ctx, minPause+k.randomDuration(maxPause-minPause)) == nil {
 		if k.limit > 0 && k.checkKills(k.limit) == nil {
 			break
 		}
 
-		what := kinds[k.dice.IntN(len(kinds))]
-		least, most := time.Duration(0), shortDowntime
-		if what != leaderKind && k.dice.IntN(5) == 0 {
-			least, most = shortDowntime, longDowntime
+		kind := memberKinds[k.random.IntN(len(memberKinds))]
+		shortest, longest := time.Duration(0), shortDowntime
+		if kind != leaderKind && k.random.IntN(5) == 0 {
+			shortest, longest = shortDowntime, longDowntime
 		}
 
-		absence := least + k.upTo(most-least)
-		if p := k.victim(ctx, what); p != nil {
-			away.Go(func() { k.killAndRestart(ctx, p, what, absence) })
+		downtime := shortest + k.randomDuration(longest-shortest)
+		if p := k.chooseVictim(ctx, kind); p != nil {
+			restarts.Go(func() { k.killAndRestart(ctx, p, kind, downtime) })
 		}
 	}
 
 	restartAll()
-	away.Wait()
+	restarts.Wait()
 	return errors.Join(k.errs...)
 }
 
-func (k *killer) upTo(d time.Duration) time.Duration {
-	return time.Duration(k.dice.Int64N(int64(d)))
+func (k *killer) randomDuration(d time.Duration) time.Duration {
+	return time.Duration(k.random.Int64N(int64(d)))
 }
 
-// victim chooses a running member and marks it as down.
-func (k *killer) victim(ctx context.Context, what string) *process.Process {
+// chooseVictim chooses a running member and marks it as down.
+func (k *killer) chooseVictim(ctx context.Context, kind string) *process.Process {
 	var all []*process.Process
-	switch what {
+	switch kind {
 	case leaderKind:
-		if m, _ := k.grid.Leads(ctx); m != nil {
+		if m, _ := k.grid.CurrentLeader(ctx); m != nil {
 			all = append(all, m.Process)
 		}
 	case agentKind:
-		all = k.with(grid.RoleBackupManager)
+		all = k.processesWithRole(grid.RoleBackupManager)
 	default:
-		all = k.with(grid.RoleStorage)
+		all = k.processesWithRole(grid.RoleStorage)
 	}
 
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	chosen := k.dice.IntN(max(len(all), 1))
+	chosen := k.random.IntN(max(len(all), 1))
 	if len(all) == 0 || k.down[all[chosen]] {
 		return nil
 	}
@@ -113,16 +113,16 @@ func (k *killer) victim(ctx context.Context, what string) *process.Process {
 }
 
 // killAndRestart kills a member and restarts it after a while.
-func (k *killer) killAndRestart(ctx context.Context, p *process.Process, what string, away time.Duration) {
+func (k *killer) killAndRestart(ctx context.Context, p *process.Process, kind string, downtime time.Duration) {
 	pid := p.PID
 	err := p.Kill(context.WithoutCancel(ctx))
 	died := time.Now()
 
 	k.mu.Lock()
-	k.kills[what]++
+	k.kills[kind]++
 	k.mu.Unlock()
 
-	_ = backoff.Sleep(ctx, away) // shorter if ctx ends
+	_ = backoff.Sleep(ctx, downtime) // shorter if ctx ends
 	err = errors.Join(err, p.Start())
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -140,7 +140,7 @@ func (k *killer) checkKills(want int) error {
 	defer k.mu.Unlock()
 
 	total := 0
-	for _, kind := range kinds {
+	for _, kind := range memberKinds {
 		if k.kills[kind] == 0 {
 			return fmt.Errorf("no %s was killed", kind)
 		}
@@ -154,8 +154,8 @@ func (k *killer) checkKills(want int) error {
 	return nil
 }
 
-// with returns the processes of the nodes that have a role.
-func (k *killer) with(role string) (all []*process.Process) {
+// processesWithRole returns the processes of the nodes that have a role.
+func (k *killer) processesWithRole(role string) (all []*process.Process) {
 	for _, n := range k.grid.Nodes {
 		if n.Role == role {
 			all = append(all, n.Process)

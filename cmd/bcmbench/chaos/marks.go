@@ -23,9 +23,9 @@ type attemptKey struct {
 	number int
 }
 
-// attemptLife is an attempt as seen on its agent's host: from the command before the backup to the
-// command after it, or to the death of the agent.
-type attemptLife struct {
+// observedAttempt is an attempt as seen on its agent's host: from the command before the backup to
+// the command after it, or to the death of the agent.
+type observedAttempt struct {
 	attemptKey
 	task   string
 	agent  int // pid
@@ -35,26 +35,26 @@ type attemptLife struct {
 }
 
 // endsAfter reports whether the attempt ends after the given time, or has not ended.
-func (l *attemptLife) endsAfter(at time.Time) bool { return l.end.IsZero() || l.end.After(at) }
+func (l *observedAttempt) endsAfter(at time.Time) bool { return l.end.IsZero() || l.end.After(at) }
 
 // outlasts reports whether the other attempt has ended before this one.
-func (l *attemptLife) outlasts(other *attemptLife) bool {
+func (l *observedAttempt) outlasts(other *observedAttempt) bool {
 	return !other.end.IsZero() && l.endsAfter(other.end)
 }
 
 // readMarks reads the marks written by the commands before and after the backups, sorted by
 // start. An attempt that was started twice appears twice.
-func readMarks(path string) ([]*attemptLife, error) {
+func readMarks(path string) ([]*observedAttempt, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 
-	var attempts []*attemptLife
+	var attempts []*observedAttempt
 	for line := range bytes.Lines(data) {
 		var what, status string
 		var at int64
-		l := &attemptLife{}
+		l := &observedAttempt{}
 		_, err := fmt.Sscanf(strings.TrimSpace(string(line)), "%s %s %s %d %d %d %s",
 			&what, &l.task, &l.run, &l.number, &l.agent, &at, &status)
 		if err != nil {
@@ -67,7 +67,7 @@ func readMarks(path string) ([]*attemptLife, error) {
 			continue
 		}
 
-		i := slices.IndexFunc(attempts, func(o *attemptLife) bool {
+		i := slices.IndexFunc(attempts, func(o *observedAttempt) bool {
 			return o.attemptKey == l.attemptKey && o.agent == l.agent && o.end.IsZero()
 		})
 		if i < 0 && status == string(fsm.Interrupted) {
@@ -81,12 +81,12 @@ func readMarks(path string) ([]*attemptLife, error) {
 		attempts[i].status = status
 	}
 
-	slices.SortFunc(attempts, func(a, b *attemptLife) int { return a.begin.Compare(b.begin) })
+	slices.SortFunc(attempts, func(a, b *observedAttempt) int { return a.begin.Compare(b.begin) })
 	return attempts, nil
 }
 
 // markDeaths sets the end of attempts whose agents were killed.
-func markDeaths(attempts []*attemptLife, deaths map[int]time.Time) {
+func markDeaths(attempts []*observedAttempt, deaths map[int]time.Time) {
 	for _, l := range attempts {
 		at, dead := deaths[l.agent]
 		if dead && l.end.IsZero() {
@@ -97,8 +97,8 @@ func markDeaths(attempts []*attemptLife, deaths map[int]time.Time) {
 
 // overlaps describes attempts that started while an earlier one with the same key was running,
 // and attempts that were started twice.
-func overlaps(attempts []*attemptLife, key func(*attemptLife) string) (found []string) {
-	last := make(map[string]*attemptLife) // the attempt that ends last so far
+func overlaps(attempts []*observedAttempt, key func(*observedAttempt) string) (found []string) {
+	last := make(map[string]*observedAttempt) // the attempt that ends last so far
 	begun := make(map[attemptKey]bool)
 	for _, l := range attempts {
 		before := last[key(l)]

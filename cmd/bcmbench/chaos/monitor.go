@@ -17,7 +17,7 @@ import (
 func (k *killer) monitor(ctx context.Context) error {
 	for backoff.Sleep(ctx, 250*time.Millisecond) == nil {
 		for name, p := range k.members() {
-			if k.isLost(p) {
+			if k.endedUnexpectedly(p) {
 				return fmt.Errorf("%s ended unexpectedly:\n%s", name, excerpt(readLog(p)))
 			}
 		}
@@ -26,7 +26,7 @@ func (k *killer) monitor(ctx context.Context) error {
 	return nil
 }
 
-func (k *killer) isLost(p *process.Process) bool {
+func (k *killer) endedUnexpectedly(p *process.Process) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 

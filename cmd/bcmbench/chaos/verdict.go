@@ -29,8 +29,8 @@ type slot struct {
 	CreatedAt                                time.Time `json:"created_at"`
 }
 
-func (s *slot) ended() bool { return fsm.Status(s.Status).Ended() }
-func (s *slot) good() bool  { return isSuccess(s.Status) }
+func (s *slot) ended() bool     { return fsm.Status(s.Status).Ended() }
+func (s *slot) succeeded() bool { return isSuccess(s.Status) }
 
 // isSuccess reports whether a status is that of a backup that succeeded, with or without warnings.
 func isSuccess(status string) bool {
@@ -41,27 +41,27 @@ func isSuccess(status string) bool {
 type verdict struct {
 	c        *chaos
 	slots    []*slot
-	attempts []*attemptLife
+	attempts []*observedAttempt
 
-	mu    sync.Mutex
-	wrong []error
+	mu       sync.Mutex
+	problems []error
 
 	// Numbers of violations.
-	twice       int // slots with two backups or two results
-	overlapping int
-	stuck       int
-	lost        int // results
-	lostWrites  int
-	damaged     int // backups whose verification failed
-	unequal     int // restored trees that differ from their source
+	duplicates     int // slots with two backups or two results
+	overlapping    int
+	stuck          int
+	lostResults    int // results
+	lostWrites     int
+	damaged        int // backups whose verification failed
+	differentTrees int // restored trees that differ from their source
 
 	// Numbers of what was checked.
-	verified   int
-	equal      int // restored trees that equal their source
-	copies     int // repositories with complete copies
-	fromCopies int // restores while the first storage was down
-	results    int // accepted by the cluster
-	tries      int // attempts assigned to nodes
+	verified    int
+	equalTrees  int // restored trees that equal their source
+	copies      int // repositories with complete copies
+	fromCopies  int // restores while the first storage was down
+	results     int // accepted by the cluster
+	assignments int // attempts assigned to nodes
 }
 
 // addProblem records a violation.
@@ -69,13 +69,13 @@ func (v *verdict) addProblem(count *int, format string, args ...any) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	*count++
-	v.wrong = append(v.wrong, fmt.Errorf(format, args...))
+	v.problems = append(v.problems, fmt.Errorf(format, args...))
 }
 
-// judge waits until all backups have ended and runs the checks.
-func (c *chaos) judge(ctx context.Context) (*verdict, error) {
+// checkGuarantees waits until all backups have ended and runs the checks.
+func (c *chaos) checkGuarantees(ctx context.Context) (*verdict, error) {
 	v := &verdict{c: c}
-	if err := v.settle(ctx); err != nil {
+	if err := v.awaitBackups(ctx); err != nil {
 		return nil, err
 	}
 
@@ -85,17 +85,17 @@ func (c *chaos) judge(ctx context.Context) (*verdict, error) {
 	}
 	for _, check := range checks {
 		if err := check(ctx); err != nil {
-			return nil, errors.Join(append(v.wrong, err)...)
+			return nil, errors.Join(append(v.problems, err)...)
 		}
 	}
 
 	return v, nil
 }
 
-// settle waits until all backups have ended, up to calmLimit.
-func (v *verdict) settle(ctx context.Context) error {
-	late := process.Until(ctx, calmLimit, func() (err error) {
-		if v.slots, err = list[*slot](ctx, v.c.grid, "/v1/backups?sort=created_at"); err != nil {
+// awaitBackups waits until all backups have ended, up to finishLimit.
+func (v *verdict) awaitBackups(ctx context.Context) error {
+	waitErr := process.Until(ctx, finishLimit, func() (err error) {
+		if v.slots, err = listAll[*slot](ctx, v.c.grid, "/v1/backups?sort=created_at"); err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(v.slots, func(s *slot) bool { return !s.ended() }); i >= 0 {
@@ -105,7 +105,7 @@ func (v *verdict) settle(ctx context.Context) error {
 		return nil
 	})
 	if len(v.slots) == 0 {
-		return cmp.Or(late, errors.New("there are no backups"))
+		return cmp.Or(waitErr, errors.New("there are no backups"))
 	}
 
 	return ctx.Err()
@@ -117,18 +117,18 @@ func (v *verdict) checkSlots() {
 	for _, s := range v.slots {
 		switch {
 		case s.Slot == nil:
-			v.addProblem(&v.twice, "backup %s has no slot", s.ID)
+			v.addProblem(&v.duplicates, "backup %s has no slot", s.ID)
 			continue
 		case !s.ended():
 			v.addProblem(&v.stuck, "backup %s is stuck as %s in attempt %d on %s", s.ID, s.Status, s.Attempt, s.Node)
-		case !s.good() || s.Snapshot == "":
-			v.addProblem(&v.lost, "backup %s ended as %s after %d attempts: %s",
+		case !s.succeeded() || s.Snapshot == "":
+			v.addProblem(&v.lostResults, "backup %s ended as %s after %d attempts: %s",
 				s.ID, s.Status, s.Attempt, deref(s.Error))
 		}
 
 		key := s.Task + " " + *s.Slot
 		if other, ok := seen[key]; ok {
-			v.addProblem(&v.twice, "slot %s has backups %s and %s", key, other, s.ID)
+			v.addProblem(&v.duplicates, "slot %s has backups %s and %s", key, other, s.ID)
 		}
 
 		seen[key] = s.ID
@@ -150,7 +150,7 @@ func (v *verdict) checkResults(ctx context.Context) error {
 		Object                 struct{ ID string }
 	}
 
-	events, err := list[event](ctx, v.c.grid, "/v1/events?q=backup.")
+	events, err := listAll[event](ctx, v.c.grid, "/v1/events?q=backup.")
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (v *verdict) checkResults(ctx context.Context) error {
 	for _, e := range events {
 		switch {
 		case e.Action == "backup.assign" && e.Result == "ok":
-			v.tries++
+			v.assignments++
 		case e.Action == "backup.finish" && e.Result == "ok" && isSuccess(e.Detail):
 			accepted[e.Object.ID]++
 			v.results++
@@ -168,9 +168,9 @@ func (v *verdict) checkResults(ctx context.Context) error {
 
 	for _, s := range v.slots {
 		n := accepted[s.ID]
-		missing := n == 0 && s.good()
+		missing := n == 0 && s.succeeded()
 		if n > 1 || missing {
-			v.addProblem(&v.twice, "backup %s has %d accepted results", s.ID, n)
+			v.addProblem(&v.duplicates, "backup %s has %d accepted results", s.ID, n)
 		}
 	}
 
@@ -188,9 +188,9 @@ func (v *verdict) checkAttempts(context.Context) error {
 	v.attempts = attempts
 	markDeaths(attempts, v.c.killer.deaths)
 
-	byRun := func(l *attemptLife) string { return l.run }
-	byTask := func(l *attemptLife) string { return l.task }
-	for _, key := range []func(*attemptLife) string{byRun, byTask} {
+	byRun := func(l *observedAttempt) string { return l.run }
+	byTask := func(l *observedAttempt) string { return l.task }
+	for _, key := range []func(*observedAttempt) string{byRun, byTask} {
 		for _, what := range overlaps(attempts, key) {
 			v.addProblem(&v.overlapping, "%s", what)
 		}
@@ -206,8 +206,8 @@ func (v *verdict) checkAttempts(context.Context) error {
 	}
 
 	for _, s := range v.slots {
-		if s.good() && !ended[attemptKey{s.ID, s.Attempt}] {
-			v.addProblem(&v.lost, "backup %s is %s by attempt %d, which succeeded on no agent",
+		if s.succeeded() && !ended[attemptKey{s.ID, s.Attempt}] {
+			v.addProblem(&v.lostResults, "backup %s is %s by attempt %d, which succeeded on no agent",
 				s.ID, s.Status, s.Attempt)
 		}
 	}
@@ -218,9 +218,9 @@ func (v *verdict) checkAttempts(context.Context) error {
 // jobStats are the figures of an ended job.
 type jobStats struct{ Files, Warnings int64 }
 
-// job starts a job by a request to path and waits for its end. statusPath, followed by the job's
+// runJob starts a job by a request to path and waits for its end. statusPath, followed by the job's
 // id, returns its status.
-func (v *verdict) job(ctx context.Context, path, statusPath string, in any) (stats jobStats, err error) {
+func (v *verdict) runJob(ctx context.Context, path, statusPath string, in any) (stats jobStats, err error) {
 	var job struct {
 		ID, Status string
 		Error      *string
@@ -251,11 +251,11 @@ func (v *verdict) job(ctx context.Context, path, statusPath string, in any) (sta
 func (v *verdict) verifyAll(ctx context.Context) error {
 	return process.Each(len(v.slots), func(i int) error {
 		s := v.slots[i]
-		if !s.good() {
+		if !s.succeeded() {
 			return nil
 		}
 
-		if _, err := v.job(ctx, "/v1/backups/"+s.ID+"/verify", "/v1/verifications/", map[string]any{}); err != nil {
+		if _, err := v.runJob(ctx, "/v1/backups/"+s.ID+"/verify", "/v1/verifications/", map[string]any{}); err != nil {
 			v.addProblem(&v.damaged, "verification of backup %s: %w", s.ID, err)
 			return nil
 		}
@@ -272,33 +272,33 @@ func (v *verdict) verifyAll(ctx context.Context) error {
 func (v *verdict) restoreAll(ctx context.Context) error {
 	var chosen []*slot
 	for _, task := range v.c.tasks {
-		all := v.of(task)
+		all := v.successfulBackups(task)
 		if len(all) > 0 {
 			chosen = append(chosen, all[len(all)-1])
 		}
 		if len(all) > 1 {
-			chosen = append(chosen, all[v.c.killer.dice.IntN(len(all)-1)])
+			chosen = append(chosen, all[v.c.killer.random.IntN(len(all)-1)])
 		}
 	}
 
 	return process.Each(len(chosen), func(i int) error {
 		if err := v.restore(ctx, chosen[i], "restored"); err != nil {
-			v.addProblem(&v.unequal, "restore of backup %s: %w", chosen[i].ID, err)
+			v.addProblem(&v.differentTrees, "restore of backup %s: %w", chosen[i].ID, err)
 			return nil
 		}
 
 		v.mu.Lock()
 		defer v.mu.Unlock()
 
-		v.equal++
+		v.equalTrees++
 		return nil
 	})
 }
 
-// of returns the successful backups of a task, oldest first.
-func (v *verdict) of(task string) (all []*slot) {
+// successfulBackups returns the successful backups of a task, oldest first.
+func (v *verdict) successfulBackups(task string) (all []*slot) {
 	for _, s := range v.slots {
-		if s.Task == task && s.good() {
+		if s.Task == task && s.succeeded() {
 			all = append(all, s)
 		}
 	}
@@ -307,9 +307,9 @@ func (v *verdict) of(task string) (all []*slot) {
 }
 
 // restore restores a backup and compares it with its source at that time.
-func (v *verdict) restore(ctx context.Context, s *slot, below string) error {
-	target := filepath.Join(v.c.dir, below, s.ID)
-	_, err := v.job(ctx, "/v1/backups/"+s.ID+"/restore", "/v1/restores/", map[string]any{
+func (v *verdict) restore(ctx context.Context, s *slot, subdir string) error {
+	target := filepath.Join(v.c.dir, subdir, s.ID)
+	_, err := v.runJob(ctx, "/v1/backups/"+s.ID+"/restore", "/v1/restores/", map[string]any{
 		"path":   "/",
 		"node":   s.Node,
 		"target": target,
@@ -323,7 +323,7 @@ func (v *verdict) restore(ctx context.Context, s *slot, below string) error {
 		return err
 	}
 
-	got, err := sums(target)
+	got, err := checksums(target)
 	if err != nil {
 		return err
 	}
@@ -334,8 +334,8 @@ func (v *verdict) restore(ctx context.Context, s *slot, below string) error {
 	return nil
 }
 
-// sums returns the checksums of the files in a directory in the format of sha256sum.
-func sums(dir string) (string, error) {
+// checksums returns the checksums of the files in a directory in the format of sha256sum.
+func checksums(dir string) (string, error) {
 	var b strings.Builder
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -351,28 +351,28 @@ func sums(dir string) (string, error) {
 }
 
 // addTo adds the results to the report.
-func (v *verdict) addTo(r *report.Report, stormed time.Duration) {
-	none := report.Goal{None: true}
+func (v *verdict) addTo(r *report.Report, killTime time.Duration) {
+	none := report.Goal{Zero: true}
 	k := v.c.killer
-	r.Add("scheduled backups during kill -9", "", report.Goal{Least: float64(v.c.slots)}, float64(len(v.slots)))
-	r.Add("  time in which they were created", "s", report.Goal{}, stormed.Seconds())
+	r.Add("scheduled backups during kill -9", "", report.Goal{Min: float64(v.c.slots)}, float64(len(v.slots)))
+	r.Add("  time in which they were created", "s", report.Goal{}, killTime.Seconds())
 
-	for _, what := range kinds {
+	for _, what := range memberKinds {
 		r.Add("  kills of a "+what, "", report.Goal{}, float64(k.kills[what]))
 	}
 
-	r.Add("  attempts assigned to nodes", "", report.Goal{}, float64(v.tries))
+	r.Add("  attempts assigned to nodes", "", report.Goal{}, float64(v.assignments))
 	r.Add("  attempts interrupted by a kill", "", report.Goal{}, float64(len(v.attempts)-v.results))
-	r.Add("slots with two backups or results", "", none, float64(v.twice))
+	r.Add("slots with two backups or results", "", none, float64(v.duplicates))
 	r.Add("overlapping attempts", "", none, float64(v.overlapping))
-	r.Add("results lost", "", none, float64(v.lost))
+	r.Add("results lost", "", none, float64(v.lostResults))
 	r.Add("acknowledged writes", "", report.Goal{}, float64(len(v.c.acknowledged)))
 	r.Add("  lost", "", none, float64(v.lostWrites))
 	r.Add("runs stuck", "", none, float64(v.stuck))
 	r.Add("backups verified", "", report.Goal{}, float64(v.verified))
 	r.Add("  damaged", "", none, float64(v.damaged))
-	r.Add("trees restored, equal to their source", "", report.Goal{}, float64(v.equal))
+	r.Add("trees restored, equal to their source", "", report.Goal{}, float64(v.equalTrees))
 	r.Add("  of them from a copy, with the first storage down", "", report.Goal{}, float64(v.fromCopies))
-	r.Add("  different", "", none, float64(v.unequal))
+	r.Add("  different", "", none, float64(v.differentTrees))
 	r.Add("complete copies", "", report.Goal{}, float64(v.copies))
 }

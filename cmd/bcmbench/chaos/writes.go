@@ -11,9 +11,9 @@ import (
 
 const writePause = 50 * time.Millisecond
 
-// write creates disabled schedules until ctx ends, and returns the names of those that the cluster
-// has acknowledged. They cause no other work.
-func (c *chaos) write(ctx context.Context) (acknowledged []string) {
+// writeSchedules creates disabled schedules until ctx ends, and returns the names of those that the
+// cluster has acknowledged. They cause no other work.
+func (c *chaos) writeSchedules(ctx context.Context) (acknowledged []string) {
 	for i := 0; backoff.Sleep(ctx, writePause) == nil; i++ {
 		name := fmt.Sprintf("write-%d", i)
 		schedule := map[string]any{"name": name, "cron": "0 3 * * *", "enabled": false}
@@ -28,7 +28,7 @@ func (c *chaos) write(ctx context.Context) (acknowledged []string) {
 
 // checkWrites checks that the cluster has every write that it has acknowledged.
 func (v *verdict) checkWrites(ctx context.Context) error {
-	schedules, err := list[struct{ Name string }](ctx, v.c.grid, "/v1/schedules?consistent=true")
+	schedules, err := listAll[struct{ Name string }](ctx, v.c.grid, "/v1/schedules?consistent=true")
 	if err != nil {
 		return err
 	}

@@ -33,32 +33,32 @@ const Objects = 256
 // Load is one kind of request, sent by several clients at once, each with its own persistent
 // connection.
 type Load struct {
-	What     string
-	Clients  int
-	Follower bool // send to a member that isn't the leader
-	Request  func(client, call int) string
-	Rival    func(client, call int) string // the same request for etcd; nil if there is no comparison
-	Times    report.Goal                   // for the rate, as a multiple of etcd's
-	Delay    report.Goal                   // for the median latency, as a multiple of etcd's
+	Name        string
+	Clients     int
+	Follower    bool // send to a member that isn't the leader
+	Request     func(client, call int) string
+	EtcdRequest func(client, call int) string // the same request for etcd; nil if there is no comparison
+	RateGoal    report.Goal                   // for the rate, as a multiple of etcd's
+	LatencyGoal report.Goal                   // for the median latency, as a multiple of etcd's
 
 	// The results, with one value for each round.
-	Rates  []float64 // requests a second
-	p50s   []float64 // median latency in ms
-	p99s   []float64
-	Server []float64 // CPU time of all members, in µs a request
-	client []float64 // CPU time of this program, in µs a request
+	Rates     []float64 // requests a second
+	p50s      []float64 // median latency in ms
+	p99s      []float64
+	ServerCPU []float64 // CPU time of all members, in µs a request
+	clientCPU []float64 // CPU time of this program, in µs a request
 
 	Failed int // number of clients that stopped at an error
 }
 
-// Line is a connection to a server.
-type Line struct {
-	Conn *tls.Conn
-	In   *bufio.Reader
+// Connection is a connection to a server.
+type Connection struct {
+	Conn   *tls.Conn
+	Reader *bufio.Reader
 }
 
 // Dial connects to a host.
-func Dial(ctx context.Context, trust *tls.Config, host string) (*Line, error) {
+func Dial(ctx context.Context, trust *tls.Config, host string) (*Connection, error) {
 	conn, err := (&tls.Dialer{Config: trust}).DialContext(ctx, "tcp", host)
 	if err != nil {
 		return nil, err
@@ -69,11 +69,11 @@ func Dial(ctx context.Context, trust *tls.Config, host string) (*Line, error) {
 		return nil, errors.Join(fmt.Errorf("connection of type %T", conn), conn.Close())
 	}
 
-	return &Line{secured, bufio.NewReader(secured)}, nil
+	return &Connection{secured, bufio.NewReader(secured)}, nil
 }
 
-// Trust returns a TLS configuration that accepts the certificate of a test server on any host.
-func Trust(origin *httptest.Server) *tls.Config {
+// TLSConfig returns a TLS configuration that accepts the certificate of a test server on any host.
+func TLSConfig(origin *httptest.Server) *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(origin.Certificate())
 	return &tls.Config{
@@ -84,8 +84,8 @@ func Trust(origin *httptest.Server) *tls.Config {
 	}
 }
 
-// ask sends a request and reads the complete response.
-func (l *Line) ask(request string) error {
+// roundTrip sends a request and reads the complete response.
+func (l *Connection) roundTrip(request string) error {
 	if err := l.Conn.SetDeadline(time.Now().Add(process.CallLimit)); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (l *Line) ask(request string) error {
 		return err
 	}
 
-	resp, err := http.ReadResponse(l.In, nil)
+	resp, err := http.ReadResponse(l.Reader, nil)
 	if err != nil {
 		return err
 	}
@@ -114,12 +114,12 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 		return err
 	}
 
-	lines := make([]*Line, l.Clients)
-	for i := range lines {
-		if lines[i], err = Dial(ctx, trust, host); err != nil {
+	conns := make([]*Connection, l.Clients)
+	for i := range conns {
+		if conns[i], err = Dial(ctx, trust, host); err != nil {
 			return err
 		}
-		defer func() { lines[i].Conn.Close() }()
+		defer func() { conns[i].Conn.Close() }()
 	}
 
 	server, err := s.CPU()
@@ -128,11 +128,11 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 	}
 
 	client, begin := ownCPU(), time.Now()
-	times, last := l.Send(lines, begin, length)
+	latencies, lastErr := l.Send(conns, begin, length)
 	took := time.Since(begin)
 
-	if len(times) == 0 {
-		return fmt.Errorf("%s: no request succeeded: %w", l.What, last)
+	if len(latencies) == 0 {
+		return fmt.Errorf("%s: no request succeeded: %w", l.Name, lastErr)
 	}
 
 	after, err := s.CPU()
@@ -140,58 +140,58 @@ func (l *Load) Round(ctx context.Context, s System, length time.Duration) error 
 		return err
 	}
 
-	slices.Sort(times)
-	ops := float64(len(times))
+	slices.Sort(latencies)
+	ops := float64(len(latencies))
 	l.Rates = append(l.Rates, ops/took.Seconds())
-	l.p50s = append(l.p50s, times[len(times)/2])
-	l.p99s = append(l.p99s, times[len(times)*99/100])
-	l.Server = append(l.Server, float64((after-server).Microseconds())/ops)
-	l.client = append(l.client, float64((ownCPU()-client).Microseconds())/ops)
+	l.p50s = append(l.p50s, latencies[len(latencies)/2])
+	l.p99s = append(l.p99s, latencies[len(latencies)*99/100])
+	l.ServerCPU = append(l.ServerCPU, float64((after-server).Microseconds())/ops)
+	l.clientCPU = append(l.clientCPU, float64((ownCPU()-client).Microseconds())/ops)
 
 	return nil
 }
 
 // Send runs all clients for the given time. A client stops at its first error, for instance
 // when the leader changes; the last error is returned.
-func (l *Load) Send(lines []*Line, begin time.Time, length time.Duration) (times []float64, last error) {
+func (l *Load) Send(conns []*Connection, begin time.Time, length time.Duration) (latencies []float64, lastErr error) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	for i, line := range lines {
+	for i, conn := range conns {
 		wg.Go(func() {
-			var mine []float64
+			var ownLatencies []float64
 			var err error
 			for call := 0; err == nil && time.Since(begin) < length; call++ {
 				at := time.Now()
-				if err = line.ask(l.Request(i, call)); err == nil {
-					mine = append(mine, float64(time.Since(at).Microseconds())/1000)
+				if err = conn.roundTrip(l.Request(i, call)); err == nil {
+					ownLatencies = append(ownLatencies, float64(time.Since(at).Microseconds())/1000)
 				}
 			}
 
 			mu.Lock()
 			defer mu.Unlock()
 
-			times = append(times, mine...)
+			latencies = append(latencies, ownLatencies...)
 			if err != nil {
-				last = err
+				lastErr = err
 				l.Failed++
 			}
 		})
 	}
 
 	wg.Wait()
-	return times, last
+	return latencies, lastErr
 }
 
 // AddTo adds the results to a report.
 func (l *Load) AddTo(r *report.Report) {
-	r.Add(l.What, "/s", report.Goal{}, l.Rates...)
+	r.Add(l.Name, "/s", report.Goal{}, l.Rates...)
 	r.Add("  p50", "ms", report.Goal{}, l.p50s...)
 	r.Add("  p99", "ms", report.Goal{}, l.p99s...)
-	r.Add("  CPU of all members", "µs/op", report.Goal{}, l.Server...)
-	r.Add("  CPU of the load generator", "µs/op", report.Goal{}, l.client...)
+	r.Add("  CPU of all members", "µs/op", report.Goal{}, l.ServerCPU...)
+	r.Add("  CPU of the load generator", "µs/op", report.Goal{}, l.clientCPU...)
 
 	if l.Failed > 0 {
-		r.Note(fmt.Sprintf("%s: %d clients lost the leader and ended their round early", l.What, l.Failed))
+		r.Note(fmt.Sprintf("%s: %d clients lost the leader and ended their round early", l.Name, l.Failed))
 	}
 }
 
@@ -211,9 +211,9 @@ func (l *Load) Compare(r *report.Report, etcd *Load) {
 	}
 
 	etcd.AddTo(r)
-	r.Add("  rate, of etcd's", "times", l.Times, ratios(l.Rates, etcd.Rates)...)
-	r.Add("  p50, of etcd's", "times", l.Delay, ratios(l.p50s, etcd.p50s)...)
-	r.Add("  CPU of all members, of etcd's", "times", report.Goal{}, ratios(l.Server, etcd.Server)...)
+	r.Add("  rate, of etcd's", "times", l.RateGoal, ratios(l.Rates, etcd.Rates)...)
+	r.Add("  p50, of etcd's", "times", l.LatencyGoal, ratios(l.p50s, etcd.p50s)...)
+	r.Add("  CPU of all members, of etcd's", "times", report.Goal{}, ratios(l.ServerCPU, etcd.ServerCPU)...)
 }
 
 func ratios(ours, theirs []float64) []float64 {

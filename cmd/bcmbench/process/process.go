@@ -20,14 +20,14 @@ import (
 // Process is a process of the operating system. PID is enough to measure it; to restart it, use
 // [Find].
 type Process struct {
-	PID  int
-	Dir  string // for its log
-	args []string
-	ours *exec.Cmd // set if this program has restarted it
+	PID   int
+	Dir   string // for its log
+	args  []string
+	child *exec.Cmd // set if this program has restarted it
 }
 
-// Of returns a running process with its command line.
-func Of(pid int, dir string) (*Process, error) {
+// Find returns a running process with its command line.
+func Find(pid int, dir string) (*Process, error) {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if err != nil {
 		return nil, err
@@ -46,10 +46,10 @@ func (p *Process) Kill(ctx context.Context) error {
 		return fmt.Errorf("killing %d: %w", p.PID, err)
 	}
 
-	if p.ours != nil {
+	if p.child != nil {
 		var exit *exec.ExitError
-		err := p.ours.Wait()
-		p.ours = nil
+		err := p.child.Wait()
+		p.child = nil
 		if !errors.As(err, &exit) {
 			return fmt.Errorf("%s had ended before it was killed: %w", p.Dir, cmp.Or(err, errors.New("exit status 0")))
 		}
@@ -101,26 +101,26 @@ func (p *Process) Start() error {
 		return err
 	}
 
-	p.PID, p.ours = cmd.Process.Pid, cmd
+	p.PID, p.child = cmd.Process.Pid, cmd
 	return nil
 }
 
-// End stops the process if this program has started it.
-func (p *Process) End() error {
-	if p.ours == nil {
+// Stop stops the process if this program has started it.
+func (p *Process) Stop() error {
+	if p.child == nil {
 		return nil
 	}
 
-	err := p.ours.Process.Signal(syscall.SIGTERM)
+	err := p.child.Process.Signal(syscall.SIGTERM)
 	if err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return err
 	}
 
-	late := time.AfterFunc(StopLimit, func() { _ = p.ours.Process.Kill() })
+	late := time.AfterFunc(StopLimit, func() { _ = p.child.Process.Kill() })
 	defer late.Stop()
 
 	var exit *exec.ExitError
-	err = p.ours.Wait()
+	err = p.child.Wait()
 	if err != nil && !errors.As(err, &exit) {
 		return err
 	}
@@ -128,8 +128,8 @@ func (p *Process) End() error {
 	return nil
 }
 
-// ticks is the unit of CPU times in /proc.
-const ticks = 10 * time.Millisecond
+// clockTick is the unit of CPU times in /proc.
+const clockTick = 10 * time.Millisecond
 
 // CPU returns the CPU time of the process.
 func (p *Process) CPU() (time.Duration, error) {
@@ -149,7 +149,7 @@ func (p *Process) CPU() (time.Duration, error) {
 		if err != nil {
 			return 0, err
 		}
-		sum += time.Duration(n) * ticks
+		sum += time.Duration(n) * clockTick
 	}
 
 	return sum, nil
@@ -172,18 +172,19 @@ func (p *Process) Traffic() (sum int64, err error) {
 }
 
 // Resident returns the resident memory in MiB.
-func (p *Process) Resident() (float64, error) { return p.status("VmRSS") }
+func (p *Process) Resident() (float64, error) { return p.statusMiB("VmRSS") }
 
-// Peak returns the maximum of the resident memory in MiB, since the start or [Process.ResetPeak].
-func (p *Process) Peak() (float64, error) { return p.status("VmHWM") }
+// PeakResident returns the maximum of the resident memory in MiB, since the start or
+// [Process.ResetPeak].
+func (p *Process) PeakResident() (float64, error) { return p.statusMiB("VmHWM") }
 
-// ResetPeak makes Peak ignore the past.
+// ResetPeak restarts the measurement of the peak memory.
 func (p *Process) ResetPeak() error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", p.PID), []byte("5"), 0)
 }
 
-// status returns a size in MiB from /proc/PID/status.
-func (p *Process) status(of string) (float64, error) {
+// statusMiB returns a size in MiB from /proc/PID/status.
+func (p *Process) statusMiB(field string) (float64, error) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID))
 	if err != nil {
 		return 0, err
@@ -191,11 +192,11 @@ func (p *Process) status(of string) (float64, error) {
 
 	for line := range strings.Lines(string(data)) {
 		var kb float64
-		n, err := fmt.Sscanf(line, of+": %f kB", &kb)
+		n, err := fmt.Sscanf(line, field+": %f kB", &kb)
 		if err == nil && n == 1 {
 			return kb / 1024, nil
 		}
 	}
 
-	return 0, fmt.Errorf("/proc/%d/status has no %s", p.PID, of)
+	return 0, fmt.Errorf("/proc/%d/status has no %s", p.PID, field)
 }

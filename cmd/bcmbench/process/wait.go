@@ -46,8 +46,8 @@ func ReserveAddress(ctx context.Context) (string, error) {
 	return address.String(), nil
 }
 
-// Each calls do for 0 to n-1 with some parallelism and returns the first error.
-func Each(n int, do func(i int) error) error {
+// Each calls fn for 0 to n-1 with some parallelism and returns the first error.
+func Each(n int, fn func(i int) error) error {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var first error
@@ -55,7 +55,7 @@ func Each(n int, do func(i int) error) error {
 	for range 16 {
 		wg.Go(func() {
 			for i := range next {
-				if err := do(i); err != nil {
+				if err := fn(i); err != nil {
 					mu.Lock()
 					first = cmp.Or(first, err)
 					mu.Unlock()

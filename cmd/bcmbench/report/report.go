@@ -20,32 +20,32 @@ type Report struct {
 
 // row is one figure with the values of all rounds and its goal.
 type row struct {
-	what, unit string
+	name, unit string
 	goal       Goal
 	values     []float64
 }
 
 // Goal is a limit for the median and optionally for the worst value.
 type Goal struct {
-	Least float64 // minimum of the median
-	Most  float64 // maximum of the median
+	Min   float64 // minimum of the median
+	Max   float64 // maximum of the median
 	Worst float64 // maximum of every value
-	None  bool    // every value must be zero
+	Zero  bool    // every value must be zero
 }
 
 func (g Goal) String() string {
 	var s string
 	switch {
-	case g.None:
+	case g.Zero:
 		s = "0"
-	case g.Least > 0:
-		s = ">= " + figure(g.Least)
-	case g.Most > 0:
-		s = "<= " + figure(g.Most)
+	case g.Min > 0:
+		s = ">= " + formatNumber(g.Min)
+	case g.Max > 0:
+		s = "<= " + formatNumber(g.Max)
 	}
 
 	if g.Worst > 0 {
-		s += ", worst <= " + figure(g.Worst)
+		s += ", worst <= " + formatNumber(g.Worst)
 	}
 
 	return s
@@ -56,19 +56,19 @@ func (g Goal) verdict(values []float64) string {
 	median := values[len(values)/2]
 	worst := values[len(values)-1]
 	missed := func(seen, wanted float64) string {
-		return fmt.Sprintf("missed: %s times", figure(seen/wanted))
+		return fmt.Sprintf("missed: %s times", formatNumber(seen/wanted))
 	}
 	switch {
-	case g.None && worst > 0:
+	case g.Zero && worst > 0:
 		return "missed"
-	case g.None:
+	case g.Zero:
 		return "met"
-	case g.Least == 0 && g.Most == 0:
+	case g.Min == 0 && g.Max == 0:
 		return ""
-	case median < g.Least:
-		return missed(median, g.Least)
-	case g.Most > 0 && median > g.Most:
-		return missed(median, g.Most)
+	case median < g.Min:
+		return missed(median, g.Min)
+	case g.Max > 0 && median > g.Max:
+		return missed(median, g.Max)
 	case g.Worst > 0 && worst > g.Worst:
 		return missed(worst, g.Worst) + " at worst"
 	}
@@ -80,10 +80,10 @@ func (g Goal) verdict(values []float64) string {
 func (r *Report) Note(text string) { r.notes = append(r.notes, text) }
 
 // Add adds a figure with the values of all rounds.
-func (r *Report) Add(what, unit string, g Goal, values ...float64) {
+func (r *Report) Add(name, unit string, g Goal, values ...float64) {
 	if len(values) > 0 {
 		r.rows = append(r.rows, row{
-			what:   what,
+			name:   name,
 			unit:   unit,
 			goal:   g,
 			values: values,
@@ -91,8 +91,8 @@ func (r *Report) Add(what, unit string, g Goal, values ...float64) {
 	}
 }
 
-// figure formats a number with three significant digits.
-func figure(v float64) string {
+// formatNumber formats a number with three significant digits.
+func formatNumber(v float64) string {
 	switch {
 	case v >= 100 || v == math.Trunc(v):
 		return fmt.Sprintf("%.0f", v)
@@ -121,8 +121,8 @@ func (r *Report) Print(w io.Writer) {
 
 	for _, row := range r.rows {
 		v := slices.Sorted(slices.Values(row.values))
-		fmt.Fprintf(t, "%s\t%s %s\t%s\t%s\t%s\t%s\n", row.what, figure(v[len(v)/2]), row.unit,
-			figure(v[0]), figure(v[len(v)-1]), row.goal, row.goal.verdict(v))
+		fmt.Fprintf(t, "%s\t%s %s\t%s\t%s\t%s\t%s\n", row.name, formatNumber(v[len(v)/2]), row.unit,
+			formatNumber(v[0]), formatNumber(v[len(v)-1]), row.goal, row.goal.verdict(v))
 	}
 
 	if err := t.Flush(); err != nil {

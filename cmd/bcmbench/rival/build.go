@@ -38,15 +38,15 @@ func BuildRestic(ctx context.Context) (string, error) {
 // BuildKopia returns the path of kopia's own program in the version that bcm contains, and builds
 // it if necessary.
 func BuildKopia(ctx context.Context, bcm string) (string, error) {
-	version, err := linked(bcm, kopiaModule)
+	version, err := linkedVersion(bcm, kopiaModule)
 	if err != nil {
 		return "", err
 	}
 	return build(ctx, "kopia", kopiaModule, version)
 }
 
-// linked returns the version of a module that a program was built with.
-func linked(program, module string) (string, error) {
+// linkedVersion returns the version of a module that a program was built with.
+func linkedVersion(program, module string) (string, error) {
 	info, err := buildinfo.ReadFile(program)
 	if err != nil {
 		return "", err

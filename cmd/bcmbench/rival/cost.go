@@ -9,8 +9,8 @@ import (
 // Cost is the CPU time of all processes that move data, and the elapsed time.
 type Cost struct{ CPU, Wall time.Duration }
 
-// timed runs a program and returns its cost.
-func timed(cmd *exec.Cmd) (Cost, error) {
+// runTimed runs a program and returns its cost.
+func runTimed(cmd *exec.Cmd) (Cost, error) {
 	begin := time.Now()
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -186,6 +186,7 @@ func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		if err := e.call(ctx, host, "/v3/maintenance/status", "{}", &status); err != nil {
 			return "", nil, err
 		}
+
 		hasLeader := status.Leader != "" && status.Leader != "0"
 		isFollower := status.Leader != status.Header.Member
 		if hasLeader && isFollower == follower {
@@ -229,11 +230,11 @@ func etcdKey(client int) string {
 	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "load-%d", client%load.Objects))
 }
 
-func (e *Etcd) request(what, body string) string {
+func (e *Etcd) request(operation, body string) string {
 	return fmt.Sprintf(
 		"POST /v3/kv/%s HTTP/1.1\r\nHost: bench\r\nAuthorization: %s\r\n"+
 			"Content-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
-		what, e.token, len(body), body)
+		operation, e.token, len(body), body)
 }
 
 // Stop stops the members, if there are any, regardless of their exit status.

@@ -11,10 +11,10 @@ import (
 // Kopia is kopia's own program with a repository on the same disk, in the format that bcm
 // uses.
 type Kopia struct {
-	Binary string
-	Dir    string // for its repositories
-	Tree   string // to back up
-	at     string // directory of the round
+	Binary   string
+	Dir      string // for its repositories
+	Tree     string // to back up
+	roundDir string // directory of the round
 }
 
 // Name returns the name for the report.
@@ -22,18 +22,18 @@ func (k *Kopia) Name() string { return "kopia" }
 
 // Reset starts with an empty repository.
 func (k *Kopia) Reset(ctx context.Context, round int) error {
-	if k.at != "" {
-		if err := os.RemoveAll(k.at); err != nil {
+	if k.roundDir != "" {
+		if err := os.RemoveAll(k.roundDir); err != nil {
 			return err
 		}
 	}
 
-	k.at = filepath.Join(k.Dir, "kopia", fmt.Sprint(round))
-	if err := os.MkdirAll(k.at, 0o700); err != nil {
+	k.roundDir = filepath.Join(k.Dir, "kopia", fmt.Sprint(round))
+	if err := os.MkdirAll(k.roundDir, 0o700); err != nil {
 		return err
 	}
-	if _, err := k.run(ctx, "repository", "create", "filesystem", "--path", filepath.Join(k.at, "repository"),
-		"--cache-directory", filepath.Join(k.at, "cache"), "--block-hash", "BLAKE3-256-128"); err != nil {
+	if _, err := k.run(ctx, "repository", "create", "filesystem", "--path", filepath.Join(k.roundDir, "repository"),
+		"--cache-directory", filepath.Join(k.roundDir, "cache"), "--block-hash", "BLAKE3-256-128"); err != nil {
 		return err
 	}
 
@@ -45,13 +45,14 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 func (k *Kopia) run(ctx context.Context, args ...string) (Cost, error) {
 	flags := []string{
 		"--no-progress", "--no-auto-maintenance",
-		"--config-file", filepath.Join(k.at, "config"),
-		"--log-dir", filepath.Join(k.at, "log"),
+		"--config-file", filepath.Join(k.roundDir, "config"),
+		"--log-dir", filepath.Join(k.roundDir, "log"),
 	}
+
 	cmd := exec.CommandContext(ctx, k.Binary, append(flags, args...)...)
 
-	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.at)
-	return timed(cmd)
+	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.roundDir)
+	return runTimed(cmd)
 }
 
 // Backup backs up the tree.

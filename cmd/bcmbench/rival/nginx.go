@@ -26,7 +26,7 @@ import (
 // performance.
 type Nginx struct {
 	Host      string
-	Trust     *tls.Config
+	TLSConfig *tls.Config
 	Processes []*process.Process
 	cmd       *exec.Cmd
 }
@@ -105,7 +105,7 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 		return nil, err
 	}
 
-	n := &Nginx{Host: host, Trust: load.Trust(origin)}
+	n := &Nginx{Host: host, TLSConfig: load.TLSConfig(origin)}
 	n.cmd = exec.CommandContext(ctx, path, "-p", dir, "-e", filepath.Join(dir, "error.log"), "-c",
 		filepath.Join(dir, "nginx.conf"))
 	n.cmd.Stderr = os.Stderr
@@ -113,7 +113,7 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 		return nil, err
 	}
 
-	if err := n.await(ctx); err != nil {
+	if err := n.awaitReady(ctx); err != nil {
 		n.Stop()
 		return nil, err
 	}
@@ -121,10 +121,10 @@ func StartNginx(ctx context.Context, dir, binary string, origin *httptest.Server
 	return n, nil
 }
 
-func (n *Nginx) await(ctx context.Context) (err error) {
+func (n *Nginx) awaitReady(ctx context.Context) (err error) {
 	for range 100 {
-		var probe *load.Line
-		if probe, err = load.Dial(ctx, n.Trust, n.Host); err == nil {
+		var probe *load.Connection
+		if probe, err = load.Dial(ctx, n.TLSConfig, n.Host); err == nil {
 			if err = probe.Conn.Close(); err == nil {
 				n.Processes, err = children(n.cmd.Process.Pid)
 				n.Processes = append(n.Processes, &process.Process{PID: n.cmd.Process.Pid})

@@ -19,13 +19,13 @@ import (
 // Restic is restic with a repository on the same disk, its fastest case, or behind a
 // rest-server on the loopback interface without TLS.
 type Restic struct {
-	Binary  string
-	Server  string // the rest-server; "" for a local repository
-	Dir     string // for its repositories
-	Tree    string // to back up
-	at      string // directory of the round
-	url     string
-	running *exec.Cmd // the rest-server
+	Binary    string
+	Server    string // the rest-server; "" for a local repository
+	Dir       string // for its repositories
+	Tree      string // to back up
+	roundDir  string // directory of the round
+	url       string
+	serverCmd *exec.Cmd // the rest-server
 }
 
 // Name returns the name for the report.
@@ -38,16 +38,16 @@ func (r *Restic) Name() string {
 
 // Reset starts with an empty repository.
 func (r *Restic) Reset(ctx context.Context, round int) error {
-	if err := r.end(); err != nil {
+	if err := r.cleanUp(); err != nil {
 		return err
 	}
 
-	r.at = filepath.Join(r.Dir, strings.ReplaceAll(r.Name(), " ", ""), fmt.Sprint(round))
-	if err := os.MkdirAll(r.at, 0o700); err != nil {
+	r.roundDir = filepath.Join(r.Dir, strings.ReplaceAll(r.Name(), " ", ""), fmt.Sprint(round))
+	if err := os.MkdirAll(r.roundDir, 0o700); err != nil {
 		return err
 	}
 
-	r.url = filepath.Join(r.at, "repository")
+	r.url = filepath.Join(r.roundDir, "repository")
 	if r.Server != "" {
 		if err := r.serve(ctx); err != nil {
 			return err
@@ -65,9 +65,9 @@ func (r *Restic) serve(ctx context.Context) error {
 		return err
 	}
 
-	r.running = exec.CommandContext(ctx, r.Server, "--no-auth", "--listen", addr, "--path", r.url)
+	r.serverCmd = exec.CommandContext(ctx, r.Server, "--no-auth", "--listen", addr, "--path", r.url)
 	r.url = "rest:http://" + addr + "/"
-	if err := r.running.Start(); err != nil {
+	if err := r.serverCmd.Start(); err != nil {
 		return err
 	}
 
@@ -84,28 +84,28 @@ func (r *Restic) serve(ctx context.Context) error {
 	return fmt.Errorf("%s does not listen on %s", r.Server, addr)
 }
 
-// end stops the server of the last round and deletes its repository.
-func (r *Restic) end() error {
-	if r.running != nil {
+// cleanUp stops the server of the last round and deletes its repository.
+func (r *Restic) cleanUp() error {
+	if r.serverCmd != nil {
 		var exit *exec.ExitError
-		err := errors.Join(r.running.Process.Signal(syscall.SIGTERM), r.running.Wait())
+		err := errors.Join(r.serverCmd.Process.Signal(syscall.SIGTERM), r.serverCmd.Wait())
 		if err != nil && !errors.As(err, &exit) {
 			return err
 		}
 
-		r.running = nil
+		r.serverCmd = nil
 	}
 
-	if r.at == "" {
+	if r.roundDir == "" {
 		return nil
 	}
 
-	return os.RemoveAll(r.at)
+	return os.RemoveAll(r.roundDir)
 }
 
 // run runs restic and returns its cost, including that of the server.
 func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
-	flags := []string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.at, "cache")}
+	flags := []string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.roundDir, "cache")}
 	cmd := exec.CommandContext(ctx, r.Binary, append(flags, args...)...)
 
 	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=measured")
@@ -114,7 +114,7 @@ func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
 		return Cost{}, err
 	}
 
-	took, err := timed(cmd)
+	took, err := runTimed(cmd)
 	if err != nil {
 		return Cost{}, err
 	}
@@ -126,10 +126,10 @@ func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
 
 // serverCPU returns the CPU time of the server.
 func (r *Restic) serverCPU() (time.Duration, error) {
-	if r.running == nil {
+	if r.serverCmd == nil {
 		return 0, nil
 	}
-	return (&process.Process{PID: r.running.Process.Pid}).CPU()
+	return (&process.Process{PID: r.serverCmd.Process.Pid}).CPU()
 }
 
 // Backup backs up the tree.

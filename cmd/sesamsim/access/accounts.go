@@ -54,7 +54,7 @@ func (a *Accounts) Logout(r *http.Request) { a.sessions.close(sessionOf(r)) }
 func (a *Accounts) Expire(name string) int { return a.sessions.expire(name) }
 
 // Sessions returns the number of sessions.
-func (a *Accounts) Sessions() int { return a.sessions.live(a.Now()) }
+func (a *Accounts) Sessions() int { return a.sessions.countLive(a.Now()) }
 
 // HasPassword reports whether a user has a password. It doesn't count as a login.
 func (a *Accounts) HasPassword(name, password string) (bool, error) {
@@ -86,31 +86,31 @@ func (a *Accounts) verify(name, secret string) (session, error) {
 	}
 
 	if u == nil {
-		if found, ok := a.directory(name, secret); ok {
+		if found, ok := a.verifyInDirectories(name, secret); ok {
 			return found, nil
 		}
-		a.sessions.failed(name)
+		a.sessions.countFailure(name)
 		return session{}, apierror.Unauthorized("the user or password is wrong")
 	}
 
-	if u.Yes("locked") {
+	if u.Bool("locked") {
 		return session{}, apierror.Unauthorized("the account is locked")
 	}
-	if !u.Yes("enabled") || !a.sessions.fits(name, secret, u.Text("hash")) {
+	if !u.Bool("enabled") || !a.sessions.checkPassword(name, secret, u.Text("hash")) {
 		return session{}, a.loginFailed(name)
 	}
 
-	a.sessions.succeeded(name)
+	a.sessions.resetFailures(name)
 	return session{
-		user: u.Num("id"),
-		made: u.Num("made"),
-		name: name,
+		user:        u.Int("id"),
+		userCreated: u.Int("made"),
+		name:        name,
 	}, nil
 }
 
 // loginFailed counts a failed login and locks the account at the limit.
 func (a *Accounts) loginFailed(name string) error {
-	n := a.sessions.failed(name)
+	n := a.sessions.countFailure(name)
 	if a.LockAfter == 0 || n < a.LockAfter {
 		return apierror.Unauthorized("the user or password is wrong")
 	}
@@ -122,12 +122,12 @@ func (a *Accounts) loginFailed(name string) error {
 }
 
 // ResetFailures resets the number of a user's failed logins.
-func (a *Accounts) ResetFailures(name string) { a.sessions.succeeded(name) }
+func (a *Accounts) ResetFailures(name string) { a.sessions.resetFailures(name) }
 
 // Lock locks or unlocks an account. Locking ends its sessions.
 func (a *Accounts) Lock(name string, locked bool) error {
 	if !locked {
-		a.sessions.succeeded(name)
+		a.sessions.resetFailures(name)
 	} else {
 		a.sessions.expire(name)
 	}
@@ -164,7 +164,7 @@ func (a *Accounts) Identify(r *http.Request) (Identity, error) {
 		known = true
 	}
 
-	if !known && a.local(r) {
+	if !known && a.isLocalAccess(r) {
 		return Identity{
 			id:   -1,
 			Name: "local",
@@ -179,8 +179,9 @@ func (a *Accounts) Identify(r *http.Request) (Identity, error) {
 	return a.identity(found)
 }
 
-// local reports whether the request comes from this host and local access needs no credentials.
-func (a *Accounts) local(r *http.Request) bool {
+// isLocalAccess reports whether the request comes from this host and local access needs no
+// credentials.
+func (a *Accounts) isLocalAccess(r *http.Request) bool {
 	if !a.LocalAccess {
 		return false
 	}
@@ -202,10 +203,11 @@ func (a *Accounts) identity(found session) (who Identity, err error) {
 
 		if found.user >= 0 {
 			u := t.ByID("users", found.user)
-			sameUser := u != nil && u.Num("made") == found.made
-			if !sameUser || !u.Yes("enabled") || u.Yes("locked") {
+			sameUser := u != nil && u.Int("made") == found.userCreated
+			if !sameUser || !u.Bool("enabled") || u.Bool("locked") {
 				return apierror.Unauthorized("the user of this session can no longer log in")
 			}
+
 			who.Name, who.groups = u.Text("name"), u.IDs("groups")
 		}
 

@@ -22,20 +22,20 @@ type DirectoryUser struct {
 	Groups   []string `json:"groups"` // matched with the externalId of external groups
 }
 
-// directory authenticates a user against the directories, ordered by rank. The user needs at
-// least one enabled external group.
-func (a *Accounts) directory(name, secret string) (found session, ok bool) {
+// verifyInDirectories authenticates a user against the directories, ordered by rank. The user needs
+// at least one enabled external group.
+func (a *Accounts) verifyInDirectories(name, secret string) (found session, ok bool) {
 	err := a.db.View(a.Now(), func(t *table.Tx) error {
 		var sources []table.Row
 		for _, c := range t.All("credentials") {
 			kind := c.Text("type")
 			isDirectory := kind == "LDAP" || kind == "AD"
-			if isDirectory && c.Yes("enabled") {
+			if isDirectory && c.Bool("enabled") {
 				sources = append(sources, c)
 			}
 		}
 
-		slices.SortStableFunc(sources, func(a, b table.Row) int { return cmp.Compare(a.Num("rank"), b.Num("rank")) })
+		slices.SortStableFunc(sources, func(a, b table.Row) int { return cmp.Compare(a.Int("rank"), b.Int("rank")) })
 		for _, c := range sources {
 			if u := a.directoryUser(c.Text("name"), name, secret); u != nil {
 				found = session{
@@ -76,13 +76,13 @@ func (a *Accounts) directoryUser(credential, name, secret string) *DirectoryUser
 func externalGroups(t *table.Tx, names []string) []int64 {
 	var out []int64
 	for _, e := range t.All("externalgroups") {
-		if !e.Yes("enabled") || !slices.Contains(names, e.Text("externalId")) {
+		if !e.Bool("enabled") || !slices.Contains(names, e.Text("externalId")) {
 			continue
 		}
 
 		for _, rel := range t.All("externalGroupRelations") {
-			id := rel.Num("groupId")
-			if rel.Num("externalGroupId") == e.Num("id") && !slices.Contains(out, id) {
+			id := rel.Int("groupId")
+			if rel.Int("externalGroupId") == e.Int("id") && !slices.Contains(out, id) {
 				out = append(out, id)
 			}
 		}

@@ -26,12 +26,12 @@ type Right int
 
 // These are the rights of the API.
 const (
-	Open  Right = iota // no credentials required
-	Visit              // any user with a group; access lists limit what is visible
-	Watch              // operators and above
-	Start              // administrators, and backup users as far as access lists allow
-	Edit               // administrators and above
-	Rule               // superusers: managing permissions
+	Public       Right = iota // no credentials required
+	View                      // any user with a group; access lists limit what is visible
+	Monitor                   // operators and above
+	StartBackup               // administrators, and backup users as far as access lists allow
+	Edit                      // administrators and above
+	ManageAccess              // superusers: managing permissions
 )
 
 // Identity is the user of a request.
@@ -45,13 +45,13 @@ type Identity struct {
 // May reports whether the user has a right.
 func (who Identity) May(want Right) bool {
 	switch want {
-	case Open:
+	case Public:
 		return true
-	case Visit:
+	case View:
 		return who.rank >= restoreUser
-	case Watch:
+	case Monitor:
 		return who.rank >= operator
-	case Start:
+	case StartBackup:
 		return who.rank == backupUser || who.rank >= admin
 	case Edit:
 		return who.rank >= admin
@@ -62,12 +62,12 @@ func (who Identity) May(want Right) bool {
 
 // IsPredefined reports whether every server has the group.
 func IsPredefined(group string) bool {
-	_, ok := predefined()[group]
+	_, ok := predefinedRanks()[group]
 	return ok
 }
 
-// predefined returns the ranks of the groups that every server has.
-func predefined() map[string]rank {
+// predefinedRanks returns the ranks of the groups that every server has.
+func predefinedRanks() map[string]rank {
 	return map[string]rank{
 		"SUPERUSER": superuser,
 		"ADMIN":     admin,
@@ -81,10 +81,10 @@ func predefined() map[string]rank {
 // depends on its roles, All or ReadOnly.
 func rankOf(t *table.Tx, groups []int64) rank {
 	best := nobody
-	known := predefined()
+	known := predefinedRanks()
 	for _, id := range groups {
 		g := t.ByID("groups", id)
-		if g == nil || !g.Yes("enabled") {
+		if g == nil || !g.Bool("enabled") {
 			continue
 		}
 
@@ -106,75 +106,75 @@ func rankOf(t *table.Tx, groups []int64) rank {
 func RolesOf(t *table.Tx, group int64) []table.Row {
 	out := []table.Row{}
 	for rel := range t.Rows("roleRelations") {
-		if rel.Num("groupId") != group {
+		if rel.Int("groupId") != group {
 			continue
 		}
-		if r := t.ByID("roles", rel.Num("roleId")); r != nil {
+		if r := t.ByID("roles", rel.Int("roleId")); r != nil {
 			out = append(out, r)
 		}
 	}
 
-	slices.SortFunc(out, func(a, b table.Row) int { return int(a.Num("id") - b.Num("id")) })
+	slices.SortFunc(out, func(a, b table.Row) int { return int(a.Int("id") - b.Int("id")) })
 	return out
 }
 
-// Sees reports whether access lists allow a user to see an object. Superusers see everything,
+// CanSee reports whether access lists allow a user to see an object. Superusers see everything,
 // operators and administrators everything that isn't denied, backup and restore users only what
 // is granted.
-func (who Identity) Sees(t *table.Tx, d *table.Schema, r table.Row) bool {
+func (who Identity) CanSee(t *table.Tx, d *table.Schema, r table.Row) bool {
 	if d.Origin == "" || who.rank == superuser {
 		return true
 	}
 
-	for _, o := range line(t, d, r) {
-		if allowed, said := who.judged(t, d.Origin, o); said {
+	for _, o := range inheritanceChain(t, d, r) {
+		if allowed, decided := who.evaluateACL(t, d.Origin, o); decided {
 			return allowed
 		}
 	}
 
-	allowed, said := who.judged(t, d.Origin, "-1")
-	if !said {
+	allowed, decided := who.evaluateACL(t, d.Origin, "-1")
+	if !decided {
 		return who.rank >= operator
 	}
 
 	return allowed
 }
 
-// line returns the object and those from which it inherits access lists, as "Origin/id",
-// nearest first. A client inherits from its location, and a location from its parent.
-func line(t *table.Tx, d *table.Schema, r table.Row) []string {
-	out := []string{strconv.FormatInt(r.Num("id"), 10)}
+// inheritanceChain returns the object and those from which it inherits access lists, as
+// "Origin/id", nearest first. A client inherits from its location, and a location from its parent.
+func inheritanceChain(t *table.Tx, d *table.Schema, r table.Row) []string {
+	out := []string{strconv.FormatInt(r.Int("id"), 10)}
 	if d.Key == "name" {
 		out = append(out, r.Text("name"))
 	}
 
-	var place any
+	var location any
 	switch d.Name {
 	case "clients":
-		place = r["location"]
+		location = r["location"]
 	case "locations":
-		place = r["parentId"]
+		location = r["parentId"]
 	}
 
 	for range 100 { // cycles can't be created; this protects against a damaged data file
-		id, ok := place.(int64)
+		id, ok := location.(int64)
 		if !ok {
 			break
 		}
 
 		out = append(out, "Locations/"+strconv.FormatInt(id, 10))
-		place = t.ByID("locations", id)["parentId"]
+		location = t.ByID("locations", id)["parentId"]
 	}
 
 	return out
 }
 
-// judged returns what an object's list says about a user. A denial wins over a grant. As the
+// evaluateACL returns what an object's list says about a user. A denial wins over a grant. As the
 // meaning of the letters isn't documented, any letter counts.
-func (who Identity) judged(t *table.Tx, origin, object string) (allowed, said bool) {
-	place, id, ok := strings.Cut(object, "/")
-	if ok && place == "Locations" {
-		origin, object = place, id
+func (who Identity) evaluateACL(t *table.Tx, origin, object string) (allowed, decided bool) {
+	prefix, id, ok := strings.Cut(object, "/")
+	if ok && prefix == "Locations" {
+		origin, object = prefix, id
 	}
 
 	for r := range t.Rows("acls") {
@@ -182,20 +182,20 @@ func (who Identity) judged(t *table.Tx, origin, object string) (allowed, said bo
 			continue
 		}
 
-		for _, e := range entries(r.Text("value")) {
-			if !who.meant(e) {
+		for _, e := range parseACL(r.Text("value")) {
+			if !who.matches(e) {
 				continue
 			}
-			if letter(e.Permissions.Deny) {
+			if hasLetter(e.Permissions.Deny) {
 				return false, true
 			}
-			if letter(e.Permissions.Allow) {
-				allowed, said = true, true
+			if hasLetter(e.Permissions.Allow) {
+				allowed, decided = true, true
 			}
 		}
 	}
 
-	return allowed, said
+	return allowed, decided
 }
 
 // sameOrigin treats Locations and LocationsDao as equal, since both forms exist.
@@ -205,10 +205,10 @@ func sameOrigin(a, b string) bool {
 }
 
 // hasLetter reports whether a permission such as "f---" has anything but dashes.
-func letter(permission string) bool { return strings.Trim(permission, "-") != "" }
+func hasLetter(permission string) bool { return strings.Trim(permission, "-") != "" }
 
-// entry has the known members of an entry in an access list.
-type entry struct {
+// aclEntry has the known members of an entry in an access list.
+type aclEntry struct {
 	ID          json.Number `json:"id"`
 	Type        string      `json:"type"`
 	Permissions struct {
@@ -217,16 +217,16 @@ type entry struct {
 	} `json:"permissions"`
 }
 
-func entries(value string) []entry {
-	var out []entry
+func parseACL(value string) []aclEntry {
+	var out []aclEntry
 	if err := json.Unmarshal([]byte(value), &out); err != nil {
 		return nil // the value was validated when it was stored
 	}
 	return out
 }
 
-// meant reports whether an entry names the user or one of the user's groups.
-func (who Identity) meant(e entry) bool {
+// matches reports whether an entry names the user or one of the user's groups.
+func (who Identity) matches(e aclEntry) bool {
 	id, err := e.ID.Int64()
 	if err != nil {
 		return false

@@ -11,12 +11,12 @@ import (
 
 // session is the result of a login. It expires when it is idle and doesn't survive a restart.
 type session struct {
-	id     string
-	user   int64 // -1 for a user of a directory
-	made   int64 // when that user was created, because ids are reused
-	name   string
-	groups []int64 // groups of a directory user
-	used   time.Time
+	id          string
+	user        int64 // -1 for a user of a directory
+	userCreated int64 // when that user was created, because ids are reused
+	name        string
+	groups      []int64 // groups of a directory user
+	lastUsed    time.Time
 }
 
 // sessionStore manages sessions and counts failed logins. It also caches verified passwords,
@@ -26,7 +26,7 @@ type sessionStore struct {
 	ttl      time.Duration
 	sessions map[string]*session
 	failures map[string]int
-	right    map[[sha256.Size]byte]string // HMAC of name and password → the matching hash
+	verified map[[sha256.Size]byte]string // HMAC of name and password → the matching hash
 	key      []byte
 }
 
@@ -35,7 +35,7 @@ func newSessionStore(ttl time.Duration) *sessionStore {
 		ttl:      ttl,
 		sessions: map[string]*session{},
 		failures: map[string]int{},
-		right:    map[[sha256.Size]byte]string{},
+		verified: map[[sha256.Size]byte]string{},
 		key:      make([]byte, 32),
 	}
 
@@ -46,12 +46,12 @@ func newSessionStore(ttl time.Duration) *sessionStore {
 func (g *sessionStore) open(s session, now time.Time) string {
 	b := make([]byte, 16)
 	rand.Read(b) //nolint:errcheck // it never returns an error
-	s.id, s.used = hex.EncodeToString(b), now
+	s.id, s.lastUsed = hex.EncodeToString(b), now
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	for id, old := range g.sessions {
-		if g.dead(old, now) {
+		if g.isExpired(old, now) {
 			delete(g.sessions, id)
 		}
 	}
@@ -60,7 +60,7 @@ func (g *sessionStore) open(s session, now time.Time) string {
 	return s.id
 }
 
-func (g *sessionStore) dead(s *session, now time.Time) bool { return now.Sub(s.used) > g.ttl }
+func (g *sessionStore) isExpired(s *session, now time.Time) bool { return now.Sub(s.lastUsed) > g.ttl }
 
 // use returns a live session and extends it.
 func (g *sessionStore) use(id string, now time.Time) (session, bool) {
@@ -72,12 +72,12 @@ func (g *sessionStore) use(id string, now time.Time) (session, bool) {
 		return session{}, false
 	}
 
-	if g.dead(s, now) {
+	if g.isExpired(s, now) {
 		delete(g.sessions, id)
 		return session{}, false
 	}
 
-	s.used = now
+	s.lastUsed = now
 	return *s, true
 }
 
@@ -103,13 +103,13 @@ func (g *sessionStore) expire(name string) int {
 	return n
 }
 
-func (g *sessionStore) live(now time.Time) int {
+func (g *sessionStore) countLive(now time.Time) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	n := 0
 	for _, s := range g.sessions {
-		if !g.dead(s, now) {
+		if !g.isExpired(s, now) {
 			n++
 		}
 	}
@@ -117,28 +117,28 @@ func (g *sessionStore) live(now time.Time) int {
 	return n
 }
 
-// failed counts a failed login and returns the number of consecutive ones.
-func (g *sessionStore) failed(name string) int {
+// countFailure counts a failed login and returns the number of consecutive ones.
+func (g *sessionStore) countFailure(name string) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.failures[name]++
 	return g.failures[name]
 }
 
-func (g *sessionStore) succeeded(name string) {
+func (g *sessionStore) resetFailures(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.failures, name)
 }
 
-// fits verifies a password. Only the first check is slow.
-func (g *sessionStore) fits(name, password, hash string) bool {
+// checkPassword verifies a password. Only the first check is slow.
+func (g *sessionStore) checkPassword(name, password, hash string) bool {
 	m := hmac.New(sha256.New, g.key)
 	m.Write([]byte(name + "\x00" + password))
 	var mac [sha256.Size]byte
 	copy(mac[:], m.Sum(nil))
 	g.mu.Lock()
-	known := hash != "" && g.right[mac] == hash
+	known := hash != "" && g.verified[mac] == hash
 	g.mu.Unlock()
 
 	if known {
@@ -151,10 +151,10 @@ func (g *sessionStore) fits(name, password, hash string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if len(g.right) > 10_000 {
-		clear(g.right)
+	if len(g.verified) > 10_000 {
+		clear(g.verified)
 	}
 
-	g.right[mac] = hash
+	g.verified[mac] = hash
 	return true
 }

@@ -72,7 +72,7 @@ func (c *Call) Object() (map[string]any, error) {
 			}
 		}
 
-		return nil, apierror.BadRequest("the body must be an object, not %s", table.Brief(v))
+		return nil, apierror.BadRequest("the body must be an object, not %s", table.Abbreviate(v))
 	}
 }
 
@@ -104,9 +104,9 @@ func (c *Call) Elements() ([]any, error) {
 	return l, nil
 }
 
-// Bare reads a body that is just a key: 1, "name", or name without quotes, which isn't valid
+// BareKey reads a body that is just a key: 1, "name", or name without quotes, which isn't valid
 // JSON. An object with that key is accepted, too. numeric means that the key is a number.
-func (c *Call) Bare(key string, numeric bool) (string, error) {
+func (c *Call) BareKey(key string, numeric bool) (string, error) {
 	raw := string(c.body)
 	v, err := parse(c.body)
 	if err != nil {

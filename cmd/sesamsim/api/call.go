@@ -12,17 +12,17 @@ import (
 type Call struct {
 	Request *http.Request // its body has been read
 	Params  []string      // of the path
-	Who     access.Identity
+	User    access.Identity
 	body    []byte
 	dates   table.DatePattern // date format requested by the client; empty for milliseconds
 	h       *Handler
 }
 
-// Shown returns those rows that the user may see, as in responses.
-func (c *Call) Shown(t *table.Tx, d *table.Schema, rows []table.Row) []any {
+// ShowVisible returns those rows that the user may see, as in responses.
+func (c *Call) ShowVisible(t *table.Tx, d *table.Schema, rows []table.Row) []any {
 	out := make([]any, 0, len(rows))
 	for _, r := range rows {
-		if c.Who.Sees(t, d, r) {
+		if c.User.CanSee(t, d, r) {
 			out = append(out, t.Show(d, r))
 		}
 	}
@@ -45,7 +45,7 @@ func (c *Call) List(d *table.Schema, keep func(*table.Tx, table.Row) bool) (any,
 			rows = kept
 		}
 
-		return c.Shown(t, d, rows), nil
+		return c.ShowVisible(t, d, rows), nil
 	})
 }
 
@@ -61,15 +61,15 @@ func (c *Call) Find(d *table.Schema) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return c.Shown(t, d, rows), nil
+		return c.ShowVisible(t, d, rows), nil
 	})
 }
 
-// One returns one row. If it doesn't exist or the user may not see it, the response is null.
-func (c *Call) One(d *table.Schema, key string) (any, error) {
+// Get returns one row. If it doesn't exist or the user may not see it, the response is null.
+func (c *Call) Get(d *table.Schema, key string) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r, err := t.ByKey(d, key)
-		if err != nil || r == nil || !c.Who.Sees(t, d, r) {
+		if err != nil || r == nil || !c.User.CanSee(t, d, r) {
 			return nil, err
 		}
 		return t.Show(d, r), nil
@@ -122,7 +122,7 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !c.Who.Sees(t, d, r) {
+		if !c.User.CanSee(t, d, r) {
 			return nil, apierror.Forbidden("an access list forbids this")
 		}
 
@@ -135,10 +135,10 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 func (c *Call) Remove(d *table.Schema) (any, error) {
 	object, err := c.Object()
 	if err == nil && len(object) > 0 {
-		return c.remove(d, func(t *table.Tx) (table.Row, error) { return t.Meant(d, d.Unwrap(object)) })
+		return c.remove(d, func(t *table.Tx) (table.Row, error) { return t.Identify(d, d.Unwrap(object)) })
 	}
 
-	key, err := c.Bare(d.Key, d.Key == "id")
+	key, err := c.BareKey(d.Key, d.Key == "id")
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) 
 		if err != nil {
 			return nil, err
 		}
-		if !c.Who.Sees(t, d, r) {
+		if !c.User.CanSee(t, d, r) {
 			return nil, apierror.Forbidden("an access list forbids this")
 		}
 

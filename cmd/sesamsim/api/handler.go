@@ -35,15 +35,15 @@ func New(c Config) *Handler { return &Handler{Config: c, router: newRouter(c.Rou
 func (h *Handler) Allow(escaped string) string { return h.router.allow(escaped) }
 
 // Handle returns the response to a request and the name of its user.
-func (h *Handler) Handle(r *http.Request) (a Reply, who string) {
-	out, who, err := h.dispatch(r)
+func (h *Handler) Handle(r *http.Request) (a Reply, user string) {
+	out, user, err := h.dispatch(r)
 	if err != nil {
-		return h.Refuse(err, r.URL.String()), who
+		return h.ErrorReply(err, r.URL.String()), user
 	}
-	return h.Answer(out), who
+	return h.Reply(out), user
 }
 
-func (h *Handler) dispatch(r *http.Request) (out any, who string, err error) {
+func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
 	if r.Method == http.MethodOptions && h.Allow(r.URL.EscapedPath()) != "" {
 		return nil, "", nil // the Allow header is the answer; clients ask before they have credentials
 	}
@@ -61,39 +61,39 @@ func (h *Handler) dispatch(r *http.Request) (out any, who string, err error) {
 		c.dates = table.DatePattern(p)
 	}
 
-	if rt.Right != access.Open {
-		if c.Who, err = h.Accounts.Identify(r); err != nil {
+	if rt.Right != access.Public {
+		if c.User, err = h.Accounts.Identify(r); err != nil {
 			return nil, "", err
 		}
-		if !c.Who.May(rt.Right) {
-			return nil, c.Who.Name, apierror.Forbidden("the user " + c.Who.Name + " has no permission for this")
+		if !c.User.May(rt.Right) {
+			return nil, c.User.Name, apierror.Forbidden("the user " + c.User.Name + " has no permission for this")
 		}
 	}
 
 	if c.body, err = ReadBody(r); err != nil {
-		return nil, c.Who.Name, err
+		return nil, c.User.Name, err
 	}
 
-	out, err = rt.Do(c)
-	return out, c.Who.Name, err
+	out, err = rt.Handle(c)
+	return out, c.User.Name, err
 }
 
-// Answer returns the response with the result of a call.
-func (h *Handler) Answer(v any) Reply {
+// Reply returns the response with the result of a call.
+func (h *Handler) Reply(v any) Reply {
 	if p, ok := v.(Raw); ok {
-		return Reply{http.StatusOK, p.Kind, []byte(p.Body)}
+		return Reply{http.StatusOK, p.ContentType, []byte(p.Body)}
 	}
 
 	b, err := JSON(v)
 	if err != nil {
-		return h.Refuse(err, "")
+		return h.ErrorReply(err, "")
 	}
 
 	return Reply{http.StatusOK, "application/json", b}
 }
 
-// Refuse returns the response with an error. It logs internal errors.
-func (h *Handler) Refuse(err error, url string) Reply {
+// ErrorReply returns the response with an error. It logs internal errors.
+func (h *Handler) ErrorReply(err error, url string) Reply {
 	e := apierror.From(err)
 	if e.Status == http.StatusInternalServerError {
 		h.Log.Error("a request failed", "url", url, "err", err)

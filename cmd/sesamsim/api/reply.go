@@ -8,13 +8,13 @@ import (
 
 // Reply is a response that hasn't been sent yet, so that a fault can still change it.
 type Reply struct {
-	Status int
-	Kind   string // Content-Type
-	Body   []byte
+	Status      int
+	ContentType string // Content-Type
+	Body        []byte
 }
 
 // Raw is a response that isn't JSON.
-type Raw struct{ Kind, Body string }
+type Raw struct{ ContentType, Body string }
 
 // JSON returns a value without a final line break and without escaped HTML.
 func JSON(v any) ([]byte, error) {
@@ -31,8 +31,8 @@ func JSON(v any) ([]byte, error) {
 
 // Send writes the response.
 func (a Reply) Send(w http.ResponseWriter) {
-	if a.Kind != "" {
-		w.Header().Set("Content-Type", a.Kind)
+	if a.ContentType != "" {
+		w.Header().Set("Content-Type", a.ContentType)
 	}
 	if a.Status == http.StatusUnauthorized {
 		// Many clients send a password only after this challenge.

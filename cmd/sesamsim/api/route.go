@@ -21,26 +21,26 @@ type Route struct {
 	Method string
 	Path   string // segments; {x} is a parameter
 	Right  access.Right
-	Do     func(*Call) (any, error)
+	Handle func(*Call) (any, error)
 }
 
 // Get returns a route for GET.
-func Get(path string, right access.Right, do func(*Call) (any, error)) Route {
+func Get(path string, right access.Right, handle func(*Call) (any, error)) Route {
 	return Route{
 		Method: http.MethodGet,
 		Path:   path,
 		Right:  right,
-		Do:     do,
+		Handle: handle,
 	}
 }
 
 // Post returns a route for POST.
-func Post(path string, right access.Right, do func(*Call) (any, error)) Route {
+func Post(path string, right access.Right, handle func(*Call) (any, error)) Route {
 	return Route{
 		Method: http.MethodPost,
 		Path:   path,
 		Right:  right,
-		Do:     do,
+		Handle: handle,
 	}
 }
 
@@ -54,9 +54,9 @@ type router struct {
 }
 
 type branch struct {
-	literal map[string]*branch
-	param   *branch
-	on      map[string]*Route // by method
+	literal  map[string]*branch
+	param    *branch
+	byMethod map[string]*Route // by method
 }
 
 func newRouter(routes []Route) *router {
@@ -69,10 +69,10 @@ func newRouter(routes []Route) *router {
 
 func (b *branch) add(path []string, r *Route) {
 	if len(path) == 0 {
-		if b.on == nil {
-			b.on = map[string]*Route{}
+		if b.byMethod == nil {
+			b.byMethod = map[string]*Route{}
 		}
-		b.on[r.Method] = r
+		b.byMethod[r.Method] = r
 		return
 	}
 
@@ -148,7 +148,7 @@ func (rt *router) allow(escaped string) string {
 
 func (b *branch) find(method string, path, params []string) (r *Route, found []string, known bool) {
 	if len(path) == 0 {
-		return b.on[method], params, len(b.on) > 0
+		return b.byMethod[method], params, len(b.byMethod) > 0
 	}
 
 	if next := b.literal[path[0]]; next != nil {
@@ -166,13 +166,13 @@ func (b *branch) find(method string, path, params []string) (r *Route, found []s
 	return nil, nil, known
 }
 
-// Uniform returns the calls that all resources have. see is the right required for reading,
+// StandardRoutes returns the calls that all resources have. see is the right required for reading,
 // edit for changes.
-func Uniform(d *table.Schema, see, edit access.Right) []Route {
+func StandardRoutes(d *table.Schema, see, edit access.Right) []Route {
 	base := V2 + d.Name
 	return []Route{
 		Get(base, see, func(c *Call) (any, error) { return c.List(d, nil) }),
-		Get(base+"/{key}", see, func(c *Call) (any, error) { return c.One(d, c.Params[0]) }),
+		Get(base+"/{key}", see, func(c *Call) (any, error) { return c.Get(d, c.Params[0]) }),
 		Post(base+"/find", see, func(c *Call) (any, error) { return c.Find(d) }),
 		Post(base+"/create", edit, func(c *Call) (any, error) { return c.Create(d) }),
 		Post(base+"/update", edit, func(c *Call) (any, error) { return c.Update(d) }),

@@ -96,46 +96,46 @@ func WrongMethod(method string) error {
 }
 
 // NotEditable refuses a change of a predefined object.
-func NotEditable(what, key string) error {
+func NotEditable(resource, key string) error {
 	return &Error{
 		Status:  http.StatusMethodNotAllowed,
 		Key:     "CLIENT_ERROR_METHOD_NOT_ALLOWED",
 		Kind:    "NOT_EDITABLE",
-		Message: fmt.Sprintf("%s %q is predefined, and this change is not allowed", what, key),
+		Message: fmt.Sprintf("%s %q is predefined, and this change is not allowed", resource, key),
 		Params:  []any{key},
 	}
 }
 
 // NotFound reports a missing object. Its key is documented; its status is an assumption.
-func NotFound(what string, key any) error {
+func NotFound(resource string, key any) error {
 	return &Error{
 		Status:  http.StatusNotFound,
 		Key:     "object.not.found.id",
 		Kind:    "OBJECT_NOT_FOUND",
-		Message: fmt.Sprintf("%s: object %v does not exist", what, key),
+		Message: fmt.Sprintf("%s: object %v does not exist", resource, key),
 		Params:  []any{key},
 	}
 }
 
 // Duplicate refuses an object that exists already. Its key is documented; its status is an
 // assumption.
-func Duplicate(what string, key any) error {
+func Duplicate(resource string, key any) error {
 	return &Error{
 		Status:  http.StatusConflict,
 		Key:     "duplicate.entry",
 		Kind:    "DUPLICATE",
-		Message: fmt.Sprintf("%s: %v already exists", what, key),
+		Message: fmt.Sprintf("%s: %v already exists", resource, key),
 		Params:  []any{key},
 	}
 }
 
 // InUse refuses the removal of an object that another one needs. Assumption.
-func InUse(what string, key any, by string) error {
+func InUse(resource string, key any, by string) error {
 	return &Error{
 		Status:  http.StatusConflict,
 		Key:     "object.in.use",
 		Kind:    "IN_USE",
-		Message: fmt.Sprintf("%s: %v is needed by %s", what, key, by),
+		Message: fmt.Sprintf("%s: %v is needed by %s", resource, key, by),
 		Params:  []any{key},
 	}
 }

@@ -24,16 +24,16 @@ import (
 // Loader finds certificates and holds the one in use. If there is none, it creates one, so the
 // fingerprint changes with each start.
 type Loader struct {
-	Name   string                  // in self-signed certificates
-	Places func() ([]Place, error) // in order; evaluated for each search
-	Log    hclog.Logger
-	now    atomic.Pointer[tls.Certificate]
+	Name      string                     // in self-signed certificates
+	Locations func() ([]Location, error) // in order; evaluated for each search
+	Log       hclog.Logger
+	current   atomic.Pointer[tls.Certificate]
 }
 
-// Place is a possible location of a certificate and key.
-type Place struct {
+// Location is a possible location of a certificate and key.
+type Location struct {
 	Certificate, Key string
-	Must             bool // the files have to exist
+	Required         bool // the files have to exist
 }
 
 // Start loads the first certificate. If it is unusable, Start logs that and uses a self-signed one,
@@ -43,7 +43,7 @@ func (p *Loader) Start() error {
 	if err != nil {
 		p.Log.Error("the certificate cannot be used; serving a self-signed one", "err", err)
 	}
-	return p.take(c)
+	return p.activate(c)
 }
 
 // Reload searches for a certificate again. If it is unusable, the current one stays in use.
@@ -52,11 +52,11 @@ func (p *Loader) Reload() error {
 	if err != nil {
 		return err
 	}
-	return p.take(c)
+	return p.activate(c)
 }
 
-// take puts a certificate into service; nil stands for a new self-signed one.
-func (p *Loader) take(c *tls.Certificate) error {
+// activate puts a certificate into service; nil stands for a new self-signed one.
+func (p *Loader) activate(c *tls.Certificate) error {
 	if c == nil {
 		var err error
 		if c, err = SelfSigned(p.Name); err != nil {
@@ -64,13 +64,13 @@ func (p *Loader) take(c *tls.Certificate) error {
 		}
 	}
 
-	p.now.Store(c)
+	p.current.Store(c)
 	p.Log.Info("certificate in service", "fingerprint", Fingerprint(c))
 	return nil
 }
 
 // Fingerprint returns the SHA-256 of the certificate in use.
-func (p *Loader) Fingerprint() string { return Fingerprint(p.now.Load()) }
+func (p *Loader) Fingerprint() string { return Fingerprint(p.current.Load()) }
 
 // Fingerprint returns the SHA-256 of a certificate.
 func Fingerprint(c *tls.Certificate) string {
@@ -80,21 +80,21 @@ func Fingerprint(c *tls.Certificate) string {
 
 // find returns the first certificate found, or nil.
 func (p *Loader) find() (*tls.Certificate, error) {
-	places, err := p.Places()
+	locations, err := p.Locations()
 	if err != nil {
 		return nil, err
 	}
 
-	for _, at := range places {
-		c, err := at.read()
-		if errors.Is(err, fs.ErrNotExist) && !at.Must {
+	for _, location := range locations {
+		c, err := location.read()
+		if errors.Is(err, fs.ErrNotExist) && !location.Required {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
 
-		p.Log.Info("certificate found", "file", at.Certificate)
+		p.Log.Info("certificate found", "file", location.Certificate)
 		return c, nil
 	}
 
@@ -102,12 +102,12 @@ func (p *Loader) find() (*tls.Certificate, error) {
 }
 
 // read loads a certificate and key. The error is fs.ErrNotExist only if both files are missing.
-func (at Place) read() (*tls.Certificate, error) {
-	cert, errCert := os.ReadFile(at.Certificate)
-	key, errKey := os.ReadFile(at.Key)
+func (location Location) read() (*tls.Certificate, error) {
+	cert, errCert := os.ReadFile(location.Certificate)
+	key, errKey := os.ReadFile(location.Key)
 	if err := errors.Join(errCert, errKey); err != nil {
 		if errors.Is(errCert, fs.ErrNotExist) && errors.Is(errKey, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s: %w", at.Certificate, fs.ErrNotExist)
+			return nil, fmt.Errorf("%s: %w", location.Certificate, fs.ErrNotExist)
 		}
 
 		//nolint:errorlint // not wrapped, because a lone file must not count as missing
@@ -116,7 +116,7 @@ func (at Place) read() (*tls.Certificate, error) {
 
 	c, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", at.Certificate, err)
+		return nil, fmt.Errorf("%s: %w", location.Certificate, err)
 	}
 
 	return &c, nil
@@ -134,10 +134,10 @@ func SelfSigned(name string) (*tls.Certificate, error) {
 		return nil, err
 	}
 
-	who := pkix.Name{CommonName: name, Organization: []string{"SEP sesam simulator"}}
+	subject := pkix.Name{CommonName: name, Organization: []string{"SEP sesam simulator"}}
 	c := &x509.Certificate{
 		SerialNumber: serial,
-		Subject:      who,
+		Subject:      subject,
 		NotBefore:    time.Now().Add(-time.Hour),
 		NotAfter:     time.Now().AddDate(1, 0, 0),
 		KeyUsage:     x509.KeyUsageDigitalSignature,
@@ -164,7 +164,7 @@ func (p *Loader) TLS() *tls.Config {
 		// A resumed session would keep presenting the old certificate.
 		SessionTicketsDisabled: true,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return p.now.Load(), nil
+			return p.current.Load(), nil
 		},
 	}
 }

@@ -38,8 +38,8 @@ type Config struct {
 	Times int `json:"times"`
 }
 
-// Valid checks the values and sets missing ones.
-func (f *Config) Valid() error {
+// Validate checks the values and sets missing ones.
+func (f *Config) Validate() error {
 	for _, r := range []float64{f.ErrorRate, f.DisconnectRate, f.WrongRate} {
 		if !(r >= 0 && r <= 1) {
 			return fmt.Errorf("the rate of a fault must be between 0 and 1, not %v", r)
@@ -75,16 +75,16 @@ func (f *Config) Valid() error {
 
 // Fault is what goes wrong with one request.
 type Fault struct {
-	Wait       time.Duration
-	Status     int // if not 0, fail with this status
-	Disconnect bool
-	Wrong      string // kind of a wrong response
-	After      bool   // the request takes effect before it fails
-	elsewhere  string
+	Wait           time.Duration
+	Status         int // if not 0, fail with this status
+	Disconnect     bool
+	Wrong          string // kind of a wrong response
+	After          bool   // the request takes effect before it fails
+	redirectTarget string
 }
 
-// Any reports whether anything goes wrong, apart from a delay.
-func (m Fault) Any() bool { return m.Status != 0 || m.Disconnect || m.Wrong != "" }
+// Fails reports whether anything goes wrong, apart from a delay.
+func (m Fault) Fails() bool { return m.Status != 0 || m.Disconnect || m.Wrong != "" }
 
 // Name returns the fault's name for the request log.
 func (m Fault) Name() string {
@@ -100,54 +100,54 @@ func (m Fault) Name() string {
 	return ""
 }
 
-// Dice makes all random decisions.
-type Dice struct {
-	mu     sync.Mutex
-	random *rand.Rand
-	faults Config
-	left   int // remaining faults; -1: no limit
+// Injector makes all random decisions.
+type Injector struct {
+	mu        sync.Mutex
+	random    *rand.Rand
+	faults    Config
+	remaining int // remaining faults; -1: no limit
 }
 
-// NewDice returns an injector whose decisions depend on the seed.
-func NewDice(seed uint64, f Config) *Dice {
-	d := &Dice{random: rand.New(rand.NewPCG(seed, 0))}
+// NewInjector returns an injector whose decisions depend on the seed.
+func NewInjector(seed uint64, f Config) *Injector {
+	d := &Injector{random: rand.New(rand.NewPCG(seed, 0))}
 	d.Set(f)
 	return d
 }
 
 // Set replaces the faults.
-func (d *Dice) Set(f Config) {
+func (d *Injector) Set(f Config) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	d.faults = f
-	d.left = -1
+	d.remaining = -1
 	if f.Times > 0 {
-		d.left = f.Times
+		d.remaining = f.Times
 	}
 }
 
 // Get returns the current configuration.
-func (d *Dice) Get() Config {
+func (d *Injector) Get() Config {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.faults
 }
 
-// Below returns a random number from 0 to n-1.
-func (d *Dice) Below(n int) int {
+// IntN returns a random number from 0 to n-1.
+func (d *Injector) IntN(n int) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.random.IntN(n)
 }
 
 // Draw chooses the fault for one request.
-func (d *Dice) Draw(path string) Fault {
+func (d *Injector) Draw(path string) Fault {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	f := &d.faults
-	if !f.touch(path) {
+	if !f.appliesTo(path) {
 		return Fault{}
 	}
 
@@ -155,7 +155,7 @@ func (d *Dice) Draw(path string) Fault {
 	if f.Jitter > 0 {
 		m.Wait += time.Duration(d.random.Int64N(int64(f.Jitter)))
 	}
-	if d.left == 0 {
+	if d.remaining == 0 {
 		return m
 	}
 
@@ -166,18 +166,18 @@ func (d *Dice) Draw(path string) Fault {
 	case hit(f.ErrorRate):
 		m.Status = f.ErrorStatus
 	case hit(f.WrongRate):
-		m.Wrong, m.elsewhere = f.Wrong, f.Elsewhere
+		m.Wrong, m.redirectTarget = f.Wrong, f.Elsewhere
 	}
 
-	if m.Any() && d.left > 0 {
-		d.left--
+	if m.Fails() && d.remaining > 0 {
+		d.remaining--
 	}
 
 	return m
 }
 
-// touch reports whether requests to a path may get faults.
-func (f *Config) touch(path string) bool {
+// appliesTo reports whether requests to a path may get faults.
+func (f *Config) appliesTo(path string) bool {
 	for _, p := range f.Paths {
 		if strings.HasPrefix(path, p) {
 			return true

@@ -17,27 +17,27 @@ func Kinds() []string {
 }
 
 // SendWrong sends a wrong response instead of the right one.
-func (m Fault) SendWrong(w http.ResponseWriter, right api.Reply) {
+func (m Fault) SendWrong(w http.ResponseWriter, correct api.Reply) {
 	switch m.Wrong {
 	case "html":
 		send(w, http.StatusOK, "text/html", []byte("<!DOCTYPE html>\n<html><body><h1>Welcome</h1></body></html>\n"))
 	case "text":
 		send(w, http.StatusOK, "text/plain", []byte("something else"))
 	case "empty":
-		send(w, right.Status, right.Kind, nil)
+		send(w, correct.Status, correct.ContentType, nil)
 	case "truncated":
-		w.Header().Set("Content-Length", strconv.Itoa(len(right.Body)+20))
-		send(w, right.Status, right.Kind, right.Body[:len(right.Body)/2])
+		w.Header().Set("Content-Length", strconv.Itoa(len(correct.Body)+20))
+		send(w, correct.Status, correct.ContentType, correct.Body[:len(correct.Body)/2])
 		abort(w)
 	case "garbage":
-		send(w, right.Status, right.Kind, append([]byte(`{"a":[1,2,`), right.Body...))
+		send(w, correct.Status, correct.ContentType, append([]byte(`{"a":[1,2,`), correct.Body...))
 	case "shape":
 		send(w, http.StatusOK, "application/json",
 			[]byte(`{"unexpected":[{"id":{"deep":true},"name":17,"groups":"none"}]}`))
 	case "huge":
-		huge(w)
+		sendHuge(w)
 	case "redirect":
-		w.Header().Set("Location", m.elsewhere)
+		w.Header().Set("Location", m.redirectTarget)
 		send(w, http.StatusTemporaryRedirect, "text/html", nil)
 	case "no-session": // like a login that requires a second factor
 		send(w, http.StatusOK, "application/json", []byte(`{"sessionId":null}`))
@@ -52,8 +52,8 @@ func abort(w http.ResponseWriter) {
 	panic(http.ErrAbortHandler)
 }
 
-// huge sends a valid list that is too large.
-func huge(w http.ResponseWriter) {
+// sendHuge sends a valid list that is too large.
+func sendHuge(w http.ResponseWriter) {
 	w.Header().Set("Content-Type", "application/json")
 	line := []byte(`{"name":"` + string(bytes.Repeat([]byte("x"), 1000)) + `"},` + "\n")
 	if _, err := w.Write([]byte("[")); err != nil {
@@ -69,10 +69,10 @@ func huge(w http.ResponseWriter) {
 	_, _ = w.Write([]byte("null]"))
 }
 
-func send(w http.ResponseWriter, status int, kind string, body []byte) {
+func send(w http.ResponseWriter, status int, contentType string, body []byte) {
 	api.Reply{
-		Status: status,
-		Kind:   kind,
-		Body:   body,
+		Status:      status,
+		ContentType: contentType,
+		Body:        body,
 	}.Send(w)
 }

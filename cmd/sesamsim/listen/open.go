@@ -12,13 +12,13 @@ import (
 // Free ports are chosen below the range for outgoing connections. Otherwise
 // such a connection could take the port while the server is down.
 const (
-	firstAny = 10240
-	lastAny  = 32767
+	minFreePort = 10240
+	maxFreePort = 32767
 )
 
 // Open opens a port. For port 0, it uses the port of the last start, which lastPort returns, so
 // that clients find the server again. If lastPort returns "", it chooses a free port.
-func Open(address string, before func() string) (l net.Listener, err error) {
+func Open(address string, lastPort func() string) (l net.Listener, err error) {
 	listen := func(addr string) (net.Listener, error) {
 		return new(net.ListenConfig).Listen(context.Background(), "tcp", addr)
 	}
@@ -26,12 +26,12 @@ func Open(address string, before func() string) (l net.Listener, err error) {
 	if err != nil || port != "0" {
 		return listen(address)
 	}
-	if old := before(); old != "" {
+	if old := lastPort(); old != "" {
 		return listen(net.JoinHostPort(host, old))
 	}
 
 	for range 100 {
-		l, err = listen(net.JoinHostPort(host, strconv.Itoa(firstAny+rand.IntN(lastAny-firstAny+1))))
+		l, err = listen(net.JoinHostPort(host, strconv.Itoa(minFreePort+rand.IntN(maxFreePort-minFreePort+1))))
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}

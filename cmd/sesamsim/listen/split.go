@@ -16,7 +16,7 @@ const tlsHandshake = 0x16
 
 // Splitter splits the connections of one listener into TLS and plain http, by their first byte.
 type Splitter struct {
-	from      net.Listener
+	listener  net.Listener
 	config    *tls.Config
 	httpsOnly bool
 
@@ -25,13 +25,13 @@ type Splitter struct {
 	closeOnce     sync.Once
 	mu            sync.Mutex
 	waiting       map[net.Conn]bool // connections that have sent nothing yet
-	wait          sync.WaitGroup
+	detecting     sync.WaitGroup
 }
 
 // Split returns a splitter for the connections of a listener. Call Run next.
 func Split(from net.Listener, config *tls.Config, httpsOnly bool) *Splitter {
 	return &Splitter{
-		from:      from,
+		listener:  from,
 		config:    config,
 		httpsOnly: httpsOnly,
 		plain:     make(chan net.Conn),
@@ -44,11 +44,12 @@ func Split(from net.Listener, config *tls.Config, httpsOnly bool) *Splitter {
 // Run accepts connections until the listener is closed.
 func (f *Splitter) Run() error {
 	for {
-		c, err := f.from.Accept()
-		var slow interface{ Temporary() bool }
+		c, err := f.listener.Accept()
+		var temporary interface{ Temporary() bool }
 		switch {
 		case err == nil:
-		case errors.As(err, &slow) && slow.Temporary(): // out of file descriptors; retry until others are closed
+			// out of file descriptors; retry until others are closed
+		case errors.As(err, &temporary) && temporary.Temporary():
 			time.Sleep(10 * time.Millisecond)
 			continue
 		default:
@@ -56,16 +57,16 @@ func (f *Splitter) Run() error {
 			return err
 		}
 
-		f.wait.Add(1)
+		f.detecting.Add(1)
 		go func() {
-			defer f.wait.Done()
+			defer f.detecting.Done()
 			f.detect(c)
 		}()
 	}
 }
 
 func (f *Splitter) detect(c net.Conn) {
-	if !f.hold(c) {
+	if !f.track(c) {
 		c.Close()
 		return
 	}
@@ -73,7 +74,7 @@ func (f *Splitter) detect(c net.Conn) {
 	first := make([]byte, 1)
 	deadline := c.SetReadDeadline(time.Now().Add(firstByteWait))
 	n, err := c.Read(first)
-	f.release(c)
+	f.untrack(c)
 
 	if n == 0 || errors.Join(err, deadline, c.SetReadDeadline(time.Time{})) != nil {
 		c.Close()
@@ -96,7 +97,7 @@ func (f *Splitter) detect(c net.Conn) {
 	}
 }
 
-func (f *Splitter) hold(c net.Conn) bool {
+func (f *Splitter) track(c net.Conn) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -110,14 +111,14 @@ func (f *Splitter) hold(c net.Conn) bool {
 	return true
 }
 
-func (f *Splitter) release(c net.Conn) {
+func (f *Splitter) untrack(c net.Conn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.waiting, c)
 }
 
 // Addr returns the address of the port.
-func (f *Splitter) Addr() net.Addr { return f.from.Addr() }
+func (f *Splitter) Addr() net.Addr { return f.listener.Addr() }
 
 // Plain returns a listener for the connections without TLS.
 func (f *Splitter) Plain() net.Listener { return splitListener{f, f.plain} }
@@ -126,7 +127,7 @@ func (f *Splitter) Plain() net.Listener { return splitListener{f, f.plain} }
 func (f *Splitter) Secure() net.Listener { return splitListener{f, f.secure} }
 
 // Wait returns when no connection is waiting for its first byte.
-func (f *Splitter) Wait() { f.wait.Wait() }
+func (f *Splitter) Wait() { f.detecting.Wait() }
 
 // Close closes the listener and all connections that haven't been passed on.
 func (f *Splitter) Close() {
@@ -139,19 +140,19 @@ func (f *Splitter) Close() {
 		}
 
 		f.mu.Unlock()
-		f.from.Close()
+		f.listener.Close()
 	})
 }
 
 // splitListener is one of the two resulting listeners.
 type splitListener struct {
 	split *Splitter
-	from  <-chan net.Conn
+	conns <-chan net.Conn
 }
 
 func (l splitListener) Accept() (net.Conn, error) {
 	select {
-	case c := <-l.from:
+	case c := <-l.conns:
 		return c, nil
 	case <-l.split.done:
 		return nil, net.ErrClosed

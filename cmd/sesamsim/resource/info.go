@@ -18,10 +18,11 @@ const restPort = 11401
 
 func (s *Server) infoRoutes() []api.Route {
 	return []api.Route{
-		api.Get(api.V2+"server/info", access.Visit, s.info),
-		api.Get(api.V1+"server/getInfo", access.Open, s.info), // assumption: it isn't known whether this needs a login
-		api.Post(api.V2+"licenses/info", access.Watch, s.license),
-		api.Get(api.V1, access.Open, s.help),
+		api.Get(api.V2+"server/info", access.View, s.info),
+		// assumption: it isn't known whether this needs a login
+		api.Get(api.V1+"server/getInfo", access.Public, s.info),
+		api.Post(api.V2+"licenses/info", access.Monitor, s.license),
+		api.Get(api.V1, access.Public, s.help),
 	}
 }
 
@@ -55,7 +56,7 @@ func (s *Server) license(c *api.Call) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		used := 0.0
 		for _, r := range t.All("datastores") {
-			used += float64(r.Num("used"))
+			used += float64(r.Int("used"))
 		}
 
 		return []string{
@@ -79,5 +80,5 @@ func (s *Server) help(*api.Call) (any, error) {
 	}
 
 	b.WriteString("</ul>\n</body></html>\n")
-	return api.Raw{Kind: "text/html;charset=UTF-8", Body: b.String()}, nil
+	return api.Raw{ContentType: "text/html;charset=UTF-8", Body: b.String()}, nil
 }

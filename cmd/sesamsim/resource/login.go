@@ -9,9 +9,9 @@ import (
 
 func (s *Server) loginRoutes() []api.Route {
 	return []api.Route{
-		api.Post(api.V2+"auth/login", access.Open, s.login),
-		api.Get(api.V2+"auth/logout", access.Open, s.logout),
-		api.Post(api.V1+"server/login", access.Open, s.loginOld),
+		api.Post(api.V2+"auth/login", access.Public, s.login),
+		api.Get(api.V2+"auth/logout", access.Public, s.logout),
+		api.Post(api.V1+"server/login", access.Public, s.loginV1),
 	}
 }
 
@@ -40,9 +40,9 @@ func (s *Server) login(c *api.Call) (any, error) {
 	return map[string]any{"sessionId": id}, nil
 }
 
-// loginOld is the login of API version 1: the body is ["user","password"], and the response is
+// loginV1 is the login of API version 1: the body is ["user","password"], and the response is
 // the session as plain text.
-func (s *Server) loginOld(c *api.Call) (any, error) {
+func (s *Server) loginV1(c *api.Call) (any, error) {
 	l, err := c.Elements()
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (s *Server) loginOld(c *api.Call) (any, error) {
 		return nil, err
 	}
 
-	return api.Raw{Kind: "text/plain;charset=UTF-8", Body: id}, nil
+	return api.Raw{ContentType: "text/plain;charset=UTF-8", Body: id}, nil
 }
 
 // logout succeeds even if the session has already ended.

@@ -26,12 +26,12 @@ func (s *Server) modeRoutes() []api.Route {
 
 	const path = "/bcm-ext/v1/cluster-mode"
 	return []api.Route{
-		api.Get(path, access.Watch, mode),
-		api.Post(path, access.Rule, setMode),
+		api.Get(path, access.Monitor, getMode),
+		api.Post(path, access.ManageAccess, setMode),
 	}
 }
 
-func mode(c *api.Call) (any, error) {
+func getMode(c *api.Call) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		return map[string]any{"mode": t.Get("settings", "cluster-mode")["value"]}, nil
 	})

@@ -125,14 +125,14 @@ func (s *Server) addDemoData(t *table.Tx) error {
 				"mediaPool":    "TAPE",
 			},
 		),
-		s.history(t),
+		s.addDemoResults(t),
 	}
 
 	return cmp.Or(errs...)
 }
 
-// history creates results for two weeks, one of them failed.
-func (s *Server) history(t *table.Tx) error {
+// addDemoResults creates results for two weeks, one of them failed.
+func (s *Server) addDemoResults(t *table.Tx) error {
 	d, m := t.Schema("backups"), t.Schema("migrationResults")
 	for day := 14; day > 0; day-- {
 		at := t.Now.AddDate(0, 0, -day)
@@ -159,7 +159,7 @@ func (s *Server) history(t *table.Tx) error {
 				"blocks":      size / 1024,
 				"throughput":  size / 1024 / int64(length.Seconds()),
 				"mediaPool":   "DISK",
-				"msg":         backup.MessageOf(state),
+				"msg":         backup.FinalMessage(state),
 			})
 			if err != nil {
 				return err

@@ -50,12 +50,12 @@ func unwrap(body map[string]any, wrappers ...string) map[string]any {
 	return body
 }
 
-// read returns the members of a body that may be set. Unknown members are ignored and logged.
+// readBody returns the members of a body that may be set. Unknown members are ignored and logged.
 //
 // A body may have a field in several spellings, typically because the client sends back an answer
 // in which it has changed one of them. The first spelling that differs from the stored row wins,
 // beginning with the exact one. stored is nil for a new row.
-func (d *Schema) read(t *Tx, stored Row, body map[string]any) (Row, error) {
+func (d *Schema) readBody(t *Tx, stored Row, body map[string]any) (Row, error) {
 	in := Row{}
 
 	for _, name := range d.exactNamesFirst(body) {
@@ -65,7 +65,7 @@ func (d *Schema) read(t *Tx, stored Row, body map[string]any) (Row, error) {
 			continue
 		}
 
-		if f.Fixed {
+		if f.ReadOnly {
 			continue
 		}
 

@@ -52,6 +52,7 @@ func (p DatePattern) format(ms int64, zone *time.Location) string {
 		for alwaysPadded && n < len(text) && text[0] == '0' {
 			text = text[1:]
 		}
+
 		b.WriteString(text)
 	}, func(text string) { b.WriteString(text) })
 

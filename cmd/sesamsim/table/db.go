@@ -31,14 +31,14 @@ type DB struct {
 }
 
 type table struct {
-	def  *Schema
-	rows map[string]stored
-	ids  map[int64]string // id → key
-	top  int64            // the highest id; -1: no rows
+	schema *Schema
+	rows   map[string]storedRow
+	ids    map[int64]string // id → key
+	maxID  int64            // the highest id; -1: no rows
 }
 
-// stored is a row and its JSON for the data file.
-type stored struct {
+// storedRow is a row and its JSON for the data file.
+type storedRow struct {
 	row  Row
 	line []byte
 }
@@ -55,10 +55,10 @@ func New(schemas []*Schema, log hclog.Logger) *DB {
 	for _, d := range schemas {
 		d.complete()
 		db.tables[d.Name] = &table{
-			def:  d,
-			rows: map[string]stored{},
-			ids:  map[int64]string{},
-			top:  -1,
+			schema: d,
+			rows:   map[string]storedRow{},
+			ids:    map[int64]string{},
+			maxID:  -1,
 		}
 	}
 
@@ -89,7 +89,7 @@ func (db *DB) Close() error {
 }
 
 // Schema returns the definition of a table.
-func (db *DB) Schema(name string) *Schema { return db.tables[name].def }
+func (db *DB) Schema(name string) *Schema { return db.tables[name].schema }
 
 // Tx is one read or one change of the data. It must not be used after the function that
 // received it has returned. Rows may, because they are immutable.
@@ -98,9 +98,9 @@ type Tx struct {
 	Dates DatePattern    // the client's date format; empty: milliseconds
 	Zone  *time.Location // for Dates
 
-	db   *DB
-	undo []func()
-	done [][]byte // JSON of stored and removed rows, for the file
+	db      *DB
+	undo    []func()
+	journal [][]byte // JSON of stored and removed rows, for the file
 }
 
 // Schema returns the definition of a table.
@@ -120,7 +120,7 @@ func (db *DB) Change(now time.Time, fn func(*Tx) error) error {
 	if err != nil || db.file == nil {
 		return err
 	}
-	return db.file.reach(db, version)
+	return db.file.flush(db, version)
 }
 
 func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err error) {
@@ -128,9 +128,9 @@ func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err erro
 	defer db.mu.Unlock()
 
 	t := &Tx{db: db, Now: now}
-	whole := false
+	committed := false
 	defer func() {
-		if whole {
+		if committed {
 			return
 		}
 
@@ -143,11 +143,11 @@ func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err erro
 		return 0, err
 	}
 
-	whole = true
+	committed = true
 	if len(t.undo) > 0 {
 		db.version++
 		if db.file != nil {
-			db.changes = fmt.Appendf(db.changes, "[%s]\n", bytes.Join(t.done, []byte(",")))
+			db.changes = fmt.Appendf(db.changes, "[%s]\n", bytes.Join(t.journal, []byte(",")))
 		}
 	}
 
@@ -157,7 +157,7 @@ func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err erro
 // keyOf returns the key of a row in its table.
 func keyOf(d *Schema, r Row) string {
 	if d.Key == "id" {
-		return strconv.FormatInt(r.Num("id"), 10)
+		return strconv.FormatInt(r.Int("id"), 10)
 	}
 	return r.Text(d.Key)
 }
@@ -197,12 +197,12 @@ func (t *Tx) ByID(table string, id int64) Row {
 // Named returns the row with a name, nil if there is none. The name need not be the key.
 func (t *Tx) Named(table, name string) Row {
 	tab := t.db.tables[table]
-	if tab.def.Key == "name" {
+	if tab.schema.Key == "name" {
 		return tab.rows[name].row
 	}
 
 	for _, r := range tab.rows {
-		if r.row.Text(tab.def.Label) == name && name != "" {
+		if r.row.Text(tab.schema.Label) == name && name != "" {
 			return r.row
 		}
 	}
@@ -216,7 +216,7 @@ func (t *Tx) lookup(table string, v any) Row {
 	case int64:
 		return t.ByID(table, v)
 	case string:
-		if t.db.tables[table].def.Key != "id" {
+		if t.db.tables[table].schema.Key != "id" {
 			return t.Get(table, v)
 		}
 		return t.Named(table, v)
@@ -244,10 +244,10 @@ func (t *Tx) All(table string) []Row {
 		out = append(out, r.row)
 	}
 
-	key := tab.def.Key
+	key := tab.schema.Key
 	slices.SortFunc(out, func(a, b Row) int {
-		if key == "id" || tab.def.Ordered {
-			return cmp.Compare(a.Num("id"), b.Num("id"))
+		if key == "id" || tab.schema.Ordered {
+			return cmp.Compare(a.Int("id"), b.Int("id"))
 		}
 		return cmp.Compare(a.Text(key), b.Text(key))
 	})
@@ -255,10 +255,10 @@ func (t *Tx) All(table string) []Row {
 	return out
 }
 
-// isTaken reports whether another row has the same values in the unique fields.
-func (t *Tx) isTaken(d *Schema, r Row) bool {
+// isDuplicate reports whether another row has the same values in the unique fields.
+func (t *Tx) isDuplicate(d *Schema, r Row) bool {
 	for _, o := range t.db.tables[d.Name].rows {
-		same := o.row.Num("id") != r.Num("id")
+		same := o.row.Int("id") != r.Int("id")
 		for _, name := range d.Unique {
 			same = same && o.row[name] == r[name]
 		}
@@ -275,10 +275,10 @@ func (t *Tx) isTaken(d *Schema, r Row) bool {
 // objects start at 1; predefined ones may have 0.
 func (t *Tx) NextID(table string) int64 {
 	tab := t.db.tables[table]
-	if tab.top < 0 {
+	if tab.maxID < 0 {
 		return 1
 	}
-	return tab.top + 1
+	return tab.maxID + 1
 }
 
 // Put stores a row under its key, without any check. It replaces a row with the same key.
@@ -289,53 +289,53 @@ func (t *Tx) Put(d *Schema, r Row) {
 		return
 	}
 
-	t.done = append(t.done, fmt.Appendf(nil, `{"table":%q,"row":%s}`, d.Name, line))
+	t.journal = append(t.journal, fmt.Appendf(nil, `{"table":%q,"row":%s}`, d.Name, line))
 	tab := t.db.tables[d.Name]
 	key := keyOf(d, r)
-	id := r.Num("id")
+	id := r.Int("id")
 
 	if old, ok := tab.rows[key]; ok {
 		t.undo = append(t.undo, func() { tab.rows[key] = old })
-		tab.rows[key] = stored{r, line}
+		tab.rows[key] = storedRow{r, line}
 		return
 	}
 
-	top := tab.top
+	top := tab.maxID
 	t.undo = append(t.undo, func() {
 		delete(tab.rows, key)
 		delete(tab.ids, id)
-		tab.top = top
+		tab.maxID = top
 	})
 
-	tab.rows[key] = stored{r, line}
+	tab.rows[key] = storedRow{r, line}
 	tab.ids[id] = key
-	tab.top = max(tab.top, id)
+	tab.maxID = max(tab.maxID, id)
 }
 
 // Drop deletes a row without any check, and leaves the rows that refer to it as they are.
 func (t *Tx) Drop(d *Schema, r Row) {
 	tab := t.db.tables[d.Name]
 	key := keyOf(d, r)
-	id := r.Num("id")
+	id := r.Int("id")
 	old, ok := tab.rows[key]
 	if !ok {
 		return
 	}
 
-	t.done = append(t.done, fmt.Appendf(nil, `{"table":%q,"gone":%d}`, d.Name, id))
-	top := tab.top
+	t.journal = append(t.journal, fmt.Appendf(nil, `{"table":%q,"gone":%d}`, d.Name, id))
+	top := tab.maxID
 	t.undo = append(t.undo, func() {
 		tab.rows[key] = old
 		tab.ids[id] = key
-		tab.top = top
+		tab.maxID = top
 	})
 
 	delete(tab.rows, key)
 	delete(tab.ids, id)
-	if id == tab.top {
-		tab.top = -1
+	if id == tab.maxID {
+		tab.maxID = -1
 		for id := range tab.ids {
-			tab.top = max(tab.top, id)
+			tab.maxID = max(tab.maxID, id)
 		}
 	}
 }

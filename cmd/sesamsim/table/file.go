@@ -25,11 +25,11 @@ const fileFormat = 2
 type file struct {
 	path string
 
-	mu      sync.Mutex // held during a write; waiting changes share the next write
-	written uint64
-	whole   int // length of the document; 0 forces a new one
-	added   int // length of the changes after the document
-	lock    *os.File
+	mu           sync.Mutex // held during a write; waiting changes share the next write
+	written      uint64
+	documentSize int // length of the document; 0 forces a new one
+	changesSize  int // length of the changes after the document
+	lock         *os.File
 }
 
 // openFile locks the data directory for this process.
@@ -60,9 +60,9 @@ func writePid(f *os.File) error {
 	return err
 }
 
-// ProcessIn returns the pid of the server that uses the directory. A killed server leaves its pid,
+// ServerPID returns the pid of the server that uses the directory. A killed server leaves its pid,
 // which another process may have now, but not its lock.
-func ProcessIn(dir string) (int, error) {
+func ServerPID(dir string) (int, error) {
 	f, err := os.Open(filepath.Join(dir, "sesamsim.pid"))
 	if err != nil {
 		return 0, err
@@ -84,8 +84,8 @@ func (f *file) close() error {
 	return errors.Join(f.lock.Truncate(0), f.lock.Close())
 }
 
-// reach returns once the file has the given version or a later one.
-func (f *file) reach(db *DB, version uint64) error {
+// flush returns once the file has the given version or a later one.
+func (f *file) flush(db *DB, version uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -93,15 +93,15 @@ func (f *file) reach(db *DB, version uint64) error {
 		return nil
 	}
 
-	anew := f.added >= f.whole
-	content, version := db.unwritten(anew)
-	write := f.add
-	if anew {
+	rewrite := f.changesSize >= f.documentSize
+	content, version := db.unwritten(rewrite)
+	write := f.appendChanges
+	if rewrite {
 		write = f.replace
 	}
 
 	if err := write(content); err != nil {
-		f.whole, f.added = 0, 0 // part of the content may have been written
+		f.documentSize, f.changesSize = 0, 0 // part of the content may have been written
 		return fmt.Errorf("writing the data file: %w", err)
 	}
 
@@ -115,28 +115,28 @@ func (f *file) replace(content []byte) error {
 		return err
 	}
 
-	f.whole, f.added = len(content), 0
+	f.documentSize, f.changesSize = len(content), 0
 	return os.Rename(part, f.path)
 }
 
-func (f *file) add(changes []byte) error {
+func (f *file) appendChanges(changes []byte) error {
 	out, err := os.OpenFile(f.path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}
 
-	f.added += len(changes)
+	f.changesSize += len(changes)
 	_, err = out.Write(changes)
 	return errors.Join(err, out.Close())
 }
 
 // unwritten returns the changes that the file lacks, or all data, and the resulting version.
-func (db *DB) unwritten(whole bool) (content []byte, version uint64) {
+func (db *DB) unwritten(allData bool) (content []byte, version uint64) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
 
 	content, db.changes = db.changes, nil
-	if whole {
+	if allData {
 		content = db.encode()
 	}
 
@@ -210,7 +210,7 @@ func (f *file) load(db *DB) (fresh bool, err error) {
 			}
 		}
 
-		return t.repeat(d)
+		return t.replay(d)
 	})
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", f.path, err)
@@ -219,9 +219,9 @@ func (f *file) load(db *DB) (fresh bool, err error) {
 	return false, nil
 }
 
-// repeat applies the changes after the document. The last one may be incomplete if the process
+// replay applies the changes after the document. The last one may be incomplete if the process
 // was killed; it was never acknowledged.
-func (t *Tx) repeat(lines *json.Decoder) error {
+func (t *Tx) replay(lines *json.Decoder) error {
 	for {
 		var change []struct {
 			Table string
@@ -244,8 +244,8 @@ func (t *Tx) repeat(lines *json.Decoder) error {
 			}
 
 			if c.Row == nil {
-				t.Drop(tab.def, t.ByID(c.Table, c.Gone))
-			} else if err := t.restore(tab.def, c.Row); err != nil {
+				t.Drop(tab.schema, t.ByID(c.Table, c.Gone))
+			} else if err := t.restore(tab.schema, c.Row); err != nil {
 				return err
 			}
 		}
@@ -253,7 +253,7 @@ func (t *Tx) repeat(lines *json.Decoder) error {
 }
 
 func (t *Tx) restore(d *Schema, m map[string]any) error {
-	r, err := d.restored(m)
+	r, err := d.decodeRow(m)
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Name, err)
 	}
@@ -262,8 +262,8 @@ func (t *Tx) restore(d *Schema, m map[string]any) error {
 	return nil
 }
 
-// restored converts a row of the data file.
-func (d *Schema) restored(m map[string]any) (Row, error) {
+// decodeRow converts a row of the data file.
+func (d *Schema) decodeRow(m map[string]any) (Row, error) {
 	r := Row{}
 	for i := range d.Fields {
 		f := &d.Fields[i]
@@ -276,7 +276,7 @@ func (d *Schema) restored(m map[string]any) (Row, error) {
 			plain := Field{Name: f.Name, Kind: Integer}
 			r[f.Name], err = plain.canonical(nil, v)
 		case f.Kind == IDs:
-			r[f.Name], err = restoredIDs(v)
+			r[f.Name], err = decodeIDs(v)
 		default:
 			r[f.Name], err = f.canonical(nil, v)
 		}
@@ -289,12 +289,12 @@ func (d *Schema) restored(m map[string]any) (Row, error) {
 	return r, nil
 }
 
-func restoredIDs(v any) ([]int64, error) {
+func decodeIDs(v any) ([]int64, error) {
 	l, ok := v.([]any)
 	out := make([]int64, 0, len(l))
 	for _, v := range l {
-		n, is := AsInt(v)
-		ok = ok && is
+		n, isInt := AsInt(v)
+		ok = ok && isInt
 		out = append(out, n)
 	}
 

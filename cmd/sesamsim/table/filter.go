@@ -18,7 +18,7 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 	}
 
 	for _, r := range t.All(d.Name) {
-		ok, err := t.passes(d, r, filter)
+		ok, err := t.matchesFilter(d, r, filter)
 		if err != nil {
 			return nil, err
 		}
@@ -30,9 +30,9 @@ func (t *Tx) Find(d *Schema, filter map[string]any) ([]Row, error) {
 	return out, nil
 }
 
-// passes reports whether a row matches a filter.
-func (t *Tx) passes(d *Schema, r Row, filter map[string]any) (bool, error) {
-	all := true
+// matchesFilter reports whether a row matches a filter.
+func (t *Tx) matchesFilter(d *Schema, r Row, filter map[string]any) (bool, error) {
+	allMatch := true
 	for name, want := range filter {
 		if want == nil || d.ignores(name) {
 			continue
@@ -43,14 +43,14 @@ func (t *Tx) passes(d *Schema, r Row, filter map[string]any) (bool, error) {
 			return false, err
 		}
 
-		all = all && ok // an invalid filter is an error even if another one excludes the row
+		allMatch = allMatch && ok // an invalid filter is an error even if another one excludes the row
 	}
 
-	return all, nil
+	return allMatch, nil
 }
 
 func (d *Schema) ignores(name string) bool {
-	return containsFold(d.Ignored, name)
+	return containsFold(d.IgnoredFilters, name)
 }
 
 func (t *Tx) matches(d *Schema, r Row, name string, want any) (bool, error) {
@@ -71,24 +71,24 @@ func (t *Tx) matches(d *Schema, r Row, name string, want any) (bool, error) {
 
 // Matches reports whether a value matches what is wanted: one value, or any element of a list.
 func (f *Field) Matches(t *Tx, v, want any) (bool, error) {
-	wants, many := want.([]any)
-	if !many {
+	wants, isList := want.([]any)
+	if !isList {
 		return f.equals(t, v, want)
 	}
 	if len(wants) == 0 {
 		return true, nil
 	}
 
-	one := false
+	matched := false
 	for _, w := range wants {
 		ok, err := f.equals(t, v, w)
 		if err != nil {
 			return false, err
 		}
-		one = one || ok
+		matched = matched || ok
 	}
 
-	return one, nil
+	return matched, nil
 }
 
 func (f *Field) equals(t *Tx, v, want any) (bool, error) {
@@ -103,13 +103,13 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 		day, err := f.canonical(t, want)
 		return err == nil && v != nil && t.sameDay(v, day), err
 	case Ref, Integer:
-		if f.To != "" {
-			return f.refers(t, v, want)
+		if f.RefersTo != "" {
+			return f.matchesReference(t, v, want)
 		}
 	case IDs:
 		l, _ := v.([]int64)
 		for _, id := range l {
-			ok, err := f.refers(t, id, want)
+			ok, err := f.matchesReference(t, id, want)
 			if ok || err != nil {
 				return ok, err
 			}
@@ -128,11 +128,11 @@ func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
 	have, _ := v.(string)
 
 	_, isName := want.(string)
-	if f.To != "" && !isName {
-		return f.refers(t, t.Named(f.To, have)["id"], want)
+	if f.RefersTo != "" && !isName {
+		return f.matchesReference(t, t.Named(f.RefersTo, have)["id"], want)
 	}
 
-	pattern, err := f.text(t, want)
+	pattern, err := f.canonicalText(t, want)
 	if err != nil {
 		return false, err
 	}
@@ -140,17 +140,17 @@ func (f *Field) equalsText(t *Tx, v, want any) (bool, error) {
 	return glob(pattern.(string), have), nil
 }
 
-// refers reports whether a reference matches an id, a name, or an object with members of the
-// referenced row.
-func (f *Field) refers(t *Tx, v, want any) (bool, error) {
-	id, set := v.(int64)
-	r := t.ByID(f.To, id)
+// matchesReference reports whether a reference matches an id, a name, or an object with members of
+// the referenced row.
+func (f *Field) matchesReference(t *Tx, v, want any) (bool, error) {
+	id, isSet := v.(int64)
+	r := t.ByID(f.RefersTo, id)
 	switch want := want.(type) {
 	case map[string]any:
 		for name, w := range want {
-			d := t.Schema(f.To)
+			d := t.Schema(f.RefersTo)
 			g := d.field(name)
-			if set && r != nil && g != nil && w != nil {
+			if isSet && r != nil && g != nil && w != nil {
 				ok, err := g.equals(t, r[g.Name], w)
 				if !ok || err != nil {
 					return false, err
@@ -158,9 +158,9 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 			}
 		}
 
-		return set, nil
+		return isSet, nil
 	case string:
-		if set && r != nil && glob(want, r.Text(t.Schema(f.To).Label)) {
+		if isSet && r != nil && glob(want, r.Text(t.Schema(f.RefersTo).Label)) {
 			return true, nil
 		}
 	}
@@ -168,10 +168,10 @@ func (f *Field) refers(t *Tx, v, want any) (bool, error) {
 	n, ok := AsInt(want)
 	_, name := want.(string)
 	if !ok && !name {
-		return false, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(want))
+		return false, apierror.BadRequest("%s: %s has the wrong type", f.Name, Abbreviate(want))
 	}
 
-	return ok && set && n == id, nil
+	return ok && isSet && n == id, nil
 }
 
 // contains reports whether have has every member of want with the same value. A string in want

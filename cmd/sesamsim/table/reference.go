@@ -11,13 +11,13 @@ import (
 func (t *Tx) byName(table, name string) (Row, error) {
 	tab := t.db.tables[table]
 	r := t.Get(table, name)
-	if r != nil && tab.def.Key != "id" {
+	if r != nil && tab.schema.Key != "id" {
 		return r, nil
 	}
 
 	var found Row
 	for r := range t.Rows(table) {
-		if name == "" || r.Text(tab.def.Label) != name {
+		if name == "" || r.Text(tab.schema.Label) != name {
 			continue
 		}
 		if found != nil {
@@ -34,14 +34,14 @@ func (t *Tx) byName(table, name string) (Row, error) {
 // string is tried as a name before it is tried as a number.
 func (f *Field) Resolve(t *Tx, v any) (Row, error) {
 	if object, ok := v.(map[string]any); ok {
-		if v = identify(t.Schema(f.To), object); v == nil {
+		if v = identifyingMember(t.Schema(f.RefersTo), object); v == nil {
 			return nil, apierror.BadRequest("%s: the object must have an id or a name", f.Name)
 		}
 	}
 
 	name, isName := v.(string)
 	if isName {
-		r, err := t.byName(f.To, name)
+		r, err := t.byName(f.RefersTo, name)
 		if r != nil || err != nil {
 			return r, err
 		}
@@ -49,19 +49,19 @@ func (f *Field) Resolve(t *Tx, v any) (Row, error) {
 
 	id, isID := AsInt(v)
 	switch {
-	case isID && t.ByID(f.To, id) != nil:
-		return t.ByID(f.To, id), nil
+	case isID && t.ByID(f.RefersTo, id) != nil:
+		return t.ByID(f.RefersTo, id), nil
 	case isID:
-		return nil, apierror.NotFound(f.To, id)
+		return nil, apierror.NotFound(f.RefersTo, id)
 	case isName:
-		return nil, apierror.NotFound(f.To, name)
+		return nil, apierror.NotFound(f.RefersTo, name)
 	}
 
-	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
+	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Abbreviate(v))
 }
 
-// identify returns the member that identifies an object of a table, nil if it has none.
-func identify(d *Schema, object map[string]any) any {
+// identifyingMember returns the member that identifies an object of a table, nil if it has none.
+func identifyingMember(d *Schema, object map[string]any) any {
 	for _, member := range []string{d.Key, "id", d.Label} {
 		v := object[member]
 		id, isID := AsInt(v)
@@ -82,28 +82,28 @@ func (f *Field) reference(t *Tx, v any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Num("id"), nil
+	return r.Int("id"), nil
 }
 
-// text returns the value of a text field. An object stands for its member [Field.Short]. If the
-// field refers to a table, an object or an id stands for the name of that row.
-func (f *Field) text(t *Tx, v any) (any, error) {
+// canonicalText returns the value of a text field. An object stands for its member [Field.Shorthand].
+// If the field refers to a table, an object or an id stands for the name of that row.
+func (f *Field) canonicalText(t *Tx, v any) (any, error) {
 	object, isObject := v.(map[string]any)
 	_, isNumber := v.(json.Number)
 
 	switch {
-	case f.To != "" && (isObject || isNumber):
+	case f.RefersTo != "" && (isObject || isNumber):
 		r, err := f.Resolve(t, v)
 		return r["name"], err
-	case f.Short != "" && isObject:
-		v = object[f.Short]
+	case f.Shorthand != "" && isObject:
+		v = object[f.Shorthand]
 	}
 
 	if s, ok := AsText(v); ok {
 		return s, nil
 	}
 
-	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
+	return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Abbreviate(v))
 }
 
 // References returns the ids of the rows that the elements of a list refer to.
@@ -121,7 +121,7 @@ func (f *Field) References(t *Tx, v any) ([]int64, error) {
 			return nil, err
 		}
 
-		if id := r.Num("id"); !seen[id] {
+		if id := r.Int("id"); !seen[id] {
 			seen[id] = true
 			out = append(out, id)
 		}

@@ -23,34 +23,34 @@ type Field struct {
 	Aliases    []string // other names in bodies and filters
 	Kind       Kind
 	Required   bool   // at creation
-	Max        int    // maximum length in characters; 0: no limit
-	First      any    // default at creation
-	Short      string // a string and an object with this member stand for each other
-	To         string // table that the value refers to
+	MaxLength  int    // maximum length in characters; 0: no limit
+	Default    any    // default at creation
+	Shorthand  string // a string and an object with this member stand for each other
+	RefersTo   string // table that the value refers to
 	OnRemove   OnRemove
-	Fixed      bool // set by the server; values of clients are ignored
-	AtCreation bool // can be set only at creation
+	ReadOnly   bool // set by the server; values of clients are ignored
+	CreateOnly bool // can be set only at creation
 	Hidden     bool // never in responses
 	Secret     bool // null in responses
 }
 
 // Schema describes a table. All rows have an id and an mtime in addition to their fields.
 type Schema struct {
-	Name    string // of the table; also the path under /sep/api/v2
-	Key     string // id, name or savesetId
-	Label   string // another field by which Update finds the row; by default the name if that is the key
-	Fields  []Field
-	Unique  []string // fields whose combined values must be unique
-	Origin  string   // in access lists; empty if they don't apply
-	Ignored []string // filters that Find ignores
+	Name           string // of the table; also the path under /sep/api/v2
+	Key            string // id, name or savesetId
+	Label          string // another field by which Update finds the row; by default the name if that is the key
+	Fields         []Field
+	Unique         []string // fields whose combined values must be unique
+	Origin         string   // in access lists; empty if they don't apply
+	IgnoredFilters []string // filters that Find ignores
 
 	Wrappers []string // further members in which clients wrap an object; see [Schema.Unwrap]
 	Ordered  bool     // rows are listed in the order of their creation instead of by key
 
 	// Check completes and validates a row before it is stored; before is nil at creation.
 	Check func(t *Tx, before, r Row) error
-	// Fixed validates a change of a predefined row; after is nil for a removal.
-	Fixed func(before, after Row) error
+	// CheckPredefined validates a change of a predefined row; after is nil for a removal.
+	CheckPredefined func(before, after Row) error
 	// Created and Dropped update other tables after a creation or removal.
 	Created func(t *Tx, r Row) error
 	Dropped func(t *Tx, r Row) error
@@ -63,9 +63,9 @@ type Schema struct {
 // complete adds the fields that all rows have.
 func (d *Schema) complete() {
 	head := []Field{{
-		Name:  "id",
-		Kind:  Integer,
-		Fixed: d.Key != "id",
+		Name:     "id",
+		Kind:     Integer,
+		ReadOnly: d.Key != "id",
 	}}
 
 	if d.Label == "" && d.Key == "name" {
@@ -73,17 +73,17 @@ func (d *Schema) complete() {
 	}
 
 	d.Fields = append(append(head, d.Fields...), Field{
-		Name:  "mtime",
-		Kind:  Moment,
-		Fixed: true,
+		Name:     "mtime",
+		Kind:     Moment,
+		ReadOnly: true,
 	})
 	if d.Key != "id" {
 		d.Unique = append(d.Unique, d.Key)
 	}
 }
 
-// fits checks lengths, required values, references and uniqueness.
-func (d *Schema) fits(t *Tx, before, r Row) error {
+// checkConstraints checks lengths, required values, references and uniqueness.
+func (d *Schema) checkConstraints(t *Tx, before, r Row) error {
 	for i := range d.Fields {
 		f := &d.Fields[i]
 		v := r[f.Name]
@@ -93,22 +93,23 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 		}
 
 		s, ok := v.(string)
-		if ok && f.Max > 0 && utf8.RuneCountInString(s) > f.Max {
-			return apierror.BadRequest("%s: %s is longer than %d characters", d.Name, f.Name, f.Max)
+		if ok && f.MaxLength > 0 && utf8.RuneCountInString(s) > f.MaxLength {
+			return apierror.BadRequest("%s: %s is longer than %d characters", d.Name, f.Name, f.MaxLength)
 		}
+
 		alreadyResolved := f.Kind == Ref || f.Kind == IDs
-		if f.To == "" || v == nil || alreadyResolved {
+		if f.RefersTo == "" || v == nil || alreadyResolved {
 			continue
 		}
 		if before != nil && before[f.Name] == v {
 			continue
 		}
-		if t.lookup(f.To, v) == nil {
-			return apierror.NotFound(f.To, v)
+		if t.lookup(f.RefersTo, v) == nil {
+			return apierror.NotFound(f.RefersTo, v)
 		}
 	}
 
-	if len(d.Unique) > 0 && t.isTaken(d, r) {
+	if len(d.Unique) > 0 && t.isDuplicate(d, r) {
 		return apierror.Duplicate(d.Name, r[d.Unique[0]])
 	}
 
@@ -117,14 +118,14 @@ func (d *Schema) fits(t *Tx, before, r Row) error {
 
 // Create stores a new row from a request's body.
 func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
-	in, err := d.read(t, nil, d.Unwrap(body))
+	in, err := d.readBody(t, nil, d.Unwrap(body))
 	if err != nil {
 		return nil, err
 	}
 
 	r := Row{}
 	for i := range d.Fields {
-		r[d.Fields[i].Name] = d.Fields[i].First
+		r[d.Fields[i].Name] = d.Fields[i].Default
 	}
 
 	for k, v := range in {
@@ -160,12 +161,12 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 // Update changes the row identified by a request's body. Missing members stay.
 func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 	body = d.Unwrap(body)
-	before, err := t.Meant(d, body)
+	before, err := t.Identify(d, body)
 	if err != nil {
 		return nil, err
 	}
 
-	in, err := d.read(t, before, body)
+	in, err := d.readBody(t, before, body)
 	if err != nil {
 		return nil, err
 	}
@@ -173,16 +174,17 @@ func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 	r := before.Clone()
 	for k, v := range in {
 		f := d.field(k)
-		immutable := k == d.Key || k == "id" || f.AtCreation
+		immutable := k == d.Key || k == "id" || f.CreateOnly
 		clearsRequired := v == nil && f.Required
 		if immutable || clearsRequired {
 			continue
 		}
+
 		r[k] = v
 	}
 
-	if d.Fixed != nil {
-		if err := d.Fixed(before, r); err != nil {
+	if d.CheckPredefined != nil {
+		if err := d.CheckPredefined(before, r); err != nil {
 			return nil, err
 		}
 	}
@@ -194,8 +196,8 @@ func (t *Tx) Update(d *Schema, body map[string]any) (Row, error) {
 	return t.Get(d.Name, keyOf(d, r)), nil
 }
 
-// Meant returns the row that a body identifies by its key, or else by its label or its id.
-func (t *Tx) Meant(d *Schema, body map[string]any) (Row, error) {
+// Identify returns the row that a body identifies by its key, or else by its label or its id.
+func (t *Tx) Identify(d *Schema, body map[string]any) (Row, error) {
 	for _, name := range []string{d.Key, d.Label, "id"} {
 		v := d.Member(body, name)
 		if v == nil {
@@ -227,7 +229,7 @@ func (t *Tx) Meant(d *Schema, body map[string]any) (Row, error) {
 
 // Store validates and stores a row; before is nil for a new one.
 func (t *Tx) Store(d *Schema, before, r Row) error {
-	if err := d.fits(t, before, r); err != nil {
+	if err := d.checkConstraints(t, before, r); err != nil {
 		return err
 	}
 
@@ -244,14 +246,14 @@ func (t *Tx) Store(d *Schema, before, r Row) error {
 
 // Remove deletes a row and updates the rows that refer to it.
 func (t *Tx) Remove(d *Schema, r Row) error {
-	if d.Fixed != nil {
-		if err := d.Fixed(r, nil); err != nil {
+	if d.CheckPredefined != nil {
+		if err := d.CheckPredefined(r, nil); err != nil {
 			return err
 		}
 	}
 
 	t.Drop(d, r)
-	if err := t.Release(d, r); err != nil {
+	if err := t.DropReferences(d, r); err != nil {
 		return err
 	}
 	if d.Dropped != nil {
@@ -261,19 +263,19 @@ func (t *Tx) Remove(d *Schema, r Row) error {
 	return nil
 }
 
-// Release updates the rows that refer to a removed row.
-func (t *Tx) Release(d *Schema, r Row) error {
+// DropReferences updates the rows that refer to a removed row.
+func (t *Tx) DropReferences(d *Schema, r Row) error {
 	for _, other := range t.db.schemas {
 		for i := range other.Fields {
 			f := &other.Fields[i]
-			if f.To != d.Name {
+			if f.RefersTo != d.Name {
 				continue
 			}
 
 			for _, o := range t.All(other.Name) {
 				// An earlier step of this loop may have removed or changed it.
 				o = t.Get(other.Name, keyOf(other, o))
-				if o == nil || !f.names(d, o[f.Name], r) {
+				if o == nil || !f.pointsTo(d, o[f.Name], r) {
 					continue
 				}
 				if err := t.dropReference(other, f, o, d, r); err != nil {
@@ -286,16 +288,16 @@ func (t *Tx) Release(d *Schema, r Row) error {
 	return nil
 }
 
-// names reports whether the value v of the field refers to the row r of table d.
-func (f *Field) names(d *Schema, v any, r Row) bool {
+// pointsTo reports whether the value v of the field refers to the row r of table d.
+func (f *Field) pointsTo(d *Schema, v any, r Row) bool {
 	switch v := v.(type) {
 	case int64:
-		return v == r.Num("id")
+		return v == r.Int("id")
 	case string:
 		return v == r.Text(d.Label)
 	case []int64:
 		for _, id := range v {
-			if id == r.Num("id") {
+			if id == r.Int("id") {
 				return true
 			}
 		}
@@ -310,7 +312,7 @@ func (t *Tx) dropReference(other *Schema, f *Field, o Row, d *Schema, r Row) err
 		c := o.Clone()
 		left := []int64{}
 		for _, id := range o.IDs(f.Name) {
-			if id != r.Num("id") {
+			if id != r.Int("id") {
 				left = append(left, id)
 			}
 		}

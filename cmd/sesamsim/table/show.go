@@ -12,9 +12,9 @@ func (t *Tx) Show(d *Schema, r Row) map[string]any {
 		case f.Secret, v == nil:
 			v = nil
 		case f.Kind == Ref:
-			v = t.Reference(f.To, r.Num(f.Name))
+			v = t.Reference(f.RefersTo, r.Int(f.Name))
 		case f.Kind == IDs:
-			v = t.references(f.To, r.IDs(f.Name))
+			v = t.references(f.RefersTo, r.IDs(f.Name))
 		case f.Kind == Day, f.Kind == Moment && t.Dates != "":
 			v = t.showMoment(v)
 		}

@@ -21,8 +21,8 @@ const (
 	Boolean              // bool
 	Moment               // int64, milliseconds since 1970; a string if the client requests a date format
 	Day                  // like Moment, but filters compare only the day; also a string such as 2026-03-01
-	Ref                  // int64, id of a row in Field.To; returned as {id, name}
-	IDs                  // []int64, ids of rows in Field.To; returned as [{id, name}]
+	Ref                  // int64, id of a row in Field.RefersTo; returned as {id, name}
+	IDs                  // []int64, ids of rows in Field.RefersTo; returned as [{id, name}]
 	Object               // map[string]any
 	List                 // []any
 	Anything             // stored as it is
@@ -38,14 +38,14 @@ func (r Row) Text(name string) string {
 	return s
 }
 
-// Num returns the value of an integer field, 0 if it is nil.
-func (r Row) Num(name string) int64 {
+// Int returns the value of an integer field, 0 if it is nil.
+func (r Row) Int(name string) int64 {
 	n, _ := r[name].(int64)
 	return n
 }
 
-// Yes returns the value of a boolean field, false if it is nil.
-func (r Row) Yes(name string) bool {
+// Bool returns the value of a boolean field, false if it is nil.
+func (r Row) Bool(name string) bool {
 	b, _ := r[name].(bool)
 	return b
 }
@@ -132,9 +132,9 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	ok := true
 	switch f.Kind {
 	case Text:
-		return f.text(t, v)
+		return f.canonicalText(t, v)
 	case Integer:
-		if f.To != "" && t != nil {
+		if f.RefersTo != "" && t != nil {
 			return f.reference(t, v)
 		}
 		out, ok = AsInt(v)
@@ -160,29 +160,29 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	}
 
 	if !ok {
-		return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Brief(v))
+		return nil, apierror.BadRequest("%s: %s has the wrong type", f.Name, Abbreviate(v))
 	}
 
 	return out, nil
 }
 
-// asObject returns the value of an [Object] field. A string stands for the member [Field.Short];
+// asObject returns the value of an [Object] field. A string stands for the member [Field.Shorthand];
 // if that is the name, a number stands for the id.
 func (f *Field) asObject(v any) (map[string]any, bool) {
 	switch v := v.(type) {
 	case map[string]any:
 		return v, true
 	case string:
-		return map[string]any{f.Short: v}, f.Short != ""
+		return map[string]any{f.Shorthand: v}, f.Shorthand != ""
 	case json.Number:
-		return map[string]any{"id": v}, f.Short == "name"
+		return map[string]any{"id": v}, f.Shorthand == "name"
 	}
 
 	return nil, false
 }
 
-// Brief returns a value as JSON for an error message, shortened if needed.
-func Brief(v any) string {
+// Abbreviate returns a value as JSON for an error message, shortened if needed.
+func Abbreviate(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return "the value"

@@ -20,11 +20,15 @@ func acls() *table.Schema {
 		Unique: []string{"object", "origin"},
 		Fields: []table.Field{
 			{Name: "object", Required: true},
-			{Name: "origin", Required: true, Max: 255},
 			{
-				Name:  "value",
-				Kind:  table.Anything,
-				First: "[]",
+				Name:      "origin",
+				Required:  true,
+				MaxLength: 255,
+			},
+			{
+				Name:    "value",
+				Kind:    table.Anything,
+				Default: "[]",
 			},
 		},
 		Check: func(_ *table.Tx, before, r table.Row) error {
@@ -71,7 +75,7 @@ func checkACL(r table.Row, permission *regexp.Regexp) error {
 			p, isString := e.Permissions[side].(string)
 			valid := isString && permission.MatchString(p)
 			if e.Permissions[side] != nil && !valid {
-				return apierror.BadRequest("acls: %s is not a permission", table.Brief(e.Permissions[side]))
+				return apierror.BadRequest("acls: %s is not a permission", table.Abbreviate(e.Permissions[side]))
 			}
 		}
 	}

@@ -26,11 +26,11 @@ func Tables(u Users) []*table.Schema {
 // Routes returns the endpoints of the area.
 func Routes(db *table.DB, u Users, accounts *access.Accounts) []api.Route {
 	return slices.Concat(
-		api.Uniform(db.Schema("acls"), access.Watch, access.Rule),
+		api.StandardRoutes(db.Schema("acls"), access.Monitor, access.ManageAccess),
 		u.routes(db.Schema("users"), accounts),
 		groupRoutes(db.Schema("groups")),
 		roleRoutes(db.Schema("roles"), db.Schema("roleRelations")),
 		externalGroupRoutes(db.Schema("externalgroups"), db.Schema("externalGroupRelations")),
-		api.Uniform(db.Schema("credentials"), access.Watch, access.Rule),
+		api.StandardRoutes(db.Schema("credentials"), access.Monitor, access.ManageAccess),
 	)
 }

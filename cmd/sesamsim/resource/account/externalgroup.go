@@ -18,19 +18,19 @@ func externalGroups() *table.Schema {
 		Unique: []string{"externalId"},
 		Fields: []table.Field{
 			{
-				Name:     "externalId",
-				Required: true,
-				Max:      1024,
+				Name:      "externalId",
+				Required:  true,
+				MaxLength: 1024,
 			},
 			{
-				Name:  "enabled",
-				Kind:  table.Boolean,
-				First: true,
+				Name:    "enabled",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{
-				Name:  "type",
-				Short: "name",
-				First: "NONE",
+				Name:      "type",
+				Shorthand: "name",
+				Default:   "NONE",
 			},
 			{Name: "usercomment"},
 		},
@@ -41,7 +41,7 @@ func externalGroups() *table.Schema {
 			}
 			return nil
 		},
-		Show: func(t *table.Tx, r table.Row, out map[string]any) { out["relation"] = relations(t, r.Num("id")) },
+		Show: func(t *table.Tx, r table.Row, out map[string]any) { out["relation"] = relations(t, r.Int("id")) },
 	}
 }
 
@@ -56,14 +56,14 @@ func externalGroupRelations() *table.Schema {
 				Name:     "groupId",
 				Kind:     table.Integer,
 				Required: true,
-				To:       "groups",
+				RefersTo: "groups",
 				OnRemove: table.Cascade,
 			},
 			{
 				Name:     "externalGroupId",
 				Kind:     table.Integer,
 				Required: true,
-				To:       "externalgroups",
+				RefersTo: "externalgroups",
 				OnRemove: table.Cascade,
 			},
 		},
@@ -73,7 +73,7 @@ func externalGroupRelations() *table.Schema {
 func relations(t *table.Tx, external int64) []any {
 	out := []any{}
 	for _, r := range t.All("externalGroupRelations") {
-		if r.Num("externalGroupId") == external {
+		if r.Int("externalGroupId") == external {
 			out = append(out, map[string]any{"id": r["id"], "groupId": r["groupId"], "externalGroupId": external})
 		}
 	}
@@ -84,15 +84,19 @@ func relations(t *table.Tx, external int64) []any {
 func externalGroupRoutes(d, rel *table.Schema) []api.Route {
 	base := api.V2 + "externalgroups"
 	old := api.V1 + "externalGroups"
-	routes := append(api.Uniform(d, access.Watch, access.Rule),
-		api.Get(base+"/{id}/groups", access.Watch, func(c *api.Call) (any, error) { return externalGroupGroups(c, d) }),
-		api.Post(base+"/{id}/groups", access.Rule, func(c *api.Call) (any, error) {
+	routes := append(api.StandardRoutes(d, access.Monitor, access.ManageAccess),
+		api.Get(base+"/{id}/groups", access.Monitor, func(c *api.Call) (any, error) {
+			return externalGroupGroups(c, d)
+		}),
+		api.Post(base+"/{id}/groups", access.ManageAccess, func(c *api.Call) (any, error) {
 			return bindExternalGroup(c, d, rel)
 		}),
-		api.Get(old, access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
-		api.Get(old+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
-		api.Post(old, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
-		api.Get(old+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) { return c.RemoveKey(d, c.Params[0]) }))
+		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(old+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
+		api.Post(old, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
+		api.Get(old+"/{id}/delete", access.ManageAccess, func(c *api.Call) (any, error) {
+			return c.RemoveKey(d, c.Params[0])
+		}))
 
 	return append(routes, relationRoutes(rel)...)
 }
@@ -103,7 +107,7 @@ func externalGroupGroups(c *api.Call, d *table.Schema) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return groupsOfExternal(t, r.Num("id")), nil
+		return groupsOfExternal(t, r.Int("id")), nil
 	})
 }
 
@@ -112,12 +116,12 @@ func externalGroupGroups(c *api.Call, d *table.Schema) (any, error) {
 func groupsOfExternal(t *table.Tx, external int64) []any {
 	var have []table.Row
 	for _, rel := range t.All("externalGroupRelations") {
-		if rel.Num("externalGroupId") == external {
-			have = append(have, t.ByID("groups", rel.Num("groupId")))
+		if rel.Int("externalGroupId") == external {
+			have = append(have, t.ByID("groups", rel.Int("groupId")))
 		}
 	}
 
-	slices.SortFunc(have, func(a, b table.Row) int { return int(a.Num("id") - b.Num("id")) })
+	slices.SortFunc(have, func(a, b table.Row) int { return int(a.Int("id") - b.Int("id")) })
 	out := []any{}
 	for _, g := range have {
 		out = append(out, t.Show(t.Schema("groups"), g))
@@ -133,10 +137,10 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 		return nil, err
 	}
 
-	of := table.Field{
-		Name: "groups",
-		Kind: table.IDs,
-		To:   "groups",
+	field := table.Field{
+		Name:     "groups",
+		Kind:     table.IDs,
+		RefersTo: "groups",
 	}
 
 	return c.Change(func(t *table.Tx) (any, error) {
@@ -145,13 +149,13 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 			return nil, err
 		}
 
-		set, err := of.References(t, wanted)
+		set, err := field.References(t, wanted)
 		if err != nil {
 			return nil, err
 		}
 
 		for _, old := range t.All(rel.Name) {
-			if old.Num("externalGroupId") == r.Num("id") {
+			if old.Int("externalGroupId") == r.Int("id") {
 				t.Drop(rel, old)
 			}
 		}
@@ -162,6 +166,6 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 			}
 		}
 
-		return groupsOfExternal(t, r.Num("id")), nil
+		return groupsOfExternal(t, r.Int("id")), nil
 	})
 }

@@ -16,21 +16,25 @@ func groups() *table.Schema {
 		Label:  "name",
 		Unique: []string{"name"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
 			{
-				Name:  "enabled",
-				Kind:  table.Boolean,
-				First: true,
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
+			{
+				Name:    "enabled",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{
 				Name:       "rolesList",
 				Kind:       table.List,
-				AtCreation: true,
-				First:      []any{},
+				CreateOnly: true,
+				Default:    []any{},
 			},
 			{Name: "usercomment"},
 		},
-		Fixed: func(before, after table.Row) error {
+		CheckPredefined: func(before, after table.Row) error {
 			keepsName := after != nil && after["name"] == before["name"]
 			if access.IsPredefined(before.Text("name")) && !keepsName {
 				return apierror.NotEditable("groups", before.Text("name"))
@@ -40,7 +44,7 @@ func groups() *table.Schema {
 		Created: func(t *table.Tx, r table.Row) error {
 			l, _ := r["rolesList"].([]any)
 			for _, v := range l {
-				if err := giveRole(t, r.Num("id"), v); err != nil {
+				if err := assignRole(t, r.Int("id"), v); err != nil {
 					return err
 				}
 			}
@@ -49,7 +53,7 @@ func groups() *table.Schema {
 		},
 		Show: func(t *table.Tx, r table.Row, out map[string]any) {
 			names := []any{}
-			for _, role := range access.RolesOf(t, r.Num("id")) {
+			for _, role := range access.RolesOf(t, r.Int("id")) {
 				names = append(names, role["name"])
 			}
 			out["rolesList"] = names
@@ -57,9 +61,9 @@ func groups() *table.Schema {
 	}
 }
 
-// giveRole assigns a role to a group unless the group has it.
-func giveRole(t *table.Tx, group int64, v any) error {
-	list := table.Field{Name: "rolesList", To: "roles"}
+// assignRole assigns a role to a group unless the group has it.
+func assignRole(t *table.Tx, group int64, v any) error {
+	list := table.Field{Name: "rolesList", RefersTo: "roles"}
 	role, err := list.Resolve(t, v)
 	if err != nil {
 		return err
@@ -78,12 +82,14 @@ func giveRole(t *table.Tx, group int64, v any) error {
 
 func groupRoutes(d *table.Schema) []api.Route {
 	old := api.V1 + "groups"
-	return append(api.Uniform(d, access.Watch, access.Rule),
-		api.Get(api.V2+"groups/{id}/roles", access.Watch, func(c *api.Call) (any, error) { return rolesOfGroup(c, d) }),
-		api.Get(old, access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
-		api.Post(old, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
-		api.Get(old+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
-		api.Post(old+"/remove", access.Rule, func(c *api.Call) (any, error) { return c.Remove(d) }))
+	return append(api.StandardRoutes(d, access.Monitor, access.ManageAccess),
+		api.Get(api.V2+"groups/{id}/roles", access.Monitor, func(c *api.Call) (any, error) {
+			return rolesOfGroup(c, d)
+		}),
+		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Post(old, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
+		api.Get(old+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
+		api.Post(old+"/remove", access.ManageAccess, func(c *api.Call) (any, error) { return c.Remove(d) }))
 }
 
 func rolesOfGroup(c *api.Call, d *table.Schema) (any, error) {
@@ -94,7 +100,7 @@ func rolesOfGroup(c *api.Call, d *table.Schema) (any, error) {
 		}
 
 		out := []any{}
-		for _, r := range access.RolesOf(t, g.Num("id")) {
+		for _, r := range access.RolesOf(t, g.Int("id")) {
 			out = append(out, t.Show(t.Schema("roles"), r))
 		}
 

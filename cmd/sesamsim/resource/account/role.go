@@ -29,14 +29,14 @@ func roleRelations() *table.Schema {
 				Name:     "groupId",
 				Kind:     table.Integer,
 				Required: true,
-				To:       "groups",
+				RefersTo: "groups",
 				OnRemove: table.Cascade,
 			},
 			{
 				Name:     "roleId",
 				Kind:     table.Integer,
 				Required: true,
-				To:       "roles",
+				RefersTo: "roles",
 				OnRemove: table.Cascade,
 			},
 		},
@@ -45,8 +45,8 @@ func roleRelations() *table.Schema {
 
 func roleRoutes(d, rel *table.Schema) []api.Route {
 	return append([]api.Route{
-		api.Get(api.V1+"roles", access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
-		api.Get(api.V1+"roles/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
+		api.Get(api.V1+"roles", access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(api.V1+"roles/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
 	}, relationRoutes(rel)...)
 }
 
@@ -54,10 +54,10 @@ func roleRoutes(d, rel *table.Schema) []api.Route {
 func relationRoutes(d *table.Schema) []api.Route {
 	base := api.V1 + d.Name
 	return []api.Route{
-		api.Get(base, access.Watch, func(c *api.Call) (any, error) { return c.List(d, nil) }),
-		api.Get(base+"/{id}", access.Watch, func(c *api.Call) (any, error) { return c.One(d, c.Params[0]) }),
-		api.Post(base, access.Rule, func(c *api.Call) (any, error) { return c.Create(d) }),
-		api.Get(base+"/{id}/delete", access.Rule, func(c *api.Call) (any, error) {
+		api.Get(base, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
+		api.Get(base+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
+		api.Post(base, access.ManageAccess, func(c *api.Call) (any, error) { return c.Create(d) }),
+		api.Get(base+"/{id}/delete", access.ManageAccess, func(c *api.Call) (any, error) {
 			return c.RemoveKey(d, c.Params[0])
 		}),
 	}

@@ -18,36 +18,44 @@ func (u Users) schema() *table.Schema {
 		Label:  "name",
 		Unique: []string{"name"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
 			{
-				Name:  "enabled",
-				Kind:  table.Boolean,
-				First: true,
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
 			},
 			{
-				Name:  "groups",
-				Kind:  table.IDs,
-				To:    "groups",
-				First: []int64{},
+				Name:    "enabled",
+				Kind:    table.Boolean,
+				Default: true,
+			},
+			{
+				Name:     "groups",
+				Kind:     table.IDs,
+				RefersTo: "groups",
+				Default:  []int64{},
 			},
 			{Name: "usercomment"},
 			{Name: "password", Hidden: true},
-			{Name: "hash", Hidden: true, Fixed: true},
 			{
-				Name:   "locked",
-				Kind:   table.Boolean,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "hash",
+				Hidden:   true,
+				ReadOnly: true,
 			},
 			{
-				Name:   "made",
-				Kind:   table.Integer,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "locked",
+				Kind:     table.Boolean,
+				Hidden:   true,
+				ReadOnly: true,
+			},
+			{
+				Name:     "made",
+				Kind:     table.Integer,
+				Hidden:   true,
+				ReadOnly: true,
 			},
 		},
-		Fixed: func(before, after table.Row) error {
-			usable := after["name"] == before["name"] && after.Yes("enabled")
+		CheckPredefined: func(before, after table.Row) error {
+			usable := after["name"] == before["name"] && after.Bool("enabled")
 			if before.Text("name") == u.Admin && !usable {
 				return apierror.NotEditable("users", before.Text("name"))
 			}
@@ -101,8 +109,8 @@ func (u Users) routes(d *table.Schema, accounts *access.Accounts) []api.Route {
 	reset := func(c *api.Call) (any, error) { return resetPassword(c, d, accounts) }
 
 	return append(
-		api.Uniform(d, access.Watch, access.Rule),
-		api.Post(api.V2+"users/{id}/resetPassword", access.Rule, reset),
+		api.StandardRoutes(d, access.Monitor, access.ManageAccess),
+		api.Post(api.V2+"users/{id}/resetPassword", access.ManageAccess, reset),
 	)
 }
 

@@ -19,13 +19,13 @@ func Tables(results *Results) []*table.Schema {
 // Routes returns the endpoints of the area.
 func Routes(db *table.DB, results *Results) []api.Route {
 	return slices.Concat(
-		api.Uniform(db.Schema("clients"), access.Visit, access.Edit),
+		api.StandardRoutes(db.Schema("clients"), access.View, access.Edit),
 		locationRoutes(db.Schema("locations")),
 		taskRoutes(db.Schema("tasks")),
 		taskGroupRoutes(db.Schema("backupgroups")),
-		api.Uniform(db.Schema("backupevents"), access.Watch, access.Edit),
-		api.Uniform(db.Schema("schedules"), access.Visit, access.Edit),
-		api.Uniform(db.Schema("commands"), access.Watch, access.Edit),
+		api.StandardRoutes(db.Schema("backupevents"), access.Monitor, access.Edit),
+		api.StandardRoutes(db.Schema("schedules"), access.View, access.Edit),
+		api.StandardRoutes(db.Schema("commands"), access.Monitor, access.Edit),
 		commandEventRoutes(db.Schema("commandevents")),
 		results.routes(db.Schema("backups")),
 		migrationRoutes(db.Schema("migrationResults")),

@@ -16,29 +16,33 @@ func clients() *table.Schema {
 		Origin: "Clients",
 		Unique: []string{"name"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
 			{
-				Name:    "location",
-				Aliases: []string{"locationId"},
-				Kind:    table.Ref,
-				To:      "locations",
-				First:   int64(0),
-			},
-			{Name: "accessMode", First: "SMSSH"},
-			{
-				Name:  "accessState",
-				Kind:  table.Integer,
-				First: int64(0),
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
 			},
 			{
-				Name:  "permit",
-				Kind:  table.Boolean,
-				First: true,
+				Name:     "location",
+				Aliases:  []string{"locationId"},
+				Kind:     table.Ref,
+				RefersTo: "locations",
+				Default:  int64(0),
+			},
+			{Name: "accessMode", Default: "SMSSH"},
+			{
+				Name:    "accessState",
+				Kind:    table.Integer,
+				Default: int64(0),
 			},
 			{
-				Name:  "operSystem",
-				Kind:  table.Object,
-				Short: "name",
+				Name:    "permit",
+				Kind:    table.Boolean,
+				Default: true,
+			},
+			{
+				Name:      "operSystem",
+				Kind:      table.Object,
+				Shorthand: "name",
 			},
 			{Name: "vmServerType"},
 			{Name: "vmName"},
@@ -46,10 +50,10 @@ func clients() *table.Schema {
 			{Name: "macAddress"},
 			{Name: "usercomment"},
 		},
-		Ignored: []string{"queryMode"},
-		Fixed: func(before, after table.Row) error {
+		IgnoredFilters: []string{"queryMode"},
+		CheckPredefined: func(before, after table.Row) error {
 			keepsName := after != nil && after["name"] == before["name"]
-			if before.Num("id") == 0 && !keepsName {
+			if before.Int("id") == 0 && !keepsName {
 				return apierror.NotEditable("clients", before.Text("name"))
 			}
 			return nil
@@ -70,9 +74,9 @@ func clientMatch(t *table.Tx, r table.Row, name string, want any) (known, ok boo
 		return false, false, nil
 	}
 
-	id, fits := table.AsText(want)
-	if !fits {
-		return true, false, apierror.BadRequest("%s: %s has the wrong type", name, table.Brief(want))
+	id, isText := table.AsText(want)
+	if !isText {
+		return true, false, apierror.BadRequest("%s: %s has the wrong type", name, table.Abbreviate(want))
 	}
 
 	b := t.Get("backups", id)
@@ -81,6 +85,6 @@ func clientMatch(t *table.Tx, r table.Row, name string, want any) (known, ok boo
 	}
 
 	c, _ := b["client"].(map[string]any)
-	n, is := table.AsInt(c["id"])
-	return true, b != nil && is && n == r.Num("id"), nil
+	n, hasID := table.AsInt(c["id"])
+	return true, b != nil && hasID && n == r.Int("id"), nil
 }

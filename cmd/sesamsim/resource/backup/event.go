@@ -12,7 +12,7 @@ func scheduleField() table.Field {
 	return table.Field{
 		Name:     "scheduleName",
 		Aliases:  []string{"schedule"},
-		To:       "schedules",
+		RefersTo: "schedules",
 		OnRemove: table.Unset,
 	}
 }
@@ -23,46 +23,46 @@ func backupEvents() *table.Schema {
 		Name: "backupevents",
 		Key:  "id",
 		Fields: []table.Field{
-			{Name: "name", Max: 255},
+			{Name: "name", MaxLength: 255},
 			{
-				Name:     "object",
-				Aliases:  []string{"task", "taskName", "taskGroup", "taskGroupName"},
-				Short:    "name",
-				Required: true,
-				Max:      128,
+				Name:      "object",
+				Aliases:   []string{"task", "taskName", "taskGroup", "taskGroupName"},
+				Shorthand: "name",
+				Required:  true,
+				MaxLength: 128,
 			},
 			scheduleField(),
 			{
-				Name:  "fdiType",
-				Kind:  table.Object,
-				Short: "value",
-				First: map[string]any{"value": "F", "cfdi": "FULL"},
+				Name:      "fdiType",
+				Kind:      table.Object,
+				Shorthand: "value",
+				Default:   map[string]any{"value": "F", "cfdi": "FULL"},
 			},
 			{
 				Name:     "mediaPool",
 				Aliases:  []string{"mediaPoolName", "poolName"},
-				To:       "mediapools",
+				RefersTo: "mediapools",
 				OnRemove: table.Unset,
 			},
 			{
-				Name:  "priority",
-				Kind:  table.Integer,
-				First: int64(1),
+				Name:    "priority",
+				Kind:    table.Integer,
+				Default: int64(1),
 			},
 			{
-				Name:  "exec",
-				Kind:  table.Boolean,
-				First: true,
+				Name:    "exec",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{Name: "usercomment"},
 		},
-		Ignored: []string{"name"}, // the real server ignores it, too
+		IgnoredFilters: []string{"name"}, // the real server ignores it, too
 		Check: func(t *table.Tx, _, r table.Row) error {
-			p := r.Num("priority")
+			p := r.Int("priority")
 			if p < 0 || p > 99 {
 				return apierror.BadRequest("backupevents: priority must be between 0 (always runs) and 99")
 			}
-			if o := r.Text("object"); !canRun(t, o) {
+			if o := r.Text("object"); !isTaskOrGroup(t, o) {
 				return apierror.NotFound("backupevents", o)
 			}
 
@@ -80,7 +80,7 @@ func checkLevel(r table.Row) error {
 			continue
 		}
 
-		letter, word, ok := levelOf(s)
+		letter, word, ok := parseLevel(s)
 		if !ok {
 			return apierror.BadRequest("backupevents: %q is not a level", s)
 		}
@@ -99,32 +99,36 @@ func commandEvents() *table.Schema {
 		Name: "commandevents",
 		Key:  "id",
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
+			{
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
 			scheduleField(),
 			{
 				Name:     "object",
 				Aliases:  []string{"command", "commandName"},
 				Required: true,
-				To:       "commands",
+				RefersTo: "commands",
 				OnRemove: table.Cascade,
 			},
 			{
 				Name:     "clientId",
 				Aliases:  []string{"client", "clientName"},
 				Kind:     table.Integer,
-				To:       "clients",
+				RefersTo: "clients",
 				OnRemove: table.Cascade,
-				First:    int64(0),
+				Default:  int64(0),
 			},
 			{
-				Name:  "priority",
-				Kind:  table.Integer,
-				First: int64(1),
+				Name:    "priority",
+				Kind:    table.Integer,
+				Default: int64(1),
 			},
 			{
-				Name:  "exec",
-				Kind:  table.Boolean,
-				First: true,
+				Name:    "exec",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{Name: "usercomment"},
 		},
@@ -142,10 +146,10 @@ func commandEvents() *table.Schema {
 }
 
 func commandEventRoutes(d *table.Schema) []api.Route {
-	routes := api.Uniform(d, access.Watch, access.Edit)
+	routes := api.StandardRoutes(d, access.Monitor, access.Edit)
 	for i := range routes {
 		if routes[i].Path == api.V2+"commandevents/update" {
-			routes[i].Do = func(c *api.Call) (any, error) { return updateCommandEvent(c, d) }
+			routes[i].Handle = func(c *api.Call) (any, error) { return updateCommandEvent(c, d) }
 		}
 	}
 

@@ -18,20 +18,24 @@ func locations() *table.Schema {
 		Origin: "Locations",
 		Unique: []string{"name", "parentId"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
 			{
-				Name:    "parentId",
-				Aliases: []string{"parent"},
-				Kind:    table.Integer,
-				To:      "locations",
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
+			{
+				Name:     "parentId",
+				Aliases:  []string{"parent"},
+				Kind:     table.Integer,
+				RefersTo: "locations",
 			},
 			{Name: "contact"},
 			{Name: "describe"},
 			{Name: "usercomment"},
 		},
-		Fixed: func(before, after table.Row) error {
+		CheckPredefined: func(before, after table.Row) error {
 			keepsPath := after != nil && after["name"] == before["name"] && after["parentId"] == nil
-			if before.Num("id") == 0 && !keepsPath {
+			if before.Int("id") == 0 && !keepsPath {
 				return apierror.NotEditable("locations", before.Text("name"))
 			}
 			return nil
@@ -53,16 +57,16 @@ func locations() *table.Schema {
 }
 
 func locationRoutes(d *table.Schema) []api.Route {
-	return append(api.Uniform(d, access.Visit, access.Edit),
-		api.Post(api.V2+"locations/resolveLocationToId", access.Visit, func(c *api.Call) (any, error) {
-			return resolve(c, d)
+	return append(api.StandardRoutes(d, access.View, access.Edit),
+		api.Post(api.V2+"locations/resolveLocationToId", access.View, func(c *api.Call) (any, error) {
+			return resolveLocation(c, d)
 		}))
 }
 
-// resolve returns the id of the location with the given path of names from the root. LOCAL may
-// be omitted at the start. Assumption: an unknown path is an error.
-func resolve(c *api.Call, d *table.Schema) (any, error) {
-	path, err := c.Bare("name", false)
+// resolveLocation returns the id of the location with the given path of names from the root. LOCAL
+// may be omitted at the start. Assumption: an unknown path is an error.
+func resolveLocation(c *api.Call, d *table.Schema) (any, error) {
+	path, err := c.BareKey("name", false)
 	if err != nil {
 		return nil, err
 	}
@@ -70,8 +74,8 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		names := api.Segments(path)
 		for _, root := range []any{nil, int64(0)} {
-			r := walk(t, root, names)
-			if r != nil && c.Who.Sees(t, d, r) {
+			r := locationAtPath(t, root, names)
+			if r != nil && c.User.CanSee(t, d, r) {
 				return r["id"], nil
 			}
 		}
@@ -80,8 +84,8 @@ func resolve(c *api.Call, d *table.Schema) (any, error) {
 	})
 }
 
-// walk returns the location at a path of names below parent, nil if there is none.
-func walk(t *table.Tx, parent any, names []string) (at table.Row) {
+// locationAtPath returns the location at a path of names below parent, nil if there is none.
+func locationAtPath(t *table.Tx, parent any, names []string) (at table.Row) {
 	for _, name := range names {
 		at = nil
 		for _, r := range t.All("locations") {

@@ -47,31 +47,31 @@ func (s *Results) schema() *table.Schema {
 		Wrappers: []string{"result"},
 		Ordered:  true,
 		Fields: []table.Field{
-			{Name: "savesetId", Max: 128},
+			{Name: "savesetId", MaxLength: 128},
 			{Name: "name"},
 			{
-				Name:    "task",
-				Aliases: []string{"taskName"},
-				Short:   "name",
+				Name:      "task",
+				Aliases:   []string{"taskName"},
+				Shorthand: "name",
 			},
 			{
-				Name:    "client",
-				Aliases: []string{"clientId", "clientName"},
-				Kind:    table.Object,
-				Short:   "name",
+				Name:      "client",
+				Aliases:   []string{"clientId", "clientName"},
+				Kind:      table.Object,
+				Shorthand: "name",
 			},
 			{Name: "state"},
-			{Name: "resultsSts", Fixed: true},
+			{Name: "resultsSts", ReadOnly: true},
 			{
-				Name:  "backupLevel",
-				Short: "cfdi",
-				First: "FULL",
+				Name:      "backupLevel",
+				Shorthand: "cfdi",
+				Default:   "FULL",
 			},
 			{
-				Name:  "fdiType",
-				Kind:  table.Object,
-				Short: "value",
-				Fixed: true,
+				Name:      "fdiType",
+				Kind:      table.Object,
+				Shorthand: "value",
+				ReadOnly:  true,
 			},
 			{Name: "startTime", Kind: table.Moment},
 			{Name: "stopTime", Kind: table.Moment},
@@ -80,9 +80,9 @@ func (s *Results) schema() *table.Schema {
 			{Name: "dataSize", Kind: table.Integer},
 			{Name: "throughput", Kind: table.Integer},
 			{
-				Name:    "mediaPool",
-				Aliases: []string{"mediaPoolName"},
-				Short:   "name",
+				Name:      "mediaPool",
+				Aliases:   []string{"mediaPoolName"},
+				Shorthand: "name",
 			},
 			{Name: "eol", Kind: table.Day},
 			{Name: "locked"},
@@ -90,42 +90,42 @@ func (s *Results) schema() *table.Schema {
 			{Name: "msg"},
 			{Name: "sepcomment"},
 			{
-				Name:   "activeAt",
-				Kind:   table.Integer,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "activeAt",
+				Kind:     table.Integer,
+				Hidden:   true,
+				ReadOnly: true,
 			},
 			{
-				Name:   "endAt",
-				Kind:   table.Integer,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "endAt",
+				Kind:     table.Integer,
+				Hidden:   true,
+				ReadOnly: true,
 			},
 			{
-				Name:   "endState",
-				Hidden: true,
-				Fixed:  true,
+				Name:     "endState",
+				Hidden:   true,
+				ReadOnly: true,
 			},
 			{
-				Name:   "volume",
-				Kind:   table.Integer,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "volume",
+				Kind:     table.Integer,
+				Hidden:   true,
+				ReadOnly: true,
 			},
 		},
 		Check: s.check,
 		Show: func(t *table.Tx, r table.Row, out map[string]any) {
 			if r.Text("state") == "ACTIVE" && r["endAt"] != nil {
-				done := max(0, t.Now.UnixMilli()-r.Num("activeAt"))
-				length := max(1, r.Num("endAt")-r.Num("activeAt"))
-				size := int64(float64(r.Num("volume")) * min(1, float64(done)/float64(length)))
+				done := max(0, t.Now.UnixMilli()-r.Int("activeAt"))
+				length := max(1, r.Int("endAt")-r.Int("activeAt"))
+				size := int64(float64(r.Int("volume")) * min(1, float64(done)/float64(length)))
 				out["dataSize"], out["blocks"] = size, size/1024
 			}
 
-			for ours, theirs := range s.renamed {
-				if v, ok := out[ours]; ok {
-					delete(out, ours)
-					out[theirs] = v
+			for assumed, actual := range s.renamed {
+				if v, ok := out[assumed]; ok {
+					delete(out, assumed)
+					out[actual] = v
 				}
 			}
 		},
@@ -134,7 +134,7 @@ func (s *Results) schema() *table.Schema {
 
 // check completes a result, and stores its state in the task if it is the newest one.
 func (s *Results) check(t *table.Tx, before, r table.Row) error {
-	letter, word, ok := levelOf(r.Text("backupLevel"))
+	letter, word, ok := parseLevel(r.Text("backupLevel"))
 	if !ok {
 		return apierror.BadRequest("backups: %q is not a level", r.Text("backupLevel"))
 	}
@@ -160,7 +160,7 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 	completeClient(t, r)
 
 	if r["endAt"] != nil && isFinal(state) { // a client has ended a running backup
-		r["stopTime"] = cmp.Or(r.Num("stopTime"), t.Now.UnixMilli())
+		r["stopTime"] = cmp.Or(r.Int("stopTime"), t.Now.UnixMilli())
 		endRun(r)
 	}
 
@@ -177,12 +177,12 @@ func (s *Results) completeNew(t *table.Tx, r table.Row, level string) {
 		r["startTime"] = t.Now.UnixMilli()
 	}
 
-	start := time.UnixMilli(r.Num("startTime")).In(s.zone)
+	start := time.UnixMilli(r.Int("startTime")).In(s.zone)
 	if r["sesamDate"] == nil {
 		r["sesamDate"] = start.Format(time.DateOnly)
 	}
 	if r.Text("savesetId") == "" {
-		r["savesetId"] = savesetID(level, start, r.Num("id"))
+		r["savesetId"] = savesetID(level, start, r.Int("id"))
 	}
 }
 
@@ -210,9 +210,9 @@ func completeClient(t *table.Tx, r table.Row) {
 		client = t.Get("tasks", r.Text("task"))["client"]
 	}
 
-	field := table.Field{Name: "client", To: "clients"}
+	field := table.Field{Name: "client", RefersTo: "clients"}
 	if known, err := field.Resolve(t, client); err == nil {
-		r["client"] = t.Reference("clients", known.Num("id"))
+		r["client"] = t.Reference("clients", known.Int("id"))
 	}
 }
 
@@ -220,7 +220,7 @@ func completeClient(t *table.Tx, r table.Row) {
 func isNewest(t *table.Tx, r table.Row) bool {
 	for other := range t.Rows("backups") {
 		sibling := other["task"] == r["task"] && other["id"] != r["id"]
-		if sibling && other.Num("startTime") > r.Num("startTime") {
+		if sibling && other.Int("startTime") > r.Int("startTime") {
 			return false
 		}
 	}
@@ -230,70 +230,70 @@ func isNewest(t *table.Tx, r table.Row) bool {
 
 func (s *Results) routes(d *table.Schema) []api.Route {
 	base := api.V2 + "backups"
-	inward := func(do func(*api.Call, *table.Schema) (any, error)) func(*api.Call) (any, error) {
-		return func(c *api.Call) (any, error) { return do(c, d) }
+	withSchema := func(handle func(*api.Call, *table.Schema) (any, error)) func(*api.Call) (any, error) {
+		return func(c *api.Call) (any, error) { return handle(c, d) }
 	}
 	keep := func(c *api.Call) func(*table.Tx, table.Row) bool {
-		return func(t *table.Tx, r table.Row) bool { return seesResult(c, t, r) }
+		return func(t *table.Tx, r table.Row) bool { return canSeeResult(c, t, r) }
 	}
 
 	return []api.Route{
-		api.Get(base, access.Visit, func(c *api.Call) (any, error) { return c.List(d, keep(c)) }),
-		api.Get(base+"/{savesetId}", access.Visit, inward(oneResult)),
-		api.Post(base+"/find", access.Visit, inward(s.findResults)),
-		api.Post(base+"/create", access.Edit, inward(s.createResult)),
-		api.Post(base+"/update", access.Edit, inward(s.updateResult)),
-		api.Post(base+"/delete", access.Edit, inward((*api.Call).Remove)),
-		api.Post(base+"/start", access.Start, inward(s.startBackups)),
-		api.Post(api.V1+"results/filter", access.Visit, inward(s.oldResults)),
+		api.Get(base, access.View, func(c *api.Call) (any, error) { return c.List(d, keep(c)) }),
+		api.Get(base+"/{savesetId}", access.View, withSchema(getResult)),
+		api.Post(base+"/find", access.View, withSchema(s.findResults)),
+		api.Post(base+"/create", access.Edit, withSchema(s.createResult)),
+		api.Post(base+"/update", access.Edit, withSchema(s.updateResult)),
+		api.Post(base+"/delete", access.Edit, withSchema((*api.Call).Remove)),
+		api.Post(base+"/start", access.StartBackup, withSchema(s.startBackups)),
+		api.Post(api.V1+"results/filter", access.View, withSchema(s.findResultsV1)),
 	}
 }
 
-// seesResult reports whether a user may see a result, which depends on its task.
-func seesResult(c *api.Call, t *table.Tx, r table.Row) bool {
+// canSeeResult reports whether a user may see a result, which depends on its task.
+func canSeeResult(c *api.Call, t *table.Tx, r table.Row) bool {
 	task := t.Get("tasks", r.Text("task"))
 	if task == nil {
-		return c.Who.May(access.Watch)
+		return c.User.May(access.Monitor)
 	}
-	return c.Who.Sees(t, t.Schema("tasks"), task)
+	return c.User.CanSee(t, t.Schema("tasks"), task)
 }
 
-// ours renames the members of a request's body according to the profile.
-func (s *Results) ours(body map[string]any) map[string]any {
-	for ours, theirs := range s.renamed {
-		if v, ok := body[theirs]; ok {
-			delete(body, theirs)
-			body[ours] = v
+// toAssumedNames renames the members of a request's body according to the profile.
+func (s *Results) toAssumedNames(body map[string]any) map[string]any {
+	for assumed, actual := range s.renamed {
+		if v, ok := body[actual]; ok {
+			delete(body, actual)
+			body[assumed] = v
 		}
 	}
 
 	return body
 }
 
-func oneResult(c *api.Call, d *table.Schema) (any, error) {
+func getResult(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r := t.Get(d.Name, c.Params[0])
-		if r != nil && seesResult(c, t, r) {
+		if r != nil && canSeeResult(c, t, r) {
 			return t.Show(d, r), nil
 		}
 		return nil, nil
 	})
 }
 
-func (s *Results) foundResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any, error) {
+func (s *Results) matchingResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any, error) {
 	filter, err := c.Object()
 	if err != nil {
 		return nil, err
 	}
 
-	rows, err := t.Find(d, s.ours(table.UnwrapFilter(filter)))
+	rows, err := t.Find(d, s.toAssumedNames(table.UnwrapFilter(filter)))
 	if err != nil {
 		return nil, err
 	}
 
 	out := []any{}
 	for _, r := range rows {
-		if seesResult(c, t, r) {
+		if canSeeResult(c, t, r) {
 			out = append(out, t.Show(d, r))
 		}
 	}
@@ -302,14 +302,14 @@ func (s *Results) foundResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any
 }
 
 func (s *Results) findResults(c *api.Call, d *table.Schema) (any, error) {
-	return c.View(func(t *table.Tx) (any, error) { return s.foundResults(c, t, d) })
+	return c.View(func(t *table.Tx) (any, error) { return s.matchingResults(c, t, d) })
 }
 
-// oldResults returns results like API version 1, with the task as an object. Assumption: the
+// findResultsV1 returns results like API version 1, with the task as an object. Assumption: the
 // call works like migrationResults/filter.
-func (s *Results) oldResults(c *api.Call, d *table.Schema) (any, error) {
+func (s *Results) findResultsV1(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
-		out, err := s.foundResults(c, t, d)
+		out, err := s.matchingResults(c, t, d)
 		for _, o := range out {
 			m := o.(map[string]any)
 			m["task"] = map[string]any{"name": m["task"]}
@@ -324,7 +324,7 @@ func (s *Results) createResult(c *api.Call, d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.CreateFrom(d, s.ours(d.Unwrap(body)))
+	return c.CreateFrom(d, s.toAssumedNames(d.Unwrap(body)))
 }
 
 func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
@@ -332,7 +332,7 @@ func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.UpdateFrom(d, s.ours(d.Unwrap(body)))
+	return c.UpdateFrom(d, s.toAssumedNames(d.Unwrap(body)))
 }
 
 // migrationResults exist only in API version 1.
@@ -342,9 +342,9 @@ func migrationResults() *table.Schema {
 		Key:  "id",
 		Fields: []table.Field{
 			{
-				Name:  "task",
-				Kind:  table.Object,
-				Short: "name",
+				Name:      "task",
+				Kind:      table.Object,
+				Shorthand: "name",
 			},
 			{Name: "state"},
 			{Name: "sesamDate", Kind: table.Day},
@@ -355,5 +355,5 @@ func migrationResults() *table.Schema {
 
 func migrationRoutes(d *table.Schema) []api.Route {
 	find := func(c *api.Call) (any, error) { return c.Find(d) }
-	return []api.Route{api.Post(api.V1+"migrationResults/filter", access.Watch, find)}
+	return []api.Route{api.Post(api.V1+"migrationResults/filter", access.Monitor, find)}
 }

@@ -25,8 +25,8 @@ type Runs struct {
 	Next []string `json:"next"`
 }
 
-// Valid returns an error for an unknown final state, and for a weight or a time out of range.
-func (r *Runs) Valid() error {
+// Validate returns an error for an unknown final state, and for a weight or a time out of range.
+func (r *Runs) Validate() error {
 	ends := slices.Concat(slices.Collect(maps.Keys(r.Ends)), r.Next)
 	for _, e := range ends {
 		state, known := longState(e)
@@ -51,8 +51,8 @@ func (r *Runs) Valid() error {
 // runner advances backups from queued to active to finished. It does so when a request arrives
 // and a step was due before, so that the stored state always matches what a client sees.
 type runner struct {
-	random func(n int) int // returns a random number below n
-	due    atomic.Int64    // time of the next step in ms; 0: none
+	random   func(n int) int // returns a random number below n
+	nextStep atomic.Int64    // time of the next step in ms; 0: none
 
 	mu   sync.Mutex
 	opts Runs
@@ -72,8 +72,8 @@ func (n *runner) get() Runs {
 	return opts
 }
 
-// end chooses the final state of the next backup.
-func (n *runner) end() string {
+// nextFinalState chooses the final state of the next backup.
+func (n *runner) nextFinalState() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -117,7 +117,8 @@ func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
 		for _, v := range l {
 			body, ok := v.(map[string]any)
 			if !ok {
-				return nil, apierror.BadRequest("backups: the body must be a list of objects, not %s", table.Brief(v))
+				return nil, apierror.BadRequest("backups: the body must be a list of objects, not %s",
+					table.Abbreviate(v))
 			}
 
 			r, err := s.startBackup(c, t, d, body)
@@ -138,14 +139,14 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 		return nil, apierror.BadRequest("backups: taskName is required")
 	}
 
-	field := table.Field{Name: "taskName", To: "tasks"}
+	field := table.Field{Name: "taskName", RefersTo: "tasks"}
 	task, err := field.Resolve(t, wanted)
 	if err != nil {
 		return nil, err
 	}
 
 	name := task.Text("name")
-	if !c.Who.Sees(t, t.Schema("tasks"), task) {
+	if !c.User.CanSee(t, t.Schema("tasks"), task) {
 		return nil, apierror.Forbidden("an access list forbids starting " + name)
 	}
 
@@ -171,11 +172,12 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 		"mediaPool":   pool,
 		"state":       "IN_QUEUE",
 		"backupLevel": level,
-		"client":      t.Reference("clients", task.Num("client")),
+		"client":      t.Reference("clients", task.Int("client")),
 		"activeAt":    active,
 		"endAt":       active + time.Duration(opts.RunTime).Milliseconds(),
 		"volume":      int64(1+s.runner.random(50_000)) << 20,
 	}
+
 	for i := range d.Fields {
 		if f := &d.Fields[i]; r[f.Name] == nil {
 			r[f.Name] = nil // every row has all members
@@ -187,10 +189,10 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 	}
 
 	r = r.Clone() // chosen last, so that a refused start doesn't use up a final state
-	r["endState"], _ = longState(s.runner.end())
+	r["endState"], _ = longState(s.runner.nextFinalState())
 	t.Put(d, r)
 	setTaskState(t, name, "IN_QUEUE")
-	s.runner.wake(active)
+	s.runner.scheduleStep(active)
 
 	return r, nil
 }
@@ -198,7 +200,7 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 // poolFor returns the requested media pool, or that of the task's event, or the first one.
 func poolFor(t *table.Tx, task string, wanted any) (any, error) {
 	if wanted != nil && wanted != "" {
-		field := table.Field{Name: "mediaPoolName", To: "mediapools"}
+		field := table.Field{Name: "mediaPoolName", RefersTo: "mediapools"}
 		pool, err := field.Resolve(t, wanted)
 		return pool["name"], err
 	}
@@ -228,14 +230,14 @@ func setTaskState(t *table.Tx, task, state string) {
 	t.Put(t.Schema("tasks"), r)
 }
 
-// wake schedules a step at the given time.
-func (n *runner) wake(at int64) {
+// scheduleStep schedules a step at the given time.
+func (n *runner) scheduleStep(at int64) {
 	for {
-		due := n.due.Load()
+		due := n.nextStep.Load()
 		if due != 0 && due <= at {
 			return
 		}
-		if n.due.CompareAndSwap(due, at) {
+		if n.nextStep.CompareAndSwap(due, at) {
 			return
 		}
 	}
@@ -243,13 +245,13 @@ func (n *runner) wake(at int64) {
 
 // advance carries out all steps that are due.
 func (n *runner) advance(db *table.DB, now time.Time) error {
-	due := n.due.Load()
+	due := n.nextStep.Load()
 	if due == 0 || now.UnixMilli() < due {
 		return nil
 	}
 
 	return db.Change(now, func(t *table.Tx) error {
-		n.due.Store(0) // inside the lock, like every wake by a start
+		n.nextStep.Store(0) // inside the lock, like every wake by a start
 		d := t.Schema("backups")
 		for r := range t.Rows(d.Name) {
 			if r["endAt"] != nil {
@@ -265,9 +267,9 @@ func (n *runner) advance(db *table.DB, now time.Time) error {
 func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 	now, state := t.Now.UnixMilli(), r.Text("state")
 	switch {
-	case now >= r.Num("endAt"):
-		finish(t, d, r, r.Text("endState"), r.Num("endAt"), MessageOf(r.Text("endState")))
-	case now >= r.Num("activeAt"):
+	case now >= r.Int("endAt"):
+		finish(t, d, r, r.Text("endState"), r.Int("endAt"), FinalMessage(r.Text("endState")))
+	case now >= r.Int("activeAt"):
 		if state != "ACTIVE" {
 			r = r.Clone()
 			r["state"] = "ACTIVE"
@@ -277,21 +279,21 @@ func (n *runner) step(t *table.Tx, d *table.Schema, r table.Row) {
 			setTaskState(t, r.Text("task"), "ACTIVE")
 		}
 
-		n.wake(r.Num("endAt"))
+		n.scheduleStep(r.Int("endAt"))
 	default:
-		n.wake(r.Num("activeAt"))
+		n.scheduleStep(r.Int("activeAt"))
 	}
 }
 
 // finish ends a backup. A failed or cancelled one has half of its data.
 func finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, message string) {
 	r = r.Clone()
-	size := r.Num("volume")
+	size := r.Int("volume")
 	if state == "ERROR" || state == "CANCELLED" {
 		size /= 2
 	}
 
-	seconds := max(1, (at-r.Num("activeAt"))/1000)
+	seconds := max(1, (at-r.Int("activeAt"))/1000)
 	r["state"] = state
 	r["resultsSts"] = shortState(state)
 	r["msg"] = message
@@ -311,8 +313,8 @@ func endRun(r table.Row) {
 	}
 }
 
-// MessageOf returns the message of a backup that ends in a state.
-func MessageOf(state string) string {
+// FinalMessage returns the message of a backup that ends in a state.
+func FinalMessage(state string) string {
 	messages := map[string]string{
 		"SUCCESSFUL": "backup successful",
 		"INFO":       "backup successful with warnings: 3 files were skipped",

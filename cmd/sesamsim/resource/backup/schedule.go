@@ -7,25 +7,29 @@ import (
 // schedules define when tasks run. Times of day are in milliseconds.
 func schedules() *table.Schema {
 	fields := []table.Field{
-		{Name: "name", Required: true, Max: 255},
-		{Name: "pBase", First: "DAILY"},
 		{
-			Name:  "pCount",
-			Kind:  table.Integer,
-			First: int64(1),
+			Name:      "name",
+			Required:  true,
+			MaxLength: 255,
+		},
+		{Name: "pBase", Default: "DAILY"},
+		{
+			Name:    "pCount",
+			Kind:    table.Integer,
+			Default: int64(1),
 		},
 		{
-			Name:  "pSubCount",
-			Kind:  table.Integer,
-			First: int64(0),
+			Name:    "pSubCount",
+			Kind:    table.Integer,
+			Default: int64(0),
 		},
 	}
 
 	for _, day := range []string{"mo", "tu", "we", "th", "fr", "sa", "su"} {
 		fields = append(fields, table.Field{
-			Name:  day,
-			Kind:  table.Boolean,
-			First: false,
+			Name:    day,
+			Kind:    table.Boolean,
+			Default: false,
 		})
 	}
 
@@ -35,33 +39,33 @@ func schedules() *table.Schema {
 		Origin: "Schedules",
 		Fields: append(fields, []table.Field{
 			{
-				Name:  "absFlag",
-				Kind:  table.Boolean,
-				First: false,
+				Name:    "absFlag",
+				Kind:    table.Boolean,
+				Default: false,
 			},
 			{
-				Name:  "cycFlag",
-				Kind:  table.Boolean,
-				First: false,
+				Name:    "cycFlag",
+				Kind:    table.Boolean,
+				Default: false,
 			},
 			{Name: "startDate", Kind: table.Moment},
 			{
-				Name:  "startTime",
-				Kind:  table.Integer,
-				First: int64(0),
+				Name:    "startTime",
+				Kind:    table.Integer,
+				Default: int64(0),
 			},
 			{Name: "endDate", Kind: table.Moment},
 			{Name: "endTime", Kind: table.Integer},
 			{Name: "duration", Kind: table.Integer},
 			{
-				Name:  "lifeTime",
-				Kind:  table.Integer,
-				First: int64(0),
+				Name:    "lifeTime",
+				Kind:    table.Integer,
+				Default: int64(0),
 			},
 			{
-				Name:  "exec",
-				Kind:  table.Boolean,
-				First: true,
+				Name:    "exec",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{Name: "usercomment"},
 		}...),
@@ -74,12 +78,16 @@ func commands() *table.Schema {
 		Name: "commands",
 		Key:  "name",
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
+			{
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
 			{Name: "owner"},
 			{
-				Name:  "type",
-				Short: "name",
-				First: "EXECUTE",
+				Name:      "type",
+				Shorthand: "name",
+				Default:   "EXECUTE",
 			},
 			{Name: "command"},
 			{Name: "usercomment"},

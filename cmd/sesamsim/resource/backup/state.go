@@ -67,8 +67,8 @@ func severity(state string) int {
 	return slices.Index(order, state)
 }
 
-// levelOf returns both forms of a level, given by letter or word.
-func levelOf(s string) (letter, word string, ok bool) {
+// parseLevel returns both forms of a level, given by letter or word.
+func parseLevel(s string) (letter, word string, ok bool) {
 	for _, l := range [][2]string{{"F", "FULL"}, {"D", "DIFF"}, {"I", "INCR"}, {"C", "COPY"}} {
 		if s == l[0] || s == l[1] {
 			return l[0], l[1], true

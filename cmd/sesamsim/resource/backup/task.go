@@ -16,41 +16,45 @@ func tasks() *table.Schema {
 		Origin:   "Tasks",
 		Wrappers: []string{"backupTask"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 128},
+			{
+				Name:      "name",
+				Required:  true,
+				MaxLength: 128,
+			},
 			{
 				Name:     "client",
 				Aliases:  []string{"clientId", "clientName"},
 				Kind:     table.Ref,
 				Required: true,
-				To:       "clients",
+				RefersTo: "clients",
 			},
 			{Name: "source"},
 			{Name: "exclude"},
 			{Name: "backupOptions"},
 			{Name: "restoreOptions"},
 			{
-				Name:    "groupName",
-				Aliases: []string{"taskGroup", "taskGroupName"},
-				Short:   "name",
-				Max:     128,
+				Name:      "groupName",
+				Aliases:   []string{"taskGroup", "taskGroupName"},
+				Shorthand: "name",
+				MaxLength: 128,
 			},
 			{
-				Name:  "type",
-				Kind:  table.Object,
-				Short: "name",
-				First: map[string]any{"name": "Path"},
+				Name:      "type",
+				Kind:      table.Object,
+				Shorthand: "name",
+				Default:   map[string]any{"name": "Path"},
 			},
 			{
-				Name:  "exec",
-				Kind:  table.Boolean,
-				First: true,
+				Name:    "exec",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{Name: "comment"},
 			{Name: "usercomment"},
 			{
-				Name:  "resultsSts",
-				Fixed: true,
-				First: "NONE",
+				Name:     "resultsSts",
+				ReadOnly: true,
+				Default:  "NONE",
 			},
 		},
 		Check: checkTask,
@@ -77,7 +81,7 @@ func checkTask(t *table.Tx, before, r table.Row) error {
 // dropEventsOf removes the events of a removed task or task group. They stay if the other kind
 // has an object of the same name.
 func dropEventsOf(t *table.Tx, name string) error {
-	if canRun(t, name) {
+	if isTaskOrGroup(t, name) {
 		return nil
 	}
 
@@ -94,8 +98,8 @@ func dropEventsOf(t *table.Tx, name string) error {
 	return nil
 }
 
-// canRun reports whether there is a task or a task group with a name.
-func canRun(t *table.Tx, name string) bool {
+// isTaskOrGroup reports whether there is a task or a task group with a name.
+func isTaskOrGroup(t *table.Tx, name string) bool {
 	return t.Get("tasks", name) != nil || t.Get("backupgroups", name) != nil
 }
 
@@ -105,15 +109,15 @@ func taskRoutes(d *table.Schema) []api.Route {
 	base, old := api.V2+"backups/", api.V1+"tasks"
 
 	return []api.Route{
-		api.Get(base+"findTasks", access.Visit, all),
-		api.Post(base+"findTasks", access.Visit, func(c *api.Call) (any, error) { return c.Find(d) }),
-		api.Get(base+"tasks/{name}", access.Visit, func(c *api.Call) (any, error) { return task(c, d) }),
+		api.Get(base+"findTasks", access.View, all),
+		api.Post(base+"findTasks", access.View, func(c *api.Call) (any, error) { return c.Find(d) }),
+		api.Get(base+"tasks/{name}", access.View, func(c *api.Call) (any, error) { return getTask(c, d) }),
 		api.Post(base+"createTask", access.Edit, func(c *api.Call) (any, error) { return c.Create(d) }),
 		api.Post(base+"updateTask", access.Edit, func(c *api.Call) (any, error) { return c.Update(d) }),
 		api.Post(base+"{name}/deleteTask", access.Edit, remove),
-		api.Get(old, access.Visit, all),
+		api.Get(old, access.View, all),
 		api.Post(old, access.Edit, func(c *api.Call) (any, error) { return c.Create(d) }),
-		api.Get(old+"/{name}", access.Visit, func(c *api.Call) (any, error) { return task(c, d) }),
+		api.Get(old+"/{name}", access.View, func(c *api.Call) (any, error) { return getTask(c, d) }),
 		api.Get(old+"/{name}/delete", access.Edit, remove),
 		api.Get(old+"/{name}/forceRemove", access.Edit, remove),
 		api.Post(old+"/{name}/delete", access.Edit, remove),
@@ -121,12 +125,12 @@ func taskRoutes(d *table.Schema) []api.Route {
 	}
 }
 
-// task returns one task. It is the only read that reports a missing object as an error instead
+// getTask returns one task. It is the only read that reports a missing object as an error instead
 // of returning null.
-func task(c *api.Call, d *table.Schema) (any, error) {
+func getTask(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r := t.Get(d.Name, c.Params[0])
-		if r == nil || !c.Who.Sees(t, d, r) {
+		if r == nil || !c.User.CanSee(t, d, r) {
 			return nil, apierror.NotFound(d.Name, c.Params[0])
 		}
 		return t.Show(d, r), nil

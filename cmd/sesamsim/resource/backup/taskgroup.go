@@ -19,18 +19,22 @@ func taskGroups() *table.Schema {
 		Origin:   "TaskGroups",
 		Wrappers: []string{"taskGroup"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 128},
 			{
-				Name:  "exec",
-				Kind:  table.Boolean,
-				First: true,
+				Name:      "name",
+				Required:  true,
+				MaxLength: 128,
+			},
+			{
+				Name:    "exec",
+				Kind:    table.Boolean,
+				Default: true,
 			},
 			{Name: "usercomment"},
 			{
-				Name:   "implied",
-				Kind:   table.Boolean,
-				Hidden: true,
-				Fixed:  true,
+				Name:     "implied",
+				Kind:     table.Boolean,
+				Hidden:   true,
+				ReadOnly: true,
 			},
 		},
 		Dropped: dissolveGroup,
@@ -49,8 +53,8 @@ func taskGroups() *table.Schema {
 	}
 }
 
-// members returns the tasks of a group.
-func members(t *table.Tx, group string) []table.Row {
+// groupTasks returns the tasks of a group.
+func groupTasks(t *table.Tx, group string) []table.Row {
 	out := []table.Row{}
 	for _, r := range t.All("tasks") {
 		if r.Text("groupName") == group {
@@ -64,7 +68,7 @@ func members(t *table.Tx, group string) []table.Row {
 // groupState returns the worst state of the tasks in a group.
 func groupState(t *table.Tx, group table.Row) string {
 	worst := "NONE"
-	for _, task := range members(t, group.Text("name")) {
+	for _, task := range groupTasks(t, group.Text("name")) {
 		if state := task.Text("resultsSts"); severity(state) > severity(worst) {
 			worst = state
 		}
@@ -96,11 +100,11 @@ func implyGroup(t *table.Tx, name string) error {
 func leaveGroup(t *table.Tx, task table.Row) error {
 	d := t.Schema("backupgroups")
 	group := t.Get(d.Name, task.Text("groupName"))
-	if !group.Yes("implied") {
+	if !group.Bool("implied") {
 		return nil
 	}
 
-	for _, member := range members(t, group.Text("name")) {
+	for _, member := range groupTasks(t, group.Text("name")) {
 		if member["name"] != task["name"] {
 			return nil
 		}
@@ -111,7 +115,7 @@ func leaveGroup(t *table.Tx, task table.Row) error {
 
 // dissolveGroup takes the tasks out of a removed group, and removes its events.
 func dissolveGroup(t *table.Tx, group table.Row) error {
-	for _, task := range members(t, group.Text("name")) {
+	for _, task := range groupTasks(t, group.Text("name")) {
 		task = task.Clone()
 		task["groupName"] = nil
 		t.Put(t.Schema("tasks"), task)
@@ -125,16 +129,16 @@ func taskGroupRoutes(d *table.Schema) []api.Route {
 		return c.View(func(t *table.Tx) (any, error) {
 			name := c.Params[0]
 			group := t.Get(d.Name, name)
-			if group == nil || !c.Who.Sees(t, d, group) {
+			if group == nil || !c.User.CanSee(t, d, group) {
 				return nil, apierror.NotFound(d.Name, name)
 			}
 
-			return c.Shown(t, t.Schema("tasks"), members(t, name)), nil
+			return c.ShowVisible(t, t.Schema("tasks"), groupTasks(t, name)), nil
 		})
 	}
 
 	return append(
-		api.Uniform(d, access.Visit, access.Edit),
-		api.Get(api.V2+"backupgroups/{name}/tasks", access.Visit, tasksOf),
+		api.StandardRoutes(d, access.View, access.Edit),
+		api.Get(api.V2+"backupgroups/{name}/tasks", access.View, tasksOf),
 	)
 }

@@ -16,7 +16,7 @@ func Tables() []*table.Schema {
 // Routes returns the endpoints of the area.
 func Routes(db *table.DB) []api.Route {
 	return slices.Concat(
-		api.Uniform(db.Schema("mediapools"), access.Visit, access.Edit),
+		api.StandardRoutes(db.Schema("mediapools"), access.View, access.Edit),
 		driveGroupRoutes(db.Schema("drivegroups")),
 		driveRoutes(db.Schema("drives")),
 		dataStoreRoutes(db.Schema("datastores")),

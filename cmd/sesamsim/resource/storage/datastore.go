@@ -17,40 +17,48 @@ func dataStores() *table.Schema {
 		Key:    "name",
 		Origin: "Datastores",
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 32},
 			{
-				Name:    "typeId",
-				Aliases: []string{"type"},
-				Short:   "name",
-				First:   "Path",
+				Name:      "name",
+				Required:  true,
+				MaxLength: 32,
+			},
+			{
+				Name:      "typeId",
+				Aliases:   []string{"type"},
+				Shorthand: "name",
+				Default:   "Path",
 			},
 			{Name: "path"},
 			{
-				Name:  "total",
-				Kind:  table.Integer,
-				First: int64(1) << 40,
+				Name:    "total",
+				Kind:    table.Integer,
+				Default: int64(1) << 40,
 			},
 			{
-				Name:  "used",
-				Kind:  table.Integer,
-				First: int64(0),
+				Name:    "used",
+				Kind:    table.Integer,
+				Default: int64(0),
 			},
 			{
-				Name:  "free",
-				Kind:  table.Integer,
-				Fixed: true,
+				Name:     "free",
+				Kind:     table.Integer,
+				ReadOnly: true,
 			},
 			{Name: "capacity", Kind: table.Integer},
 			{Name: "highWaterMark", Kind: table.Integer},
 			{Name: "lowWaterMark", Kind: table.Integer},
-			{Name: "status", Fixed: true, First: "OK"},
+			{
+				Name:     "status",
+				ReadOnly: true,
+				Default:  "OK",
+			},
 			{Name: "usercomment"},
 		},
 		Check: func(_ *table.Tx, _, r table.Row) error {
-			if r.Num("used") < 0 || r.Num("total") < r.Num("used") {
+			if r.Int("used") < 0 || r.Int("total") < r.Int("used") {
 				return apierror.BadRequest("datastores: used must be between 0 and total")
 			}
-			r["free"] = r.Num("total") - r.Num("used")
+			r["free"] = r.Int("total") - r.Int("used")
 			return nil
 		},
 		Created: func(t *table.Tx, r table.Row) error {
@@ -65,9 +73,9 @@ func dataStores() *table.Schema {
 		},
 		Dropped: func(t *table.Tx, r table.Row) error {
 			d := t.Schema("drivegroups")
-			if g := groupOf(t, r); g != nil {
+			if g := storeDriveGroup(t, r); g != nil {
 				t.Drop(d, g)
-				return t.Release(d, g)
+				return t.DropReferences(d, g)
 			}
 
 			return nil
@@ -85,51 +93,53 @@ func storeMatch(t *table.Tx, r table.Row, name string, want any) (known, ok bool
 	case strings.EqualFold(name, "driveGroupNames"):
 		have = []string{"ds-" + r.Text("name")}
 	case strings.EqualFold(name, "mediaPoolNames"):
-		for _, p := range poolsOf(t, r) {
+		for _, p := range storePools(t, r) {
 			have = append(have, p.Text("name"))
 		}
 	default:
 		return false, false, nil
 	}
 
-	one := table.Field{Name: name}
+	field := table.Field{Name: name}
 	for _, h := range append(have, "") {
-		ok, err := one.Matches(t, h, want)
+		ok, err := field.Matches(t, h, want)
 		matched := ok && h != ""
 		if matched || err != nil {
 			return true, ok, err
 		}
 	}
 
-	l, many := want.([]any)
-	return true, many && len(l) == 0, nil
+	l, isList := want.([]any)
+	return true, isList && len(l) == 0, nil
 }
 
-// groupOf returns the drive group of a data store.
-func groupOf(t *table.Tx, store table.Row) table.Row {
+// storeDriveGroup returns the drive group of a data store.
+func storeDriveGroup(t *table.Tx, store table.Row) table.Row {
 	return t.Named("drivegroups", "ds-"+store.Text("name"))
 }
 
-func poolsOf(t *table.Tx, store table.Row) []table.Row { return inGroup(t, "mediapools", store) }
+func storePools(t *table.Tx, store table.Row) []table.Row {
+	return rowsInDriveGroup(t, "mediapools", store)
+}
 
-// inGroup returns the rows of a table in the drive group of a store.
-func inGroup(t *table.Tx, name string, store table.Row) []table.Row {
-	g := groupOf(t, store)
+// rowsInDriveGroup returns the rows of a table in the drive group of a store.
+func rowsInDriveGroup(t *table.Tx, name string, store table.Row) []table.Row {
+	g := storeDriveGroup(t, store)
 	return slices.DeleteFunc(t.All(name), func(r table.Row) bool {
 		return g == nil || r["driveGroupId"] != g["id"]
 	})
 }
 
 func dataStoreRoutes(d *table.Schema) []api.Route {
-	routes := api.Uniform(d, access.Visit, access.Edit)
+	routes := api.StandardRoutes(d, access.View, access.Edit)
 	parts := []struct {
 		path, table string
 		rows        func(*table.Tx, table.Row) []table.Row
 	}{
-		{"drives", "drives", func(t *table.Tx, r table.Row) []table.Row { return inGroup(t, "drives", r) }},
-		{"mediaPools", "mediapools", poolsOf},
+		{"drives", "drives", func(t *table.Tx, r table.Row) []table.Row { return rowsInDriveGroup(t, "drives", r) }},
+		{"mediaPools", "mediapools", storePools},
 		{"driveGroups", "drivegroups", func(t *table.Tx, r table.Row) []table.Row {
-			if g := groupOf(t, r); g != nil {
+			if g := storeDriveGroup(t, r); g != nil {
 				return []table.Row{g}
 			}
 			return nil
@@ -138,8 +148,8 @@ func dataStoreRoutes(d *table.Schema) []api.Route {
 
 	for _, part := range parts {
 		path := api.V2 + "datastores/{name}/" + part.path
-		do := func(c *api.Call) (any, error) { return partsOfStore(c, d, part.table, part.rows) }
-		routes = append(routes, api.Get(path, access.Visit, do), api.Post(path, access.Visit, do))
+		handle := func(c *api.Call) (any, error) { return partsOfStore(c, d, part.table, part.rows) }
+		routes = append(routes, api.Get(path, access.View, handle), api.Post(path, access.View, handle))
 	}
 
 	return routes
@@ -149,9 +159,9 @@ func dataStoreRoutes(d *table.Schema) []api.Route {
 func partsOfStore(c *api.Call, d *table.Schema, name string, rows func(*table.Tx, table.Row) []table.Row) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
 		r := t.Get(d.Name, c.Params[0])
-		if r == nil || !c.Who.Sees(t, d, r) {
+		if r == nil || !c.User.CanSee(t, d, r) {
 			return nil, apierror.NotFound(d.Name, c.Params[0])
 		}
-		return c.Shown(t, t.Schema(name), rows(t, r)), nil
+		return c.ShowVisible(t, t.Schema(name), rows(t, r)), nil
 	})
 }

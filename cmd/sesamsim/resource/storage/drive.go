@@ -18,7 +18,11 @@ func driveGroups() *table.Schema {
 		Label:  "name",
 		Unique: []string{"name"},
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
+			{
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
 			{Name: "usercomment"},
 		},
 		Check: func(t *table.Tx, before, r table.Row) error {
@@ -42,7 +46,7 @@ func checkWithoutStore(t *table.Tx, group table.Row) error {
 
 func driveGroupRoutes(d *table.Schema) []api.Route {
 	resolve := func(c *api.Call) (any, error) {
-		name, err := c.Bare("name", false)
+		name, err := c.BareKey("name", false)
 		if err != nil {
 			return nil, err
 		}
@@ -56,8 +60,8 @@ func driveGroupRoutes(d *table.Schema) []api.Route {
 	}
 
 	return append(
-		api.Uniform(d, access.Watch, access.Edit),
-		api.Post(api.V2+"drivegroups/resolveDriveGroupToId", access.Watch, resolve),
+		api.StandardRoutes(d, access.Monitor, access.Edit),
+		api.Post(api.V2+"drivegroups/resolveDriveGroupToId", access.Monitor, resolve),
 	)
 }
 
@@ -67,7 +71,7 @@ func driveGroupField(onRemove table.OnRemove) table.Field {
 		Name:     "driveGroupId",
 		Aliases:  []string{"driveGroup", "driveGroupName"},
 		Kind:     table.Integer,
-		To:       "drivegroups",
+		RefersTo: "drivegroups",
 		OnRemove: onRemove,
 	}
 }
@@ -82,7 +86,7 @@ func drives() *table.Schema {
 		Fields: []table.Field{
 			{Name: "name", Required: true},
 			driveGroupField(table.Cascade),
-			{Name: "status", First: "READY"},
+			{Name: "status", Default: "READY"},
 			{Name: "usercomment"},
 		},
 	}
@@ -92,7 +96,7 @@ func driveRoutes(d *table.Schema) []api.Route {
 	execute := func(c *api.Call) (any, error) { return executeDrive(c, d) }
 
 	return append(
-		api.Uniform(d, access.Watch, access.Edit),
+		api.StandardRoutes(d, access.Monitor, access.Edit),
 		api.Post(api.V2+"drives/{id}/execute", access.Edit, execute),
 	)
 }

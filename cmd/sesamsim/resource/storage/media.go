@@ -16,11 +16,15 @@ func mediaPools() *table.Schema {
 		Key:    "name",
 		Origin: "MediaPools",
 		Fields: []table.Field{
-			{Name: "name", Required: true, Max: 255},
 			{
-				Name:  "eol",
-				Kind:  table.Integer,
-				First: int64(0),
+				Name:      "name",
+				Required:  true,
+				MaxLength: 255,
+			},
+			{
+				Name:    "eol",
+				Kind:    table.Integer,
+				Default: int64(0),
 			},
 			driveGroupField(table.Refuse),
 			{Name: "descript"},
@@ -44,17 +48,17 @@ func media() *table.Schema {
 		Label:    "label",
 		Wrappers: []string{"medium"},
 		Fields: []table.Field{
-			{Name: "name", Max: 255},
-			{Name: "label", Max: 255},
+			{Name: "name", MaxLength: 255},
+			{Name: "label", MaxLength: 255},
 			{
-				Name:    "poolName",
-				Aliases: []string{"pool", "mediaPool", "mediaPoolName"},
-				To:      "mediapools",
+				Name:     "poolName",
+				Aliases:  []string{"pool", "mediaPool", "mediaPoolName"},
+				RefersTo: "mediapools",
 			},
-			{Name: "mediaType", Short: "name"},
+			{Name: "mediaType", Shorthand: "name"},
 			{Name: "sesamDate", Kind: table.Day},
 			{Name: "eol", Kind: table.Day},
-			{Name: "locked", First: "UNLOCKED"},
+			{Name: "locked", Default: "UNLOCKED"},
 			{Name: "barcode"},
 			{Name: "location"},
 			{Name: "idNum", Kind: table.Integer},
@@ -82,7 +86,7 @@ func checkMedium(t *table.Tx, before, r table.Row) error {
 }
 
 func mediumRoutes(d *table.Schema) []api.Route {
-	return append(api.Uniform(d, access.Watch, access.Edit),
+	return append(api.StandardRoutes(d, access.Monitor, access.Edit),
 		api.Post(api.V2+"media/{name}/deleteForced", access.Edit, func(c *api.Call) (any, error) {
 			body, err := c.Object()
 			if err != nil {

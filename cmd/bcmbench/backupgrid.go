@@ -14,16 +14,16 @@ import (
 	"bcm/cmd/bcmbench/rival"
 )
 
-// service is a grid for real backups, with one manager, some backup managers and one storage,
+// backupGrid is a grid for real backups, with one manager, some backup managers and one storage,
 // all in separate processes.
-type service struct {
+type backupGrid struct {
 	*benchgrid.Grid
 	leader *benchgrid.Manager
 }
 
-const workLimit = 30 * time.Minute // for one backup, restore or verification
+const operationLimit = 30 * time.Minute // for one backup, restore or verification
 
-func (b *bench) newService(ctx context.Context, backupManagers int) (*service, error) {
+func (b *bench) startBackupGrid(ctx context.Context, backupManagers int) (*backupGrid, error) {
 	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{
 		Managers:       1,
 		BackupManagers: backupManagers,
@@ -33,7 +33,7 @@ func (b *bench) newService(ctx context.Context, backupManagers int) (*service, e
 		return nil, err
 	}
 
-	s := &service{Grid: g}
+	s := &backupGrid{Grid: g}
 	if s.leader, err = g.Leader(ctx, false); err != nil {
 		return nil, errors.Join(err, g.Stop())
 	}
@@ -42,7 +42,7 @@ func (b *bench) newService(ctx context.Context, backupManagers int) (*service, e
 }
 
 // cpuTimes returns the CPU time of the nodes that move data, and that of the manager.
-func (s *service) cpuTimes() (data, manager time.Duration, err error) {
+func (s *backupGrid) cpuTimes() (data, manager time.Duration, err error) {
 	for _, n := range s.Nodes {
 		one, err := n.CPU()
 		if err != nil {
@@ -55,24 +55,24 @@ func (s *service) cpuTimes() (data, manager time.Duration, err error) {
 	return data, manager, err
 }
 
-// work is a backup or a job.
-type work struct {
+// operation is a backup or a job.
+type operation struct {
 	ID, Node, Error string
 	benchgrid.BackupTimes
 }
 
-// begin requests a backup or a job.
-func (s *service) begin(ctx context.Context, path string, in any) (work, error) {
-	var w work
+// submit requests a backup or a job.
+func (s *backupGrid) submit(ctx context.Context, path string, in any) (operation, error) {
+	var w operation
 	return w, s.leader.Call(ctx, http.MethodPost, path, in, &w)
 }
 
-// ended waits until a backup or job has succeeded.
-func (s *service) ended(ctx context.Context, kind, id string) (work, error) {
-	ctx, cancel := context.WithTimeout(ctx, workLimit)
+// awaitSuccess waits until a backup or job has succeeded.
+func (s *backupGrid) awaitSuccess(ctx context.Context, kind, id string) (operation, error) {
+	ctx, cancel := context.WithTimeout(ctx, operationLimit)
 	defer cancel()
 	for {
-		var w work
+		var w operation
 		if err := s.leader.Call(ctx, http.MethodGet, "/v1/"+kind+"/"+id, nil, &w); err != nil {
 			return w, err
 		}
@@ -88,22 +88,22 @@ func (s *service) ended(ctx context.Context, kind, id string) (work, error) {
 	}
 }
 
-// ours is bcm as a contender. It has one client, whose sources are backed up in parallel by one
-// task each.
-type ours struct {
-	*service
-	sources [][]string
-	spread  bool // each source has its own backup manager; otherwise the cluster chooses
-	tasks   []string
-	last    []work // newest backup of each task
-	manager time.Duration
+// bcmContender is bcm as a contender. It has one client, whose sources are backed up in parallel by
+// one task each.
+type bcmContender struct {
+	*backupGrid
+	sources       [][]string
+	spread        bool // each source has its own backup manager; otherwise the cluster chooses
+	tasks         []string
+	latestBackups []operation // newest backup of each task
+	managerCPU    time.Duration
 }
 
-func (o *ours) Name() string { return "bcm" }
+func (o *bcmContender) Name() string { return "bcm" }
 
 // Reset creates a new client. A small backup then makes its repository, as the programs to compare
 // with also begin with an empty one.
-func (o *ours) Reset(ctx context.Context, round int) error {
+func (o *bcmContender) Reset(ctx context.Context, round int) error {
 	client := fmt.Sprintf("round-%d", round)
 	if err := o.leader.Call(ctx, http.MethodPost, "/v1/clients", map[string]any{"name": client}, nil); err != nil {
 		return err
@@ -118,11 +118,11 @@ func (o *ours) Reset(ctx context.Context, round int) error {
 		return err
 	}
 
-	first, err := o.begin(ctx, "/v1/backups", map[string]any{"task": client})
+	first, err := o.submit(ctx, "/v1/backups", map[string]any{"task": client})
 	if err != nil {
 		return err
 	}
-	if _, err := o.ended(ctx, "backups", first.ID); err != nil {
+	if _, err := o.awaitSuccess(ctx, "backups", first.ID); err != nil {
 		return err
 	}
 
@@ -142,8 +142,12 @@ func (o *ours) Reset(ctx context.Context, round int) error {
 	return nil
 }
 
-// measured returns the cost of some work, from the first request to the end of the last item.
-func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, error)) (rival.Cost, []work, error) {
+// measure returns the cost of some work, from the first request to the end of the last item.
+func (o *bcmContender) measure(
+	ctx context.Context,
+	kind string,
+	begin func() ([]operation, error),
+) (rival.Cost, []operation, error) {
 	before, manager, err := o.cpuTimes()
 	if err != nil {
 		return rival.Cost{}, nil, err
@@ -156,7 +160,7 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 
 	var first, last time.Time
 	for i, w := range begun {
-		if begun[i], err = o.ended(ctx, kind, w.ID); err != nil {
+		if begun[i], err = o.awaitSuccess(ctx, kind, w.ID); err != nil {
 			return rival.Cost{}, nil, err
 		}
 
@@ -174,14 +178,14 @@ func (o *ours) measured(ctx context.Context, kind string, begin func() ([]work, 
 	}
 
 	after, managerAfter, err := o.cpuTimes()
-	o.manager = managerAfter - manager
+	o.managerCPU = managerAfter - manager
 	return rival.Cost{CPU: after - before, Wall: last.Sub(first)}, begun, err
 }
 
-func (o *ours) Backup(ctx context.Context) (rival.Cost, error) {
-	took, done, err := o.measured(ctx, "backups", func() (all []work, err error) {
+func (o *bcmContender) Backup(ctx context.Context) (rival.Cost, error) {
+	took, done, err := o.measure(ctx, "backups", func() (all []operation, err error) {
 		for _, task := range o.tasks {
-			w, err := o.begin(ctx, "/v1/backups", map[string]any{"task": task})
+			w, err := o.submit(ctx, "/v1/backups", map[string]any{"task": task})
 			if err != nil {
 				return nil, err
 			}
@@ -191,26 +195,31 @@ func (o *ours) Backup(ctx context.Context) (rival.Cost, error) {
 		return all, nil
 	})
 
-	o.last = done
+	o.latestBackups = done
 	return took, err
 }
 
-func (o *ours) Restore(ctx context.Context, dir string) (rival.Cost, error) {
+func (o *bcmContender) Restore(ctx context.Context, dir string) (rival.Cost, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return rival.Cost{}, err
 	}
-	return o.job(ctx, "restores", "restore", map[string]any{"path": "/", "node": o.last[0].Node, "target": dir})
+
+	return o.runJobs(ctx, "restores", "restore", map[string]any{
+		"path":   "/",
+		"node":   o.latestBackups[0].Node,
+		"target": dir,
+	})
 }
 
-func (o *ours) Verify(ctx context.Context) (rival.Cost, error) {
-	return o.job(ctx, "verifications", "verify", map[string]any{})
+func (o *bcmContender) Verify(ctx context.Context) (rival.Cost, error) {
+	return o.runJobs(ctx, "verifications", "verify", map[string]any{})
 }
 
-// job runs a job for each of the newest backups.
-func (o *ours) job(ctx context.Context, kind, verb string, in map[string]any) (rival.Cost, error) {
-	took, _, err := o.measured(ctx, kind, func() (all []work, err error) {
-		for _, b := range o.last {
-			w, err := o.begin(ctx, "/v1/backups/"+b.ID+"/"+verb, in)
+// runJobs runs a job for each of the newest backups.
+func (o *bcmContender) runJobs(ctx context.Context, kind, verb string, in map[string]any) (rival.Cost, error) {
+	took, _, err := o.measure(ctx, kind, func() (all []operation, err error) {
+		for _, b := range o.latestBackups {
+			w, err := o.submit(ctx, "/v1/backups/"+b.ID+"/"+verb, in)
 			if err != nil {
 				return nil, err
 			}
@@ -223,10 +232,10 @@ func (o *ours) job(ctx context.Context, kind, verb string, in map[string]any) (r
 	return took, err
 }
 
-// used returns the number of nodes that made the newest backups.
-func (o *ours) used() int {
+// nodesUsed returns the number of nodes that made the newest backups.
+func (o *bcmContender) nodesUsed() int {
 	var nodes []string
-	for _, w := range o.last {
+	for _, w := range o.latestBackups {
 		nodes = append(nodes, w.Node)
 	}
 
