@@ -30,7 +30,7 @@ func TestEveryRouteHasARight(t *testing.T) {
 		}
 
 		for _, m := range methods {
-			rights[m+" "+rest.GinPath(r.Path)] = r.Right
+			rights[m+" "+r.Path] = r.Right
 		}
 
 		if ids[r.ID] {
@@ -40,10 +40,10 @@ func TestEveryRouteHasARight(t *testing.T) {
 		ids[r.ID] = true
 	}
 
-	served := w.api.Engine.Routes()
+	served := w.api.ServedRoutes()
 	for _, r := range served {
-		if right := rights[r.Method+" "+r.Path]; !has(known, right) {
-			t.Errorf("%s %s has the unknown right %q", r.Method, r.Path, right)
+		if right := rights[r]; !has(known, right) {
+			t.Errorf("%s has the unknown right %q", r, right)
 		}
 	}
 

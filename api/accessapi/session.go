@@ -69,7 +69,7 @@ var nobody = sync.OnceValue(func() string { return pki.HashPassword(pki.NewBeare
 
 // login starts a session. Its error does not reveal whether the name or the password was wrong.
 func login(c *rest.Call, in *Login) (LoggedIn, error) {
-	address := c.Gin.ClientIP()
+	address := c.ClientIP()
 	user, err := try(c, in)
 	switch {
 	case fsm.CodeOf(err) == fsm.Exhausted:
@@ -90,9 +90,9 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 // try returns the user if the name and password are correct, or else nil. It limits the number
 // of attempts.
 func try(c *rest.Call, in *Login) (*access.User, error) {
-	from := ratelimit.Network(c.Gin.ClientIP())
+	from := ratelimit.Network(c.ClientIP())
 	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {
-		c.Gin.Header("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
+		c.SetHeader("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
 		return nil, fsm.Errorf(fsm.Exhausted, "too many login attempts; wait %v",
 			max(wait.Round(time.Second), time.Second))
 	}
@@ -175,7 +175,7 @@ func beginSession(c *rest.Call, user *access.User, address string) (LoggedIn, er
 }
 
 func setCookie(c *rest.Call, value string, seconds int) {
-	http.SetCookie(c.Gin.Writer, &http.Cookie{
+	http.SetCookie(c.Writer, &http.Cookie{
 		Name:     rest.CookieName,
 		Value:    value,
 		Path:     "/",

@@ -273,7 +273,7 @@ func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (c
 	}
 
 	if len(words) == 1 {
-		words = append(words, c.Gin.Request.Host)
+		words = append(words, c.Request.Host)
 	}
 
 	if token.Manager {

@@ -158,20 +158,20 @@ func sendFile(c *rest.Call) error {
 	}
 	defer content.Close()
 
-	c.Gin.Header("Content-Type", "application/octet-stream")
-	c.Gin.Header("Content-Disposition",
+	c.SetHeader("Content-Type", "application/octet-stream")
+	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	sum := sha256.Sum256([]byte(s.Snapshot + "\x00" + name)) // the content at a path of a snapshot never changes
-	c.Gin.Header("ETag", fmt.Sprintf(`"%x"`, sum[:12]))
+	c.SetHeader("ETag", fmt.Sprintf(`"%x"`, sum[:12]))
 
-	if strings.Contains(c.Gin.Request.Header.Get("Range"), ",") {
+	if strings.Contains(c.Request.Header.Get("Range"), ",") {
 		// For several ranges, ServeContent starts a goroutine that may still read after content is
 		// closed.
-		c.Gin.Request.Header.Del("Range")
+		c.Request.Header.Del("Range")
 	}
 
 	source := &watched{ReadSeeker: content}
-	http.ServeContent(c.Gin.Writer, c.Gin.Request, "", time.Time{}, source)
+	http.ServeContent(c.Writer, c.Request, "", time.Time{}, source)
 	if source.err != nil {
 		c.Logger.Warn("sending a file of a backup broke off", "backup", s.Backup, "error", source.err)
 		panic(http.ErrAbortHandler) // the client must not take the file for complete
@@ -229,7 +229,7 @@ func sendArchive(c *rest.Call) error {
 		func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
 			if out == nil { // the path exists, so the response can begin
 				beginArchive(c, s, top, format)
-				out = archive.New(format, c.Gin.Writer)
+				out = archive.New(format, c.Writer)
 			}
 			return out.Add(path.Join(top, rel), f, open)
 		},
@@ -251,8 +251,8 @@ func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 		top = s.Backup
 	}
 
-	c.Gin.Header("Content-Type", archive.Types[format])
-	c.Gin.Header("Content-Disposition",
+	c.SetHeader("Content-Type", archive.Types[format])
+	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
-	c.Gin.Status(http.StatusOK)
+	c.Writer.WriteHeader(http.StatusOK)
 }

@@ -149,7 +149,7 @@ func saveSnapshot(c *rest.Call) error {
 	r, err := c.Cluster.SaveSnapshot(c.Context())
 	if fsm.CodeOf(err) == fsm.Unavailable && c.Cluster.Leadership().Leader == "" {
 		c.Logger.Warn("there is no leader: the snapshot is of this manager's own state", "error", err)
-		c.Gin.Writer.Header().Set(rest.LeaderHeader, "")
+		c.Writer.Header().Set(rest.LeaderHeader, "")
 		r, err = written(c.View), nil
 	}
 
@@ -159,11 +159,11 @@ func saveSnapshot(c *rest.Call) error {
 	defer r.Close()
 
 	name := "bcm-" + strconv.FormatUint(c.View.Index, 10) + ".snapshot"
-	c.Gin.Header("Content-Disposition", `attachment; filename="`+name+`"`)
-	c.Gin.Header("Content-Type", "application/octet-stream")
-	c.Gin.Status(http.StatusOK)
+	c.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
+	c.SetHeader("Content-Type", "application/octet-stream")
+	c.Writer.WriteHeader(http.StatusOK)
 
-	if _, err := io.Copy(c.Gin.Writer, r); err != nil {
+	if _, err := io.Copy(c.Writer, r); err != nil {
 		c.Logger.Warn("sending a snapshot broke off", "error", err)
 		panic(http.ErrAbortHandler)
 	}
@@ -185,7 +185,7 @@ const maxSnapshot = 64 << 30
 // restoreSnapshot replaces the whole state with a saved snapshot.
 func restoreSnapshot(c *rest.Call) error {
 	c.Logger.Warn("the whole state is being replaced", "by", c.User.Name)
-	err := c.Cluster.RestoreSnapshot(c.Context(), http.MaxBytesReader(c.Gin.Writer, c.Gin.Request.Body, maxSnapshot))
+	err := c.Cluster.RestoreSnapshot(c.Context(), http.MaxBytesReader(c.Writer, c.Request.Body, maxSnapshot))
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return fsm.Errorf(problem.TooLarge, "the snapshot is larger than %d bytes", int64(maxSnapshot))
 	}
@@ -196,8 +196,9 @@ func restoreSnapshot(c *rest.Call) error {
 		return unrecorded(err, "the cluster state was replaced")
 	}
 
-	c.Gin.Status(http.StatusNoContent)
-	c.Gin.Writer.WriteHeaderNow()
+	c.Writer.WriteHeader(http.StatusNoContent)
+	_ = http.NewResponseController(c.Writer).Flush() // answer before the user's token is found to be gone
+
 	return nil
 }
 

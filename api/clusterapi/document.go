@@ -1,7 +1,7 @@
 package clusterapi
 
 import (
-	"net/http"
+	"strconv"
 
 	"bcm/api/rest"
 )
@@ -21,13 +21,16 @@ func sendDocument(c *rest.Call) error {
 		return err
 	}
 
-	c.Gin.Data(http.StatusOK, "application/openapi+json", data)
+	c.SetHeader("Content-Type", "application/openapi+json")
+	c.SetHeader("Content-Length", strconv.Itoa(len(data)))
+	_, _ = c.Writer.Write(data) // it fails only if the client has disconnected
+
 	return nil
 }
 
 // sendPage sends the documentation for people.
 func sendPage(c *rest.Call) error {
-	c.Gin.Header("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
-	c.Gin.Header("Content-Type", "text/html; charset=utf-8")
-	return c.Document.Page(c.Gin.Writer)
+	c.SetHeader("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
+	c.SetHeader("Content-Type", "text/html; charset=utf-8")
+	return c.Document.Page(c.Writer)
 }

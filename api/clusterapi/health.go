@@ -39,7 +39,7 @@ func HealthArea() rest.Area {
 
 // livez answers as long as the process responds.
 func livez(c *rest.Call) error {
-	c.Gin.String(http.StatusOK, "ok\n")
+	c.SendText(http.StatusOK, "ok\n")
 	return nil
 }
 
@@ -103,13 +103,13 @@ func readyz(c *rest.Call) error {
 	}
 
 	if status != http.StatusOK {
-		c.Gin.Header("Retry-After", problem.RetryAfter)
+		c.SetHeader("Retry-After", problem.RetryAfter)
 	}
 	if verbose {
 		text = lines.String()
 	}
 
-	c.Gin.String(status, "%s", text)
+	c.SendText(status, text)
 	return nil
 }
 
@@ -133,6 +133,6 @@ func statusPeers(c *rest.Call) ([]string, error) {
 
 // scrape returns all metrics.
 func scrape(c *rest.Call) error {
-	c.Metrics.ServeHTTP(c.Gin.Writer, c.Gin.Request)
+	c.Metrics.ServeHTTP(c.Writer, c.Request)
 	return nil
 }

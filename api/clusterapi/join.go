@@ -66,7 +66,7 @@ func JoinArea() rest.Area {
 // join adds a node that has a join token. A retry with the same token and key returns the same
 // certificate.
 func join(c *rest.Call, in *JoinRequest) (Joined, error) {
-	if !c.Limits.Join(c.Gin.ClientIP()) {
+	if !c.Limits.Join(c.ClientIP()) {
 		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many join requests from this address; try again in a moment")
 	}
 
@@ -171,7 +171,7 @@ func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 		return c.View, nil
 	}
 
-	if c.Limits.Lookup(c.Gin.ClientIP()) {
+	if c.Limits.Lookup(c.ClientIP()) {
 		v, err := c.LatestView(rest.LookupTimeout)
 		if err == nil && known(v) {
 			return v, nil

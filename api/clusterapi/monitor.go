@@ -89,10 +89,10 @@ func followLog(c *rest.Call) error {
 	log.RegisterSink(sink)
 	defer log.DeregisterSink(sink)
 
-	c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
-	c.Gin.Header("X-Accel-Buffering", "no")
-	c.Gin.Status(http.StatusOK)
-	control := http.NewResponseController(c.Gin.Writer)
+	c.SetHeader("Content-Type", "text/plain; charset=utf-8")
+	c.SetHeader("X-Accel-Buffering", "no")
+	c.Writer.WriteHeader(http.StatusOK)
+	control := http.NewResponseController(c.Writer)
 	for {
 		if err := control.Flush(); err != nil {
 			return nil //nolint:nilerr // the client has disconnected
@@ -102,9 +102,9 @@ func followLog(c *rest.Call) error {
 		case line := <-l.lines:
 			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // test servers don't support deadlines
 			if n := l.missed.Swap(0); n > 0 {
-				fmt.Fprintf(c.Gin.Writer, "(%d lines were left out: they came faster than they were read)\n", n)
+				fmt.Fprintf(c.Writer, "(%d lines were left out: they came faster than they were read)\n", n)
 			}
-			_, _ = c.Gin.Writer.Write(line) // Flush returns the error
+			_, _ = c.Writer.Write(line) // Flush returns the error
 		case <-c.Context().Done():
 			return nil
 		case <-c.Closed:
@@ -134,18 +134,18 @@ func profile(c *rest.Call) error {
 		}
 	}
 
-	c.Gin.Header("Content-Type", rest.BinaryType)
+	c.SetHeader("Content-Type", rest.BinaryType)
 	if kind != "cpu" {
 		text := 0
 		if kind == "goroutine" {
 			text = 1
-			c.Gin.Header("Content-Type", "text/plain; charset=utf-8")
+			c.SetHeader("Content-Type", "text/plain; charset=utf-8")
 		}
 
-		return pprof.Lookup(kind).WriteTo(c.Gin.Writer, text)
+		return pprof.Lookup(kind).WriteTo(c.Writer, text)
 	}
 
-	if err := pprof.StartCPUProfile(c.Gin.Writer); err != nil {
+	if err := pprof.StartCPUProfile(c.Writer); err != nil {
 		return fsm.Errorf(fsm.Conflict, "another profile of this manager is already running; try again later: %v", err)
 	}
 	defer pprof.StopCPUProfile()

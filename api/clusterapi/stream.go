@@ -107,10 +107,10 @@ func stream(c *rest.Call) error {
 		told:   make(map[string]fsm.Progress),
 	}
 
-	h := c.Gin.Writer.Header()
+	h := c.Writer.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
 	h.Set("X-Accel-Buffering", "no")
-	c.Gin.Status(http.StatusOK)
+	c.Writer.WriteHeader(http.StatusOK)
 	f.begin(since, resumes)
 	f.run()
 
@@ -120,7 +120,7 @@ func stream(c *rest.Call) error {
 // position returns the index from which to resume: Last-Event-ID, or ?index.
 func position(c *rest.Call) (index uint64, resumes bool, err error) {
 	name := "Last-Event-ID"
-	s := c.Gin.GetHeader("Last-Event-ID")
+	s := c.Request.Header.Get("Last-Event-ID")
 	if s == "" {
 		name, s = "index", c.Query.Get("index")
 	}
@@ -392,9 +392,9 @@ func (f *feed) flush() bool {
 		return true
 	}
 
-	control := http.NewResponseController(f.Gin.Writer)
+	control := http.NewResponseController(f.Writer)
 	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // fails only in tests
-	if _, err := f.Gin.Writer.Write(f.out.Bytes()); err != nil {
+	if _, err := f.Writer.Write(f.out.Bytes()); err != nil {
 		return false
 	}
 

@@ -3,8 +3,6 @@ package clusterapi
 import (
 	"testing"
 
-	"github.com/gin-gonic/gin"
-
 	"bcm/api/apitest"
 	"bcm/api/rest"
 )
@@ -13,8 +11,7 @@ import (
 // over HTTP/2.
 func TestStreamClearsWriteDeadline(t *testing.T) {
 	w := apitest.NewRecorder()
-	g, _ := gin.CreateTestContext(w)
-	f := &feed{Call: &rest.Call{Gin: g}}
+	f := &feed{Call: &rest.Call{Writer: w}}
 	f.event("ready", 7, Position{7})
 
 	if !f.flush() {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/gin-gonic/gin"
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/api/agentapi"
@@ -63,7 +62,7 @@ type Contents func(v *fsm.View) (kit.Contents, error)
 type API struct {
 	Config
 	Logger      hclog.Logger
-	Engine      *gin.Engine
+	router      router
 	Huma        huma.API
 	Document    *openapi.Document
 	crossOrigin *http.CrossOriginProtection
@@ -131,12 +130,6 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		return nil, err
 	}
 
-	engine, err := newEngine(a)
-	if err != nil {
-		return nil, err
-	}
-
-	a.Engine = engine
 	a.Document = openapi.New(cfg.Version, CookieName)
 	a.Huma = huma.NewAPI(a.Document.Config(a.convertError), humaAdapter{a})
 	for _, n := range define(a) {
@@ -167,25 +160,6 @@ func CheckTable(table []Route) error {
 	return nil
 }
 
-// newEngine returns the router with the middleware for all requests, including those for unknown
-// paths.
-func newEngine(a *API) (*gin.Engine, error) {
-	gin.SetMode(gin.ReleaseMode)
-	engine := gin.New()
-	if err := engine.SetTrustedProxies(nil); err != nil {
-		return nil, err
-	}
-
-	engine.HandleMethodNotAllowed = true
-	engine.RedirectTrailingSlash = false
-	engine.ContextWithFallback = true
-	engine.Use(a.recover, a.measure, a.identify)
-	engine.NoRoute(a.notFound)
-	engine.NoMethod(func(g *gin.Context) { a.refuse(g, problem.NoMethod(g.Writer, g.Request)) })
-
-	return engine, nil
-}
-
 // Handler serves the HTTPS port: the API, health, metrics and the console.
 func (a *API) Handler() http.Handler {
 	h := draining(func(w http.ResponseWriter, r *http.Request) {
@@ -193,11 +167,15 @@ func (a *API) Handler() http.Handler {
 			a.SesamProxy.ServeHTTP(w, r)
 			return
 		}
-		a.Engine.ServeHTTP(w, r)
+		a.serve(w, r)
 	})
 
 	return a.Proxies.Handler(CookieName, h, func(w http.ResponseWriter, err error) { problem.Write(a.Logger, w, err) })
 }
+
+// ServedRoutes returns the method and the path of everything that the router serves, such as
+// "GET /v1/users/{user}".
+func (a *API) ServedRoutes() []string { return slices.Clone(a.router.patterns) }
 
 // Agents returns the API for the agents of nodes.
 func (a *API) Agents() *agentapi.API { return a.agents }

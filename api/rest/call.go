@@ -4,22 +4,23 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"net"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/gin-gonic/gin"
 
 	"bcm/api/hiding"
 	"bcm/fsm"
 	"bcm/fsm/access"
 )
 
-// Call is a request that the middleware has authorised.
+// Call is a request and its response. A handler gets it after the middleware has authorised it.
 type Call struct {
 	*API
-	Gin      *gin.Context
+	Writer   http.ResponseWriter
+	Request  *http.Request
 	Route    Route
 	Query    url.Values
 	body     []byte
@@ -29,8 +30,11 @@ type Call struct {
 	View     *fsm.View // the state that the handler reads
 	minIndex uint64    // index of the state that authorised the user; reads must not use an older one
 
-	hides  *hiding.Filter // see [Call.Filter]
-	opened *openRequest   // nil if the call is not watched
+	response           response // the writer below all wrappers
+	pathParams         []pathParam
+	hasClientRequestID bool
+	hides              *hiding.Filter // see [Call.Filter]
+	opened             *openRequest   // nil if the call is not watched
 }
 
 type callKey struct{}
@@ -45,13 +49,34 @@ func CallOf(ctx context.Context) *Call {
 	return c
 }
 
-func (c *Call) Context() context.Context { return c.Gin.Request.Context() }
+// Context returns the context of the request. It also ends when the user loses the right to it.
+func (c *Call) Context() context.Context { return c.Request.Context() }
 
-// PathParam returns a part of the path by its name.
-func (c *Call) PathParam(name string) string { return c.Gin.Param(name) }
+// PathParam returns a parameter of the path by its name, or "" if the route has no such parameter.
+func (c *Call) PathParam(name string) string {
+	for _, p := range c.pathParams {
+		if p.name == name {
+			return p.value
+		}
+	}
+
+	return ""
+}
+
+// ClientIP returns the client's IP address, or "" if it is unknown. For a request from a trusted
+// reverse proxy, [Config.Proxies] has already put the client's address into the request.
+func (c *Call) ClientIP() string {
+	host, _, err := net.SplitHostPort(strings.TrimSpace(c.Request.RemoteAddr))
+	ip := net.ParseIP(host)
+	if err != nil || ip == nil {
+		return ""
+	}
+
+	return ip.String()
+}
 
 // requestID returns the id that the client sent, or else the one that the manager made.
-func (c *Call) requestID() string { return c.Gin.GetHeader(RequestHeader) }
+func (c *Call) requestID() string { return c.Request.Header.Get(RequestHeader) }
 
 // maxWait bounds how long a read may wait for something newer.
 const maxWait = 5 * time.Minute
@@ -83,7 +108,7 @@ func (c *Call) loadView() error {
 	}
 
 	status := c.Cluster.Leadership()
-	h := c.Gin.Writer.Header()
+	h := c.Writer.Header()
 	h.Set(LeaderHeader, status.LeaderName)
 	h.Set(contactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
@@ -92,7 +117,7 @@ func (c *Call) loadView() error {
 }
 
 func (c *Call) setIndexHeader() {
-	c.Gin.Header(IndexHeader, strconv.FormatUint(c.View.Index, 10))
+	c.SetHeader(IndexHeader, strconv.FormatUint(c.View.Index, 10))
 }
 
 // freshness reads ?index, ?wait and ?consistent.
@@ -154,13 +179,12 @@ func (c *Call) redirected() bool {
 		return false
 	}
 	if err == nil {
-		err = redirect(c.Gin.Writer, c.Gin.Request, status)
+		err = redirect(c.Writer, c.Request, status)
 	}
 	if err != nil {
-		c.refuse(c.Gin, err)
+		c.refuse(err)
 	}
 
-	c.Gin.Abort()
 	return true
 }
 
@@ -217,11 +241,11 @@ func (c *Call) LatestView(within time.Duration) (*fsm.View, error) {
 }
 
 // HasClientRequestID reports whether the client chose the request id, and so may retry with it.
-func (c *Call) HasClientRequestID() bool { return c.Gin.GetBool(clientRequestIDKey) }
+func (c *Call) HasClientRequestID() bool { return c.hasClientRequestID }
 
 // fingerprint returns a hash of the request without its secrets.
 func (c *Call) fingerprint() []byte {
-	r := c.Gin.Request
+	r := c.Request
 	query := url.Values{}
 	for name, values := range c.Query {
 		if name != "redirect" {
@@ -238,7 +262,7 @@ func (c *Call) fingerprint() []byte {
 
 // IfMatch returns the index that the object must still have according to If-Match, or 0 for any.
 func (c *Call) IfMatch() (uint64, error) {
-	tag := strings.TrimSpace(c.Gin.GetHeader("If-Match"))
+	tag := strings.TrimSpace(c.Request.Header.Get("If-Match"))
 	if tag == "" || tag == "*" {
 		return 0, nil
 	}

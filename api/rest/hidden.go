@@ -55,12 +55,12 @@ var pathNouns = map[string]string{
 // leaves changes to the state where that can refuse them, because the audit trail then records
 // them.
 func (c *Call) checkPath() error {
-	for _, p := range c.Gin.Params {
-		if c.Route.Method != http.MethodGet && p.Key != "node" && p.Key != "certificate" {
+	for _, p := range c.pathParams {
+		if c.Route.Method != http.MethodGet && p.name != "node" && p.name != "certificate" {
 			continue
 		}
 
-		row := hiding.Find(c.View, pathNouns[p.Key], p.Value)
+		row := hiding.Find(c.View, pathNouns[p.name], p.value)
 		if row == nil {
 			continue
 		}
@@ -74,7 +74,7 @@ func (c *Call) checkPath() error {
 
 // redacted removes the names of hidden objects from an error, except those in the request.
 func (c *Call) redacted(err error) error {
-	if c == nil || c.User == nil || c.View == nil {
+	if c.User == nil || c.View == nil {
 		return err
 	}
 
@@ -84,8 +84,8 @@ func (c *Call) redacted(err error) error {
 // RequestText returns the parts of the request in which the user can name objects.
 func (c *Call) RequestText() string {
 	parts := []string{string(c.body)}
-	for _, p := range c.Gin.Params {
-		parts = append(parts, p.Value)
+	for _, p := range c.pathParams {
+		parts = append(parts, p.value)
 	}
 
 	for _, values := range c.Query {

@@ -45,13 +45,13 @@ func (c *Call) OnLeader(do func() error) error {
 	switch {
 	case status.IsLeader:
 		return do()
-	case status.LeaderAPI == "" || c.Gin.GetHeader(proxy.ForwardedHeader) != "":
+	case status.LeaderAPI == "" || c.Request.Header.Get(proxy.ForwardedHeader) != "":
 		if _, err := c.LatestView(CallTimeout); err != nil {
 			return err // it says whether managers are missing
 		}
 		return ErrNoLeader
-	case !byCookie(c.Gin.Request) || c.Managers == nil:
-		return redirect(c.Gin.Writer, c.Gin.Request, status)
+	case !byCookie(c.Request) || c.Managers == nil:
+		return redirect(c.Writer, c.Request, status)
 	}
 
 	c.forward(status)
@@ -78,7 +78,7 @@ func byCookie(r *http.Request) bool { return r.Header.Get("Authorization") == ""
 
 // forward lets the leader answer the request.
 func (c *Call) forward(status backend.Leadership) {
-	c.SesamProxy.Forward(c.Gin.Writer, c.Gin.Request, proxy.Leader{
+	c.SesamProxy.Forward(c.Writer, c.Request, proxy.Leader{
 		Name:      status.LeaderName,
 		Address:   status.LeaderAPI,
 		Transport: c.Managers(status.Leader),

@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gin-gonic/gin"
-
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
@@ -48,125 +46,141 @@ const (
 // Anyone is the right of routes that need no login.
 const Anyone = openapi.Anyone
 
-// recover answers a panic with an internal error, so that the manager keeps running.
-func (a *API) recover(g *gin.Context) {
-	defer func() {
-		p := recover()
-		if p == nil {
-			return
-		}
-
-		err, ok := p.(error)
-		if ok && errors.Is(err, http.ErrAbortHandler) {
-			panic(p) // a handler closes the connection on purpose
-		}
-
-		err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-		if !g.Writer.Written() {
-			a.refuse(g, err)
-			return
-		}
-
-		a.Logger.Error("request failed after its answer had begun", "error", err)
-		panic(http.ErrAbortHandler)
-	}()
-	g.Next()
-}
-
-// measure counts requests by route.
-func (a *API) measure(g *gin.Context) {
-	done := a.Metrics.Request(g.Request.Method)
-	defer func() { done(g.FullPath(), g.Writer.Status()) }()
-	g.Next()
-}
-
-// identify gives each request an id if it has none, and sets the headers that all answers have.
-func (a *API) identify(g *gin.Context) {
-	id := g.GetHeader(RequestHeader)
-	chosen := id != ""
-	if !chosen {
-		id = pki.NewID()
-		g.Request.Header.Set(RequestHeader, id)
+// serve answers a request with its route, or else with the console or an error.
+func (a *API) serve(w http.ResponseWriter, r *http.Request) {
+	c := &Call{
+		API:      a,
+		Request:  r,
+		response: response{ResponseWriter: w, status: http.StatusOK},
 	}
 
-	h := g.Writer.Header()
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer")
+	c.Writer = &c.response
+	c.dispatch()
+	c.response.sendHeader()
+}
 
-	if host, _, _ := strings.Cut(g.Request.Host, ":"); host != "localhost" {
-		h.Set("Strict-Transport-Security", "max-age=31536000")
+// dispatch routes the call, and counts it in the metrics.
+func (c *Call) dispatch() {
+	defer c.recoverPanic()
+
+	var label string
+	done := c.Metrics.Request(c.Request.Method)
+	defer func() { done(label, c.response.status) }()
+
+	var handle func()
+	path := c.Request.URL.Path
+	if e := c.router.find(c.Request.Method, path); e != nil {
+		label = e.label
+		handle = func() { c.serveEndpoint(e) }
+	} else if allowed := c.router.allowedMethods(path); len(allowed) > 0 {
+		c.SetHeader("Allow", strings.Join(allowed, ", "))
+		handle = func() { c.refuse(problem.NoMethod(c.Writer, c.Request)) }
+	} else {
+		handle = c.serveUnknownPath
 	}
 
-	h.Set(ServedHeader, a.Name)
-	if chosen && !printable(id) {
-		id = pki.NewID()
-		g.Request.Header.Set(RequestHeader, id)
-		h.Set(RequestHeader, id)
-		a.refuse(g, Invalid(RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID))
+	c.setCommonHeaders()
+	if err := c.assignRequestID(); err != nil {
+		c.refuse(err)
 		return
 	}
 
-	h.Set(RequestHeader, id)
-	g.Set(clientRequestIDKey, chosen)
-	g.Next()
+	handle()
 }
 
-// clientRequestIDKey is the key in gin's context for whether the client chose the request id.
-const clientRequestIDKey = "chosen"
-
-func printable(id string) bool {
-	return len(id) <= maxRequestID && !strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' })
-}
-
-// notFound answers requests for paths that are not in the table of routes. They belong to the
-// console, except for those below the API's own prefixes.
-func (a *API) notFound(g *gin.Context) {
-	path := g.Request.URL.Path
-	if path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/sesam" || a.Console == nil {
-		a.refuse(g, problem.NoPath(g.Request))
+// recoverPanic answers a panic with an internal error, so that the manager keeps running.
+func (c *Call) recoverPanic() {
+	p := recover()
+	if p == nil {
 		return
 	}
 
-	g.Status(http.StatusOK) // gin had set 404; the console decides
-	a.Console.ServeHTTP(g.Writer, g.Request)
+	err, ok := p.(error)
+	if ok && errors.Is(err, http.ErrAbortHandler) {
+		panic(p) // a handler closes the connection on purpose
+	}
+
+	err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+	if !c.response.headerSent {
+		c.refuse(err)
+		return
+	}
+
+	c.Logger.Error("request failed after its answer had begun", "error", err)
+	panic(http.ErrAbortHandler)
 }
 
-// authorize returns the middleware of a route. It authenticates the client, checks its rights and
-// the request, and makes the call that the route's handler gets.
-func (a *API) authorize(r Route) gin.HandlerFunc {
-	var known []string
-	for _, p := range r.Query() {
-		known = append(known, p.Name)
+// setCommonHeaders sets the headers that all answers have.
+func (c *Call) setCommonHeaders() {
+	c.SetHeader("X-Content-Type-Options", "nosniff")
+	c.SetHeader("Referrer-Policy", "no-referrer")
+	c.SetHeader(ServedHeader, c.Name)
+
+	if host, _, _ := strings.Cut(c.Request.Host, ":"); host != "localhost" {
+		c.SetHeader("Strict-Transport-Security", "max-age=31536000")
+	}
+}
+
+// assignRequestID gives the request an id if it has no valid one, and repeats the id in the
+// response. It returns an error if the client sent an invalid id.
+func (c *Call) assignRequestID() error {
+	sent := c.requestID()
+	c.hasClientRequestID = isValidRequestID(sent)
+	if !c.hasClientRequestID {
+		c.Request.Header.Set(RequestHeader, pki.NewID())
 	}
 
-	slices.Sort(known)
-	return func(g *gin.Context) {
-		if h := g.Writer.Header(); r.Method != openapi.AnyMethod {
-			h.Set("Cache-Control", "no-store")
-			h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
-		}
-
-		c := &Call{
-			API:   a,
-			Gin:   g,
-			Route: r,
-			Query: g.Request.URL.Query(),
-		}
-
-		g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
-		defer c.endWatch()
-
-		if err := c.check(known); err != nil {
-			a.refuse(g, err)
-			return
-		}
-
-		if r.Method != openapi.AnyMethod && c.redirected() {
-			return
-		}
-
-		g.Next()
+	c.SetHeader(RequestHeader, c.requestID())
+	if sent != "" && !c.hasClientRequestID {
+		return Invalid(RequestHeader, "must have 1 to %d printable characters without spaces", maxRequestID)
 	}
+
+	return nil
+}
+
+func isValidRequestID(id string) bool {
+	unprintable := func(r rune) bool { return r <= ' ' || r > '~' }
+	return id != "" && len(id) <= maxRequestID && !strings.ContainsFunc(id, unprintable)
+}
+
+// serveUnknownPath answers requests for paths that are not in the table of routes. They belong to
+// the console, except for those below the API's own prefixes.
+func (c *Call) serveUnknownPath() {
+	path := c.Request.URL.Path
+	belongsToAPI := path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/sesam"
+	if belongsToAPI || c.Console == nil {
+		c.refuse(problem.NoPath(c.Request))
+		return
+	}
+
+	c.Console.ServeHTTP(c.Writer, c.Request)
+}
+
+// serveEndpoint authenticates the client, checks its rights and the request, and then calls the
+// route's handler.
+func (c *Call) serveEndpoint(e *endpoint) {
+	proxied := e.route.Method == openapi.AnyMethod
+	if !proxied {
+		c.SetHeader("Cache-Control", "no-store")
+		c.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+	}
+
+	c.Route = e.route
+	c.Query = c.Request.URL.Query()
+	c.pathParams = e.pathParams(c.Request.URL.Path)
+	c.Request = c.Request.WithContext(withCall(c.Context(), c))
+	defer c.endWatch()
+
+	if err := c.check(e.queryParams); err != nil {
+		c.refuse(err)
+		return
+	}
+
+	if !proxied && c.redirected() {
+		return
+	}
+
+	e.handle(c)
 }
 
 // check checks the origin and the query, authenticates the client, reads the body, and gets a view
@@ -175,7 +189,7 @@ func (c *Call) check(known []string) error {
 	if c.Route.Method == openapi.AnyMethod {
 		return c.checkProxied()
 	}
-	if err := c.checkOrigin(c.Gin.Request); err != nil {
+	if err := c.checkOrigin(c.Request); err != nil {
 		return err
 	}
 	if err := checkQuery(c.Query, known); err != nil {
@@ -193,7 +207,7 @@ func (c *Call) check(known []string) error {
 
 // checkProxied is check for requests whose query and body belong to a SEP sesam server.
 func (c *Call) checkProxied() error {
-	r := *c.Gin.Request
+	r := *c.Request
 	if proxy.Changes(&r) { // the origin check lets all GET requests pass
 		r.Method = http.MethodPost
 	}
@@ -244,7 +258,7 @@ func (c *Call) authenticate() error {
 		return nil
 	}
 
-	secret, err := bearer(c.Gin.Request)
+	secret, err := bearer(c.Request)
 	if err != nil {
 		return err
 	}
@@ -256,7 +270,7 @@ func (c *Call) authenticate() error {
 
 	hash := pki.HashSecret(secret)
 	token, user, err := c.bearer(view, hash)
-	if err != nil && c.Limits.Lookup(c.Gin.ClientIP()) {
+	if err != nil && c.Limits.Lookup(c.ClientIP()) {
 		// Another manager may have just made the token, or this one has not caught up since its
 		// start. Only the newest state may refuse it.
 		fresh, late := c.LatestView(LookupTimeout)
@@ -319,9 +333,9 @@ func bearer(r *http.Request) (string, error) {
 // readBody reads the body of a route that takes JSON, within the server's read timeout. Then it
 // removes the timeout, which would end long polls and streams.
 func (c *Call) readBody() error {
-	r := c.Gin.Request
+	r := c.Request
 	if !c.Route.Stream {
-		data, err := io.ReadAll(http.MaxBytesReader(c.Gin.Writer, r.Body, MaxBody))
+		data, err := io.ReadAll(http.MaxBytesReader(c.Writer, r.Body, MaxBody))
 		if err != nil {
 			if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 				return fsm.Errorf(problem.TooLarge, "the body is larger than %d bytes", MaxBody)
@@ -338,7 +352,7 @@ func (c *Call) readBody() error {
 	}
 
 	// fails only in tests, which have no timeout
-	_ = http.NewResponseController(c.Gin.Writer).SetReadDeadline(time.Time{})
+	_ = http.NewResponseController(c.Writer).SetReadDeadline(time.Time{})
 	return nil
 }
 

@@ -6,17 +6,13 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/gin-gonic/gin"
 
 	"bcm/api/problem"
 	"bcm/fsm"
 )
 
 // refuse answers a request that huma does not handle with a problem.
-func (a *API) refuse(g *gin.Context, err error) {
-	problem.Write(a.Logger, g.Writer, CallOf(g.Request.Context()).redacted(err))
-	g.Abort()
-}
+func (c *Call) refuse(err error) { problem.Write(c.Logger, c.Writer, c.redacted(err)) }
 
 // Invalid returns the error for one bad field or parameter.
 func Invalid(field, format string, args ...any) *fsm.Error {

@@ -10,8 +10,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humagin"
-	"github.com/gin-gonic/gin"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"bcm/api/openapi"
 	"bcm/api/problem"
@@ -130,15 +129,11 @@ type humaAdapter struct{ *API }
 // Handle adds a route to the router. It implements huma.Adapter.
 func (m humaAdapter) Handle(op *huma.Operation, handler func(huma.Context)) {
 	r, _ := op.Metadata[routeKey].(Route)
-	for _, method := range r.Methods() {
-		m.Engine.Handle(method, GinPath(op.Path), m.authorize(r), func(g *gin.Context) {
-			handler(humagin.NewContext(op, g))
-		})
-	}
+	m.router.add(r, func(c *Call) { handler(humago.NewContext(op, c.Request, c.Writer)) })
 }
 
 // ServeHTTP implements huma.Adapter. Only huma's own tests call it.
-func (m humaAdapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.Engine.ServeHTTP(w, r) }
+func (m humaAdapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.serve(w, r) }
 
 const routeKey = "route"
 
@@ -156,12 +151,6 @@ func (r Route) Methods() []string {
 	}
 
 	return []string{r.Method}
-}
-
-// GinPath converts a path to gin's syntax: {user} to :user, and {path} to *path.
-func GinPath(path string) string {
-	path = strings.Replace(path, "{path}", "*path", 1)
-	return strings.NewReplacer("{", ":", "}", "").Replace(path)
 }
 
 // Body is the input type of huma for a JSON body.
@@ -265,13 +254,17 @@ func Raw(kind string, h func(c *Call) error) func(*API, Route) {
 		}
 
 		a.Document.Add(&op)
-		humaAdapter{a}.Handle(&op, func(ctx huma.Context) {
-			c := CallOf(ctx.Context())
-			if err := h(c); err != nil {
-				a.refuse(c.Gin, err)
-			}
-		})
+		a.addRaw(r, h)
 	}
+}
+
+// addRaw adds a handler to the router that writes the answer itself, unless it returns an error.
+func (a *API) addRaw(r Route, h func(c *Call) error) {
+	a.router.add(r, func(c *Call) {
+		if err := h(c); err != nil {
+			c.refuse(err)
+		}
+	})
 }
 
 // DocumentOnly documents a route that [proxy.Proxy.ServeHTTP] serves instead of the router.
@@ -286,14 +279,7 @@ func DocumentOnly(a *API, r Route) {
 func Forward(h func(c *Call) error) func(*API, Route) {
 	return func(a *API, r Route) {
 		DocumentOnly(a, r)
-		for _, method := range r.Methods() {
-			a.Engine.Handle(method, GinPath(r.Path), a.authorize(r), func(g *gin.Context) {
-				c := CallOf(g.Request.Context())
-				if err := h(c); err != nil {
-					a.refuse(g, err)
-				}
-			})
-		}
+		a.addRaw(r, h)
 	}
 }
 
@@ -316,13 +302,13 @@ func bindJSON[I, O any](status int, base string, h func(c *Call, in *I) (O, erro
 // Refusal converts an error to one that huma writes unchanged.
 func (c *Call) Refusal(err error) error {
 	if w, ok := errors.AsType[*pendingApproval](err); ok {
-		c.Gin.Header(ApprovalHeader, w.ID)
-		c.Gin.Header("Location", "/v1/approvals/"+w.ID)
+		c.SetHeader(ApprovalHeader, w.ID)
+		c.SetHeader("Location", "/v1/approvals/"+w.ID)
 		return w
 	}
 
 	p := problem.Of(c.Logger, c.requestID(), c.redacted(err))
-	p.SetHeaders(c.Gin.Writer.Header())
+	p.SetHeaders(c.Writer.Header())
 	return p
 }
 
@@ -331,13 +317,13 @@ func (c *Call) describe(out any, base string) {
 	object, ok := out.(object)
 	if !ok {
 		if c.Route.Method == http.MethodGet {
-			c.Gin.Header("ETag", `W/"`+c.Gin.Writer.Header().Get(IndexHeader)+`"`)
+			c.SetHeader("ETag", `W/"`+c.Writer.Header().Get(IndexHeader)+`"`)
 		}
 		return
 	}
 
-	c.Gin.Header("ETag", object.meta().etag())
+	c.SetHeader("ETag", object.meta().etag())
 	if base != "" {
-		c.Gin.Header("Location", base+object.meta().ID)
+		c.SetHeader("Location", base+object.meta().ID)
 	}
 }

@@ -34,7 +34,10 @@ func (c *Call) startWatch() {
 	}
 
 	c.opened = new(openRequest)
-	c.opened.Watch = revocation.Start(c.Gin, c.stillAllowed)
+	c.opened.Watch = revocation.Start(c.Writer, c.Request, c.stillAllowed)
+	c.Writer = c.opened.Writer()
+	c.Request = c.opened.Request()
+
 	if c.Route.Stream && c.Route.Method == http.MethodPost {
 		c.opened.StopAfterUpload() // a snapshot replaces the tokens, too
 	}
@@ -46,8 +49,9 @@ func (c *Call) endWatch() {
 		return
 	}
 
+	c.Writer = &c.response
 	if reason := c.opened.End(); reason != nil {
-		c.refuse(c.Gin, reason)
+		c.refuse(reason)
 	}
 }
 

@@ -6,13 +6,11 @@ import (
 	"io"
 	"net"
 	"net/http"
-
-	"github.com/gin-gonic/gin"
 )
 
 // writer passes a response on until the request is revoked.
 type writer struct {
-	gin.ResponseWriter
+	http.ResponseWriter
 	watch *Watch
 }
 
@@ -48,15 +46,6 @@ func (w *writer) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-func (w *writer) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
-
-func (w *writer) WriteHeaderNow() {
-	_ = w.watch.guardWrite(func() error {
-		w.ResponseWriter.WriteHeaderNow()
-		return nil
-	})
-}
-
 func (w *writer) Flush() { _ = w.FlushError() }
 
 // FlushError lets [http.ResponseController.Flush] report that the request was revoked.
@@ -71,7 +60,7 @@ func (w *writer) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 		return nil, nil, w.watch.reason
 	}
 
-	conn, buffers, err := w.ResponseWriter.Hijack()
+	conn, buffers, err := w.watch.control.Hijack()
 	if err == nil {
 		w.watch.hijacked = conn
 	}

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/gin-gonic/gin"
 )
 
 // Interval is how often the right to an open request is checked. Waiting for changes of the state
@@ -22,8 +20,8 @@ type Check func(active bool) error
 // Watch checks the right to one request until the request ends. After a failed check it cancels the
 // request's context, and reading the request and writing the response fail.
 type Watch struct {
-	gin     *gin.Context
-	inner   gin.ResponseWriter
+	request *http.Request
+	inner   http.ResponseWriter
 	control *http.ResponseController
 	check   Check
 	cancel  context.CancelFunc
@@ -40,24 +38,23 @@ type Watch struct {
 	hijacked        net.Conn
 }
 
-// Start watches a request. The caller must call [Watch.End] before its handler returns.
-func Start(g *gin.Context, check Check) *Watch {
-	ctx, cancel := context.WithCancel(g.Request.Context())
+// Start watches a request. The handler must use [Watch.Writer] and [Watch.Request] from then on,
+// and call [Watch.End] before it returns. rw must hold back the status until the first write.
+func Start(rw http.ResponseWriter, r *http.Request, check Check) *Watch {
+	ctx, cancel := context.WithCancel(r.Context())
 	w := &Watch{
-		gin:     g,
-		inner:   g.Writer,
-		control: http.NewResponseController(g.Writer),
+		request: r.WithContext(ctx),
+		inner:   rw,
+		control: http.NewResponseController(rw),
 		check:   check,
 		cancel:  cancel,
 	}
 
-	g.Writer = &writer{g.Writer, w}
-	g.Request = g.Request.WithContext(ctx)
-	if g.Request.ContentLength != 0 {
-		g.Request.Body = &body{
-			ReadCloser: g.Request.Body,
+	if r.ContentLength != 0 {
+		w.request.Body = &body{
+			ReadCloser: r.Body,
 			watch:      w,
-			remaining:  g.Request.ContentLength,
+			remaining:  r.ContentLength,
 		}
 	}
 
@@ -69,10 +66,16 @@ func Start(g *gin.Context, check Check) *Watch {
 	return w
 }
 
+// Writer returns the writer for the response. It fails after the request was revoked.
+func (w *Watch) Writer() http.ResponseWriter { return &writer{w.inner, w} }
+
+// Request returns the request. Its context ends and its body fails after it was revoked.
+func (w *Watch) Request() *http.Request { return w.request }
+
 // StopAfterUpload ends the checks when the body has arrived. It is for requests that may take away
 // their own right, and must then still be completed.
 func (w *Watch) StopAfterUpload() {
-	if b, ok := w.gin.Request.Body.(*body); ok {
+	if b, ok := w.request.Body.(*body); ok {
 		b.stopAtEnd = true
 	}
 }
@@ -134,7 +137,6 @@ func (w *Watch) stop() {
 func (w *Watch) End() error {
 	w.stop()
 	w.cancel()
-	w.gin.Writer = w.inner
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -163,7 +165,7 @@ func (w *Watch) resetHeader() {
 	h.Del("ETag")
 	h.Del("Retry-After")
 
-	if w.gin.Request.ContentLength != 0 {
+	if w.request.ContentLength != 0 {
 		h.Set("Connection", "close") // an interrupted read leaves the connection unusable
 	}
 }
@@ -172,7 +174,7 @@ func (w *Watch) resetHeader() {
 func (w *Watch) abort() {
 	_ = w.control.SetWriteDeadline(expiredDeadline())
 
-	// gin's own writer refuses to give up a connection after the response has begun.
+	// The API's writer refuses to give up a connection after the response has begun.
 	wrapper, ok := w.inner.(interface{ Unwrap() http.ResponseWriter })
 	if !ok {
 		return

@@ -23,7 +23,7 @@ func ProxyArea() rest.Area {
 
 // proxyToServer forwards a request to a SEP sesam server, using the user's account there.
 func proxyToServer(c *rest.Call) error {
-	r, err := c.SesamProxy.Prepare(c.Gin.Writer, c.Gin.Request, c.Route.Path, c.Gin.ClientIP(), c.View, proxyUser{c})
+	r, err := c.SesamProxy.Prepare(c.Writer, c.Request, c.Route.Path, c.ClientIP(), c.View, proxyUser{c})
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func proxyToServer(c *rest.Call) error {
 	c.While(r.Check)
 
 	return c.OnLeader(func() error {
-		if proxy.Changes(c.Gin.Request) {
+		if proxy.Changes(c.Request) {
 			if _, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, r.Event()); err != nil {
 				return err
 			}

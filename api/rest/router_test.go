@@ -1,0 +1,56 @@
+package rest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestRouter(t *testing.T) {
+	var rt router
+	for _, r := range []Route{
+		Get("/v1/nodes", Anyone, "", "", nil),
+		Get("/v1/nodes/{node}", Anyone, "", "", nil),
+		Delete("/v1/nodes/{node}", Anyone, "", "", nil),
+		Post("/v1/nodes/probe", Anyone, "", "", nil),
+		Post("/v1/nodes/{node}/drain", Anyone, "", "", nil),
+		Get("/v1/events/{event}", Anyone, "", "", nil),
+		Get("/v1/events/verify", Anyone, "", "", nil),
+		Get("/v1/stream", Anyone, "", "", nil).Streaming(),
+		ProxyRoute("/v1/nodes/{node}/proxy/{path}", Anyone, "", "", nil),
+	} {
+		rt.add(r, nil)
+	}
+
+	for request, want := range map[string]string{
+		"GET /v1/nodes":                  "/v1/nodes []",
+		"HEAD /v1/nodes/a":               "/v1/nodes/:node [{node a}]",
+		"GET /v1/nodes/..":               "/v1/nodes/:node [{node ..}]",
+		"GET /v1/nodes/probe":            "/v1/nodes/:node [{node probe}]",
+		"GET /v1/events/verify":          "/v1/events/verify []",
+		"POST /v1/nodes/probe/drain":     "/v1/nodes/:node/drain [{node probe}]",
+		"POST /v1/nodes//drain":          "/v1/nodes/:node/drain [{node }]",
+		"PUT /v1/nodes/a/proxy/":         "/v1/nodes/:node/proxy/*path [{node a} {path /}]",
+		"GET /v1/nodes/a/proxy/b//../c/": "/v1/nodes/:node/proxy/*path [{node a} {path /b//../c/}]",
+		"PUT /v1/nodes/probe":            "allowed: [GET HEAD DELETE POST]",
+		"BREW /v1/nodes":                 "allowed: [GET HEAD]",
+		"HEAD /v1/stream":                "allowed: [GET]",
+		"GET /v1/nodes/":                 "allowed: []",
+		"GET /v1/nodes/a/":               "allowed: []",
+		"GET /v1/nodes/a/proxy":          "allowed: []",
+		"GET //v1/nodes":                 "allowed: []",
+		"GET /":                          "allowed: []",
+		"OPTIONS *":                      "allowed: []",
+		"CONNECT ":                       "allowed: []",
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		got := fmt.Sprint("allowed: ", rt.allowedMethods(path))
+		if e := rt.find(method, path); e != nil {
+			got = fmt.Sprint(e.label, " ", e.pathParams(path))
+		}
+
+		if got != want {
+			t.Errorf("%s: got %q, want %q", request, got, want)
+		}
+	}
+}
