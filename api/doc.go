@@ -8,6 +8,9 @@
 // Lists, single objects and the event stream show the same JSON types. References to other objects
 // appear as names wherever people know the object by its name.
 //
+// The comment above a JSON field is its description in the OpenAPI document, so it is written for
+// users of the API. Run make gen after changing one.
+//
 // Two packages below this one serve other clients: agentapi the agents of nodes, and proxy the
 // clients of SEP sesam servers.
 package api

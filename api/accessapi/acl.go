@@ -16,16 +16,27 @@ import (
 // ACL is the access list of one object.
 type ACL struct {
 	rest.Meta
-	Kind   string   `json:"kind" doc:"Kind of the object: clients, tasks, schedules or repositories"`
-	Object string   `json:"object" doc:"Name of the object"`
-	Users  []string `json:"users" doc:"Names of the users with access"`
-	Groups []string `json:"groups" doc:"Names of the groups with access"`
+
+	// Kind of the object: clients, tasks, schedules or repositories
+	Kind string `json:"kind"`
+
+	// Name of the object
+	Object string `json:"object"`
+
+	// Names of the users with access
+	Users []string `json:"users"`
+
+	// Names of the groups with access
+	Groups []string `json:"groups"`
 }
 
 // ACLInput sets the users and groups of an access list.
 type ACLInput struct {
-	Users  []string `json:"users,omitempty" doc:"Ids or names of users"`
-	Groups []string `json:"groups,omitempty" doc:"Ids or names of groups"`
+	// Ids or names of users
+	Users []string `json:"users,omitempty"`
+
+	// Ids or names of groups
+	Groups []string `json:"groups,omitempty"`
 }
 
 func aclTable(v *fsm.View) fsm.Table[access.ACL] { return v.ACLs }
@@ -158,13 +169,22 @@ func removeACL(c *rest.Call) error {
 
 // Explanation says whether a user has a right, and which groups grant it.
 type Explanation struct {
-	User    string   `json:"user"`
-	Right   string   `json:"right"`
-	Object  string   `json:"object" doc:"The object that was checked; without an access list, a right applies to all objects"`
-	Allowed bool     `json:"allowed"`
-	Groups  []string `json:"groups" doc:"Names of the user's groups that grant the right"`
-	Others  []string `json:"others" doc:"Names of other groups that grant the right"`
-	Text    string   `json:"text" doc:"The explanation as a sentence"`
+	User  string `json:"user"`
+	Right string `json:"right"`
+
+	// The object that was checked; without an access list, a right applies to all objects
+	Object string `json:"object"`
+
+	Allowed bool `json:"allowed"`
+
+	// Names of the user's groups that grant the right
+	Groups []string `json:"groups"`
+
+	// Names of other groups that grant the right
+	Others []string `json:"others"`
+
+	// The explanation as a sentence
+	Text string `json:"text"`
 }
 
 // maxObject is the maximum length of an object name in a query.

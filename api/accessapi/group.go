@@ -15,14 +15,27 @@ import (
 // Group is a set of users with the same rights.
 type Group struct {
 	rest.Meta
-	Name        string   `json:"name"`
-	Description string   `json:"description"`
-	Rights      []string `json:"rights" doc:"Rights of the members; * means all"`
-	Rank        int      `json:"rank" doc:"Rank of the members; users cannot manage others of a higher rank"`
-	Members     int      `json:"members" doc:"Number of members"`
-	Predefined  bool     `json:"predefined" doc:"Whether the group is built in; it cannot be removed, and only external can be changed"`
-	External    []string `json:"external" doc:"Names of LDAP and AD groups whose members get this group on SEP sesam servers"`
-	Origins     []string `json:"origins" doc:"Where a group of this name exists: cluster, and names of SEP sesam servers"`
+	Name        string `json:"name"`
+	Description string `json:"description"`
+
+	// Rights of the members; * means all
+	Rights []string `json:"rights"`
+
+	// Rank of the members; users cannot manage others of a higher rank
+	Rank int `json:"rank"`
+
+	// Number of members
+	Members int `json:"members"`
+
+	// Whether the group is built in; it cannot be removed, and only external can be changed
+	Predefined bool `json:"predefined"`
+
+	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
+	External []string `json:"external"`
+
+	// Where a group of this name exists: cluster, and names of SEP sesam servers
+	Origins []string `json:"origins"`
+
 	rest.Origin
 }
 
@@ -31,8 +44,12 @@ type GroupInput struct {
 	Name        string   `json:"name"`
 	Description string   `json:"description,omitempty"`
 	Rights      []string `json:"rights,omitempty"`
-	Rank        int      `json:"rank,omitempty" doc:"0 to 100"`
-	External    []string `json:"external,omitempty" doc:"Names of LDAP and AD groups whose members get this group on SEP sesam servers"`
+
+	// 0 to 100
+	Rank int `json:"rank,omitempty"`
+
+	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
+	External []string `json:"external,omitempty"`
 }
 
 // GroupChange changes a group. Omitted fields stay the same.
@@ -41,7 +58,9 @@ type GroupChange struct {
 	Description *string   `json:"description,omitempty"`
 	Rights      *[]string `json:"rights,omitempty"`
 	Rank        *int      `json:"rank,omitempty"`
-	External    *[]string `json:"external,omitempty" doc:"Names of LDAP and AD groups; the only field that can be changed in a built-in group"`
+
+	// Names of LDAP and AD groups; the only field that can be changed in a built-in group
+	External *[]string `json:"external,omitempty"`
 }
 
 func groupTable(v *fsm.View) fsm.Table[access.Group] { return v.Groups }

@@ -30,26 +30,41 @@ type Login struct {
 
 // LoggedIn is a new session. The response also sets the token as a cookie.
 type LoggedIn struct {
-	Token     string    `json:"token" doc:"Session token, for the header Authorization: Bearer"`
+	// Session token, for the header Authorization: Bearer
+	Token string `json:"token"`
+
 	ExpiresAt time.Time `json:"expires_at"`
 	User      User      `json:"user"`
 }
 
 // Me describes the current user and session.
 type Me struct {
-	User      User       `json:"user"`
-	Groups    []string   `json:"groups" doc:"Names of the user's groups"`
-	Rights    []string   `json:"rights" doc:"Rights of the user; * means all"`
-	Rank      int        `json:"rank"`
-	ExpiresAt *time.Time `json:"expires_at" doc:"When the session or API token expires"`
-	ServedBy  string     `json:"served_by" doc:"Name of the manager that answered"`
-	Version   string     `json:"version" doc:"Program version of the manager"`
+	User User `json:"user"`
+
+	// Names of the user's groups
+	Groups []string `json:"groups"`
+
+	// Rights of the user; * means all
+	Rights []string `json:"rights"`
+
+	Rank int `json:"rank"`
+
+	// When the session or API token expires
+	ExpiresAt *time.Time `json:"expires_at"`
+
+	// Name of the manager that answered
+	ServedBy string `json:"served_by"`
+
+	// Program version of the manager
+	Version string `json:"version"`
 }
 
 // PasswordChange changes the user's own password.
 type PasswordChange struct {
 	Old string `json:"old_password"`
-	New string `json:"new_password" doc:"At least 12 characters"`
+
+	// At least 12 characters
+	New string `json:"new_password"`
 }
 
 // SessionArea defines the login, and what users do with their own account.

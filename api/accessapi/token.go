@@ -23,52 +23,90 @@ import (
 // created.
 type JoinToken struct {
 	rest.Meta
-	Name      string    `json:"name" doc:"Purpose of the token"`
-	Roles     []string  `json:"roles" doc:"Roles that nodes may join with"`
-	Uses      int       `json:"uses" doc:"Number of nodes that may join with the token"`
-	Used      int       `json:"used" doc:"Number of nodes that have joined with the token"`
+
+	// Purpose of the token
+	Name string `json:"name"`
+
+	// Roles that nodes may join with
+	Roles []string `json:"roles"`
+
+	// Number of nodes that may join with the token
+	Uses int `json:"uses"`
+
+	// Number of nodes that have joined with the token
+	Used int `json:"used"`
+
 	ExpiresAt time.Time `json:"expires_at"`
 	Revoked   bool      `json:"revoked"`
-	Client    string    `json:"client" doc:"Name of the client whose own agent joins with the token; empty for other nodes"`
+
+	// Name of the client whose own agent joins with the token; empty for other nodes
+	Client string `json:"client"`
 }
 
 // JoinTokenInput creates a join token.
 type JoinTokenInput struct {
-	Name  string   `json:"name,omitempty" doc:"Purpose of the token"`
-	Roles []string `json:"roles" doc:"Roles that nodes may join with"`
-	TTL   string   `json:"ttl,omitempty" doc:"Lifetime; default 1h, at most 24h" example:"1h"`
-	Uses  *int     `json:"uses,omitempty" doc:"Number of nodes that may join with the token; default 1"`
+	// Purpose of the token
+	Name string `json:"name,omitempty"`
+
+	// Roles that nodes may join with
+	Roles []string `json:"roles"`
+
+	// Lifetime; default 1h, at most 24h
+	TTL string `json:"ttl,omitempty" example:"1h"`
+
+	// Number of nodes that may join with the token; default 1
+	Uses *int `json:"uses,omitempty"`
 }
 
 // MadeJoinToken is a new join token with its secret.
 type MadeJoinToken struct {
 	JoinToken
-	Token   string `json:"token" doc:"The token with its secret; shown only once"`
-	Command string `json:"command" doc:"Command that joins and runs the node in the foreground"`
-	Service string `json:"service_command" doc:"Command that joins and lets the installed service run the node"`
+
+	// The token with its secret; shown only once
+	Token string `json:"token"`
+
+	// Command that joins and runs the node in the foreground
+	Command string `json:"command"`
+
+	// Command that joins and lets the installed service run the node
+	Service string `json:"service_command"`
 }
 
 // APIToken authenticates automation as a user. Its secret is shown only once, when the token
 // is created.
 type APIToken struct {
 	rest.Meta
-	Name      string     `json:"name" doc:"Purpose of the token"`
-	User      string     `json:"user" doc:"Name of the user that the token authenticates"`
-	ExpiresAt *time.Time `json:"expires_at" doc:"Null if the token does not expire"`
-	Revoked   bool       `json:"revoked"`
+
+	// Purpose of the token
+	Name string `json:"name"`
+
+	// Name of the user that the token authenticates
+	User string `json:"user"`
+
+	// Null if the token does not expire
+	ExpiresAt *time.Time `json:"expires_at"`
+
+	Revoked bool `json:"revoked"`
 }
 
 // APITokenInput creates an API token.
 type APITokenInput struct {
-	Name string `json:"name,omitempty" doc:"Purpose of the token"`
-	TTL  string `json:"ttl,omitempty" doc:"Lifetime, such as 720h; default unlimited"`
-	User string `json:"user,omitempty" doc:"Id or name of the user that the token authenticates; default yourself"`
+	// Purpose of the token
+	Name string `json:"name,omitempty"`
+
+	// Lifetime, such as 720h; default unlimited
+	TTL string `json:"ttl,omitempty"`
+
+	// Id or name of the user that the token authenticates; default yourself
+	User string `json:"user,omitempty"`
 }
 
 // MadeAPIToken is a new API token with its secret.
 type MadeAPIToken struct {
 	APIToken
-	Token string `json:"token" doc:"The token with its secret; shown only once"`
+
+	// The token with its secret; shown only once
+	Token string `json:"token"`
 }
 
 func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }

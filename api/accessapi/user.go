@@ -20,35 +20,59 @@ import (
 // User is a person or a program that can log in.
 type User struct {
 	rest.Meta
-	Name     string     `json:"name"`
-	FullName string     `json:"full_name"`
-	Email    string     `json:"email"`
-	Groups   []string   `json:"groups" doc:"Names of the groups"`
-	Enabled  bool       `json:"enabled"`
-	Origins  []string   `json:"origins" doc:"Where a user of this name exists: cluster, and names of SEP sesam servers"`
-	Sync     string     `json:"sync" doc:"in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none)"`
-	Waiting  []string   `json:"waiting,omitempty" doc:"Names of managed servers that do not have the newest password yet"`
-	Until    *time.Time `json:"waiting_until,omitempty" doc:"How long the password is kept for these servers; absent if it must be set again"`
+	Name     string `json:"name"`
+	FullName string `json:"full_name"`
+	Email    string `json:"email"`
+
+	// Names of the groups
+	Groups []string `json:"groups"`
+
+	Enabled bool `json:"enabled"`
+
+	// Where a user of this name exists: cluster, and names of SEP sesam servers
+	Origins []string `json:"origins"`
+
+	// in-step, waiting (a managed server lacks the newest password), drift (the user differs on
+	// one) or standalone (on none)
+	Sync string `json:"sync"`
+
+	// Names of managed servers that do not have the newest password yet
+	Waiting []string `json:"waiting,omitempty"`
+
+	// How long the password is kept for these servers; absent if it must be set again
+	Until *time.Time `json:"waiting_until,omitempty"`
+
 	rest.Origin
 }
 
 // UserInput creates a user.
 type UserInput struct {
-	Name     string   `json:"name"`
-	FullName string   `json:"full_name,omitempty"`
-	Email    string   `json:"email,omitempty"`
-	Password string   `json:"password" doc:"At least 12 characters"`
-	Groups   []string `json:"groups,omitempty" doc:"Ids or names of groups"`
-	Enabled  *bool    `json:"enabled,omitempty" doc:"Default true"`
+	Name     string `json:"name"`
+	FullName string `json:"full_name,omitempty"`
+	Email    string `json:"email,omitempty"`
+
+	// At least 12 characters
+	Password string `json:"password"`
+
+	// Ids or names of groups
+	Groups []string `json:"groups,omitempty"`
+
+	// Default true
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 // UserChange changes a user. Absent fields stay as they are.
 type UserChange struct {
-	FullName *string   `json:"full_name,omitempty"`
-	Email    *string   `json:"email,omitempty"`
-	Password *string   `json:"password,omitempty" doc:"New password; ends all sessions of the user"`
-	Groups   *[]string `json:"groups,omitempty" doc:"Ids or names of groups"`
-	Enabled  *bool     `json:"enabled,omitempty"`
+	FullName *string `json:"full_name,omitempty"`
+	Email    *string `json:"email,omitempty"`
+
+	// New password; ends all sessions of the user
+	Password *string `json:"password,omitempty"`
+
+	// Ids or names of groups
+	Groups *[]string `json:"groups,omitempty"`
+
+	Enabled *bool `json:"enabled,omitempty"`
 }
 
 func userTable(v *fsm.View) fsm.Table[access.User] { return v.Users }

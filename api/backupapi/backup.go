@@ -25,43 +25,94 @@ import (
 type Backup struct {
 	rest.Meta
 	Run
-	Task       string     `json:"task" doc:"Name of the task; empty for a backup without a task"`
-	Client     string     `json:"client" doc:"Name of the client"`
-	Repository string     `json:"repository" doc:"Name of the repository"`
-	Storages   []string   `json:"storages" doc:"Names of the storages"`
-	Level      string     `json:"level" doc:"Requested level. A full backup reads all files, other levels only changed ones; each can be restored on its own"`
-	Slot       *string    `json:"slot" doc:"Scheduled time of the run"`
-	Until      *time.Time `json:"until" doc:"End of the schedule window; the backup does not start or retry after it"`
-	Priority   int8       `json:"priority"`
-	Snapshot   string     `json:"snapshot" doc:"Id of the snapshot in the repository; empty until something is stored"`
-	Lost       bool       `json:"lost,omitempty" doc:"The data is missing from every storage and cannot be restored. The status still shows how the run ended"`
-	Anomaly    string     `json:"anomaly,omitempty" doc:"Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup"`
-	Pinned     bool       `json:"pinned" doc:"Whether the backup is kept for ever and protected from deletion"`
-	TestedAt   *time.Time `json:"restore_tested_at" doc:"When a restore drill of the backup last succeeded"`
-	Hold       *Hold      `json:"hold,omitempty" doc:"Hold that protects the backup from expiry and deletion until a set time"`
+
+	// Name of the task; empty for a backup without a task
+	Task string `json:"task"`
+
+	// Name of the client
+	Client string `json:"client"`
+
+	// Name of the repository
+	Repository string `json:"repository"`
+
+	// Names of the storages
+	Storages []string `json:"storages"`
+
+	// Requested level. A full backup reads all files, other levels only changed ones; each can be
+	// restored on its own
+	Level string `json:"level"`
+
+	// Scheduled time of the run
+	Slot *string `json:"slot"`
+
+	// End of the schedule window; the backup does not start or retry after it
+	Until *time.Time `json:"until"`
+
+	Priority int8 `json:"priority"`
+
+	// Id of the snapshot in the repository; empty until something is stored
+	Snapshot string `json:"snapshot"`
+
+	// The data is missing from every storage and cannot be restored. The status still shows how the
+	// run ended
+	Lost bool `json:"lost,omitempty"`
+
+	// Why the result looks suspicious, for example because most files are gone. Retention of the
+	// task is suspended until a user accepts the backup
+	Anomaly string `json:"anomaly,omitempty"`
+
+	// Whether the backup is kept for ever and protected from deletion
+	Pinned bool `json:"pinned"`
+
+	// When a restore drill of the backup last succeeded
+	TestedAt *time.Time `json:"restore_tested_at"`
+
+	// Hold that protects the backup from expiry and deletion until a set time
+	Hold *Hold `json:"hold,omitempty"`
+
 	rest.Origin
 }
 
 // Run has the fields that backups, restores and verifications share.
 type Run struct {
-	Status     string     `json:"status" doc:"queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers"`
-	Attempt    int32      `json:"attempt"`
-	Cancelling bool       `json:"cancelling" doc:"Whether cancellation was requested"`
-	Node       string     `json:"node" doc:"Name of the node that runs it or ran it last"`
+	// queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted;
+	// unknown for some backups of SEP sesam servers
+	Status string `json:"status"`
+
+	Attempt int32 `json:"attempt"`
+
+	// Whether cancellation was requested
+	Cancelling bool `json:"cancelling"`
+
+	// Name of the node that runs it or ran it last
+	Node string `json:"node"`
+
 	StartedAt  *time.Time `json:"started_at"`
 	FinishedAt *time.Time `json:"finished_at"`
 	Error      *string    `json:"error"`
-	RetryAt    *time.Time `json:"retry_at" doc:"Time of the next attempt after a failure"`
-	Stats      Stats      `json:"stats"`
-	Progress   *Progress  `json:"progress,omitempty" doc:"Progress; only while it runs"`
-	WaitsFor   *Wait      `json:"waits_for,omitempty" doc:"What keeps it from starting; only while it waits"`
+
+	// Time of the next attempt after a failure
+	RetryAt *time.Time `json:"retry_at"`
+
+	Stats Stats `json:"stats"`
+
+	// Progress; only while it runs
+	Progress *Progress `json:"progress,omitempty"`
+
+	// What keeps it from starting; only while it waits
+	WaitsFor *Wait `json:"waits_for,omitempty"`
 }
 
 // Wait says what a queued or interrupted run waits for.
 type Wait struct {
-	Text  string     `json:"text" doc:"The reason for people" example:"storage-2, which has the data of web-1, is offline"`
-	Node  string     `json:"node,omitempty" doc:"Name of the node, if it waits for a certain one"`
-	Since *time.Time `json:"since,omitempty" doc:"When this node was last online"`
+	// The reason for people
+	Text string `json:"text" example:"storage-2, which has the data of web-1, is offline"`
+
+	// Name of the node, if it waits for a certain one
+	Node string `json:"node,omitempty"`
+
+	// When this node was last online
+	Since *time.Time `json:"since,omitempty"`
 }
 
 func showWait(v *fsm.View, w placement.Wait) *Wait {
@@ -79,36 +130,67 @@ func showWait(v *fsm.View, w placement.Wait) *Wait {
 
 // Stats are the statistics of a finished run.
 type Stats struct {
-	Files    int64 `json:"files"`
-	Bytes    int64 `json:"bytes"`
-	NewFiles int64 `json:"new_files" doc:"Files that are new since the previous backup"`
-	NewBytes int64 `json:"new_bytes" doc:"Bytes written to storage"`
+	Files int64 `json:"files"`
+	Bytes int64 `json:"bytes"`
+
+	// Files that are new since the previous backup
+	NewFiles int64 `json:"new_files"`
+
+	// Bytes written to storage
+	NewBytes int64 `json:"new_bytes"`
+
 	Warnings int64 `json:"warnings"`
-	Skipped  int64 `json:"skipped,omitempty" doc:"Restore only: existing files and links that were left unchanged"`
-	Deleted  int64 `json:"deleted,omitempty" doc:"Prune only: deleted blobs"`
-	Young    int64 `json:"young,omitempty" doc:"Prune only: unused blobs that are still too new to delete"`
+
+	// Restore only: existing files and links that were left unchanged
+	Skipped int64 `json:"skipped,omitempty"`
+
+	// Prune only: deleted blobs
+	Deleted int64 `json:"deleted,omitempty"`
+
+	// Prune only: unused blobs that are still too new to delete
+	Young int64 `json:"young,omitempty"`
 }
 
 // Progress is the progress of a run.
 type Progress struct {
-	Phase      string `json:"phase"`
-	Files      int64  `json:"files"`
-	Bytes      int64  `json:"bytes"`
-	TotalFiles int64  `json:"total_files" doc:"0 if unknown"`
-	TotalBytes int64  `json:"total_bytes" doc:"0 if unknown"`
-	Uploaded   int64  `json:"uploaded" doc:"Bytes written to storage"`
-	Errors     int64  `json:"errors"`
-	Rate       int64  `json:"rate" doc:"Bytes per second"`
-	ETA        string `json:"eta" doc:"Estimated remaining time, as a duration; empty if unknown" example:"12s"`
-	Item       string `json:"item" doc:"Current item, for example a file"`
+	Phase string `json:"phase"`
+	Files int64  `json:"files"`
+	Bytes int64  `json:"bytes"`
+
+	// 0 if unknown
+	TotalFiles int64 `json:"total_files"`
+
+	// 0 if unknown
+	TotalBytes int64 `json:"total_bytes"`
+
+	// Bytes written to storage
+	Uploaded int64 `json:"uploaded"`
+
+	Errors int64 `json:"errors"`
+
+	// Bytes per second
+	Rate int64 `json:"rate"`
+
+	// Estimated remaining time, as a duration; empty if unknown
+	ETA string `json:"eta" example:"12s"`
+
+	// Current item, for example a file
+	Item string `json:"item"`
 }
 
 // BackupInput starts a backup, either of a task or of a client and a source.
 type BackupInput struct {
-	Task   string        `json:"task,omitempty" doc:"Id or name of the task"`
-	Client string        `json:"client,omitempty" doc:"Id or name of the client; use it with source, instead of task"`
+	// Id or name of the task
+	Task string `json:"task,omitempty"`
+
+	// Id or name of the client; use it with source, instead of task
+	Client string `json:"client,omitempty"`
+
 	Source *model.Source `json:"source,omitempty"`
-	Level  string        `json:"level,omitempty" doc:"full, incremental, differential or copy; defaults to the level of the task"`
+
+	// full, incremental, differential or copy; defaults to the level of the task
+	Level string `json:"level,omitempty"`
+
 	CommandInput
 }
 
@@ -444,13 +526,19 @@ func deleteBackup(c *rest.Call) error {
 type Hold struct {
 	Until  time.Time `json:"until"`
 	Reason string    `json:"reason"`
-	By     string    `json:"by" doc:"Who placed the hold"`
+
+	// Who placed the hold
+	By string `json:"by"`
 }
 
 // BackupChange changes the protection of a backup. Absent fields stay as they are.
 type BackupChange struct {
-	Pinned *bool       `json:"pinned,omitempty" doc:"A pinned backup never expires and cannot be deleted"`
-	Hold   *HoldChange `json:"hold,omitempty" doc:"Protects the backup from expiry and deletion until a given time; an empty object removes the hold"`
+	// A pinned backup never expires and cannot be deleted
+	Pinned *bool `json:"pinned,omitempty"`
+
+	// Protects the backup from expiry and deletion until a given time; an empty object removes the
+	// hold
+	Hold *HoldChange `json:"hold,omitempty"`
 }
 
 // HoldChange places a hold on a backup, or removes it if both fields are absent.

@@ -13,8 +13,12 @@ import (
 // CommandInput sets how the commands of a backup run: those before and after it, and the
 // command whose output is backed up.
 type CommandInput struct {
-	CommandUser *string           `json:"command_user,omitempty" doc:"User on the backup manager that runs the commands; empty means the user of the agent" example:"postgres"`
-	Secrets     map[string]string `json:"secrets,omitempty" doc:"Secret environment variables of the commands, by name. Values are stored encrypted and cannot be read. Omitted variables are kept; an empty value removes one"`
+	// User on the backup manager that runs the commands; empty means the user of the agent
+	CommandUser *string `json:"command_user,omitempty" example:"postgres"`
+
+	// Secret environment variables of the commands, by name. Values are stored encrypted and cannot
+	// be read. Omitted variables are kept; an empty value removes one
+	Secrets map[string]string `json:"secrets,omitempty"`
 }
 
 // maxSecret is the maximum length of a secret's value.

@@ -17,23 +17,45 @@ import (
 
 // DrillInput starts a restore drill.
 type DrillInput struct {
-	Node  string `json:"node,omitempty" doc:"Id or name of the backup manager to restore on; default any"`
-	Files int    `json:"files,omitempty" doc:"Number of files to restore; default from the settings"`
+	// Id or name of the backup manager to restore on; default any
+	Node string `json:"node,omitempty"`
+
+	// Number of files to restore; default from the settings
+	Files int `json:"files,omitempty"`
 }
 
 // DrillReport is the result of a restore drill, signed by the node that ran it.
 type DrillReport struct {
-	Backup         string    `json:"backup" doc:"Id of the backup"`
-	Snapshot       string    `json:"snapshot"`
-	Node           string    `json:"node" doc:"Name of the node that ran the drill"`
-	At             time.Time `json:"at" doc:"Time on the node's clock"`
-	Seconds        float64   `json:"seconds" doc:"Duration in seconds"`
-	Files          int64     `json:"files" doc:"Number of restored files that match the repository"`
-	Bytes          int64     `json:"bytes"`
-	Mismatches     int64     `json:"mismatches" doc:"Number of restored files that differ from the repository"`
-	Signature      []byte    `json:"signature" doc:"Signature of the report in canonical CBOR"`
-	Certificate    []byte    `json:"certificate" doc:"Certificate of the node at that time, in DER"`
-	SignatureValid bool      `json:"signature_valid" doc:"Whether the node signed the report with a certificate issued by this cluster"`
+	// Id of the backup
+	Backup string `json:"backup"`
+
+	Snapshot string `json:"snapshot"`
+
+	// Name of the node that ran the drill
+	Node string `json:"node"`
+
+	// Time on the node's clock
+	At time.Time `json:"at"`
+
+	// Duration in seconds
+	Seconds float64 `json:"seconds"`
+
+	// Number of restored files that match the repository
+	Files int64 `json:"files"`
+
+	Bytes int64 `json:"bytes"`
+
+	// Number of restored files that differ from the repository
+	Mismatches int64 `json:"mismatches"`
+
+	// Signature of the report in canonical CBOR
+	Signature []byte `json:"signature"`
+
+	// Certificate of the node at that time, in DER
+	Certificate []byte `json:"certificate"`
+
+	// Whether the node signed the report with a certificate issued by this cluster
+	SignatureValid bool `json:"signature_valid"`
 }
 
 func showReport(v *fsm.View, r *fsm.Report) *DrillReport {

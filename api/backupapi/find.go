@@ -27,12 +27,22 @@ const (
 
 // FoundFiles is a page of search results.
 type FoundFiles struct {
-	Items    []backend.FoundFile `json:"items"`
-	Total    int                 `json:"total" doc:"Number of files found"`
-	Next     string              `json:"next,omitempty" doc:"Cursor of the next page; absent on the last page"`
-	Backups  int                 `json:"backups" doc:"Number of backups to search"`
-	Searched int                 `json:"searched" doc:"Number of completely searched backups, newest first"`
-	Partial  bool                `json:"partial" doc:"Whether the search stopped early; use a longer name or a shorter time range to find the rest"`
+	Items []backend.FoundFile `json:"items"`
+
+	// Number of files found
+	Total int `json:"total"`
+
+	// Cursor of the next page; absent on the last page
+	Next string `json:"next,omitempty"`
+
+	// Number of backups to search
+	Backups int `json:"backups"`
+
+	// Number of completely searched backups, newest first
+	Searched int `json:"searched"`
+
+	// Whether the search stopped early; use a longer name or a shorter time range to find the rest
+	Partial bool `json:"partial"`
 }
 
 // FileSearchArea defines the search for files in all backups of a client.

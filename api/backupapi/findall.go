@@ -20,11 +20,20 @@ const partTime = 3 * time.Second
 
 // FoundAnywhere is a part of the results of a search in the backups of all clients.
 type FoundAnywhere struct {
-	Items    []backend.ClientFile   `json:"items" doc:"Files found in this part of the clients, newest backup first"`
-	Next     string                 `json:"next,omitempty" doc:"Cursor to search the remaining clients; absent if all have been searched"`
-	Clients  int                    `json:"clients" doc:"Number of clients with backups to search"`
-	Searched int                    `json:"searched" doc:"Number of clients that this part and all earlier ones have covered"`
-	Missed   []backend.MissedClient `json:"missed" doc:"Clients in this part that could not be searched completely"`
+	// Files found in this part of the clients, newest backup first
+	Items []backend.ClientFile `json:"items"`
+
+	// Cursor to search the remaining clients; absent if all have been searched
+	Next string `json:"next,omitempty"`
+
+	// Number of clients with backups to search
+	Clients int `json:"clients"`
+
+	// Number of clients that this part and all earlier ones have covered
+	Searched int `json:"searched"`
+
+	// Clients in this part that could not be searched completely
+	Missed []backend.MissedClient `json:"missed"`
 }
 
 // findAnywhere searches the backups of all clients, those with the newest backups first.

@@ -23,34 +23,91 @@ import (
 type Job struct {
 	rest.Meta
 	Run
-	Kind       string       `json:"kind" doc:"restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch"`
-	Task       string       `json:"task,omitempty" doc:"For launch: name of the task on the SEP sesam server"`
-	Backup     string       `json:"backup" doc:"Id of the backup; empty for jobs on a whole repository"`
-	Repository string       `json:"repository" doc:"Name of the repository"`
-	Client     string       `json:"client" doc:"Name of the client whose data is processed"`
-	By         string       `json:"by" doc:"Who requested the job"`
-	Path       string       `json:"path,omitempty" doc:"For restore: path within the backup; for several paths, their common folder"`
-	Paths      []string     `json:"paths,omitempty" doc:"For restore: the selected paths, if there are several"`
-	Target     string       `json:"target,omitempty" doc:"For restore: the target folder"`
-	Origin     bool         `json:"origin,omitempty" doc:"For restore: whether files return to their original location instead of a target"`
-	Overwrite  string       `json:"overwrite,omitempty" doc:"For restore: never, always, if-newer or beside"`
-	Owners     string       `json:"owners,omitempty" doc:"For restore: name if owners are matched by name instead of by id"`
-	Exact      bool         `json:"exact,omitempty" doc:"For restore: also remove what was added after the backup"`
-	DryRun     bool         `json:"dry_run,omitempty" doc:"For restore: only report what would change"`
-	Changes    []Change     `json:"changes,omitempty" doc:"For a finished restore: what changed, or would change"`
-	Note       string       `json:"note,omitempty" doc:"For a dry run: a reminder that nothing is written"`
-	Files      int          `json:"files,omitempty" doc:"For drill: number of files to restore"`
-	Report     *DrillReport `json:"report,omitempty" doc:"For a finished drill: the result"`
-	Percent    int          `json:"percent,omitempty" doc:"For verify: percentage of the data to read"`
-	Server     string       `json:"server,omitempty" doc:"For sync and certify: name of the SEP sesam server, or for certify of a manager"`
-	Storage    string       `json:"storage,omitempty" doc:"Name of the storage whose copy is read"`
-	Wanted     string       `json:"wanted_node,omitempty" doc:"Name of the node that must run the job"`
-	Snapshot   string       `json:"snapshot,omitempty" doc:"For a restore from a repository instead of a backup: the snapshot"`
-	AsOf       *time.Time   `json:"as_of,omitempty" doc:"For restore: read the repository as it was at this time"`
-	Trim       string       `json:"trim,omitempty" doc:"For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all; otherwise keep them"`
-	Repair     bool         `json:"repair,omitempty" doc:"For copy: restore blobs that the storage has lost"`
-	GiveUp     bool         `json:"give_up,omitempty" doc:"For scrub: no longer count lost blobs as missing"`
-	Damaged    []string     `json:"damaged_backups,omitempty" doc:"For verify: ids of the backups that cannot be restored completely"`
+
+	// restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch
+	Kind string `json:"kind"`
+
+	// For launch: name of the task on the SEP sesam server
+	Task string `json:"task,omitempty"`
+
+	// Id of the backup; empty for jobs on a whole repository
+	Backup string `json:"backup"`
+
+	// Name of the repository
+	Repository string `json:"repository"`
+
+	// Name of the client whose data is processed
+	Client string `json:"client"`
+
+	// Who requested the job
+	By string `json:"by"`
+
+	// For restore: path within the backup; for several paths, their common folder
+	Path string `json:"path,omitempty"`
+
+	// For restore: the selected paths, if there are several
+	Paths []string `json:"paths,omitempty"`
+
+	// For restore: the target folder
+	Target string `json:"target,omitempty"`
+
+	// For restore: whether files return to their original location instead of a target
+	Origin bool `json:"origin,omitempty"`
+
+	// For restore: never, always, if-newer or beside
+	Overwrite string `json:"overwrite,omitempty"`
+
+	// For restore: name if owners are matched by name instead of by id
+	Owners string `json:"owners,omitempty"`
+
+	// For restore: also remove what was added after the backup
+	Exact bool `json:"exact,omitempty"`
+
+	// For restore: only report what would change
+	DryRun bool `json:"dry_run,omitempty"`
+
+	// For a finished restore: what changed, or would change
+	Changes []Change `json:"changes,omitempty"`
+
+	// For a dry run: a reminder that nothing is written
+	Note string `json:"note,omitempty"`
+
+	// For drill: number of files to restore
+	Files int `json:"files,omitempty"`
+
+	// For a finished drill: the result
+	Report *DrillReport `json:"report,omitempty"`
+
+	// For verify: percentage of the data to read
+	Percent int `json:"percent,omitempty"`
+
+	// For sync and certify: name of the SEP sesam server, or for certify of a manager
+	Server string `json:"server,omitempty"`
+
+	// Name of the storage whose copy is read
+	Storage string `json:"storage,omitempty"`
+
+	// Name of the node that must run the job
+	Wanted string `json:"wanted_node,omitempty"`
+
+	// For a restore from a repository instead of a backup: the snapshot
+	Snapshot string `json:"snapshot,omitempty"`
+
+	// For restore: read the repository as it was at this time
+	AsOf *time.Time `json:"as_of,omitempty"`
+
+	// For copy: delete blobs that the source has pruned: bounded (unless suspiciously many) or all;
+	// otherwise keep them
+	Trim string `json:"trim,omitempty"`
+
+	// For copy: restore blobs that the storage has lost
+	Repair bool `json:"repair,omitempty"`
+
+	// For scrub: no longer count lost blobs as missing
+	GiveUp bool `json:"give_up,omitempty"`
+
+	// For verify: ids of the backups that cannot be restored completely
+	Damaged []string `json:"damaged_backups,omitempty"`
 }
 
 func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }

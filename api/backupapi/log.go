@@ -22,8 +22,10 @@ import (
 
 // Lines is the log of a run.
 type Lines struct {
-	Items []Line `json:"items" doc:"Oldest first"`
-	Total int    `json:"total"`
+	// Oldest first
+	Items []Line `json:"items"`
+
+	Total int `json:"total"`
 }
 
 // wholeLog returns the parameters of logs.
@@ -37,9 +39,12 @@ func wholeLog() []rest.Param {
 
 // Line is one line of a log.
 type Line struct {
-	At    time.Time `json:"at"`
-	Level string    `json:"level" doc:"info, warning or error"`
-	Text  string    `json:"text"`
+	At time.Time `json:"at"`
+
+	// info, warning or error
+	Level string `json:"level"`
+
+	Text string `json:"text"`
 }
 
 // The levels of a line.
@@ -207,15 +212,21 @@ func levelOf(s fsm.Status) string {
 
 // PathWarning is a warning of a run about a path, for example one that was skipped.
 type PathWarning struct {
-	Path   string `json:"path" doc:"Path relative to the source or target; empty if the warning is not about a path"`
+	// Path relative to the source or target; empty if the warning is not about a path
+	Path string `json:"path"`
+
 	Reason string `json:"reason"`
 }
 
 // RunWarnings is one page of a run's warnings.
 type RunWarnings struct {
 	rest.List[PathWarning]
-	More int64  `json:"more" doc:"Number of further warnings that were not stored"`
-	Node string `json:"node" doc:"Name of the node whose log has all warnings"`
+
+	// Number of further warnings that were not stored
+	More int64 `json:"more"`
+
+	// Name of the node whose log has all warnings
+	Node string `json:"node"`
 }
 
 func backupWarnings(c *rest.Call) (RunWarnings, error) {

@@ -9,12 +9,14 @@ import (
 
 // ReclaimInput selects the old copies to delete on a storage.
 type ReclaimInput struct {
-	Repository string `json:"repository,omitempty" doc:"Id or name; defaults to all whose old copies are kept"`
+	// Id or name; defaults to all whose old copies are kept
+	Repository string `json:"repository,omitempty"`
 }
 
 // Reclaimed lists the old copies that were released for deletion.
 type Reclaimed struct {
-	Repositories []string `json:"repositories" doc:"Names of the repositories whose old copies were released"`
+	// Names of the repositories whose old copies were released
+	Repositories []string `json:"repositories"`
 }
 
 func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {

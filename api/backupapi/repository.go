@@ -20,16 +20,32 @@ import (
 // password, and stores identical data only once.
 type Repository struct {
 	rest.Meta
-	Name     string        `json:"name"`
-	Quota    int64         `json:"quota" doc:"Maximum size on each storage in bytes; 0 means no limit"`
-	Storages []string      `json:"storages" doc:"Names of the storages; backups are written to the first one"`
-	Clients  []string      `json:"clients" doc:"Names of the clients that use the repository"`
-	Filled   bool          `json:"filled" doc:"Whether a backup was ever started in the repository"`
-	Copies   []copies.Copy `json:"copies" doc:"Copy on each storage, in the order of storages"`
+	Name string `json:"name"`
 
-	Used        int64              `json:"used" doc:"Bytes of the largest copy, with deleted data that is still kept"`
-	QuotaFullIn *int64             `json:"quota_full_in_days,omitempty" doc:"Days until the quota is used up; 0 if it is"`
-	OldCopies   []copies.OldCopies `json:"old_copies,omitempty" doc:"Data on storages that the repository has left"`
+	// Maximum size on each storage in bytes; 0 means no limit
+	Quota int64 `json:"quota"`
+
+	// Names of the storages; backups are written to the first one
+	Storages []string `json:"storages"`
+
+	// Names of the clients that use the repository
+	Clients []string `json:"clients"`
+
+	// Whether a backup was ever started in the repository
+	Filled bool `json:"filled"`
+
+	// Copy on each storage, in the order of storages
+	Copies []copies.Copy `json:"copies"`
+
+	// Bytes of the largest copy, with deleted data that is still kept
+	Used int64 `json:"used"`
+
+	// Days until the quota is used up; 0 if it is
+	QuotaFullIn *int64 `json:"quota_full_in_days,omitempty"`
+
+	// Data on storages that the repository has left
+	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
+
 	rest.Origin
 }
 
@@ -172,15 +188,24 @@ func updateRepository(c *rest.Call, in *RepositoryChange) (Repository, error) {
 
 // ScrubInput selects what to scrub.
 type ScrubInput struct {
-	Storage string `json:"storage,omitempty" doc:"Id or name of the storage; defaults to the primary copy"`
-	GiveUp  bool   `json:"give_up,omitempty" doc:"Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups"`
+	// Id or name of the storage; defaults to the primary copy
+	Storage string `json:"storage,omitempty"`
+
+	// Check only the lost blobs, and stop reporting those that are still missing. Use it for data
+	// missing from every copy, after a verification has listed the damaged_backups
+	GiveUp bool `json:"give_up,omitempty"`
 }
 
 // CopyInput selects the copy to update.
 type CopyInput struct {
-	To   string `json:"to,omitempty" doc:"Id or name of the target storage; optional if there is only one besides the primary copy"`
-	From string `json:"from,omitempty" doc:"Id or name of the source storage; defaults to the primary copy"`
-	Trim bool   `json:"trim,omitempty" doc:"Delete all blobs that the source no longer has, however many there are"`
+	// Id or name of the target storage; optional if there is only one besides the primary copy
+	To string `json:"to,omitempty"`
+
+	// Id or name of the source storage; defaults to the primary copy
+	From string `json:"from,omitempty"`
+
+	// Delete all blobs that the source no longer has, however many there are
+	Trim bool `json:"trim,omitempty"`
 }
 
 func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {

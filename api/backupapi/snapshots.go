@@ -19,14 +19,30 @@ import (
 // RepositoryRestoreInput restores a snapshot directly from a repository, even if the cluster
 // has no backup for it.
 type RepositoryRestoreInput struct {
-	Snapshot  string     `json:"snapshot" doc:"Id of the snapshot, as listed by the repository"`
-	AsOf      *time.Time `json:"as_of,omitempty" doc:"Read the repository as it was at this time"`
-	Storage   string     `json:"storage,omitempty" doc:"Id or name of the storage to read from; defaults to any available one"`
-	Path      string     `json:"path,omitempty" doc:"Path in the snapshot; / by default"`
-	Node      string     `json:"node" doc:"Id or name of the backup manager to restore on"`
-	Target    string     `json:"target" doc:"Absolute path on that node"`
-	Overwrite string     `json:"overwrite,omitempty" doc:"What to do with existing files: never (default), always or if-newer"`
-	Owners    string     `json:"owners,omitempty" doc:"Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node"`
+	// Id of the snapshot, as listed by the repository
+	Snapshot string `json:"snapshot"`
+
+	// Read the repository as it was at this time
+	AsOf *time.Time `json:"as_of,omitempty"`
+
+	// Id or name of the storage to read from; defaults to any available one
+	Storage string `json:"storage,omitempty"`
+
+	// Path in the snapshot; / by default
+	Path string `json:"path,omitempty"`
+
+	// Id or name of the backup manager to restore on
+	Node string `json:"node"`
+
+	// Absolute path on that node
+	Target string `json:"target"`
+
+	// What to do with existing files: never (default), always or if-newer
+	Overwrite string `json:"overwrite,omitempty"`
+
+	// Owners of restored files: number (default) keeps the ids, name finds users and groups of the
+	// same name on the node
+	Owners string `json:"owners,omitempty"`
 }
 
 // SnapshotArea defines the access to snapshots that the cluster may not know.

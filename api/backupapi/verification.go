@@ -10,8 +10,11 @@ import (
 
 // VerificationInput starts a verification.
 type VerificationInput struct {
-	Node    string `json:"node,omitempty" doc:"Id or name of the backup manager to verify on; default any"`
-	Percent *int   `json:"percent,omitempty" doc:"Percentage of the data to read; default 100"`
+	// Id or name of the backup manager to verify on; default any
+	Node string `json:"node,omitempty"`
+
+	// Percentage of the data to read; default 100
+	Percent *int `json:"percent,omitempty"`
 }
 
 // VerificationNoun defines verifications.

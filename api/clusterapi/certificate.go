@@ -22,38 +22,75 @@ import (
 // Private keys are never shown.
 type Certificate struct {
 	rest.Meta
-	Kind      string     `json:"kind" doc:"member or https"`
-	Status    string     `json:"status" doc:"active, installing, failed, replaced, revoked or expired"`
-	Node      string     `json:"node" doc:"Name of the node"`
+
+	// member or https
+	Kind string `json:"kind"`
+
+	// active, installing, failed, replaced, revoked or expired
+	Status string `json:"status"`
+
+	// Name of the node
+	Node string `json:"node"`
+
 	Roles     []string   `json:"roles"`
 	NotBefore time.Time  `json:"not_before"`
 	NotAfter  time.Time  `json:"not_after"`
 	RevokedAt *time.Time `json:"revoked_at"`
-	Current   bool       `json:"current" doc:"Whether the node uses this certificate now"`
-	PEM       string     `json:"pem"`
 
-	Fingerprint string     `json:"fingerprint,omitempty" doc:"HTTPS only: SHA-256 fingerprint in hexadecimal"`
-	Imported    bool       `json:"imported,omitempty" doc:"HTTPS only: whether a user imported it. Other certificates are renewed automatically"`
-	Directory   string     `json:"directory,omitempty" doc:"HTTPS only: ACME directory of the external authority that signed it"`
-	RenewAt     *time.Time `json:"renew_at,omitempty" doc:"HTTPS only: time of the automatic renewal"`
-	InstalledAt *time.Time `json:"installed_at,omitempty" doc:"HTTPS only: when the server was first seen to use it"`
-	Error       string     `json:"error,omitempty" doc:"HTTPS only: why the installation failed"`
-	Warning     string     `json:"warning,omitempty" doc:"Imported only: why clients may refuse it, such as a missing intermediate certificate"`
+	// Whether the node uses this certificate now
+	Current bool `json:"current"`
+
+	PEM string `json:"pem"`
+
+	// HTTPS only: SHA-256 fingerprint in hexadecimal
+	Fingerprint string `json:"fingerprint,omitempty"`
+
+	// HTTPS only: whether a user imported it. Other certificates are renewed automatically
+	Imported bool `json:"imported,omitempty"`
+
+	// HTTPS only: ACME directory of the external authority that signed it
+	Directory string `json:"directory,omitempty"`
+
+	// HTTPS only: time of the automatic renewal
+	RenewAt *time.Time `json:"renew_at,omitempty"`
+
+	// HTTPS only: when the server was first seen to use it
+	InstalledAt *time.Time `json:"installed_at,omitempty"`
+
+	// HTTPS only: why the installation failed
+	Error string `json:"error,omitempty"`
+
+	// Imported only: why clients may refuse it, such as a missing intermediate certificate
+	Warning string `json:"warning,omitempty"`
 }
 
 // PairInput installs an HTTPS certificate on a SEP sesam server or a manager.
 type PairInput struct {
-	Node        string   `json:"node" doc:"Id or name of the SEP sesam server or manager"`
-	Certificate string   `json:"certificate,omitempty" doc:"Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one"`
-	Key         string   `json:"key,omitempty" doc:"Private key of the imported certificate, in PEM"`
-	Hosts       []string `json:"hosts,omitempty" doc:"Additional names and addresses for an issued certificate; the address of the node is always included"`
+	// Id or name of the SEP sesam server or manager
+	Node string `json:"node"`
+
+	// Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues
+	// one
+	Certificate string `json:"certificate,omitempty"`
+
+	// Private key of the imported certificate, in PEM
+	Key string `json:"key,omitempty"`
+
+	// Additional names and addresses for an issued certificate; the address of the node is always
+	// included
+	Hosts []string `json:"hosts,omitempty"`
 }
 
 // CA is the cluster's certificate authority.
 type CA struct {
-	Cluster string `json:"cluster" doc:"Id of the cluster"`
-	PEM     string `json:"pem" doc:"CA certificates that nodes and clients trust, in PEM"`
-	Pin     string `json:"pin" doc:"SHA-256 of the whole CA bundle, as in join tokens"`
+	// Id of the cluster
+	Cluster string `json:"cluster"`
+
+	// CA certificates that nodes and clients trust, in PEM
+	PEM string `json:"pem"`
+
+	// SHA-256 of the whole CA bundle, as in join tokens
+	Pin string `json:"pin"`
 }
 
 func certificateTable(v *fsm.View) fsm.Table[grid.Certificate] { return v.Certificates }

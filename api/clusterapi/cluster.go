@@ -20,25 +20,43 @@ import (
 
 // ClusterState is the state of the raft group, as seen by the manager that answers.
 type ClusterState struct {
-	ID               string           `json:"id"`
-	Leader           string           `json:"leader" doc:"Name of the leader; empty if there is none"`
-	LeaderAddress    string           `json:"leader_address" doc:"host:port of the leader's API"`
-	Term             uint64           `json:"term"`
-	Members          []backend.Member `json:"members"`
-	FailureTolerance int              `json:"failure_tolerance" doc:"Number of managers that may fail now without stopping the cluster"`
-	CommitIndex      uint64           `json:"commit_index"`
-	AppliedIndex     uint64           `json:"applied_index"`
-	LastContact      string           `json:"last_contact" doc:"Time since the last contact with the leader, as a duration"`
-	Digest           string           `json:"digest" doc:"Hash of the state at digest_index; equal on all managers of the same version"`
-	DigestIndex      uint64           `json:"digest_index"`
-	ServedBy         string           `json:"served_by"`
-	Version          string           `json:"version" doc:"Program version of the manager that answers"`
-	FormatVersion    int              `json:"format_version" doc:"Version of the stored formats in use; it rises once all managers support a newer one"`
+	ID string `json:"id"`
+
+	// Name of the leader; empty if there is none
+	Leader string `json:"leader"`
+
+	// host:port of the leader's API
+	LeaderAddress string `json:"leader_address"`
+
+	Term    uint64           `json:"term"`
+	Members []backend.Member `json:"members"`
+
+	// Number of managers that may fail now without stopping the cluster
+	FailureTolerance int `json:"failure_tolerance"`
+
+	CommitIndex  uint64 `json:"commit_index"`
+	AppliedIndex uint64 `json:"applied_index"`
+
+	// Time since the last contact with the leader, as a duration
+	LastContact string `json:"last_contact"`
+
+	// Hash of the state at digest_index; equal on all managers of the same version
+	Digest string `json:"digest"`
+
+	DigestIndex uint64 `json:"digest_index"`
+	ServedBy    string `json:"served_by"`
+
+	// Program version of the manager that answers
+	Version string `json:"version"`
+
+	// Version of the stored formats in use; it rises once all managers support a newer one
+	FormatVersion int `json:"format_version"`
 }
 
 // LeaderInput selects the next leader.
 type LeaderInput struct {
-	To string `json:"to,omitempty" doc:"Id or name of a manager; by default the cluster chooses"`
+	// Id or name of a manager; by default the cluster chooses
+	To string `json:"to,omitempty"`
 }
 
 // ClusterArea defines the group of managers. It is not part of the state, so a resumed stream gets
@@ -204,10 +222,17 @@ func restoreSnapshot(c *rest.Call) error {
 
 // GossipState has the key with which managers join the gossip.
 type GossipState struct {
-	Cluster  string `json:"cluster" doc:"Id of the cluster"`
-	Key      []byte `json:"key" doc:"Secret key that encrypts gossip; 32 bytes in base64"`
-	Changing bool   `json:"changing" doc:"Whether a new key is being distributed to the managers; until then, the old key stays valid"`
-	Version  uint64 `json:"version" doc:"Increases with each step of a key change"`
+	// Id of the cluster
+	Cluster string `json:"cluster"`
+
+	// Secret key that encrypts gossip; 32 bytes in base64
+	Key []byte `json:"key"`
+
+	// Whether a new key is being distributed to the managers; until then, the old key stays valid
+	Changing bool `json:"changing"`
+
+	// Increases with each step of a key change
+	Version uint64 `json:"version"`
 }
 
 func getGossip(c *rest.Call) (GossipState, error) {

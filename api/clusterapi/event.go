@@ -18,32 +18,56 @@ import (
 // Event is an entry of the audit trail.
 type Event struct {
 	rest.Meta
-	By      string        `json:"by" doc:"Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT"`
-	Actor   string        `json:"actor" doc:"Same as by, but with a node's name instead of its id"`
-	Action  string        `json:"action" doc:"What was done, such as user.create"`
-	Object  naming.Object `json:"object" doc:"The affected object"`
-	Result  string        `json:"result" doc:"ok, or an error code"`
-	Detail  string        `json:"detail"`
-	Request string        `json:"request_id" doc:"Id of the request"`
+
+	// Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or
+	// system:WHAT
+	By string `json:"by"`
+
+	// Same as by, but with a node's name instead of its id
+	Actor string `json:"actor"`
+
+	// What was done, such as user.create
+	Action string `json:"action"`
+
+	// The affected object
+	Object naming.Object `json:"object"`
+
+	// ok, or an error code
+	Result string `json:"result"`
+
+	Detail string `json:"detail"`
+
+	// Id of the request
+	Request string `json:"request_id"`
 }
 
 // Verified is the result of verifying the audit trail.
 type Verified struct {
-	Intact bool    `json:"intact"`
-	Events int     `json:"events" doc:"Number of checked entries"`
-	Broken *string `json:"broken" doc:"Id of the first entry that does not match its predecessor"`
+	Intact bool `json:"intact"`
+
+	// Number of checked entries
+	Events int `json:"events"`
+
+	// Id of the first entry that does not match its predecessor
+	Broken *string `json:"broken"`
 }
 
 // AuditReach says how far back the audit trail goes.
 type AuditReach struct {
-	People TrailReach `json:"people" doc:"Actions of users, and of administrators on a manager"`
-	Grid   TrailReach `json:"grid" doc:"Actions of nodes, and automatic actions of the leader"`
+	// Actions of users, and of administrators on a manager
+	People TrailReach `json:"people"`
+
+	// Actions of nodes, and automatic actions of the leader
+	Grid TrailReach `json:"grid"`
 }
 
 // TrailReach says how far back a part of the audit trail goes.
 type TrailReach struct {
-	Since *time.Time `json:"since" doc:"Time of the oldest entry; null if there is none"`
-	Full  bool       `json:"full" doc:"Whether the trail is full, so that each new entry replaces the oldest"`
+	// Time of the oldest entry; null if there is none
+	Since *time.Time `json:"since"`
+
+	// Whether the trail is full, so that each new entry replaces the oldest
+	Full bool `json:"full"`
 }
 
 // resultOK is the result of an action that succeeded.

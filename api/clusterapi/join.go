@@ -18,34 +18,54 @@ import (
 
 // JoinRequest is the request of a new node to join the grid.
 type JoinRequest struct {
-	Token string   `json:"token" doc:"Join token"`
-	CSR   string   `json:"csr" doc:"Certificate signing request in PEM; the private key stays on the node"`
-	Node  JoinNode `json:"node"`
+	// Join token
+	Token string `json:"token"`
+
+	// Certificate signing request in PEM; the private key stays on the node
+	CSR string `json:"csr"`
+
+	Node JoinNode `json:"node"`
 }
 
 // JoinNode describes a new node.
 type JoinNode struct {
-	ID          string            `json:"id"`
-	Name        string            `json:"name"`
-	Roles       []string          `json:"roles"`
-	Site        string            `json:"site,omitempty"`
-	Labels      map[string]string `json:"labels,omitempty"`
-	Addresses   Addresses         `json:"addresses,omitzero"`
-	Version     string            `json:"version"`
-	Understands int               `json:"understands" doc:"Newest version of the stored formats that the program supports"`
-	Slots       int               `json:"slots,omitempty" doc:"Maximum number of simultaneous runs; 0 lets the cluster choose"`
-	Clock       *time.Time        `json:"clock,omitempty" doc:"Time on the node; a node whose clock is wrong is refused"`
+	ID        string            `json:"id"`
+	Name      string            `json:"name"`
+	Roles     []string          `json:"roles"`
+	Site      string            `json:"site,omitempty"`
+	Labels    map[string]string `json:"labels,omitempty"`
+	Addresses Addresses         `json:"addresses,omitzero"`
+	Version   string            `json:"version"`
+
+	// Newest version of the stored formats that the program supports
+	Understands int `json:"understands"`
+
+	// Maximum number of simultaneous runs; 0 lets the cluster choose
+	Slots int `json:"slots,omitempty"`
+
+	// Time on the node; a node whose clock is wrong is refused
+	Clock *time.Time `json:"clock,omitempty"`
 }
 
 // Joined has what a new node needs to belong to the grid.
 type Joined struct {
-	Node        string    `json:"node" doc:"Id of the node"`
-	Cluster     string    `json:"cluster" doc:"Id of the cluster"`
-	Certificate string    `json:"certificate" doc:"Certificate of the node in PEM"`
-	CA          string    `json:"ca" doc:"CA certificates in PEM"`
-	Managers    []Manager `json:"managers"`
-	GossipKey   []byte    `json:"gossip_key"`
-	ClusterKey  []byte    `json:"cluster_key,omitempty" doc:"Secret key of the cluster; only for managers"`
+	// Id of the node
+	Node string `json:"node"`
+
+	// Id of the cluster
+	Cluster string `json:"cluster"`
+
+	// Certificate of the node in PEM
+	Certificate string `json:"certificate"`
+
+	// CA certificates in PEM
+	CA string `json:"ca"`
+
+	Managers  []Manager `json:"managers"`
+	GossipKey []byte    `json:"gossip_key"`
+
+	// Secret key of the cluster; only for managers
+	ClusterKey []byte `json:"cluster_key,omitempty"`
 }
 
 // Manager has the addresses of a manager.

@@ -23,29 +23,64 @@ import (
 // Node is a machine or process that belongs to the grid.
 type Node struct {
 	rest.Meta
-	Name        string                `json:"name"`
-	Roles       []string              `json:"roles" doc:"Current roles, such as backup-manager"`
-	Allowed     []string              `json:"allowed_roles" doc:"Roles that its certificate allows"`
-	Status      string                `json:"status" doc:"Observed status: joining, online, degraded, offline or left"`
-	Reason      string                `json:"reason" doc:"Why the node is degraded"`
-	Mode        string                `json:"mode" doc:"Requested mode: active, draining or maintenance"`
-	Drained     bool                  `json:"drained" doc:"Whether draining is complete: the node has no runs, no clients and no data left"`
-	ClusterMode *string               `json:"cluster_mode" doc:"SEP sesam servers only: standalone or managed"`
-	Site        string                `json:"site"`
-	Labels      map[string]string     `json:"labels"`
-	Address     string                `json:"address" doc:"Address at which users can reach the node"`
-	Addresses   Addresses             `json:"addresses"`
-	Version     string                `json:"version" doc:"Program version"`
-	LastSeen    *time.Time            `json:"last_seen" doc:"Time of the last contact, as of the last change of status"`
-	Capacity    model.Capacity        `json:"capacity"`
-	Slots       int                   `json:"slots" doc:"Maximum number of simultaneous runs"`
-	Running     int                   `json:"running" doc:"Number of current runs"`
-	Parallel    int                   `json:"parallel" doc:"Storages only: maximum number of backups that write at the same time; 0 means no limit"`
-	NotAfter    *time.Time            `json:"certificate_not_after"`
-	Server      *sesamapi.SesamServer `json:"server,omitempty" doc:"SEP sesam servers only: details of the server"`
-	Tunnels     []string              `json:"tunnels,omitempty" doc:"Managers to which the node has an open tunnel for the servers behind it"`
+	Name string `json:"name"`
 
-	OldCopies []copies.OldCopies `json:"old_copies,omitempty" doc:"Storages only: data that has moved away, by state"`
+	// Current roles, such as backup-manager
+	Roles []string `json:"roles"`
+
+	// Roles that its certificate allows
+	Allowed []string `json:"allowed_roles"`
+
+	// Observed status: joining, online, degraded, offline or left
+	Status string `json:"status"`
+
+	// Why the node is degraded
+	Reason string `json:"reason"`
+
+	// Requested mode: active, draining or maintenance
+	Mode string `json:"mode"`
+
+	// Whether draining is complete: the node has no runs, no clients and no data left
+	Drained bool `json:"drained"`
+
+	// SEP sesam servers only: standalone or managed
+	ClusterMode *string `json:"cluster_mode"`
+
+	Site   string            `json:"site"`
+	Labels map[string]string `json:"labels"`
+
+	// Address at which users can reach the node
+	Address string `json:"address"`
+
+	Addresses Addresses `json:"addresses"`
+
+	// Program version
+	Version string `json:"version"`
+
+	// Time of the last contact, as of the last change of status
+	LastSeen *time.Time `json:"last_seen"`
+
+	Capacity model.Capacity `json:"capacity"`
+
+	// Maximum number of simultaneous runs
+	Slots int `json:"slots"`
+
+	// Number of current runs
+	Running int `json:"running"`
+
+	// Storages only: maximum number of backups that write at the same time; 0 means no limit
+	Parallel int `json:"parallel"`
+
+	NotAfter *time.Time `json:"certificate_not_after"`
+
+	// SEP sesam servers only: details of the server
+	Server *sesamapi.SesamServer `json:"server,omitempty"`
+
+	// Managers to which the node has an open tunnel for the servers behind it
+	Tunnels []string `json:"tunnels,omitempty"`
+
+	// Storages only: data that has moved away, by state
+	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -55,17 +90,23 @@ type Addresses struct {
 	Gossip  string `json:"gossip,omitempty"`
 	Storage string `json:"storage,omitempty"`
 	Metrics string `json:"metrics,omitempty"`
-	Sesam   string `json:"sesam,omitempty" doc:"Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server"`
+
+	// Managers only: address of the port that SEP sesam servers share; the host name that a client
+	// asks for (SNI) selects the server
+	Sesam string `json:"sesam,omitempty"`
 }
 
 // NodeChange changes a node. Omitted fields stay the same.
 type NodeChange struct {
-	Mode   *string            `json:"mode,omitempty" doc:"active, draining or maintenance"`
+	// active, draining or maintenance
+	Mode *string `json:"mode,omitempty"`
+
 	Roles  *[]string          `json:"roles,omitempty"`
 	Site   *string            `json:"site,omitempty"`
 	Labels *map[string]string `json:"labels,omitempty"`
 
-	Parallel *int `json:"parallel,omitempty" doc:"Storages only: maximum number of backups that write at the same time; 0 means no limit"`
+	// Storages only: maximum number of backups that write at the same time; 0 means no limit
+	Parallel *int `json:"parallel,omitempty"`
 
 	ServerChange
 }
@@ -263,20 +304,38 @@ func removeNode(c *rest.Call) error {
 
 // Impact lists what stops working or is lost if a node fails.
 type Impact struct {
-	Node          string       `json:"node" doc:"Name of the node"`
-	Clients       []string     `json:"clients" doc:"Names of the clients that the node is responsible for"`
-	WithoutRunner []string     `json:"without_runner" doc:"Names of clients with tasks that no other node could run now"`
-	Waiting       []string     `json:"waiting" doc:"Names of clients whose backups would wait for a complete copy or for the return of the node"`
-	OnlyCopies    []OnlyCopies `json:"only_copies" doc:"Repositories whose only complete copy is on this node"`
-	Backups       []string     `json:"backups" doc:"Ids of the backups running on the node"`
-	Jobs          []string     `json:"jobs" doc:"Ids of the restores and other jobs running on the node"`
-	Servers       []string     `json:"servers" doc:"Names of the SEP sesam servers that only this node can reach"`
+	// Name of the node
+	Node string `json:"node"`
+
+	// Names of the clients that the node is responsible for
+	Clients []string `json:"clients"`
+
+	// Names of clients with tasks that no other node could run now
+	WithoutRunner []string `json:"without_runner"`
+
+	// Names of clients whose backups would wait for a complete copy or for the return of the node
+	Waiting []string `json:"waiting"`
+
+	// Repositories whose only complete copy is on this node
+	OnlyCopies []OnlyCopies `json:"only_copies"`
+
+	// Ids of the backups running on the node
+	Backups []string `json:"backups"`
+
+	// Ids of the restores and other jobs running on the node
+	Jobs []string `json:"jobs"`
+
+	// Names of the SEP sesam servers that only this node can reach
+	Servers []string `json:"servers"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
 type OnlyCopies struct {
-	Repository string   `json:"repository" doc:"Name of the repository"`
-	Clients    []string `json:"clients" doc:"Names of the clients whose data it holds"`
+	// Name of the repository
+	Repository string `json:"repository"`
+
+	// Names of the clients whose data it holds
+	Clients []string `json:"clients"`
 }
 
 func nodeImpact(c *rest.Call) (Impact, error) {

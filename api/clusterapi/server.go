@@ -17,33 +17,73 @@ import (
 
 // ServerInput adds a SEP sesam server to the grid.
 type ServerInput struct {
-	Name        string            `json:"name"`
-	Roles       []string          `json:"roles" doc:"Must be sesam-server; nodes with other roles join by themselves"`
-	Address     string            `json:"address" doc:"https://host:port"`
-	User        string            `json:"user" doc:"Account on the server with all rights"`
-	Password    string            `json:"password"`
-	Fingerprint string            `json:"fingerprint,omitempty" doc:"Fingerprint of the trusted certificate; if absent, the error response contains that of the server"`
-	Via         string            `json:"via,omitempty" doc:"Id or name of the node through which the server is reached; default any manager"`
-	Site        string            `json:"site,omitempty"`
-	Labels      map[string]string `json:"labels,omitempty"`
-	PassThrough bool              `json:"passthrough,omitempty" doc:"Whether the server's own clients may reach it through the cluster"`
+	Name string `json:"name"`
+
+	// Must be sesam-server; nodes with other roles join by themselves
+	Roles []string `json:"roles"`
+
+	// https://host:port
+	Address string `json:"address"`
+
+	// Account on the server with all rights
+	User string `json:"user"`
+
+	Password string `json:"password"`
+
+	// Fingerprint of the trusted certificate; if absent, the error response contains that of the
+	// server
+	Fingerprint string `json:"fingerprint,omitempty"`
+
+	// Id or name of the node through which the server is reached; default any manager
+	Via string `json:"via,omitempty"`
+
+	Site   string            `json:"site,omitempty"`
+	Labels map[string]string `json:"labels,omitempty"`
+
+	// Whether the server's own clients may reach it through the cluster
+	PassThrough bool `json:"passthrough,omitempty"`
 }
 
 // ServerChange changes a SEP sesam server. Absent fields stay as they are.
 type ServerChange struct {
-	ClusterMode *string `json:"cluster_mode,omitempty" doc:"For a sesam-server: standalone or managed"`
-	TakeOver    *bool   `json:"take_over,omitempty" doc:"For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled"`
-	DriftPolicy *string `json:"drift_policy,omitempty" doc:"For a sesam-server: how to treat changes made on the server itself: repair, report or adopt"`
-	PassThrough *bool   `json:"passthrough,omitempty" doc:"For a sesam-server: whether its own clients may reach it through the cluster"`
-	Address     *string `json:"address,omitempty" doc:"For a sesam-server: https://host:port"`
-	User        *string `json:"user,omitempty" doc:"For a sesam-server: the cluster's account on the server"`
-	Password    *string `json:"password,omitempty" doc:"For a sesam-server: password of the cluster's account"`
-	Fingerprint *string `json:"fingerprint,omitempty" doc:"For a sesam-server: fingerprint of the trusted certificate"`
-	Via         *string `json:"via,omitempty" doc:"For a sesam-server: id or name of the node through which it is reached; empty for any manager"`
+	// For a sesam-server: standalone or managed
+	ClusterMode *string `json:"cluster_mode,omitempty"`
 
-	SNI       *string                       `json:"sni,omitempty" doc:"For a sesam-server: host name that identifies it on ports shared by several servers; empty for none"`
-	Accounts  *[]sesamapi.GroupAccountInput `json:"accounts,omitempty" doc:"For a sesam-server: complete list of the accounts that members of groups use through the proxy"`
-	Entrances *[]sesamapi.Entrance          `json:"entrances,omitempty" doc:"For a sesam-server: complete list of the ports that every manager opens for its clients"`
+	// For a managed server: take over users, groups and external groups that exist only there;
+	// otherwise they are disabled
+	TakeOver *bool `json:"take_over,omitempty"`
+
+	// For a sesam-server: how to treat changes made on the server itself: repair, report or adopt
+	DriftPolicy *string `json:"drift_policy,omitempty"`
+
+	// For a sesam-server: whether its own clients may reach it through the cluster
+	PassThrough *bool `json:"passthrough,omitempty"`
+
+	// For a sesam-server: https://host:port
+	Address *string `json:"address,omitempty"`
+
+	// For a sesam-server: the cluster's account on the server
+	User *string `json:"user,omitempty"`
+
+	// For a sesam-server: password of the cluster's account
+	Password *string `json:"password,omitempty"`
+
+	// For a sesam-server: fingerprint of the trusted certificate
+	Fingerprint *string `json:"fingerprint,omitempty"`
+
+	// For a sesam-server: id or name of the node through which it is reached; empty for any manager
+	Via *string `json:"via,omitempty"`
+
+	// For a sesam-server: host name that identifies it on ports shared by several servers; empty
+	// for none
+	SNI *string `json:"sni,omitempty"`
+
+	// For a sesam-server: complete list of the accounts that members of groups use through the
+	// proxy
+	Accounts *[]sesamapi.GroupAccountInput `json:"accounts,omitempty"`
+
+	// For a sesam-server: complete list of the ports that every manager opens for its clients
+	Entrances *[]sesamapi.Entrance `json:"entrances,omitempty"`
 }
 
 // any reports whether the change has any fields.
@@ -103,7 +143,8 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 
 // ProbeInput selects a server whose certificate is requested.
 type ProbeInput struct {
-	Address string `json:"address" doc:"https://host:port"`
+	// https://host:port
+	Address string `json:"address"`
 }
 
 // probeServer returns the certificate of a server. It sends the server no request.

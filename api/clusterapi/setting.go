@@ -19,27 +19,43 @@ type Settings struct {
 
 // MaintenanceSettings sets how often stored data is pruned and checked.
 type MaintenanceSettings struct {
-	PruneEvery    string `json:"prune_every" doc:"Interval for pruning repositories after deletions; growing repositories without deletions are compacted at seven times this interval" example:"24h0m0s"`
-	VerifyEvery   string `json:"verify_every" doc:"Interval for verifying each repository"`
-	VerifyPercent int    `json:"verify_percent" doc:"Percentage of the data that a verification reads"`
-	DrillEvery    string `json:"drill_every" doc:"Interval for restore drills, which restore a sample of the latest backup of each task"`
-	DrillFiles    int    `json:"drill_files" doc:"Number of files that a restore drill restores"`
-	ScrubEvery    string `json:"scrub_every" doc:"Interval at which each storage reads and checks all its data of a repository"`
+	// Interval for pruning repositories after deletions; growing repositories without deletions are
+	// compacted at seven times this interval
+	PruneEvery string `json:"prune_every" example:"24h0m0s"`
+
+	// Interval for verifying each repository
+	VerifyEvery string `json:"verify_every"`
+
+	// Percentage of the data that a verification reads
+	VerifyPercent int `json:"verify_percent"`
+
+	// Interval for restore drills, which restore a sample of the latest backup of each task
+	DrillEvery string `json:"drill_every"`
+
+	// Number of files that a restore drill restores
+	DrillFiles int `json:"drill_files"`
+
+	// Interval at which each storage reads and checks all its data of a repository
+	ScrubEvery string `json:"scrub_every"`
 }
 
 // ApprovalSettings sets whether destructive changes need a second user.
 type ApprovalSettings struct {
-	Required bool `json:"required" doc:"Whether destructive changes need the approval of a second user"`
+	// Whether destructive changes need the approval of a second user
+	Required bool `json:"required"`
 }
 
 // RenewalSettings sets how HTTPS certificates are renewed.
 type RenewalSettings struct {
-	Percent int `json:"percent" doc:"Maximum percentage of servers, and of managers, that renew their certificate at the same time; at least one always can"`
+	// Maximum percentage of servers, and of managers, that renew their certificate at the same
+	// time; at least one always can
+	Percent int `json:"percent"`
 }
 
 // AuditSettings sets how long the audit trail is kept.
 type AuditSettings struct {
-	Keep string `json:"keep" doc:"How long user actions stay in the audit trail" example:"9600h0m0s"`
+	// How long user actions stay in the audit trail
+	Keep string `json:"keep" example:"9600h0m0s"`
 }
 
 // SettingsChange changes settings. Omitted fields stay the same.
@@ -52,7 +68,9 @@ type SettingsChange struct {
 
 // MaintenanceChange changes how often stored data is pruned and checked.
 type MaintenanceChange struct {
-	PruneEvery    *string `json:"prune_every,omitempty" doc:"Interval of at least 1m, or 0 for never; the other intervals use the same format"`
+	// Interval of at least 1m, or 0 for never; the other intervals use the same format
+	PruneEvery *string `json:"prune_every,omitempty"`
+
 	VerifyEvery   *string `json:"verify_every,omitempty"`
 	VerifyPercent *int    `json:"verify_percent,omitempty"`
 	DrillEvery    *string `json:"drill_every,omitempty"`
@@ -67,12 +85,14 @@ type ApprovalChange struct {
 
 // RenewalChange changes how HTTPS certificates are renewed.
 type RenewalChange struct {
-	Percent *int `json:"percent,omitempty" doc:"1 to 100"`
+	// 1 to 100
+	Percent *int `json:"percent,omitempty"`
 }
 
 // AuditChange changes how long the audit trail is kept.
 type AuditChange struct {
-	Keep *string `json:"keep,omitempty" doc:"Duration between 168h and 10 years"`
+	// Duration between 168h and 10 years
+	Keep *string `json:"keep,omitempty"`
 }
 
 // SettingArea defines the settings of the cluster.

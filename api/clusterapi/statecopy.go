@@ -23,68 +23,132 @@ import (
 // StateCopies describes the copies of the cluster's state on its storages. The cluster can be
 // recovered from them after the loss of all managers.
 type StateCopies struct {
-	Status          string          `json:"status" doc:"off without a passphrase; waiting for the first copy and rehearsal; failing if either failed or is overdue; otherwise good"`
-	Problem         string          `json:"problem,omitempty" doc:"Reason for the status failing"`
-	PassphraseAt    *time.Time      `json:"passphrase_at" doc:"When the passphrase was set; null if there is none"`
-	Every           string          `json:"every" doc:"Interval between copies; 0s for never" example:"1h0m0s"`
-	KeepLast        int             `json:"keep_last" doc:"Number of newest copies to keep"`
-	KeepDaily       int             `json:"keep_daily" doc:"Number of days for which the newest copy of the day is kept"`
-	RehearseEvery   string          `json:"rehearse_every" doc:"Interval between recovery rehearsals; 0s for never"`
-	Newest          *StateCopy      `json:"newest" doc:"The newest copy; null before the first"`
-	CopyWanted      bool            `json:"copy_wanted" doc:"Whether a requested copy has not been attempted yet"`
-	CopyError       string          `json:"copy_error,omitempty" doc:"Why the last copy failed or did not reach all storages"`
-	NextAt          *time.Time      `json:"next_at" doc:"When the next copy is due; null if none is"`
-	Rehearsal       *StateRehearsal `json:"rehearsal" doc:"The last rehearsal; null before the first"`
-	RehearsalWanted bool            `json:"rehearsal_wanted" doc:"Whether a requested rehearsal has not been attempted yet"`
-	RehearsedAt     *time.Time      `json:"rehearsed_at" doc:"When a rehearsal last succeeded with the current passphrase; null if none did"`
-	NextRehearsal   *time.Time      `json:"next_rehearsal_at" doc:"When the next rehearsal is due; null if none is"`
+	// off without a passphrase; waiting for the first copy and rehearsal; failing if either failed
+	// or is overdue; otherwise good
+	Status string `json:"status"`
+
+	// Reason for the status failing
+	Problem string `json:"problem,omitempty"`
+
+	// When the passphrase was set; null if there is none
+	PassphraseAt *time.Time `json:"passphrase_at"`
+
+	// Interval between copies; 0s for never
+	Every string `json:"every" example:"1h0m0s"`
+
+	// Number of newest copies to keep
+	KeepLast int `json:"keep_last"`
+
+	// Number of days for which the newest copy of the day is kept
+	KeepDaily int `json:"keep_daily"`
+
+	// Interval between recovery rehearsals; 0s for never
+	RehearseEvery string `json:"rehearse_every"`
+
+	// The newest copy; null before the first
+	Newest *StateCopy `json:"newest"`
+
+	// Whether a requested copy has not been attempted yet
+	CopyWanted bool `json:"copy_wanted"`
+
+	// Why the last copy failed or did not reach all storages
+	CopyError string `json:"copy_error,omitempty"`
+
+	// When the next copy is due; null if none is
+	NextAt *time.Time `json:"next_at"`
+
+	// The last rehearsal; null before the first
+	Rehearsal *StateRehearsal `json:"rehearsal"`
+
+	// Whether a requested rehearsal has not been attempted yet
+	RehearsalWanted bool `json:"rehearsal_wanted"`
+
+	// When a rehearsal last succeeded with the current passphrase; null if none did
+	RehearsedAt *time.Time `json:"rehearsed_at"`
+
+	// When the next rehearsal is due; null if none is
+	NextRehearsal *time.Time `json:"next_rehearsal_at"`
 }
 
 // StateCopy is a copy of the cluster's state on storages.
 type StateCopy struct {
 	Name     string    `json:"name"`
 	StoredAt time.Time `json:"stored_at"`
-	Index    uint64    `json:"index" doc:"Index of the copied state"`
-	Bytes    int64     `json:"bytes"`
-	Storages []string  `json:"storages" doc:"Names of the storages that have the copy"`
+
+	// Index of the copied state
+	Index uint64 `json:"index"`
+
+	Bytes int64 `json:"bytes"`
+
+	// Names of the storages that have the copy
+	Storages []string `json:"storages"`
 }
 
 // StateRehearsal is an attempt to recover a manager from a copy, in a scratch directory.
 type StateRehearsal struct {
-	At       time.Time `json:"at"`
-	OK       bool      `json:"ok"`
-	Copy     string    `json:"copy" doc:"Name of the copy"`
-	StoredAt time.Time `json:"stored_at" doc:"When the copy was stored"`
-	Storage  string    `json:"storage,omitempty" doc:"Name of the storage from which the copy was read"`
-	Error    string    `json:"error,omitempty"`
+	At time.Time `json:"at"`
+	OK bool      `json:"ok"`
+
+	// Name of the copy
+	Copy string `json:"copy"`
+
+	// When the copy was stored
+	StoredAt time.Time `json:"stored_at"`
+
+	// Name of the storage from which the copy was read
+	Storage string `json:"storage,omitempty"`
+
+	Error string `json:"error,omitempty"`
 }
 
 // StateCopiesChange changes how copies of the state are made and kept. Absent fields stay as they
 // are.
 type StateCopiesChange struct {
-	Key           *StateKeyInput `json:"key,omitempty" doc:"Key pair that encrypts the copies from now on"`
-	Off           bool           `json:"off,omitempty" doc:"Delete the key and make no more copies; existing copies stay"`
-	Every         *string        `json:"every,omitempty" doc:"Interval between copies: at least 1m, or 0 for never"`
-	KeepLast      *int           `json:"keep_last,omitempty"`
-	KeepDaily     *int           `json:"keep_daily,omitempty"`
-	RehearseEvery *string        `json:"rehearse_every,omitempty" doc:"Interval between rehearsals: at least 1m, or 0 for never"`
-	Copy          bool           `json:"copy,omitempty" doc:"Make a copy now"`
-	Rehearse      bool           `json:"rehearse,omitempty" doc:"Rehearse a recovery now"`
+	// Key pair that encrypts the copies from now on
+	Key *StateKeyInput `json:"key,omitempty"`
+
+	// Delete the key and make no more copies; existing copies stay
+	Off bool `json:"off,omitempty"`
+
+	// Interval between copies: at least 1m, or 0 for never
+	Every *string `json:"every,omitempty"`
+
+	KeepLast  *int `json:"keep_last,omitempty"`
+	KeepDaily *int `json:"keep_daily,omitempty"`
+
+	// Interval between rehearsals: at least 1m, or 0 for never
+	RehearseEvery *string `json:"rehearse_every,omitempty"`
+
+	// Make a copy now
+	Copy bool `json:"copy,omitempty"`
+
+	// Rehearse a recovery now
+	Rehearse bool `json:"rehearse,omitempty"`
 }
 
 // StateKeyInput is an age key pair that is created where the user types the passphrase.
 // Managers never see the passphrase.
 type StateKeyInput struct {
-	Recipient string `json:"recipient" doc:"Public age key, age1…"`
-	Identity  []byte `json:"identity" doc:"Private key as an age file encrypted with the passphrase, in Base64"`
-	Secret    string `json:"secret" doc:"Private key, AGE-SECRET-KEY-1…; stored encrypted with the cluster key and used for rehearsals"`
+	// Public age key, age1…
+	Recipient string `json:"recipient"`
+
+	// Private key as an age file encrypted with the passphrase, in Base64
+	Identity []byte `json:"identity"`
+
+	// Private key, AGE-SECRET-KEY-1…; stored encrypted with the cluster key and used for rehearsals
+	Secret string `json:"secret"`
 }
 
 // RecoveryKitInput has the key that encrypts a recovery kit.
 type RecoveryKitInput struct {
-	Recipient string `json:"recipient" doc:"Public age key, age1…"`
-	Identity  []byte `json:"identity" doc:"Private key as an age file encrypted with the passphrase, in Base64"`
-	Proof     []byte `json:"proof" doc:"HMAC-SHA-256 of 'bcm recovery kit' with the private key AGE-SECRET-KEY-1…, in Base64"`
+	// Public age key, age1…
+	Recipient string `json:"recipient"`
+
+	// Private key as an age file encrypted with the passphrase, in Base64
+	Identity []byte `json:"identity"`
+
+	// HMAC-SHA-256 of 'bcm recovery kit' with the private key AGE-SECRET-KEY-1…, in Base64
+	Proof []byte `json:"proof"`
 }
 
 // StateCopyArea defines what a recovery needs after the loss of all managers.

@@ -23,14 +23,29 @@ import (
 // Notification is a message to a receiver.
 type Notification struct {
 	rest.Meta
-	Receiver  string     `json:"receiver" doc:"Name of the receiver"`
-	Type      string     `json:"type" doc:"alert, resolved or report"`
-	Status    string     `json:"status" doc:"queued, delivered, failed, or withdrawn if the problem was solved before anybody was told"`
-	Subject   string     `json:"subject"`
-	Attempts  int        `json:"attempts" doc:"Number of failed attempts to deliver it"`
-	Error     string     `json:"error" doc:"Why the last attempt failed"`
-	RetryAt   *time.Time `json:"retry_at" doc:"Time of the next attempt; null if none is planned"`
-	ArrivedAt *time.Time `json:"arrived_at" doc:"When it was delivered; null if it was not"`
+
+	// Name of the receiver
+	Receiver string `json:"receiver"`
+
+	// alert, resolved or report
+	Type string `json:"type"`
+
+	// queued, delivered, failed, or withdrawn if the problem was solved before anybody was told
+	Status string `json:"status"`
+
+	Subject string `json:"subject"`
+
+	// Number of failed attempts to deliver it
+	Attempts int `json:"attempts"`
+
+	// Why the last attempt failed
+	Error string `json:"error"`
+
+	// Time of the next attempt; null if none is planned
+	RetryAt *time.Time `json:"retry_at"`
+
+	// When it was delivered; null if it was not
+	ArrivedAt *time.Time `json:"arrived_at"`
 }
 
 func notificationMeta(n *alerting.Notification) *fsm.Meta { return &n.Meta }
@@ -97,19 +112,31 @@ func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notifi
 
 // MailServer is the SMTP server that sends the e-mails of the cluster.
 type MailServer struct {
-	Address  string `json:"address" doc:"host:port; empty if no mail server is set" example:"mail.example.org:587"`
-	Security string `json:"security,omitempty" doc:"starttls, tls or none; default tls for port 465, otherwise starttls"`
-	User     string `json:"user,omitempty"`
-	From     string `json:"from" doc:"Sender of the e-mails, with or without a name" example:"bcm@example.org"`
-	CA       string `json:"ca,omitempty" doc:"PEM certificate of the authority that signed the server's certificate; empty for the authorities of the system"`
+	// host:port; empty if no mail server is set
+	Address string `json:"address" example:"mail.example.org:587"`
 
-	Warnings []string `json:"warnings,omitempty" readOnly:"true" doc:"Problems that the test has found, after a change"`
+	// starttls, tls or none; default tls for port 465, otherwise starttls
+	Security string `json:"security,omitempty"`
+
+	User string `json:"user,omitempty"`
+
+	// Sender of the e-mails, with or without a name
+	From string `json:"from" example:"bcm@example.org"`
+
+	// PEM certificate of the authority that signed the server's certificate; empty for the
+	// authorities of the system
+	CA string `json:"ca,omitempty"`
+
+	// Problems that the test has found, after a change
+	Warnings []string `json:"warnings,omitempty" readOnly:"true"`
 }
 
 // MailServerInput sets the mail server.
 type MailServerInput struct {
 	MailServer
-	Password *string `json:"password,omitempty" doc:"Absent to keep the current password"`
+
+	// Absent to keep the current password
+	Password *string `json:"password,omitempty"`
 }
 
 // MailServerArea defines the mail server.
@@ -245,7 +272,9 @@ type AlertTypes struct {
 
 // AlertType is a type of alert.
 type AlertType struct {
-	Name    string `json:"name" doc:"As in the kind of an alert and in the alerts of a receiver" example:"node_offline"`
+	// As in the kind of an alert and in the alerts of a receiver
+	Name string `json:"name" example:"node_offline"`
+
 	Meaning string `json:"meaning"`
 	Remedy  string `json:"remedy"`
 }
@@ -270,8 +299,10 @@ func removeMailServer(c *rest.Call) error {
 
 // SilenceInput says how long nobody is told about an alert.
 type SilenceInput struct {
-	Until  *time.Time `json:"until,omitempty" doc:"Absent until the problem is solved"`
-	Reason string     `json:"reason,omitempty"`
+	// Absent until the problem is solved
+	Until *time.Time `json:"until,omitempty"`
+
+	Reason string `json:"reason,omitempty"`
 }
 
 func silenceAlert(c *rest.Call, in *SilenceInput) (alerts.Alert, error) {

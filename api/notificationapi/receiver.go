@@ -24,40 +24,83 @@ import (
 // Receiver gets notifications about alerts.
 type Receiver struct {
 	rest.Meta
-	Name    string   `json:"name"`
-	Enabled bool     `json:"enabled"`
-	Type    string   `json:"type" doc:"email, webhook or chat"`
-	To      []string `json:"to" doc:"E-mail addresses"`
-	URL     string   `json:"url" doc:"URL of the webhook or chat service without its secrets; empty for e-mail"`
-	Key     string   `json:"key,omitempty" doc:"Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver is created"`
+	Name    string `json:"name"`
+	Enabled bool   `json:"enabled"`
+
+	// email, webhook or chat
+	Type string `json:"type"`
+
+	// E-mail addresses
+	To []string `json:"to"`
+
+	// URL of the webhook or chat service without its secrets; empty for e-mail
+	URL string `json:"url"`
+
+	// Key that signs the messages to a webhook (standardwebhooks.com); only shown when the receiver
+	// is created
+	Key string `json:"key,omitempty"`
+
 	ReceiverRule
 
-	Warnings []string `json:"warnings,omitempty" doc:"Problems that the test has found; only shown after a change"`
+	// Problems that the test has found; only shown after a change
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ReceiverRule says which alerts a receiver gets, and when.
 type ReceiverRule struct {
-	Severity string   `json:"severity" doc:"Least severe alerts that it gets: critical, warning or notice"`
-	Alerts   []string `json:"alerts" doc:"Types of alerts that it gets, such as backup_failed; empty for all"`
-	Weekdays []string `json:"weekdays" doc:"mon, tue, wed, thu, fri, sat or sun; empty for every day"`
-	Hours    string   `json:"hours" doc:"Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside these hours are sent when the hours begin, if they still exist"`
-	ReportAt string   `json:"report_at" doc:"Time of the daily report, such as 07:00; empty for none"`
-	Zone     string   `json:"zone" doc:"Time zone of these times, and of those in messages"`
+	// Least severe alerts that it gets: critical, warning or notice
+	Severity string `json:"severity"`
+
+	// Types of alerts that it gets, such as backup_failed; empty for all
+	Alerts []string `json:"alerts"`
+
+	// mon, tue, wed, thu, fri, sat or sun; empty for every day
+	Weekdays []string `json:"weekdays"`
+
+	// Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside
+	// these hours are sent when the hours begin, if they still exist
+	Hours string `json:"hours"`
+
+	// Time of the daily report, such as 07:00; empty for none
+	ReportAt string `json:"report_at"`
+
+	// Time zone of these times, and of those in messages
+	Zone string `json:"zone"`
 }
 
 // ReceiverInput creates a receiver.
 type ReceiverInput struct {
-	Name     string   `json:"name"`
-	Enabled  *bool    `json:"enabled,omitempty" doc:"Default true"`
-	Type     string   `json:"type" doc:"email, webhook or chat"`
-	To       []string `json:"to,omitempty" doc:"E-mail addresses; they need a mail server (PUT /v1/mail-server)"`
-	URL      string   `json:"url,omitempty" doc:"Webhook, or chat service as a URL of the shoutrrr library, such as slack://hook:TOKEN@webhook" example:"https://hooks.example.org/bcm"`
-	Severity string   `json:"severity,omitempty" doc:"Least severe alerts that it gets: critical, warning (default) or notice"`
-	Alerts   []string `json:"alerts,omitempty" doc:"Types of alerts that it gets, such as backup_failed; default all"`
-	Weekdays []string `json:"weekdays,omitempty" doc:"mon, tue, wed, thu, fri, sat or sun; default every day"`
-	Hours    string   `json:"hours,omitempty" doc:"Time of day for notifications; default the whole day" example:"08:00-18:00"`
-	ReportAt string   `json:"report_at,omitempty" doc:"Time of the daily report; default none" example:"07:00"`
-	Zone     string   `json:"zone,omitempty" doc:"IANA time zone, such as Europe/Berlin; default UTC"`
+	Name string `json:"name"`
+
+	// Default true
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// email, webhook or chat
+	Type string `json:"type"`
+
+	// E-mail addresses; they need a mail server (PUT /v1/mail-server)
+	To []string `json:"to,omitempty"`
+
+	// Webhook, or chat service as a URL of the shoutrrr library, such as slack://hook:TOKEN@webhook
+	URL string `json:"url,omitempty" example:"https://hooks.example.org/bcm"`
+
+	// Least severe alerts that it gets: critical, warning (default) or notice
+	Severity string `json:"severity,omitempty"`
+
+	// Types of alerts that it gets, such as backup_failed; default all
+	Alerts []string `json:"alerts,omitempty"`
+
+	// mon, tue, wed, thu, fri, sat or sun; default every day
+	Weekdays []string `json:"weekdays,omitempty"`
+
+	// Time of day for notifications; default the whole day
+	Hours string `json:"hours,omitempty" example:"08:00-18:00"`
+
+	// Time of the daily report; default none
+	ReportAt string `json:"report_at,omitempty" example:"07:00"`
+
+	// IANA time zone, such as Europe/Berlin; default UTC
+	Zone string `json:"zone,omitempty"`
 }
 
 // ReceiverChange changes a receiver. Absent fields stay as they are.
@@ -67,11 +110,20 @@ type ReceiverChange struct {
 	To       *[]string `json:"to,omitempty"`
 	URL      *string   `json:"url,omitempty"`
 	Severity *string   `json:"severity,omitempty"`
-	Alerts   *[]string `json:"alerts,omitempty" doc:"An empty list means all"`
-	Weekdays *[]string `json:"weekdays,omitempty" doc:"An empty list means every day"`
-	Hours    *string   `json:"hours,omitempty" doc:"Empty for the whole day"`
-	ReportAt *string   `json:"report_at,omitempty" doc:"Empty for no report"`
-	Zone     *string   `json:"zone,omitempty"`
+
+	// An empty list means all
+	Alerts *[]string `json:"alerts,omitempty"`
+
+	// An empty list means every day
+	Weekdays *[]string `json:"weekdays,omitempty"`
+
+	// Empty for the whole day
+	Hours *string `json:"hours,omitempty"`
+
+	// Empty for no report
+	ReportAt *string `json:"report_at,omitempty"`
+
+	Zone *string `json:"zone,omitempty"`
 }
 
 func receiverTable(v *fsm.View) fsm.Table[alerting.Receiver] { return v.Receivers }

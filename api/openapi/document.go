@@ -12,6 +12,9 @@ import (
 	"bcm/api/problem"
 )
 
+// schemaPrefix begins each reference to a named schema.
+const schemaPrefix = "#/components/schemas/"
+
 // Document is the OpenAPI 3.1 document of the API.
 type Document struct {
 	doc    *huma.OpenAPI
@@ -32,7 +35,7 @@ func New(version, cookie string) *Document {
 			Description: "Controls a grid of backup nodes. Send requests to any manager.",
 		},
 		Components: &huma.Components{
-			Schemas: huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer),
+			Schemas: huma.NewMapRegistry(schemaPrefix, huma.DefaultSchemaNamer),
 			SecuritySchemes: map[string]*huma.SecurityScheme{
 				"bearer": {
 					Type:        "http",

@@ -109,10 +109,12 @@ func parts(s *huma.Schema) []*huma.Schema {
 	return append(out, s.OneOf...)
 }
 
-// Finish corrects huma's schemas after the last operation was added: lists are never null in this
-// API.
+// Finish completes huma's schemas after the last operation was added. It adds the descriptions of
+// fields, and declares that lists are never null in this API.
 func (d *Document) Finish() {
-	for _, s := range d.doc.Components.Schemas.Map() {
+	registry := d.doc.Components.Schemas
+	for name, s := range registry.Map() {
+		describeFields(s, registry.TypeFromRef(schemaPrefix+name))
 		settle(s)
 	}
 }

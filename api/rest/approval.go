@@ -17,14 +17,29 @@ import (
 // Approval is a destructive change that needs the approval of a second user.
 type Approval struct {
 	Meta
-	By        string        `json:"by" doc:"Who requested the change, such as user:ada"`
-	Action    string        `json:"action" doc:"The requested action, such as task.update"`
-	Object    naming.Object `json:"object" doc:"The object to change"`
-	Reason    string        `json:"reason" doc:"What would be lost"`
-	Status    string        `json:"status" doc:"pending, granted, denied or expired"`
-	ExpiresAt time.Time     `json:"expires_at" doc:"When the request expires"`
-	DecidedBy string        `json:"decided_by" doc:"Who granted or denied the change"`
-	DecidedAt *time.Time    `json:"decided_at"`
+
+	// Who requested the change, such as user:ada
+	By string `json:"by"`
+
+	// The requested action, such as task.update
+	Action string `json:"action"`
+
+	// The object to change
+	Object naming.Object `json:"object"`
+
+	// What would be lost
+	Reason string `json:"reason"`
+
+	// pending, granted, denied or expired
+	Status string `json:"status"`
+
+	// When the request expires
+	ExpiresAt time.Time `json:"expires_at"`
+
+	// Who granted or denied the change
+	DecidedBy string `json:"decided_by"`
+
+	DecidedAt *time.Time `json:"decided_at"`
 }
 
 // ApprovalHeader is the header of a 202 response that names the pending approval.

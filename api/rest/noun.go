@@ -57,9 +57,13 @@ type Noun[T, D any] struct {
 
 // List is one page of a listing.
 type List[D any] struct {
-	Items []D    `json:"items"`
-	Total int    `json:"total" doc:"Number of items on all pages"`
-	Next  string `json:"next,omitempty" doc:"Cursor of the next page; absent on the last page"`
+	Items []D `json:"items"`
+
+	// Number of items on all pages
+	Total int `json:"total"`
+
+	// Cursor of the next page; absent on the last page
+	Next string `json:"next,omitempty"`
 }
 
 func (n Noun[T, D]) Operations() []Route {

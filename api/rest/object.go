@@ -30,10 +30,14 @@ func CutClass(by, class string) (string, bool) {
 
 // Meta has the fields that all objects share.
 type Meta struct {
-	ID        string    `json:"id" doc:"Unique id that never changes"`
+	// Unique id that never changes
+	ID string `json:"id"`
+
 	CreatedAt time.Time `json:"created_at"`
 	UpdatedAt time.Time `json:"updated_at"`
-	Index     uint64    `json:"index" doc:"Index of the last change"`
+
+	// Index of the last change
+	Index uint64 `json:"index"`
 }
 
 func (m Meta) meta() Meta   { return m }
@@ -77,9 +81,14 @@ func Cast[To, From ~string](p *From) *To {
 // Origin says where an object comes from. Lists also show objects that were found on SEP sesam
 // servers; see package foreign.
 type Origin struct {
-	Origin string     `json:"origin" doc:"cluster, or the name of the SEP sesam server that has the object"`
-	SeenAt *time.Time `json:"seen_at,omitempty" doc:"For an object on a server: when this state was first seen"`
-	Stale  bool       `json:"stale,omitempty" doc:"Whether the server is unreachable, so that this is its last known state"`
+	// cluster, or the name of the SEP sesam server that has the object
+	Origin string `json:"origin"`
+
+	// For an object on a server: when this state was first seen
+	SeenAt *time.Time `json:"seen_at,omitempty"`
+
+	// Whether the server is unreachable, so that this is its last known state
+	Stale bool `json:"stale,omitempty"`
 }
 
 // OriginOf returns the origin of the row with an id.

@@ -16,13 +16,25 @@ import (
 
 // Directory is an LDAP or AD directory, with the places of its users and groups.
 type Directory struct {
-	Type     string `json:"type" doc:"LDAP or AD"`
-	URL      string `json:"url"`
-	Domain   string `json:"domain" doc:"AD only: domain"`
-	UserBase string `json:"user_base" doc:"LDAP only: base DN of the users"`
-	Base     string `json:"base" doc:"Base DN of the groups; for AD, the root"`
-	Manager  string `json:"manager" doc:"DN of the account that the secret belongs to"`
-	Rank     int    `json:"rank" doc:"Order in which directories are queried, lowest first"`
+	// LDAP or AD
+	Type string `json:"type"`
+
+	URL string `json:"url"`
+
+	// AD only: domain
+	Domain string `json:"domain"`
+
+	// LDAP only: base DN of the users
+	UserBase string `json:"user_base"`
+
+	// Base DN of the groups; for AD, the root
+	Base string `json:"base"`
+
+	// DN of the account that the secret belongs to
+	Manager string `json:"manager"`
+
+	// Order in which directories are queried, lowest first
+	Rank int `json:"rank"`
 }
 
 // Credential has the account with which SEP sesam servers log in to a directory.
@@ -31,39 +43,60 @@ type Credential struct {
 	Name    string `json:"name"`
 	Enabled bool   `json:"enabled"`
 	Directory
-	Servers   []string `json:"servers" doc:"Names of the managed servers that get the credential; * means all"`
-	HasSecret bool     `json:"has_secret" doc:"Whether a secret is set; the secret itself is never shown"`
-	Waiting   []string `json:"waiting" doc:"Names of the managed servers that do not have the latest secret yet"`
+
+	// Names of the managed servers that get the credential; * means all
+	Servers []string `json:"servers"`
+
+	// Whether a secret is set; the secret itself is never shown
+	HasSecret bool `json:"has_secret"`
+
+	// Names of the managed servers that do not have the latest secret yet
+	Waiting []string `json:"waiting"`
 }
 
 // CredentialInput creates a credential.
 type CredentialInput struct {
-	Name     string   `json:"name"`
-	Type     string   `json:"type" doc:"LDAP or AD"`
-	URL      string   `json:"url" example:"ldaps://ldap.example.org:636"`
-	Domain   string   `json:"domain,omitempty" doc:"AD only: domain, required"`
-	UserBase string   `json:"user_base,omitempty"`
-	Base     string   `json:"base,omitempty"`
-	Manager  string   `json:"manager,omitempty"`
-	Secret   string   `json:"secret,omitempty"`
-	Rank     int      `json:"rank,omitempty" doc:"0 to 1000"`
-	Enabled  *bool    `json:"enabled,omitempty" doc:"true by default"`
-	Servers  []string `json:"servers,omitempty" doc:"Ids or names of servers, or * for all; none by default"`
+	Name string `json:"name"`
+
+	// LDAP or AD
+	Type string `json:"type"`
+
+	URL string `json:"url" example:"ldaps://ldap.example.org:636"`
+
+	// AD only: domain, required
+	Domain string `json:"domain,omitempty"`
+
+	UserBase string `json:"user_base,omitempty"`
+	Base     string `json:"base,omitempty"`
+	Manager  string `json:"manager,omitempty"`
+	Secret   string `json:"secret,omitempty"`
+
+	// 0 to 1000
+	Rank int `json:"rank,omitempty"`
+
+	// true by default
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// Ids or names of servers, or * for all; none by default
+	Servers []string `json:"servers,omitempty"`
 }
 
 // CredentialChange changes a credential. Omitted fields stay the same.
 type CredentialChange struct {
-	Name     *string   `json:"name,omitempty"`
-	Type     *string   `json:"type,omitempty"`
-	URL      *string   `json:"url,omitempty"`
-	Domain   *string   `json:"domain,omitempty"`
-	UserBase *string   `json:"user_base,omitempty"`
-	Base     *string   `json:"base,omitempty"`
-	Manager  *string   `json:"manager,omitempty"`
-	Secret   *string   `json:"secret,omitempty" doc:"New secret, which is sent to each server once; cannot be empty"`
-	Rank     *int      `json:"rank,omitempty"`
-	Enabled  *bool     `json:"enabled,omitempty"`
-	Servers  *[]string `json:"servers,omitempty"`
+	Name     *string `json:"name,omitempty"`
+	Type     *string `json:"type,omitempty"`
+	URL      *string `json:"url,omitempty"`
+	Domain   *string `json:"domain,omitempty"`
+	UserBase *string `json:"user_base,omitempty"`
+	Base     *string `json:"base,omitempty"`
+	Manager  *string `json:"manager,omitempty"`
+
+	// New secret, which is sent to each server once; cannot be empty
+	Secret *string `json:"secret,omitempty"`
+
+	Rank    *int      `json:"rank,omitempty"`
+	Enabled *bool     `json:"enabled,omitempty"`
+	Servers *[]string `json:"servers,omitempty"`
 }
 
 func credentialTable(v *fsm.View) fsm.Table[sesamstate.Credential] { return v.Credentials }

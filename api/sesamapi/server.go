@@ -12,19 +12,44 @@ import (
 
 // SesamServer has the fields that only nodes with a SEP sesam server have.
 type SesamServer struct {
-	Address     string            `json:"address" doc:"https://host:port"`
-	User        string            `json:"user" doc:"The cluster's account on the server"`
-	Fingerprint string            `json:"fingerprint" doc:"SHA-256 fingerprint of the trusted certificate"`
-	Via         string            `json:"via" doc:"Name of the node through which the server is reached; empty for any manager"`
-	Carrier     string            `json:"carrier" doc:"Name of the node that currently monitors the server"`
-	DriftPolicy string            `json:"drift_policy" doc:"How to treat changes made on the server itself: repair, report or adopt"`
-	PassThrough bool              `json:"passthrough" doc:"Whether the server's own clients may reach it through the cluster"`
-	SNI         string            `json:"sni" doc:"Host name that identifies the server on ports shared by several servers"`
-	Accounts    []GroupAccount    `json:"accounts" doc:"Accounts that members of groups use on the server through the proxy"`
-	Entrances   []Entrance        `json:"entrances" doc:"Ports that every manager opens for the server's clients if passthrough is true"`
-	Ways        []proxy.Way       `json:"ways" doc:"Addresses at which the server's clients reach it; empty if passthrough is false"`
-	Error       string            `json:"error" doc:"Why the last check of the server failed"`
-	Lacks       map[string]string `json:"lacks" doc:"Missing capabilities with their reasons"`
+	// https://host:port
+	Address string `json:"address"`
+
+	// The cluster's account on the server
+	User string `json:"user"`
+
+	// SHA-256 fingerprint of the trusted certificate
+	Fingerprint string `json:"fingerprint"`
+
+	// Name of the node through which the server is reached; empty for any manager
+	Via string `json:"via"`
+
+	// Name of the node that currently monitors the server
+	Carrier string `json:"carrier"`
+
+	// How to treat changes made on the server itself: repair, report or adopt
+	DriftPolicy string `json:"drift_policy"`
+
+	// Whether the server's own clients may reach it through the cluster
+	PassThrough bool `json:"passthrough"`
+
+	// Host name that identifies the server on ports shared by several servers
+	SNI string `json:"sni"`
+
+	// Accounts that members of groups use on the server through the proxy
+	Accounts []GroupAccount `json:"accounts"`
+
+	// Ports that every manager opens for the server's clients if passthrough is true
+	Entrances []Entrance `json:"entrances"`
+
+	// Addresses at which the server's clients reach it; empty if passthrough is false
+	Ways []proxy.Way `json:"ways"`
+
+	// Why the last check of the server failed
+	Error string `json:"error"`
+
+	// Missing capabilities with their reasons
+	Lacks map[string]string `json:"lacks"`
 }
 
 func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
@@ -59,8 +84,11 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 
 // LaunchInput starts a task on a SEP sesam server.
 type LaunchInput struct {
-	Task  string `json:"task" doc:"Name of the task on the server"`
-	Level string `json:"level,omitempty" doc:"full (default), incremental, differential or copy"`
+	// Name of the task on the server
+	Task string `json:"task"`
+
+	// full (default), incremental, differential or copy
+	Level string `json:"level,omitempty"`
 }
 
 // StartTask starts a task on a SEP sesam server.
@@ -81,13 +109,18 @@ func StartTask(c *rest.Call, in *LaunchInput) (backupapi.Job, error) {
 // GroupAccount is the account that the members of a group use on a SEP sesam server.
 type GroupAccount struct {
 	Group string `json:"group"`
-	User  string `json:"user" doc:"Name of the account on the server"`
+
+	// Name of the account on the server
+	User string `json:"user"`
 }
 
 // GroupAccountInput is a [GroupAccount] to set, with its password.
 type GroupAccountInput struct {
 	GroupAccount
-	Password string `json:"password,omitempty" doc:"Password of the account; if absent, an existing account keeps its password. Groups with the same account share it"`
+
+	// Password of the account; if absent, an existing account keeps its password. Groups with the
+	// same account share it
+	Password string `json:"password,omitempty"`
 }
 
 func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
@@ -133,8 +166,12 @@ func Accounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamsta
 
 // Entrance is a port that every manager opens for the clients of a SEP sesam server.
 type Entrance struct {
-	Listen int `json:"listen" doc:"Port on every manager"`
-	To     int `json:"to,omitempty" doc:"Port on the server's host: 11000, 11001 or 11443; defaults to the port that the server is registered with"`
+	// Port on every manager
+	Listen int `json:"listen"`
+
+	// Port on the server's host: 11000, 11001 or 11443; defaults to the port that the server is
+	// registered with
+	To int `json:"to,omitempty"`
 }
 
 func showEntrances(s *sesamstate.SesamServer) []Entrance {

@@ -15,18 +15,39 @@ import (
 // ServerObject is the last known state of an object on a SEP sesam server.
 type ServerObject struct {
 	rest.Meta
-	Kind    string         `json:"kind" doc:"user, group, external-group, credential, acl, client, task, schedule, datastore or result"`
-	Name    string         `json:"name"`
-	Remote  string         `json:"remote_id" doc:"Id of the object on the server"`
-	Status  string         `json:"status" doc:"Status in the cluster's terms"`
-	Parent  string         `json:"parent" doc:"Client of a task, or task of a result"`
-	At      *time.Time     `json:"at" doc:"For a result: when it started"`
-	Enabled bool           `json:"enabled"`
-	Groups  []string       `json:"groups" doc:"For a user: names of the groups"`
-	Rights  []string       `json:"rights" doc:"For an access list: who has access"`
-	Comment string         `json:"comment"`
-	Stale   bool           `json:"stale" doc:"Whether the server is unreachable, so that this is its last known state"`
-	Shown   map[string]any `json:"shown" doc:"The object as the server returns it, without secrets"`
+
+	// user, group, external-group, credential, acl, client, task, schedule, datastore or result
+	Kind string `json:"kind"`
+
+	Name string `json:"name"`
+
+	// Id of the object on the server
+	Remote string `json:"remote_id"`
+
+	// Status in the cluster's terms
+	Status string `json:"status"`
+
+	// Client of a task, or task of a result
+	Parent string `json:"parent"`
+
+	// For a result: when it started
+	At *time.Time `json:"at"`
+
+	Enabled bool `json:"enabled"`
+
+	// For a user: names of the groups
+	Groups []string `json:"groups"`
+
+	// For an access list: who has access
+	Rights []string `json:"rights"`
+
+	Comment string `json:"comment"`
+
+	// Whether the server is unreachable, so that this is its last known state
+	Stale bool `json:"stale"`
+
+	// The object as the server returns it, without secrets
+	Shown map[string]any `json:"shown"`
 }
 
 func showServerObject(_ *rest.API, v *fsm.View, m *sesamstate.RemoteObject) ServerObject {

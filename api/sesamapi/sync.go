@@ -18,35 +18,65 @@ import (
 // SyncState is the synchronisation status of a SEP sesam server.
 type SyncState struct {
 	rest.Meta
-	Node    string     `json:"node" doc:"Name of the server"`
-	Mode    string     `json:"cluster_mode"`
-	Status  string     `json:"status" doc:"in-step, syncing, failing, drift, unreachable or standalone"`
+
+	// Name of the server
+	Node string `json:"node"`
+
+	Mode string `json:"cluster_mode"`
+
+	// in-step, syncing, failing, drift, unreachable or standalone
+	Status string `json:"status"`
+
 	Wanted  uint64     `json:"wanted_revision"`
 	Reached uint64     `json:"reached_revision"`
 	At      *time.Time `json:"reached_at"`
-	Drift   int        `json:"drift" doc:"Number of objects that currently differ"`
-	Error   string     `json:"error" doc:"Why the last attempt failed, or why the server is unreachable"`
-	RetryAt *time.Time `json:"retry_at" doc:"When the next attempt follows after a failure"`
-	Waiting int        `json:"waiting_passwords" doc:"Number of users whose new password the server does not have yet"`
+
+	// Number of objects that currently differ
+	Drift int `json:"drift"`
+
+	// Why the last attempt failed, or why the server is unreachable
+	Error string `json:"error"`
+
+	// When the next attempt follows after a failure
+	RetryAt *time.Time `json:"retry_at"`
+
+	// Number of users whose new password the server does not have yet
+	Waiting int `json:"waiting_passwords"`
 }
 
 // SyncStep is a change that would bring a server closer to the state that the cluster wants.
 type SyncStep struct {
-	Do     string    `json:"do" doc:"create, change, disable or remove"`
-	Kind   string    `json:"kind" doc:"user, group, external-group, credential or acl"`
-	Name   string    `json:"name"`
-	Fields []string  `json:"fields" doc:"Fields that differ"`
-	Wanted *SyncFact `json:"wanted" doc:"Desired state; null if the object is to be removed"`
-	Found  *SyncFact `json:"found" doc:"Current state; null if the server lacks the object"`
+	// create, change, disable or remove
+	Do string `json:"do"`
+
+	// user, group, external-group, credential or acl
+	Kind string `json:"kind"`
+
+	Name string `json:"name"`
+
+	// Fields that differ
+	Fields []string `json:"fields"`
+
+	// Desired state; null if the object is to be removed
+	Wanted *SyncFact `json:"wanted"`
+
+	// Current state; null if the server lacks the object
+	Found *SyncFact `json:"found"`
+
 	ChangedThere
-	Refused bool `json:"refused" doc:"Whether the server refused the change or did not apply it; it is retried at retry_at"`
+
+	// Whether the server refused the change or did not apply it; it is retried at retry_at
+	Refused bool `json:"refused"`
 }
 
 // ChangedThere says when and by whom an object was changed on a server, if the server reports
 // it.
 type ChangedThere struct {
-	ChangedAt *time.Time `json:"changed_at" doc:"When the object was changed on the server; null if unknown"`
-	ChangedBy *string    `json:"changed_by" doc:"Who changed the object on the server; null if unknown"`
+	// When the object was changed on the server; null if unknown
+	ChangedAt *time.Time `json:"changed_at"`
+
+	// Who changed the object on the server; null if unknown
+	ChangedBy *string `json:"changed_by"`
 }
 
 func changedThere(at fsm.Time, by string) ChangedThere {
@@ -64,23 +94,36 @@ type SyncFact struct {
 	Comment string   `json:"comment"`
 	Rights  []string `json:"rights"`
 
-	Directory *Directory `json:"directory,omitempty" doc:"For a credential: the directory"`
+	// For a credential: the directory
+	Directory *Directory `json:"directory,omitempty"`
 }
 
 // SyncDiff lists the differences between a server and the cluster.
 type SyncDiff struct {
-	Node     string     `json:"node" doc:"Name of the server"`
-	Mode     string     `json:"cluster_mode" doc:"standalone or managed; for a standalone server, the steps show what managed mode would change"`
+	// Name of the server
+	Node string `json:"node"`
+
+	// standalone or managed; for a standalone server, the steps show what managed mode would change
+	Mode string `json:"cluster_mode"`
+
 	Revision uint64     `json:"revision"`
 	Steps    []SyncStep `json:"steps"`
-	TakeOver []string   `json:"take_over" doc:"Users, groups and external groups that exist only on the server, and that take_over would add to the cluster"`
-	Stale    bool       `json:"stale" doc:"Whether the server is unreachable, so that the differences may be outdated"`
+
+	// Users, groups and external groups that exist only on the server, and that take_over would add
+	// to the cluster
+	TakeOver []string `json:"take_over"`
+
+	// Whether the server is unreachable, so that the differences may be outdated
+	Stale bool `json:"stale"`
 }
 
 // SyncInput starts a synchronisation of servers.
 type SyncInput struct {
-	Nodes  []string `json:"nodes,omitempty" doc:"Ids or names of servers; default all managed ones"`
-	DryRun bool     `json:"dry_run,omitempty" doc:"Only report what would change"`
+	// Ids or names of servers; default all managed ones
+	Nodes []string `json:"nodes,omitempty"`
+
+	// Only report what would change
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // SyncAnswer lists the changes that a synchronisation makes, or would make.
@@ -307,17 +350,29 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 // Conflict is an object that differs between the cluster and SEP sesam servers. A user decides
 // which version is right.
 type Conflict struct {
-	Kind   string         `json:"kind" doc:"user, group, external-group, credential or acl"`
-	Name   string         `json:"name"`
-	Fields []string       `json:"fields" doc:"Fields that differ; exists if one side lacks the object"`
-	Index  uint64         `json:"index" doc:"Version of the conflict; send it with your decision to detect later changes"`
-	Sides  []ConflictSide `json:"sides" doc:"The versions of the object, that of the cluster first"`
+	// user, group, external-group, credential or acl
+	Kind string `json:"kind"`
+
+	Name string `json:"name"`
+
+	// Fields that differ; exists if one side lacks the object
+	Fields []string `json:"fields"`
+
+	// Version of the conflict; send it with your decision to detect later changes
+	Index uint64 `json:"index"`
+
+	// The versions of the object, that of the cluster first
+	Sides []ConflictSide `json:"sides"`
 }
 
 // ConflictSide is one version of the object in a conflict.
 type ConflictSide struct {
-	Origin string    `json:"origin" doc:"cluster, or the name of a SEP sesam server"`
-	Facts  *SyncFact `json:"facts" doc:"Null if this side lacks the object"`
+	// cluster, or the name of a SEP sesam server
+	Origin string `json:"origin"`
+
+	// Null if this side lacks the object
+	Facts *SyncFact `json:"facts"`
+
 	ChangedThere
 }
 
@@ -329,18 +384,26 @@ type Conflicts struct {
 
 // ConflictDecision selects the version that resolves a conflict.
 type ConflictDecision struct {
-	Kind  string `json:"kind"`
-	Name  string `json:"name"`
-	Take  string `json:"take" doc:"Version to keep: cluster, or the id or name of a SEP sesam server"`
-	Index uint64 `json:"index,omitempty" doc:"Index of the conflict that you saw; if absent, the current conflict is resolved"`
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+
+	// Version to keep: cluster, or the id or name of a SEP sesam server
+	Take string `json:"take"`
+
+	// Index of the conflict that you saw; if absent, the current conflict is resolved
+	Index uint64 `json:"index,omitempty"`
 }
 
 // ConflictAnswer is the result of resolving a conflict.
 type ConflictAnswer struct {
-	Kind  string `json:"kind"`
-	Name  string `json:"name"`
-	Taken string `json:"taken" doc:"The version that was kept"`
-	Left  int    `json:"left" doc:"Number of remaining conflicts"`
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+
+	// The version that was kept
+	Taken string `json:"taken"`
+
+	// Number of remaining conflicts
+	Left int `json:"left"`
 }
 
 // conflicts returns the conflicts that the user may see.

@@ -20,24 +20,51 @@ import (
 // Assignment lists the nodes that are responsible for a client's data.
 type Assignment struct {
 	rest.Meta
-	Client     string         `json:"client" doc:"Name of the client"`
-	Repository string         `json:"repository" doc:"Name of the repository"`
-	Managers   []string       `json:"managers" doc:"Names of the backup managers, preferred first"`
-	Storages   []string       `json:"storages" doc:"Names of the storage nodes, primary first"`
-	Server     string         `json:"server" doc:"Name of the SEP sesam server that receives the client's own requests; empty if none is set"`
-	Nodes      []AssignedNode `json:"nodes" doc:"The same nodes with their role and status"`
-	Copies     int            `json:"copies" doc:"Number of storages that should hold the data"`
-	Complete   int            `json:"complete" doc:"Number of storages with a complete copy"`
+
+	// Name of the client
+	Client string `json:"client"`
+
+	// Name of the repository
+	Repository string `json:"repository"`
+
+	// Names of the backup managers, preferred first
+	Managers []string `json:"managers"`
+
+	// Names of the storage nodes, primary first
+	Storages []string `json:"storages"`
+
+	// Name of the SEP sesam server that receives the client's own requests; empty if none is set
+	Server string `json:"server"`
+
+	// The same nodes with their role and status
+	Nodes []AssignedNode `json:"nodes"`
+
+	// Number of storages that should hold the data
+	Copies int `json:"copies"`
+
+	// Number of storages with a complete copy
+	Complete int `json:"complete"`
 }
 
 // AssignedNode is a node with its role for a client.
 type AssignedNode struct {
-	Node     string `json:"node" doc:"Name of the node"`
-	Role     string `json:"role" doc:"backup-manager, backup-storage, or backup-client for the client's own agent"`
-	As       string `json:"as" doc:"preferred or stand-in for a backup manager; primary or copy for a storage"`
-	Status   string `json:"status" doc:"Status of the node; removed if it no longer exists"`
-	Mode     string `json:"mode" doc:"Desired mode of the node"`
-	Complete *bool  `json:"complete" doc:"Whether a storage has a complete copy; null for backup managers"`
+	// Name of the node
+	Node string `json:"node"`
+
+	// backup-manager, backup-storage, or backup-client for the client's own agent
+	Role string `json:"role"`
+
+	// preferred or stand-in for a backup manager; primary or copy for a storage
+	As string `json:"as"`
+
+	// Status of the node; removed if it no longer exists
+	Status string `json:"status"`
+
+	// Desired mode of the node
+	Mode string `json:"mode"`
+
+	// Whether a storage has a complete copy; null for backup managers
+	Complete *bool `json:"complete"`
 }
 
 func assignmentMeta(a *catalog.Assignment) *fsm.Meta { return &a.Meta }
@@ -148,7 +175,8 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 
 // ServerAssignment selects the SEP sesam server that receives a client's own requests.
 type ServerAssignment struct {
-	Server string `json:"server" doc:"Id or name of the server; empty to select the only server that has a client of this name"`
+	// Id or name of the server; empty to select the only server that has a client of this name
+	Server string `json:"server"`
 }
 
 // assignServer assigns a client to a SEP sesam server. The client need not have tasks in the
@@ -180,25 +208,44 @@ func assignServer(c *rest.Call, in *ServerAssignment) (Assignment, error) {
 
 // ExplainInput selects the client whose placement is explained.
 type ExplainInput struct {
-	Client string `json:"client" doc:"Id or name of the client"`
+	// Id or name of the client
+	Client string `json:"client"`
 }
 
 // PlacementExplanation says for every node why it was or was not chosen for a client.
 type PlacementExplanation struct {
-	Client    string          `json:"client" doc:"Name of the client"`
-	Copies    int             `json:"copies" doc:"Number of storages that should hold the data"`
-	Placement model.Placement `json:"placement" doc:"Where the data may be processed and stored"`
-	Nodes     []Verdict       `json:"nodes" doc:"Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only that of this client, as backup-client"`
+	// Name of the client
+	Client string `json:"client"`
+
+	// Number of storages that should hold the data
+	Copies int `json:"copies"`
+
+	// Where the data may be processed and stored
+	Placement model.Placement `json:"placement"`
+
+	// Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only
+	// that of this client, as backup-client
+	Nodes []Verdict `json:"nodes"`
 }
 
 // Verdict says why a node would or would not be chosen for a client now.
 type Verdict struct {
-	Node   string `json:"node" doc:"Name of the node"`
-	Role   string `json:"role" doc:"Role that was evaluated"`
-	Chosen bool   `json:"chosen"`
-	As     string `json:"as" doc:"Role for the client, such as preferred or copy; empty if not chosen"`
-	Reason string `json:"reason" doc:"chosen, leaving, role, mode, status, full, constraint, domain, settled, score or agent"`
-	Detail string `json:"detail" doc:"The reason as a sentence"`
+	// Name of the node
+	Node string `json:"node"`
+
+	// Role that was evaluated
+	Role string `json:"role"`
+
+	Chosen bool `json:"chosen"`
+
+	// Role for the client, such as preferred or copy; empty if not chosen
+	As string `json:"as"`
+
+	// chosen, leaving, role, mode, status, full, constraint, domain, settled, score or agent
+	Reason string `json:"reason"`
+
+	// The reason as a sentence
+	Detail string `json:"detail"`
 }
 
 func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, error) {

@@ -16,28 +16,49 @@ import (
 // Client is a machine or data source to back up.
 type Client struct {
 	rest.Meta
-	Name       string            `json:"name"`
-	Address    string            `json:"address"`
-	Labels     map[string]string `json:"labels"`
-	Repository string            `json:"repository" doc:"Name of the repository that holds the client's data"`
-	Copies     int               `json:"copies" doc:"Number of storages that should hold the data"`
-	Placement  model.Placement   `json:"placement" doc:"Where the data may be processed and stored"`
-	Parallel   int               `json:"parallel" doc:"Maximum number of concurrent backups; 0 for no limit"`
-	Node       string            `json:"node" doc:"Name of the client's own agent, which reads its data; empty if backup managers do"`
+	Name    string            `json:"name"`
+	Address string            `json:"address"`
+	Labels  map[string]string `json:"labels"`
+
+	// Name of the repository that holds the client's data
+	Repository string `json:"repository"`
+
+	// Number of storages that should hold the data
+	Copies int `json:"copies"`
+
+	// Where the data may be processed and stored
+	Placement model.Placement `json:"placement"`
+
+	// Maximum number of concurrent backups; 0 for no limit
+	Parallel int `json:"parallel"`
+
+	// Name of the client's own agent, which reads its data; empty if backup managers do
+	Node string `json:"node"`
+
 	rest.Origin
 }
 
 // ClientInput creates a client. The client gets its own repository unless it shares an
 // existing one.
 type ClientInput struct {
-	Name       string                `json:"name"`
-	Address    string                `json:"address,omitempty"`
-	Labels     map[string]string     `json:"labels,omitempty"`
-	Repository string                `json:"repository,omitempty" doc:"Id or name of a repository to share; anyone who can read one of its clients can read all"`
-	Quota      int64                 `json:"quota,omitempty" doc:"Size limit of the client's own repository in bytes on each storage; 0 for no limit"`
-	Copies     *int                  `json:"copies,omitempty" doc:"Number of storages that should hold the data, at most 8; default 1"`
-	Placement  model.PlacementChange `json:"placement,omitempty" doc:"Where the data may be processed and stored"`
-	Parallel   int                   `json:"parallel,omitempty" doc:"Maximum number of concurrent backups; 0 for no limit"`
+	Name    string            `json:"name"`
+	Address string            `json:"address,omitempty"`
+	Labels  map[string]string `json:"labels,omitempty"`
+
+	// Id or name of a repository to share; anyone who can read one of its clients can read all
+	Repository string `json:"repository,omitempty"`
+
+	// Size limit of the client's own repository in bytes on each storage; 0 for no limit
+	Quota int64 `json:"quota,omitempty"`
+
+	// Number of storages that should hold the data, at most 8; default 1
+	Copies *int `json:"copies,omitempty"`
+
+	// Where the data may be processed and stored
+	Placement model.PlacementChange `json:"placement,omitempty"`
+
+	// Maximum number of concurrent backups; 0 for no limit
+	Parallel int `json:"parallel,omitempty"`
 }
 
 // ClientChange changes a client. Absent fields stay as they are.
@@ -46,10 +67,16 @@ type ClientChange struct {
 	Address *string            `json:"address,omitempty"`
 	Labels  *map[string]string `json:"labels,omitempty"`
 
-	Copies    *int                  `json:"copies,omitempty" doc:"Number of storages that should hold the data, at most 8"`
-	Placement model.PlacementChange `json:"placement,omitempty" doc:"New placement; absent fields stay as they are"`
-	Parallel  *int                  `json:"parallel,omitempty"`
-	Node      *string               `json:"node,omitempty" doc:"Only empty: backup managers read the client's data again. Remove its own agent first"`
+	// Number of storages that should hold the data, at most 8
+	Copies *int `json:"copies,omitempty"`
+
+	// New placement; absent fields stay as they are
+	Placement model.PlacementChange `json:"placement,omitempty"`
+
+	Parallel *int `json:"parallel,omitempty"`
+
+	// Only empty: backup managers read the client's data again. Remove its own agent first
+	Node *string `json:"node,omitempty"`
 }
 
 func clientTable(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }

@@ -12,15 +12,34 @@ import (
 
 // ConductInput sets or changes the options of a task's backups.
 type ConductInput struct {
-	Labels         *map[string]string `json:"labels,omitempty"`
-	Priority       *int8              `json:"priority,omitempty" doc:"Priority in the queue, from -100 to 100; higher values start first"`
-	MaxRuntime     *string            `json:"max_runtime,omitempty" doc:"Maximum duration of an attempt, which then fails; empty means no limit" example:"6h"`
-	Retry          *model.Retry       `json:"retry,omitempty"`
-	Bandwidth      *[]model.Bandwidth `json:"bandwidth,omitempty" doc:"Bandwidth limits; if several apply at the same time, the lowest one counts"`
-	Pre            *[]string          `json:"pre,omitempty" doc:"Command and arguments to run on the backup manager before the backup; if it fails, the backup fails"`
-	Post           *[]string          `json:"post,omitempty" doc:"Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning"`
-	CommandTimeout *string            `json:"command_timeout,omitempty" doc:"Timeout of each of the commands pre and post; 10m by default"`
-	MaxAge         *string            `json:"max_age,omitempty" doc:"Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule" example:"26h"`
+	Labels *map[string]string `json:"labels,omitempty"`
+
+	// Priority in the queue, from -100 to 100; higher values start first
+	Priority *int8 `json:"priority,omitempty"`
+
+	// Maximum duration of an attempt, which then fails; empty means no limit
+	MaxRuntime *string `json:"max_runtime,omitempty" example:"6h"`
+
+	Retry *model.Retry `json:"retry,omitempty"`
+
+	// Bandwidth limits; if several apply at the same time, the lowest one counts
+	Bandwidth *[]model.Bandwidth `json:"bandwidth,omitempty"`
+
+	// Command and arguments to run on the backup manager before the backup; if it fails, the backup
+	// fails
+	Pre *[]string `json:"pre,omitempty"`
+
+	// Command and arguments to run after every backup, even a failed one; if it fails, the backup
+	// gets a warning
+	Post *[]string `json:"post,omitempty"`
+
+	// Timeout of each of the commands pre and post; 10m by default
+	CommandTimeout *string `json:"command_timeout,omitempty"`
+
+	// Maximum age of the newest good backup, which raises an alert when it is older; empty derives
+	// it from the schedule
+	MaxAge *string `json:"max_age,omitempty" example:"26h"`
+
 	backupapi.CommandInput
 }
 

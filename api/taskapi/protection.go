@@ -11,8 +11,12 @@ import (
 // ProtectionList is one page of the protection of clients, with counts of all of them.
 type ProtectionList struct {
 	rest.List[protection.ClientProtection]
-	Clients  int            `json:"clients" doc:"Number of all clients that the user may see"`
-	ByStatus map[string]int `json:"by_status" doc:"Number of these clients by status"`
+
+	// Number of all clients that the user may see
+	Clients int `json:"clients"`
+
+	// Number of these clients by status
+	ByStatus map[string]int `json:"by_status"`
 }
 
 // ListProtection is the list of the protection of all clients, worst first.

@@ -21,28 +21,56 @@ import (
 // Schedule says when tasks run.
 type Schedule struct {
 	rest.Meta
-	Name    string     `json:"name"`
-	Cron    string     `json:"cron" doc:"Cron expression; empty if the schedule has a calendar"`
-	Zone    string     `json:"zone"`
-	Missed  string     `json:"missed" doc:"What to do about slots that could not be started: run_once or skip"`
-	Enabled bool       `json:"enabled"`
-	Tasks   int        `json:"tasks" doc:"Number of tasks that use the schedule"`
-	NextAt  *time.Time `json:"next_at" doc:"The next slot; null if disabled, or paused without an end"`
+	Name string `json:"name"`
 
-	Calendar    []Rule     `json:"calendar" doc:"Rules that define the slots; empty if the schedule has a cron expression"`
-	Window      string     `json:"window" doc:"How long after its slot a run may still start or be retried, as a duration; empty for no limit"`
-	Jitter      string     `json:"jitter" doc:"Period over which the tasks of a slot are spread, as a duration; empty to start them together"`
-	Paused      bool       `json:"paused" doc:"Whether the schedule is paused; slots during a pause are not caught up"`
-	PausedUntil *time.Time `json:"paused_until" doc:"When the pause ends automatically; null if it has no end"`
+	// Cron expression; empty if the schedule has a calendar
+	Cron string `json:"cron"`
+
+	Zone string `json:"zone"`
+
+	// What to do about slots that could not be started: run_once or skip
+	Missed string `json:"missed"`
+
+	Enabled bool `json:"enabled"`
+
+	// Number of tasks that use the schedule
+	Tasks int `json:"tasks"`
+
+	// The next slot; null if disabled, or paused without an end
+	NextAt *time.Time `json:"next_at"`
+
+	// Rules that define the slots; empty if the schedule has a cron expression
+	Calendar []Rule `json:"calendar"`
+
+	// How long after its slot a run may still start or be retried, as a duration; empty for no
+	// limit
+	Window string `json:"window"`
+
+	// Period over which the tasks of a slot are spread, as a duration; empty to start them together
+	Jitter string `json:"jitter"`
+
+	// Whether the schedule is paused; slots during a pause are not caught up
+	Paused bool `json:"paused"`
+
+	// When the pause ends automatically; null if it has no end
+	PausedUntil *time.Time `json:"paused_until"`
+
 	rest.Origin
 }
 
 // Rule selects days and the times on them.
 type Rule struct {
-	Weekdays []string `json:"weekdays,omitempty" doc:"mon, tue, wed, thu, fri, sat or sun; every day if neither weekdays nor day is set"`
-	Nth      int      `json:"nth,omitempty" doc:"Only the 1st to 5th of these weekdays in a month, or -1 for the last"`
-	Day      int      `json:"day,omitempty" doc:"Day of the month, 1 to 31, or -1 for the last; months without this day are skipped"`
-	At       []string `json:"at" doc:"Times of day, such as 02:30"`
+	// mon, tue, wed, thu, fri, sat or sun; every day if neither weekdays nor day is set
+	Weekdays []string `json:"weekdays,omitempty"`
+
+	// Only the 1st to 5th of these weekdays in a month, or -1 for the last
+	Nth int `json:"nth,omitempty"`
+
+	// Day of the month, 1 to 31, or -1 for the last; months without this day are skipped
+	Day int `json:"day,omitempty"`
+
+	// Times of day, such as 02:30
+	At []string `json:"at"`
 }
 
 func rulesOf(in []Rule) []fsm.Rule {
@@ -55,15 +83,28 @@ func rulesOf(in []Rule) []fsm.Rule {
 
 // ScheduleInput creates a schedule.
 type ScheduleInput struct {
-	Name    string `json:"name"`
-	Cron    string `json:"cron,omitempty" doc:"Minute, hour, day of month, month and day of week; or a shortcut such as @daily" example:"30 2 * * *"`
-	Zone    string `json:"zone,omitempty" doc:"IANA time zone, such as Europe/Berlin; default UTC"`
-	Missed  string `json:"missed,omitempty" doc:"What to do about slots that could not be started: run_once (default) or skip"`
-	Enabled *bool  `json:"enabled,omitempty" doc:"Default true"`
+	Name string `json:"name"`
 
-	Calendar []Rule `json:"calendar,omitempty" doc:"Rules that define the slots, instead of a cron expression"`
-	Window   string `json:"window,omitempty" doc:"How long after its slot a run may still start; default no limit" example:"4h"`
-	Jitter   string `json:"jitter,omitempty" doc:"Period over which the tasks of a slot are spread" example:"15m"`
+	// Minute, hour, day of month, month and day of week; or a shortcut such as @daily
+	Cron string `json:"cron,omitempty" example:"30 2 * * *"`
+
+	// IANA time zone, such as Europe/Berlin; default UTC
+	Zone string `json:"zone,omitempty"`
+
+	// What to do about slots that could not be started: run_once (default) or skip
+	Missed string `json:"missed,omitempty"`
+
+	// Default true
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// Rules that define the slots, instead of a cron expression
+	Calendar []Rule `json:"calendar,omitempty"`
+
+	// How long after its slot a run may still start; default no limit
+	Window string `json:"window,omitempty" example:"4h"`
+
+	// Period over which the tasks of a slot are spread
+	Jitter string `json:"jitter,omitempty" example:"15m"`
 }
 
 // ScheduleChange changes a schedule. Absent fields stay as they are.
@@ -74,11 +115,19 @@ type ScheduleChange struct {
 	Missed  *string `json:"missed,omitempty"`
 	Enabled *bool   `json:"enabled,omitempty"`
 
-	Calendar    *[]Rule    `json:"calendar,omitempty" doc:"Rules that replace a cron expression"`
-	Window      *string    `json:"window,omitempty" doc:"How long after its slot a run may still start; empty for no limit"`
-	Jitter      *string    `json:"jitter,omitempty" doc:"Period over which the tasks of a slot are spread; empty to start them together"`
-	Paused      *bool      `json:"paused,omitempty"`
-	PausedUntil *time.Time `json:"paused_until,omitempty" doc:"When a pause ends automatically; if absent, it lasts until paused is set to false"`
+	// Rules that replace a cron expression
+	Calendar *[]Rule `json:"calendar,omitempty"`
+
+	// How long after its slot a run may still start; empty for no limit
+	Window *string `json:"window,omitempty"`
+
+	// Period over which the tasks of a slot are spread; empty to start them together
+	Jitter *string `json:"jitter,omitempty"`
+
+	Paused *bool `json:"paused,omitempty"`
+
+	// When a pause ends automatically; if absent, it lasts until paused is set to false
+	PausedUntil *time.Time `json:"paused_until,omitempty"`
 }
 
 func scheduleTable(v *fsm.View) fsm.Table[catalog.Schedule] { return v.Schedules }

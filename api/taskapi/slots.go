@@ -14,17 +14,26 @@ import (
 // Slots lists the next slots of a schedule, with the tasks that other schedules start at the
 // same time.
 type Slots struct {
-	Zone  string `json:"zone"`
-	Items []Slot `json:"items" doc:"The next slots; for a disabled or paused schedule, those that it would have"`
-	Total int    `json:"total"`
+	Zone string `json:"zone"`
+
+	// The next slots; for a disabled or paused schedule, those that it would have
+	Items []Slot `json:"items"`
+
+	Total int `json:"total"`
 }
 
 // Slot is a time at which a schedule starts tasks.
 type Slot struct {
-	At     time.Time `json:"at"`
-	Local  time.Time `json:"local" doc:"The same time in the schedule's time zone"`
-	Others int       `json:"others" doc:"Number of tasks that other schedules start in the same minute"`
-	Tasks  []string  `json:"tasks" doc:"Names of the first of these tasks"`
+	At time.Time `json:"at"`
+
+	// The same time in the schedule's time zone
+	Local time.Time `json:"local"`
+
+	// Number of tasks that other schedules start in the same minute
+	Others int `json:"others"`
+
+	// Names of the first of these tasks
+	Tasks []string `json:"tasks"`
 }
 
 const (

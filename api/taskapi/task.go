@@ -20,28 +20,47 @@ import (
 // Task defines what to back up, and how.
 type Task struct {
 	rest.Meta
-	Name      string          `json:"name"`
-	Client    string          `json:"client" doc:"Name of the client"`
-	Source    model.Source    `json:"source"`
-	Level     string          `json:"level" doc:"full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own"`
+	Name string `json:"name"`
+
+	// Name of the client
+	Client string `json:"client"`
+
+	Source model.Source `json:"source"`
+
+	// full, incremental, differential or copy. A full backup reads all files, other levels only
+	// changed ones. Only new data is stored, and each backup can be restored on its own
+	Level string `json:"level"`
+
 	Retention model.Retention `json:"retention"`
-	Schedule  *string         `json:"schedule" doc:"Name of the schedule; null if the task is only started manually"`
-	Enabled   bool            `json:"enabled"`
-	Nodes     []string        `json:"nodes" doc:"Names of the backup managers that may run the task; empty means any"`
+
+	// Name of the schedule; null if the task is only started manually
+	Schedule *string `json:"schedule"`
+
+	Enabled bool `json:"enabled"`
+
+	// Names of the backup managers that may run the task; empty means any
+	Nodes []string `json:"nodes"`
+
 	model.Conduct
 	rest.Origin
 }
 
 // TaskInput creates a task. It refers to other objects by id or name.
 type TaskInput struct {
-	Name      string          `json:"name"`
-	Client    string          `json:"client"`
-	Source    model.Source    `json:"source"`
-	Level     string          `json:"level,omitempty" doc:"full, incremental (default), differential or copy"`
+	Name   string       `json:"name"`
+	Client string       `json:"client"`
+	Source model.Source `json:"source"`
+
+	// full, incremental (default), differential or copy
+	Level string `json:"level,omitempty"`
+
 	Retention model.Retention `json:"retention,omitzero"`
 	Schedule  string          `json:"schedule,omitempty"`
-	Enabled   *bool           `json:"enabled,omitempty" doc:"true by default"`
-	Nodes     []string        `json:"nodes,omitempty"`
+
+	// true by default
+	Enabled *bool `json:"enabled,omitempty"`
+
+	Nodes []string `json:"nodes,omitempty"`
 	ConductInput
 }
 
@@ -51,9 +70,12 @@ type TaskChange struct {
 	Source    *model.Source    `json:"source,omitempty"`
 	Level     *string          `json:"level,omitempty"`
 	Retention *model.Retention `json:"retention,omitempty"`
-	Schedule  *string          `json:"schedule,omitempty" doc:"Id or name of the schedule; empty removes the task from its schedule"`
-	Enabled   *bool            `json:"enabled,omitempty"`
-	Nodes     *[]string        `json:"nodes,omitempty"`
+
+	// Id or name of the schedule; empty removes the task from its schedule
+	Schedule *string `json:"schedule,omitempty"`
+
+	Enabled *bool     `json:"enabled,omitempty"`
+	Nodes   *[]string `json:"nodes,omitempty"`
 	ConductInput
 }
 
@@ -237,25 +259,41 @@ func removeTask(c *rest.Call) error {
 
 // RetentionInput selects the retention to preview.
 type RetentionInput struct {
-	Retention *model.Retention `json:"retention,omitempty" doc:"Retention to preview; defaults to the retention of the task"`
+	// Retention to preview; defaults to the retention of the task
+	Retention *model.Retention `json:"retention,omitempty"`
 }
 
 // RetentionPreview shows which of a task's current backups a retention would keep.
 type RetentionPreview struct {
 	Retention model.Retention `json:"retention"`
-	Zone      string          `json:"zone" doc:"Time zone for the boundaries of days, from the schedule of the task"`
-	Items     []KeptBackup    `json:"items" doc:"Restorable backups, newest first"`
-	Kept      int             `json:"kept" doc:"Number of backups to keep"`
-	Gone      int             `json:"gone" doc:"Number of backups to delete"`
+
+	// Time zone for the boundaries of days, from the schedule of the task
+	Zone string `json:"zone"`
+
+	// Restorable backups, newest first
+	Items []KeptBackup `json:"items"`
+
+	// Number of backups to keep
+	Kept int `json:"kept"`
+
+	// Number of backups to delete
+	Gone int `json:"gone"`
 }
 
 // KeptBackup shows whether a retention would keep a backup, and why.
 type KeptBackup struct {
-	Backup    string    `json:"backup" doc:"Id of the backup"`
+	// Id of the backup
+	Backup string `json:"backup"`
+
 	StartedAt time.Time `json:"started_at"`
-	Bytes     int64     `json:"bytes" doc:"Total size of a full restore in bytes"`
-	Keep      bool      `json:"keep"`
-	Reasons   []string  `json:"reasons" doc:"Rules and protections that keep the backup; empty if it would be deleted"`
+
+	// Total size of a full restore in bytes
+	Bytes int64 `json:"bytes"`
+
+	Keep bool `json:"keep"`
+
+	// Rules and protections that keep the backup; empty if it would be deleted
+	Reasons []string `json:"reasons"`
 }
 
 // previewRetention shows the effect of a retention without changing anything.
