@@ -54,11 +54,11 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 	return texts
 }
 
-// newVeiledWorld returns a golden world with alerts. An access list hides the client and
+// newACLEnv returns a golden world with alerts. An access list hides the client and
 // everything that belongs to it from eve, who may read and change everything else.
-func newVeiledWorld(t *testing.T) (w *world, eve string) {
+func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 	t.Helper()
-	w = newGoldenWorld(t)
+	w = newGoldenEnv(t)
 	w.Must(
 		t,
 		"node:n1",
@@ -127,8 +127,8 @@ func newVeiledWorld(t *testing.T) (w *world, eve string) {
 // Responses must not reveal hidden objects, unless the request itself names them. The test
 // calls every operation that changes nothing, so it covers new ones, too.
 func TestResponsesOmitHiddenObjects(t *testing.T) {
-	w, eve := newVeiledWorld(t)
-	asks := slices.DeleteFunc(goldenRequests(), func(q asked) bool {
+	w, eve := newACLEnv(t)
+	asks := slices.DeleteFunc(goldenRequests(), func(q goldenRequest) bool {
 		if q.id == "listAlertTypes" {
 			return true // its fixed texts contain "files", which is also the name of a hidden task
 		}
@@ -138,13 +138,13 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 	asks = append(
 		asks,
-		asked{"listEvents", "GET", "/v1/events?limit=1000", ""},
-		asked{"listRepositories", "GET", "/v1/repositories?q=c1", ""},
-		asked{"listACLs", "GET", "/v1/acls", ""},
-		asked{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects", ""},
-		asked{"listTasks", "GET", "/v1/tasks", ""},
-		asked{"listJobs", "GET", "/v1/jobs", ""},
-		asked{
+		goldenRequest{"listEvents", "GET", "/v1/events?limit=1000", ""},
+		goldenRequest{"listRepositories", "GET", "/v1/repositories?q=c1", ""},
+		goldenRequest{"listACLs", "GET", "/v1/acls", ""},
+		goldenRequest{"listNodeObjects", "GET", "/v1/nodes/sesam-1/objects", ""},
+		goldenRequest{"listTasks", "GET", "/v1/tasks", ""},
+		goldenRequest{"listJobs", "GET", "/v1/jobs", ""},
+		goldenRequest{
 			id:     "previewSchedule",
 			method: "POST",
 			path:   "/v1/schedules/preview",
@@ -184,7 +184,7 @@ func TestResponsesOmitHiddenObjects(t *testing.T) {
 
 // Objects of a server with a hidden name can't be read by id, and are not counted.
 func TestHiddenServerObjects(t *testing.T) {
-	w, eve := newVeiledWorld(t)
+	w, eve := newACLEnv(t)
 	for path, id := range map[string]string{
 		"clients": sesamstate.RemoteObjectID("v1", fsm.ServerClient, "c1"),
 		"tasks":   sesamstate.RemoteObjectID("v1", fsm.ServerTask, "files"),
@@ -205,7 +205,7 @@ func TestHiddenServerObjects(t *testing.T) {
 
 // Statistics count only objects that the user may see.
 func TestStatsOmitHiddenObjects(t *testing.T) {
-	w, eve := newVeiledWorld(t)
+	w, eve := newACLEnv(t)
 	w.Must(
 		t,
 		"user:admin",
@@ -248,7 +248,7 @@ func TestStatsOmitHiddenObjects(t *testing.T) {
 // while the stream is open applies at once.
 func TestStreamOmitsHiddenObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, eve := newVeiledWorld(t)
+		w, eve := newACLEnv(t)
 		w.backup(t, "b7", "t1")
 		l := w.listen(t, "?topics=backups,events,approvals,repositories,assignments", "Authorization", eve)
 		admin := w.listen(t, "?topics=backups")

@@ -14,7 +14,7 @@ import (
 // An access list hides objects from users who are not on it: they can't list, read or restore
 // them. Objects without a list need only the right of the group.
 func TestAccessListsHideObjects(t *testing.T) {
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	w.Must(
 		t,
 		"user:admin",
@@ -90,7 +90,7 @@ func TestAccessListsHideObjects(t *testing.T) {
 }
 
 func TestExplainAppliesAccessLists(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "user:admin", &accesscmd.PutACL{Noun: "clients", Object: "c1", Users: []string{"bob"}})
 
 	for object, allowed := range map[string]bool{

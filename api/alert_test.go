@@ -12,7 +12,6 @@ import (
 	"bcm/api/backend"
 	"bcm/api/backupapi"
 	"bcm/fsm"
-	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/catalogcmd"
@@ -23,7 +22,7 @@ import (
 )
 
 // alarms returns the current alerts, each as severity, kind and name.
-func (w *world) alarms(t *testing.T, headers ...string) (says []string) {
+func (w *testEnv) alarms(t *testing.T, headers ...string) (says []string) {
 	t.Helper()
 	rec := w.ask(t, "GET", "/v1/alerts", "", headers...)
 	var out alerts.Alerts
@@ -43,7 +42,7 @@ func (w *world) alarms(t *testing.T, headers ...string) (says []string) {
 }
 
 // three sets up a cluster of three managers with the given failure tolerance.
-func (w *world) three(tolerance int) {
+func (w *testEnv) three(tolerance int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.status.Members = []backend.Member{
@@ -57,7 +56,7 @@ func (w *world) three(tolerance int) {
 
 // Each problem raises one alert, which disappears when the problem is solved.
 func TestAlerts(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.three(1)
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
@@ -160,7 +159,7 @@ func TestAlerts(t *testing.T) {
 
 // A task has an alert when its last backup failed or its schedule was missed.
 func TestAlertsOfTasks(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.three(1)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"0 * * * *"}`)
@@ -247,7 +246,7 @@ func TestAlertsOfTasks(t *testing.T) {
 }
 
 // logOf returns the lines of a backup's log as level and text.
-func (w *world) logOf(t *testing.T, id string) (says []string) {
+func (w *testEnv) logOf(t *testing.T, id string) (says []string) {
 	t.Helper()
 	var out backupapi.Lines
 	rec := w.ask(t, "GET", "/v1/backups/"+id+"/log", "")
@@ -266,123 +265,10 @@ func (w *world) logOf(t *testing.T, id string) (says []string) {
 	return says
 }
 
-// The log of a backup contains its attempts with node and reason, its result, and its
-// warnings.
-func TestBackupLog(t *testing.T) {
-	w := newWorld(t)
-	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
-		ID:     "b1",
-		Client: "c1",
-		Source: &fsm.Source{Paths: []string{"/srv"}},
-	})
-
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
-	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
-	w.Must(t, "plan:fail", &catalogcmd.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
-	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
-		ID:      "b1",
-		From:    fsm.Interrupted,
-		Attempt: 1,
-		Node:    "m1",
-	})
-
-	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: "b1", Attempt: 2})
-	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
-		ID:      "b1",
-		Attempt: 2,
-		Outcome: fsm.Outcome{
-			Status:   fsm.Warning,
-			Snapshot: "s",
-			Stats:    fsm.Stats{Warnings: 3},
-			Warnings: []string{"/srv/a: gone", "/srv/b: denied"},
-		},
-	})
-
-	want := []string{
-		"info queued by user:admin",
-		"info assigned: attempt 1 on node backup-1",
-		"info started by node:backup-1",
-		"warning interrupted: node backup-1 is offline",
-		"info assigned: attempt 2 on node manager-1",
-		"info started by node:manager-1",
-		"warning warning, reported by node:manager-1",
-		"warning /srv/a: gone",
-		"warning /srv/b: denied",
-		"warning 1 warnings are not kept here; the log of node manager-1 has them",
-	}
-	if got := w.logOf(t, "b1"); !slices.Equal(got, want) {
-		t.Errorf("the log is\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	}
-
-	w.run(t, "b2", fsm.Failed)
-	if got := w.logOf(t, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
-		t.Errorf("log of a failed backup: %q", got)
-	}
-
-	w.want(t, 404, "GET", "/v1/backups/nope/log", "")
-}
-
-// If the audit trail no longer has the events of a backup, its log is built from the row.
-func TestBackupLogFromTheRow(t *testing.T) {
-	w := newWorld(t)
-	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
-	w.run(t, "b1", fsm.Succeeded)
-	b, _ := w.State.Now().Backups.Get("b1")
-	l := backupapi.RunLog{View: w.State.Now(), Told: map[string]bool{}}
-	l.Row(&b.Meta, &b.Run)
-
-	var says []string
-	for _, line := range l.Lines {
-		says = append(says, line.Text)
-	}
-
-	if want := []string{"queued", "started by manager-1", "succeeded"}; !slices.Equal(says, want) {
-		t.Errorf("the log built from the row is %q", says)
-	}
-}
-
-func TestExplainAccess(t *testing.T) {
-	w := newGrownWorld(t)
-	for query, want := range map[string]string{
-		"user=ada&right=backups:run&object=tasks/t1": "ada has the right backups:run on tasks/t1 from Operators",
-		"user=u-ada&right=cluster:write":             "ada lacks the right cluster:write, which Superusers would give",
-		"user=bob&right=nodes:read":                  "bob may not: the user is disabled",
-		"right=cluster:write":                        "admin has the right cluster:write from Superusers",
-		"right=self":                                 "admin may: everybody who is logged in has the right self",
-	} {
-		x := w.want(t, 200, "GET", "/v1/access/explain?"+query, "")
-		if x["text"] != want || x["allowed"] != !strings.Contains(want, "lacks") && !strings.Contains(want, "not") {
-			t.Errorf("%s: %v", query, x)
-		}
-	}
-
-	for query, status := range map[string]int{
-		"":                             422,
-		"right=x:y":                    422,
-		"right=nodes:read&user=nobody": 404,
-		"right=nodes:read&object=" + strings.Repeat("x", 300): 422,
-	} {
-		w.want(t, status, "GET", "/v1/access/explain?"+query, "")
-	}
-
-	w.Must(t, "user:admin", &accesscmd.CreateUser{
-		ID:       "u-ru",
-		Name:     "ru",
-		Groups:   []string{access.RestoreUsers},
-		Password: adminHash(),
-	})
-
-	by := []string{"Authorization", "Bearer " + w.speaksFor(t, "u-ru")}
-	w.want(t, 403, "GET", "/v1/access/explain?right=nodes:read&user=ada", "", by...)
-	w.want(t, 200, "GET", "/v1/access/explain?right=nodes:read&user=ru", "", by...)
-}
-
 // Backups that a verification found damaged have an alert until they are deleted or a later
 // verification succeeds.
 func TestAlertsOfDamage(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	verify := func(id string, status fsm.Status, hit ...string) {
 		t.Helper()
 		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: "r1"})
@@ -420,7 +306,7 @@ func TestAlertsOfDamage(t *testing.T) {
 // Missing, failed or differing copies and damaged storages have alerts until they are
 // repaired.
 func TestAlertsOfCopies(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
 	a, _ := w.State.Now().Assignments.Get("cl1")
 	r, _ := w.State.Now().Repositories.Get("r1")

@@ -14,7 +14,7 @@ import (
 )
 
 // mentions checks whether the answer to a GET request contains a text.
-func (w *world) mentions(t *testing.T, path, text string, want bool) {
+func (w *testEnv) mentions(t *testing.T, path, text string, want bool) {
 	t.Helper()
 	if got := w.ask(t, "GET", path, "").Body.String(); strings.Contains(got, text) != want {
 		t.Errorf("got %s; want %q in it: %v", got, text, want)
@@ -22,7 +22,7 @@ func (w *world) mentions(t *testing.T, path, text string, want bool) {
 }
 
 func TestStorageThatLeftIsMissed(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	missed := func(want bool) {
 		t.Helper()
 		w.mentions(t, "/v1/alerts", "The only copy for", want)
@@ -41,7 +41,7 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 }
 
 func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	w.three(0)
 	w.status.Members[1].Healthy = true
 	w.status.Members[2].Healthy = true
@@ -62,7 +62,7 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 
 // A storage that waits for its first copy can't stand in for the one with the data.
 func TestEmptyStorageIsNotRead(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	twoStorages(t, w)
 	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
 
@@ -74,7 +74,7 @@ func TestEmptyStorageIsNotRead(t *testing.T) {
 }
 
 func TestHarmOfOfflineNodes(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	w.Admit(t, "b8", "backup-8", grid.RoleBackupManager)
 	w.Admit(t, "s8", "storage-8", grid.RoleStorage)
 
@@ -90,7 +90,7 @@ func TestHarmOfOfflineNodes(t *testing.T) {
 }
 
 func TestAddressesWithNames(t *testing.T) {
-	w, sent := newNotifyWorld(t)
+	w, sent := newNotifyEnv(t)
 	const from = "Datensicherung München <bcm@example.org>"
 	server := w.want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"`+from+`"}`)
 	if server["from"] != from {
@@ -107,7 +107,7 @@ func TestAddressesWithNames(t *testing.T) {
 }
 
 func TestWrongChatURLsAreRefusedUntested(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	for url, want := range map[string]string{
 		"https://hooks.slack.com/services/A/B/C": "slack://hook:A-B-C@webhook",
 		"telegramm://token@telegram":             "telegram, twilio",
@@ -121,7 +121,7 @@ func TestWrongChatURLsAreRefusedUntested(t *testing.T) {
 }
 
 func TestDeadAddressIsNamed(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	w.want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:465","from":"bcm@example.org"}`)
 	w.mentions(t, "/v1/mail-server", `"tls"`, true)
 	made := w.want(t, 201, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ada@x","gone@x"]}`)
@@ -150,7 +150,7 @@ func TestAlertTypes(t *testing.T) {
 		t.Errorf("package alerttype lists %q, want %q", listed, raised)
 	}
 
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	w.want(t, 422, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leadr"]}`)
 	w.want(t, 201, "POST", "/v1/receivers", `{"name":"h","type":"webhook","url":"https://h","alerts":["no_leader"]}`)
 	w.want(t, 422, "PATCH", "/v1/receivers/h", `{"alerts":["no_leadr"]}`)

@@ -12,31 +12,23 @@ import (
 	"time"
 
 	"bcm/api/alerts"
-	"bcm/api/backend"
 	"bcm/fsm"
-	"bcm/fsm/access"
-	"bcm/fsm/alerting"
 	"bcm/fsm/catalog"
-	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/catalogcmd"
-	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
-	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/grid"
-	"bcm/fsm/receiver"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
-	"bcm/fsm/warninglist"
 )
 
 // scene is a situation with problems. Only alerts of the given kinds belong to it.
 type scene struct {
 	name  string
 	kinds []string
-	do    func(t *testing.T, w *world)
+	do    func(t *testing.T, w *testEnv)
 }
 
 // TestAlertTexts compares the texts of all alerts with testdata/alerts.txt, which people can read
@@ -46,7 +38,7 @@ func TestAlertTexts(t *testing.T) {
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
 		serverScenes(), stateCopyScenes()) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 		w.three(1)
@@ -138,269 +130,8 @@ func kindsOfAlerts(t *testing.T) (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-func managerScenes() []scene {
-	member := func(m backend.Member) func(*testing.T, *world) {
-		return func(_ *testing.T, w *world) {
-			m.ID = "m3"
-			m.Name = "manager-3"
-			m.Voter = true
-			w.three(0)
-			w.status.Members[0].Healthy = true
-			w.status.Members[1].Healthy = true
-			w.status.Members[2] = m
-		}
-	}
-
-	return []scene{
-		{
-			name:  "most managers are down",
-			kinds: []string{"no_leader"},
-			do: func(_ *testing.T, w *world) {
-				w.three(0)
-				w.status.Leader = ""
-			},
-		},
-		{"one of three managers is down", []string{"no_failure_tolerance"}, member(backend.Member{})},
-		{
-			name:  "there is one manager",
-			kinds: []string{"single_manager"},
-			do: func(_ *testing.T, w *world) {
-				w.three(0)
-				w.status.Members = w.status.Members[:1]
-			},
-		},
-		{"a manager has faulty memory", []string{"state_differs"}, member(backend.Member{Damaged: true})},
-		{
-			name:  "the disk of a manager is full",
-			kinds: []string{"manager_disk_full"},
-			do:    member(backend.Member{Full: "/var/lib/bcm has 12 MiB free, and needs 256 MiB"}),
-		},
-		{
-			name:  "the disk of a manager fills up",
-			kinds: []string{"manager_disk_low"},
-			do:    member(backend.Member{Healthy: true, Low: "/var/lib/bcm has 300 MiB free, and needs 256 MiB"}),
-		},
-		{
-			name:  "a manager led with a wrong clock",
-			kinds: []string{"clock_ahead"},
-			do:    func(_ *testing.T, w *world) { w.Tick(-26 * time.Minute) },
-		},
-		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *world) {
-			w.api.ACME = true
-			w.Must(t, "system:acme", &certcmd.RecordACME{
-				Directory: "https://ca.example/dir",
-				Domains:   []string{"backup.example.org"},
-				Error:     "the domain has no address",
-			})
-		}},
-		{"the mail server is down", []string{"notifications_failing"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &notifycmd.PutReceiver{
-				ID:      "r1",
-				New:     true,
-				Name:    "ops",
-				Enabled: true,
-				Type:    receiver.Email,
-				To:      []string{"ops@example.org"},
-				Rule:    receiver.Rule{Severity: receiver.Warning, Report: -1},
-			})
-
-			w.Must(t, "system:notify", &notifycmd.QueueNotifications{Items: []alerting.NewNotification{{
-				ID:       "n1",
-				Receiver: "r1",
-				Type:     alerting.ReportNotification,
-				Report:   "all is well",
-			}}})
-
-			for range 5 {
-				w.Must(t, "system:notify", &notifycmd.RecordNotification{
-					ID:    "n1",
-					Error: "mail.example.org:587: connection refused",
-				})
-			}
-		}},
-		{"a deletion needs a second person", []string{"approval_pending"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &accesscmd.CreateUser{
-				ID:       "u-eve",
-				Name:     "eve",
-				Groups:   []string{access.Superusers},
-				Password: adminHash(),
-			})
-
-			w.want(t, 200, "PATCH", "/v1/settings", `{"approval":{"required":true}}`)
-			w.want(t, 202, "DELETE", "/v1/backups/b1", "")
-		}},
-	}
-}
-
-func nodeScenes() []scene {
-	offline := func(id string) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{
-				ID:     id,
-				From:   grid.Online,
-				To:     grid.Offline,
-				Reason: "it has not called for 9s",
-			})
-		}
-	}
-
-	full := func(c fsm.Capacity) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) { w.Must(t, "node:n2", &gridcmd.ReportNode{ID: "n2", Capacity: c}) }
-	}
-
-	return []scene{
-		{"the storage with the only copy is offline", []string{"node_offline"}, offline("n2")},
-		{"the only backup manager is offline", []string{"node_offline"}, offline("n1")},
-		{"a node has a problem", []string{"node_degraded"}, func(t *testing.T, w *world) {
-			w.Must(t, "plan:fail", &gridcmd.MarkNode{
-				ID:     "n1",
-				From:   grid.Online,
-				To:     grid.Degraded,
-				Reason: "its clock is off by 3m",
-			})
-		}},
-		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *world) {
-			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
-				&fsm.ClaimNode{
-					ID:       "n1",
-					Instance: "i2",
-					Before:   "i1",
-					Place:    "host-2 (10.0.0.2, /var/lib/bcm)",
-				})
-
-			w.Tick(time.Second)
-			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1"})
-		}},
-		{
-			name:  "a storage is nearly full",
-			kinds: []string{"storage_nearly_full"},
-			do:    full(fsm.Capacity{Total: 100, Used: 91, Free: 9}),
-		},
-		{
-			name:  "a storage fills up",
-			kinds: []string{"storage_fills_up"},
-			do: full(fsm.Capacity{
-				Total: 100,
-				Used:  50,
-				Free:  50,
-				Grows: 10,
-			}),
-		},
-		{
-			name:  "a storage runs out of inodes",
-			kinds: []string{"storage_inodes_low"},
-			do: full(fsm.Capacity{
-				Total:     100,
-				Free:      100,
-				Files:     1000,
-				FreeFiles: 50,
-			}),
-		},
-		{"a disk has lost data", []string{"storage_damaged"}, full(fsm.Capacity{Total: 100, Free: 100, Lost: 2})},
-		{
-			name:  "a certificate was not renewed",
-			kinds: []string{"certificate_ends"},
-			do:    func(_ *testing.T, w *world) { w.Tick(22 * time.Hour) },
-		},
-		{
-			name:  "a certificate has expired",
-			kinds: []string{"certificate_ended"},
-			do:    func(_ *testing.T, w *world) { w.Tick(25 * time.Hour) },
-		},
-	}
-}
-
-func taskScenes() []scene {
-	finish := func(out fsm.Outcome) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) {
-			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: out})
-		}
-	}
-
-	return []scene{
-		{
-			name:  "a backup failed",
-			kinds: []string{"backup_failed"},
-			do:    finish(fsm.Outcome{Status: fsm.Failed, Error: "mounting /srv/data: no route to host"}),
-		},
-		{
-			name:  "a backup has been running for two days",
-			kinds: []string{"backup_overdue"},
-			do:    func(_ *testing.T, w *world) { w.Tick(50 * time.Hour) },
-		},
-		{
-			name:  "a folder of a task is gone",
-			kinds: []string{"source_missing"},
-			do: finish(fsm.Outcome{
-				Status:   fsm.Warning,
-				Snapshot: "snap-2",
-				Missing:  1,
-				Error:    "/srv/data: no such file or directory",
-				Stats:    fsm.Stats{Files: 19, Bytes: 1900},
-			}),
-		},
-		{
-			name:  "a share was not mounted",
-			kinds: []string{"backup_odd"},
-			do:    finish(fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-2"}),
-		},
-		{
-			name:  "files can't be read",
-			kinds: []string{"files_unread"},
-			do: finish(fsm.Outcome{
-				Status:      fsm.Warning,
-				Snapshot:    "snap-2",
-				Stats:       fsm.Stats{Files: 19, Bytes: 1900},
-				AllWarnings: &warninglist.List{Missing: 7, Paths: []string{"home/ada", "home/bob"}},
-			}),
-		},
-		{"all backups of a client were deleted", []string{"client_without_backup"}, func(t *testing.T, w *world) {
-			w.Must(
-				t,
-				"user:admin",
-				&catalogcmd.CancelBackup{ID: "b2"},
-				&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"},
-			)
-		}},
-		{"a client has no task", []string{"client_without_task"}, func(t *testing.T, w *world) {
-			w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
-			w.Tick(25 * time.Hour)
-		}},
-		{"a task has no schedule", []string{"task_without_schedule"}, func(t *testing.T, w *world) {
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"schedule":""}`)
-			w.Tick(25 * time.Hour)
-		}},
-		{"a service was not started again", []string{"post_command_failed"}, func(t *testing.T, w *world) {
-			const failure = "the command after the backup, systemctl: exit status 1: Job for shop.service failed"
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"post":["systemctl","start","shop"]}`)
-			w.Must(t, "node:n1", &catalogcmd.ReportCleanup{ID: "b2", Attempt: 1, Error: failure})
-		}},
-		{"the only node of a task was removed", []string{"task_without_node"}, func(t *testing.T, w *world) {
-			w.want(t, 200, "PATCH", "/v1/tasks/files", `{"nodes":["n1"]}`)
-			w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n1", Force: true})
-		}},
-		{"a restore drill failed", []string{"restore_drill_failed"}, func(t *testing.T, w *world) {
-			w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{
-				ID:      "d1",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "3 of 20 files differ"},
-			})
-		}},
-		{"a verification found damage", []string{"backups_damaged"}, func(t *testing.T, w *world) {
-			w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "v1", Kind: catalog.VerifyJob, Repository: "r1"})
-			w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "v1", From: fsm.Queued, Node: "n1"})
-			w.Must(t, "node:n1", &jobcmd.FinishJob{
-				ID:      "v1",
-				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
-			})
-		}},
-	}
-}
-
 // twoStorages gives c1 a second storage, storage-9, and finishes copies there with these results.
-func twoStorages(t *testing.T, w *world, results ...fsm.Outcome) {
+func twoStorages(t *testing.T, w *testEnv, results ...fsm.Outcome) {
 	t.Helper()
 	two := 2
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
@@ -433,7 +164,7 @@ func twoStorages(t *testing.T, w *world, results ...fsm.Outcome) {
 func copyScenes() []scene {
 	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3}}
 	failed := fsm.Outcome{Status: fsm.Failed, Error: "storage-9 refused a blob: its disk is full"}
-	another := func(t *testing.T, w *world) {
+	another := func(t *testing.T, w *testEnv) {
 		w.Must(t, "node:n1", &catalogcmd.FinishBackup{
 			ID:      "b2",
 			Attempt: 1,
@@ -442,7 +173,7 @@ func copyScenes() []scene {
 	}
 
 	// image puts the disk of the primary storage back to an image from before the backup b2.
-	image := func(t *testing.T, w *world) {
+	image := func(t *testing.T, w *testEnv) {
 		began := fsm.At(w.Clock())
 		report := func(found, began, mark fsm.Time) {
 			w.Must(t, "node:n2", &gridcmd.ReportNode{
@@ -466,19 +197,19 @@ func copyScenes() []scene {
 	}
 
 	return []scene{
-		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *world) {
+		{"no storage is suitable for a second copy", []string{"copy_missing"}, func(t *testing.T, w *testEnv) {
 			two := 2
 			w.Must(t, "user:admin", &catalogcmd.UpdateClient{ID: "cl1", Copies: &two})
 		}},
 		{
 			name:  "a copy was never made",
 			kinds: []string{"copy_missing"},
-			do: func(t *testing.T, w *world) {
+			do: func(t *testing.T, w *testEnv) {
 				twoStorages(t, w)
 				w.Tick(25 * time.Hour)
 			},
 		},
-		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *world) {
+		{"a copy is outdated", []string{"copy_behind"}, func(t *testing.T, w *testEnv) {
 			twoStorages(t, w, copied)
 			w.Tick(time.Hour)
 			another(t, w)
@@ -487,15 +218,15 @@ func copyScenes() []scene {
 		{
 			name:  "copies fail",
 			kinds: []string{"copy_failed"},
-			do:    func(t *testing.T, w *world) { twoStorages(t, w, failed, failed, failed) },
+			do:    func(t *testing.T, w *testEnv) { twoStorages(t, w, failed, failed, failed) },
 		},
-		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *world) {
+		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *testEnv) {
 			twoStorages(t, w, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
 		}},
 		{
 			name:  "a storage was restored from an image, and another one has a copy",
 			kinds: []string{"storage_put_back"},
-			do: func(t *testing.T, w *world) {
+			do: func(t *testing.T, w *testEnv) {
 				twoStorages(t, w, copied)
 				image(t, w)
 			},
@@ -505,18 +236,18 @@ func copyScenes() []scene {
 }
 
 func serverScenes() []scene {
-	managed := func(t *testing.T, w *world) {
+	managed := func(t *testing.T, w *testEnv) {
 		mode, report := sesamstate.Managed, sesamstate.ReportOnly
 		w.serve(t, "v1", "sesam-1")
 		w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: "v1", Mode: &mode, Policy: &report})
 	}
 
 	return []scene{
-		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *world) {
+		{"a SEP sesam server is offline", []string{"node_offline"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
 			w.Must(t, "node:m1", &sesamcmd.ObserveServer{ID: "v1", Error: "no route to host"})
 		}},
-		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *world) {
+		{"a server can't be synchronised", []string{"sync_failing"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)
 			w.Must(t, "plan:sync", &sesamcmd.CreateSync{
 				ID:       "sync",
@@ -532,7 +263,7 @@ func serverScenes() []scene {
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
 			})
 		}},
-		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *world) {
+		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)
 			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{
 				ID:       "v1",
@@ -543,9 +274,9 @@ func serverScenes() []scene {
 		{
 			name:  "a standalone server and the cluster have different users",
 			kinds: []string{"sync_conflict"},
-			do:    func(t *testing.T, w *world) { w.serve(t, "v1", "sesam-1") },
+			do:    func(t *testing.T, w *testEnv) { w.serve(t, "v1", "sesam-1") },
 		},
-		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *world) {
+		{"a port is in use", []string{"entrance_closed"}, func(t *testing.T, w *testEnv) {
 			on := true
 			w.serve(t, "v1", "sesam-1")
 			w.Must(t, "user:admin", &sesamcmd.UpdateServer{
@@ -559,7 +290,7 @@ func serverScenes() []scene {
 				Closed: map[int]string{18401: "address already in use"},
 			})
 		}},
-		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *world) {
+		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
 			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{
 				Server: "v1",
@@ -573,7 +304,7 @@ func serverScenes() []scene {
 				}},
 			})
 		}},
-		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *world) {
+		{"a server refuses its new certificate", []string{"certificate_not_installed"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
 			w.pair(t, "v1", "pair-1")
 			w.want(t, 201, "POST", "/v1/certificates/pair-1/rotate", "")
@@ -584,9 +315,9 @@ func serverScenes() []scene {
 
 func stateCopyScenes() []scene {
 	with := func(
-		do func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal),
-	) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) {
+		do func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal),
+	) func(*testing.T, *testEnv) {
+		return func(t *testing.T, w *testEnv) {
 			w.Must(t, "user:admin", &clustercmd.ChangeStateCopies{
 				Key: &fsm.StateKey{Recipient: "key", Identity: []byte("x"), Secret: []byte("x")},
 			})
@@ -603,11 +334,11 @@ func stateCopyScenes() []scene {
 	}
 
 	return []scene{
-		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *world) {}},
+		{"no passphrase for copies of the state", []string{"no_state_copies"}, func(*testing.T, *testEnv) {}},
 		{
 			name:  "a storage misses copies of the state",
 			kinds: []string{"state_copy_failed"},
-			do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+			do: with(func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 				copied.Error = "storage-9 is offline"
 				w.Must(t, "system:state", &copied)
 			}),
@@ -615,7 +346,7 @@ func stateCopyScenes() []scene {
 		{
 			name:  "the state was not copied for long",
 			kinds: []string{"state_copy_overdue"},
-			do: with(func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
+			do: with(func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, _ clustercmd.RecordRehearsal) {
 				w.Must(t, "system:state", &copied)
 				w.Tick(100 * time.Hour)
 			}),
@@ -624,7 +355,7 @@ func stateCopyScenes() []scene {
 			name:  "a rehearsal failed",
 			kinds: []string{"rehearsal_failed"},
 			do: with(
-				func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 					w.Must(t, "system:state", &copied, &rehearsed)
 				},
@@ -634,7 +365,7 @@ func stateCopyScenes() []scene {
 			name:  "no recovery was rehearsed for long",
 			kinds: []string{"rehearsal_overdue"},
 			do: with(
-				func(t *testing.T, w *world, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
 					w.Must(t, "system:state", &copied, &rehearsed)
 					w.Tick(40 * 24 * time.Hour)
 				},

@@ -13,7 +13,7 @@ import (
 
 // ask sends a request as the administrator and returns the response. Headers are pairs of name
 // and value; an empty Authorization sends no such header.
-func (w *world) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func (w *testEnv) ask(t testing.TB, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
 	r.Header.Set("Authorization", "Bearer "+w.token)
@@ -35,7 +35,7 @@ func (w *world) ask(t testing.TB, method, path, body string, headers ...string) 
 }
 
 // want sends a request, checks the status of the response, and returns its JSON body.
-func (w *world) want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
+func (w *testEnv) want(t testing.TB, status int, method, path, body string, headers ...string) map[string]any {
 	t.Helper()
 	rec := w.ask(t, method, path, body, headers...)
 	if rec.Code != status {

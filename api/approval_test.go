@@ -12,10 +12,10 @@ import (
 	"bcm/fsm/command/clustercmd"
 )
 
-// newCarefulWorld returns a grown world in which destructive changes need the approval of a
+// newApprovalEnv returns a grown world in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
-func newCarefulWorld(t testing.TB) (w *world, second string) {
-	w = newGrownWorld(t)
+func newApprovalEnv(t testing.TB) (w *testEnv, second string) {
+	w = newPopulatedEnv(t)
 	w.Must(t, "system:test", &accesscmd.CreateUser{
 		ID:       "u-eve",
 		Name:     "eve",
@@ -38,7 +38,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 		{"one person again", "PATCH", "/v1/settings", `{"approval":{"required":false}}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w, second := newCarefulWorld(t)
+			w, second := newApprovalEnv(t)
 			rec := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine")
 			id := rec.Header().Get(rest.ApprovalHeader)
 			if rec.Code != 202 || id == "" || rec.Header().Get("Location") != "/v1/approvals/"+id {
@@ -78,7 +78,7 @@ func TestChangeNeedsApproval(t *testing.T) {
 }
 
 func TestDeniedAndExpiredApprovals(t *testing.T) {
-	w, second := newCarefulWorld(t)
+	w, second := newApprovalEnv(t)
 	id := w.ask(t, "DELETE", "/v1/backups/b1", "").Header().Get(rest.ApprovalHeader)
 	out := w.want(t, 200, "POST", "/v1/approvals/"+id+"/deny", "", "Authorization", second)
 	b, _ := w.State.Now().Backups.Get("b1")

@@ -15,7 +15,7 @@ import (
 )
 
 func TestArchiveAsTar(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	rec := w.ask(t, "GET", "/v1/backups/b1/files/archive?path=/d", "")
 	if rec.Code != 200 ||
 		rec.Header().Get("Content-Type") != "application/gzip" ||
@@ -56,7 +56,7 @@ func TestArchiveAsTar(t *testing.T) {
 }
 
 func TestArchiveAsZip(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	body := w.ask(t, "GET", "/v1/backups/b1/files/archive?path=/&format=zip", "").Body.Bytes()
 	in, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
 	if err != nil {
@@ -87,7 +87,7 @@ func TestArchiveAsZip(t *testing.T) {
 
 // If an archive fails in the middle, the connection breaks, so that the client notices.
 func TestFailedArchiveBreaksConnection(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	server := httptest.NewServer(w.api.Handler())
 	defer server.Close()
 	for _, format := range []string{"tar.gz", "zip"} {
@@ -105,7 +105,7 @@ func TestFailedArchiveBreaksConnection(t *testing.T) {
 
 // The server stops creating an archive when the client disconnects.
 func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	server := httptest.NewServer(w.api.Handler())
 	defer server.Close() // waits for running requests
 
@@ -124,7 +124,7 @@ func TestArchiveStopsWhenClientDisconnects(t *testing.T) {
 	}
 }
 
-func download(ctx context.Context, w *world, server *httptest.Server, query string) (*http.Response, error) {
+func download(ctx context.Context, w *testEnv, server *httptest.Server, query string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, "GET", server.URL+"/v1/backups/b1/files/archive?path="+query, nil)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func download(ctx context.Context, w *world, server *httptest.Server, query stri
 }
 
 func TestBadArchives(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	for query, status := range map[string]int{
 		"path=/../etc":       422,
 		"path=/d&format=rar": 422,

@@ -14,7 +14,7 @@ import (
 // BenchmarkCall measures the CPU cost of a request inside the API, without network and other
 // managers.
 func BenchmarkCall(b *testing.B) {
-	w := newWorld(b)
+	w := newTestEnv(b)
 	w.Must(b, "user:admin", &catalogcmd.CreateClient{
 		ID:         "c1",
 		Name:       "load",

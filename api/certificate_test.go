@@ -13,7 +13,7 @@ import (
 
 // importCertificate imports a certificate of an unknown authority for the server sesam-1, without a
 // line end between the certificate and its key.
-func (w *world) importCertificate(t *testing.T, life time.Duration) map[string]any {
+func (w *testEnv) importCertificate(t *testing.T, life time.Duration) map[string]any {
 	t.Helper()
 
 	authority, err := pki.NewCA("company", w.Clock())
@@ -37,7 +37,7 @@ func (w *world) importCertificate(t *testing.T, life time.Duration) map[string]a
 }
 
 // certificateAdvice returns the command of an alert about sesam-1, or "" if there is no such alert.
-func (w *world) certificateAdvice(t *testing.T, kind string) string {
+func (w *testEnv) certificateAdvice(t *testing.T, kind string) string {
 	t.Helper()
 
 	var alerts struct {
@@ -68,7 +68,7 @@ func TestImportedCertificateEnds(t *testing.T) {
 	const day = 24 * time.Hour
 
 	for life, warning := range map[time.Duration]time.Duration{6 * day: 36 * time.Hour, 80 * day: 14 * day} {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		w.serve(t, "v1", "sesam-1")
 		w.host(t, "v1")
 		w.importCertificate(t, life)
@@ -88,7 +88,7 @@ func TestImportedCertificateEnds(t *testing.T) {
 
 // An import warns of a missing issuer. If the installation fails, the advice is to import again.
 func TestImportWithoutIssuer(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	w.pair(t, "v1", "pair-1")
 

@@ -30,7 +30,7 @@ func TestDashboard(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{

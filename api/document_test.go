@@ -41,13 +41,13 @@ func TestDocumentIsUpToDate(t *testing.T) {
 
 // The response of each operation has a status, media type and schema that the document allows.
 func TestResponsesMatchDocument(t *testing.T) {
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	data, err := w.api.Document.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	doc := parsed(t, data)
+	doc := parseJSON(t, data)
 	schemas := jsonschema.NewCompiler()
 	schemas.DefaultDraft(jsonschema.Draft2020)
 
@@ -55,13 +55,13 @@ func TestResponsesMatchDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	archive := asked{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
-	for _, q := range append(goldenRequests(), archive, asked{"openapi", "GET", "/openapi.json", ""}) {
+	archive := goldenRequest{"getArchive", "GET", "/v1/backups/b1/files/archive?format=zip", ""}
+	for _, q := range append(goldenRequests(), archive, goldenRequest{"openapi", "GET", "/openapi.json", ""}) {
 		var headers []string
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
-		says := misfit(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
+		says := documentMismatch(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
 		if says != "" {
 			t.Errorf("%s: %s", q.id, says)
 		}
@@ -70,7 +70,7 @@ func TestResponsesMatchDocument(t *testing.T) {
 
 // Every parameter that the document marks as required is required.
 func TestRequiredParameters(t *testing.T) {
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	checked := 0
 	for _, r := range w.api.Routes {
 		if r.Required == "" {
@@ -89,7 +89,7 @@ func TestRequiredParameters(t *testing.T) {
 	}
 }
 
-func parsed(t *testing.T, data []byte) any {
+func parseJSON(t *testing.T, data []byte) any {
 	v, err := jsonschema.UnmarshalJSON(bytes.NewReader(data))
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ func parsed(t *testing.T, data []byte) any {
 	return v
 }
 
-func (w *world) routeOf(id string) rest.Route {
+func (w *testEnv) routeOf(id string) rest.Route {
 	for _, r := range w.api.Routes {
 		if r.ID == id {
 			return r
@@ -107,16 +107,16 @@ func (w *world) routeOf(id string) rest.Route {
 	panic("no operation " + id)
 }
 
-// misfit returns how a response differs from the document, or "" if it matches.
-func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, got *httptest.ResponseRecorder) string {
+// documentMismatch returns how a response differs from the document, or "" if it matches.
+func documentMismatch(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, got *httptest.ResponseRecorder) string {
 	at := "/paths/" + strings.ReplaceAll(r.Path, "/", "~1") + "/" + strings.ToLower(r.Method) + "/responses/"
-	if status := strconv.Itoa(got.Code); inside(doc, at+status) != nil {
+	if status := strconv.Itoa(got.Code); resolvePointer(doc, at+status) != nil {
 		at += status
 	} else if at += "default"; got.Code < 300 {
 		return "status " + status + " is not in the document"
 	}
 
-	content, _ := inside(doc, at+"/content").(map[string]any)
+	content, _ := resolvePointer(doc, at+"/content").(map[string]any)
 	kind, _, _ := strings.Cut(got.Header().Get("Content-Type"), ";")
 	switch {
 	case len(content) == 0 && got.Body.Len() == 0:
@@ -131,15 +131,15 @@ func misfit(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, g
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := schema.Validate(parsed(t, got.Body.Bytes())); err != nil {
+	if err := schema.Validate(parseJSON(t, got.Body.Bytes())); err != nil {
 		return err.Error()
 	}
 
 	return ""
 }
 
-// inside resolves a JSON pointer. It returns nil if the target does not exist.
-func inside(doc any, pointer string) any {
+// resolvePointer resolves a JSON pointer. It returns nil if the target does not exist.
+func resolvePointer(doc any, pointer string) any {
 	for _, part := range strings.Split(pointer, "/")[1:] {
 		object, _ := doc.(map[string]any)
 		doc = object[strings.ReplaceAll(part, "~1", "/")]

@@ -4,7 +4,7 @@ import "testing"
 
 // An interrupted download can be resumed as long as the file is the same.
 func TestDownloadInParts(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	const path = "/v1/backups/b1/files/content?path=/a.txt"
 	whole := w.ask(t, "GET", path, "")
 	etag := whole.Header().Get("ETag")

@@ -13,7 +13,7 @@ import (
 )
 
 // drilled finishes a restore drill of b1 with a report signed by the node n1.
-func (w *world) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
+func (w *testEnv) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
 	t.Helper()
 	w.job(t, id, &jobcmd.CreateJob{Kind: catalog.DrillJob})
 	w.Must(t, "node:n1", &jobcmd.FinishJob{
@@ -23,7 +23,7 @@ func (w *world) drilled(t *testing.T, id string, change func(r *fsm.Report)) {
 	})
 }
 
-func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fsm.Report {
+func (w *testEnv) report(t *testing.T, job string, change func(r *fsm.Report)) *fsm.Report {
 	t.Helper()
 	r := &fsm.Report{
 		Job:      job,
@@ -49,7 +49,7 @@ func (w *world) report(t *testing.T, job string, change func(r *fsm.Report)) *fs
 }
 
 func TestDrills(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	out := w.want(t, 202, "POST", "/v1/backups/b1/drill", `{"files":3}`)
 	if out["kind"] != "drill" || out["files"].(float64) != 3 || out["report"] != nil {
 		t.Errorf("%v", out)
@@ -80,7 +80,7 @@ func TestDrills(t *testing.T) {
 // A report that differs from what the node signed is shown as invalid and does not count as a
 // restore test.
 func TestForgedReport(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.drilled(t, "d1", func(r *fsm.Report) { r.Files = 2000 })
 	out := w.want(t, 200, "GET", "/v1/drills/d1", "")
 	if report := out["report"].(map[string]any); report["signature_valid"] != false {
@@ -94,7 +94,7 @@ func TestForgedReport(t *testing.T) {
 }
 
 func TestFailedDrillRaisesAlert(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.job(t, "d1", &jobcmd.CreateJob{Kind: catalog.DrillJob})
 	w.Must(t, "node:n1", &jobcmd.FinishJob{
 		ID:      "d1",

@@ -12,13 +12,13 @@ import (
 )
 
 // enrol creates an enrolment through the API.
-func (w *world) enrol(t testing.TB, client, body string) map[string]any {
+func (w *testEnv) enrol(t testing.TB, client, body string) map[string]any {
 	t.Helper()
 	return w.want(t, 201, "POST", "/v1/clients/"+client+"/enroll", body)
 }
 
 func TestEnrolClient(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	made := w.enrol(t, "web", `{"labels":{"os":"linux"}}`)
 	token := made["token"].(string)
 	if made["client"] != "web" ||
@@ -55,7 +55,7 @@ func TestEnrolClient(t *testing.T) {
 }
 
 func TestEnrolmentChoices(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db"}`)
 	w.want(t, 201, "POST", "/v1/schedules", `{"name":"hourly","cron":"@hourly"}`)
 
@@ -103,7 +103,7 @@ func TestEnrolmentChoices(t *testing.T) {
 
 // A node whose clock is wrong is refused before anything is saved.
 func TestJoinWithWrongClock(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
 	for _, off := range []time.Duration{time.Hour, -time.Hour} {
 		at := w.Clock().Add(off)
@@ -121,7 +121,7 @@ func TestJoinWithWrongClock(t *testing.T) {
 }
 
 func TestEnrolmentOfWholeMachine(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
 	for task, want := range map[string]bool{

@@ -9,7 +9,7 @@ import (
 
 // Entries about refused logins count as refused, although recording them succeeded.
 func TestRefusedLoginsAreFiltered(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.Must(t, "system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{From: "10.0.0.9", Wrong: 1}}})
 
 	for result, want := range map[string]float64{"unauthorized": 1, "ok": 0} {

@@ -4,7 +4,7 @@ import "testing"
 
 // An invalid pattern is refused when the task is created, not when it runs.
 func TestBadExcludes(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	for _, source := range []string{
 		`{"paths":["/srv"],"exclude":["["]}`,
 		`{"paths":["/srv"],"exclude":["*.tmp","[z-a"]}`,

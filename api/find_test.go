@@ -14,8 +14,8 @@ import (
 
 // stock returns a world in which the client c1 has three searchable backups: b1, and two later
 // ones of the task.
-func stock(t *testing.T) *world {
-	w := newGrownWorld(t)
+func stock(t *testing.T) *testEnv {
+	w := newPopulatedEnv(t)
 	for i := range 2 {
 		id := fmt.Sprintf("later-%d", i)
 		w.Must(t, "user:admin", &catalogcmd.CreateBackup{
@@ -42,7 +42,7 @@ func stock(t *testing.T) *world {
 	return w
 }
 
-func search(t *testing.T, w *world, query url.Values) backupapi.FoundFiles {
+func search(t *testing.T, w *testEnv, query url.Values) backupapi.FoundFiles {
 	t.Helper()
 	var page backupapi.FoundFiles
 	rec := w.ask(t, "GET", "/v1/clients/c1/files?"+query.Encode(), "")

@@ -13,7 +13,7 @@ import (
 )
 
 // store adds a client with a backup that can be searched.
-func (w *world) store(t testing.TB, client, storage string) {
+func (w *testEnv) store(t testing.TB, client, storage string) {
 	t.Helper()
 	id := "of-" + client
 	w.Must(t, "user:admin",
@@ -54,7 +54,7 @@ func (w *world) store(t testing.TB, client, storage string) {
 
 // A search in many clients covers each of them once, also if new backups end meanwhile.
 func TestFindAnywhereCoversAllClients(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	const more = 260 // more than one part has
 	for i := range more {
 		w.store(t, fmt.Sprint("web-", i), "n2")
@@ -102,7 +102,7 @@ func TestFindAnywhereCoversAllClients(t *testing.T) {
 
 // A client whose storage is offline is reported, and doesn't delay the search.
 func TestFindAnywhereNamesMissedClients(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Admit(t, "n3", "storage-2", grid.RoleStorage)
 	w.store(t, "web-1", "n3")
 	w.Must(t, "plan:members", &gridcmd.MarkNode{

@@ -17,7 +17,7 @@ import (
 )
 
 func TestListFolder(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.folders = func(_ context.Context, node, path string) (fsm.FolderListing, error) {
 		if node != "n1" || path == "/nope" {
 			return fsm.FolderListing{Missing: true}, nil
@@ -91,7 +91,7 @@ func TestListFolder(t *testing.T) {
 // A node that can't answer is reported within seconds, with the reason.
 func TestFolderOfSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		w.folders = func(ctx context.Context, _, _ string) (fsm.FolderListing, error) {
 			<-ctx.Done()
 			return fsm.FolderListing{}, ctx.Err()

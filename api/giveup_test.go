@@ -15,7 +15,7 @@ import (
 // A user who may write data can give up data that a storage has lost, but only after a
 // verification has shown which backups are affected. The audit trail records it.
 func TestGiveUpLostData(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	const at = "n2"
 	w.Must(t, "user:admin", &jobcmd.CreateJob{
 		ID:         "scrub",

@@ -29,8 +29,8 @@ import (
 	"bcm/pki"
 )
 
-// asked is a request whose response is compared with a golden file.
-type asked struct {
+// goldenRequest is a request whose response is compared with a golden file.
+type goldenRequest struct {
 	id           string // operation id
 	method, path string
 	body         string
@@ -38,12 +38,12 @@ type asked struct {
 
 // goldenRequests returns requests that are sent in this order to a grown world, at least one
 // for each operation.
-func goldenRequests() []asked {
+func goldenRequests() []goldenRequest {
 	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests())
 }
 
-func peopleRequests() []asked {
-	return []asked{
+func peopleRequests() []goldenRequest {
+	return []goldenRequest{
 		{"login", "POST", "/v1/login", `{"name":"admin","password":"` + adminPassword + `"}`},
 		{"getMe", "GET", "/v1/me", ""},
 		{"listUsers", "GET", "/v1/users", ""},
@@ -99,8 +99,8 @@ func peopleRequests() []asked {
 	}
 }
 
-func gridRequests() []asked {
-	return []asked{
+func gridRequests() []goldenRequest {
+	return []goldenRequest{
 		{"listNodes", "GET", "/v1/nodes?role=backup-manager", ""},
 		{"getNode", "GET", "/v1/nodes/backup-1", ""},
 		{"updateNode", "PATCH", "/v1/nodes/storage-1", `{"mode":"maintenance","site":"fra2","labels":{"rack":"8"}}`},
@@ -170,8 +170,8 @@ func gridRequests() []asked {
 	}
 }
 
-func serverRequests() []asked {
-	return []asked{
+func serverRequests() []goldenRequest {
+	return []goldenRequest{
 		{
 			id:     "addNode",
 			method: "POST",
@@ -232,8 +232,8 @@ func serverRequests() []asked {
 	}
 }
 
-func backupRequests() []asked {
-	return []asked{
+func backupRequests() []goldenRequest {
+	return []goldenRequest{
 		{"listBackups", "GET", "/v1/backups", ""},
 		{"createBackup", "POST", "/v1/backups", `{"client":"c1","source":{"paths":["/etc"]}}`},
 		{"getBackup", "GET", "/v1/backups/b2", ""},
@@ -279,8 +279,8 @@ func backupRequests() []asked {
 	}
 }
 
-func watchRequests() []asked {
-	return []asked{
+func watchRequests() []goldenRequest {
+	return []goldenRequest{
 		{"getCluster", "GET", "/v1/cluster", ""},
 		{"transferLeadership", "POST", "/v1/cluster/transfer-leadership", ""},
 		{"removeMember", "DELETE", "/v1/cluster/members/manager-1", ""},
@@ -326,7 +326,7 @@ func elsewhereTested() []string {
 // TestGolden compares the response of each operation with its golden file, so that changes of
 // the public API are noticed.
 func TestGolden(t *testing.T) {
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	covered := make(map[string]bool)
 	n := newNamer()
 
@@ -367,9 +367,9 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// newGoldenWorld returns a grown world with the other objects that the golden requests need.
-func newGoldenWorld(t testing.TB) *world {
-	w := newGrownWorld(t)
+// newGoldenEnv returns a grown world with the other objects that the golden requests need.
+func newGoldenEnv(t testing.TB) *testEnv {
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	w.folders = func(context.Context, string, string) (fsm.FolderListing, error) {
@@ -438,7 +438,7 @@ func newGoldenWorld(t testing.TB) *world {
 }
 
 // transcript returns a request and its response as text.
-func transcript(q asked, rec *httptest.ResponseRecorder) []byte {
+func transcript(q goldenRequest, rec *httptest.ResponseRecorder) []byte {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "%s %s\n", q.method, q.path)
 	if q.body != "" {

@@ -12,7 +12,7 @@ import (
 func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 	const password = `"password":"correct horse battery"`
 
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	for _, c := range []struct{ request, body, want string }{
 		{"PATCH /v1/nodes/hush-node-1", `{"mode":"maintenance"}`, "not on the access list"},
 		{"DELETE /v1/nodes/hush-node-1?force", "", "not on the access list"},
@@ -38,7 +38,7 @@ func TestWaysRoundAccessListsAreRefused(t *testing.T) {
 }
 
 func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	eve := w.outsiders["eve"]
 	lena := "Bearer " + w.speaksFor(t, "u-lena")
 	w.Must(t, "user:admin", &catalogcmd.CreateTask{
@@ -78,7 +78,7 @@ func TestAccessListsLeaveOtherWorkAlone(t *testing.T) {
 }
 
 func TestRedactedMessages(t *testing.T) {
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	w.Must(t, "user:admin", w.clientWithRepository("a", "data"), w.clientWithRepository("b", "Büro 2"))
 	w.hide(t, "clients", "a")
 	w.hide(t, "clients", "b")

@@ -47,7 +47,7 @@ func idsIn[T any](t fsm.Table[T]) (ids []string) {
 }
 
 // pathValues returns the values to try for each path parameter.
-func (w *hiddenWorld) pathValues(t *testing.T) map[string][]string {
+func (w *hiddenEnv) pathValues(t *testing.T) map[string][]string {
 	t.Helper()
 
 	v := w.view()
@@ -109,8 +109,8 @@ func expand(path string, values map[string][]string) (paths []string) {
 
 // examplesOf returns queries and bodies for a route: none, the golden ones, and these with hidden
 // objects in place of the visible ones.
-func examplesOf(r rest.Route) []asked {
-	plain := asked{}
+func examplesOf(r rest.Route) []goldenRequest {
+	plain := goldenRequest{}
 	if slices.ContainsFunc(r.Params, func(p openapi.Param) bool { return p.Name == "limit" }) {
 		plain.path = "?limit=1000"
 	}
@@ -118,7 +118,7 @@ func examplesOf(r rest.Route) []asked {
 		plain.body = "{}"
 	}
 
-	examples := []asked{plain}
+	examples := []goldenRequest{plain}
 	for _, q := range goldenRequests() {
 		if q.id != r.ID {
 			continue
@@ -129,7 +129,7 @@ func examplesOf(r rest.Route) []asked {
 			query = q.path[at:]
 		}
 
-		examples = append(examples, asked{path: query, body: q.body})
+		examples = append(examples, goldenRequest{path: query, body: q.body})
 
 		for visible, hidden := range map[string]string{
 			"c1":       "h-client",
@@ -140,7 +140,7 @@ func examplesOf(r rest.Route) []asked {
 			"snap-0":   "snap-h-good-cl1",
 		} {
 			swap := strings.NewReplacer(`"`+visible+`"`, `"`+hidden+`"`, "="+visible, "="+hidden)
-			other := asked{path: swap.Replace(query), body: swap.Replace(q.body)}
+			other := goldenRequest{path: swap.Replace(query), body: swap.Replace(q.body)}
 			if !slices.Contains(examples, other) {
 				examples = append(examples, other)
 			}
@@ -151,7 +151,7 @@ func examplesOf(r rest.Route) []asked {
 }
 
 // walk returns requests for all routes, except those that the manual excepts and the event stream.
-func (w *hiddenWorld) walk(t *testing.T) (reads, changes []asked) {
+func (w *hiddenEnv) walk(t *testing.T) (reads, changes []goldenRequest) {
 	t.Helper()
 
 	values := w.pathValues(t)
@@ -162,7 +162,7 @@ func (w *hiddenWorld) walk(t *testing.T) (reads, changes []asked) {
 
 		for _, example := range examplesOf(r) {
 			for _, path := range expand(r.Path, values) {
-				q := asked{r.ID, r.Method, path + example.path, example.body}
+				q := goldenRequest{r.ID, r.Method, path + example.path, example.body}
 				if r.Method == http.MethodGet {
 					reads = append(reads, q)
 				} else {
@@ -173,7 +173,7 @@ func (w *hiddenWorld) walk(t *testing.T) (reads, changes []asked) {
 	}
 
 	for _, object := range []string{"tasks/h-task-h-client", "backups/h-good-h-client"} {
-		reads = append(reads, asked{"explainAccess", "GET", "/v1/access/explain?right=data:read&object=" + object, ""})
+		reads = append(reads, goldenRequest{"explainAccess", "GET", "/v1/access/explain?right=data:read&object=" + object, ""})
 	}
 
 	return reads, changes
@@ -184,7 +184,7 @@ var hiddenName = regexp.MustCompile(`.{0,80}\b` + hush + `[-." ].{0,40}`)
 
 // leakIn returns the first hidden name in the headers or the body of a response with its context,
 // or "".
-func (w *hiddenWorld) leakIn(t *testing.T, q asked, authorization string) string {
+func (w *hiddenEnv) leakIn(t *testing.T, q goldenRequest, authorization string) string {
 	t.Helper()
 
 	rec := w.ask(t, q.method, q.path, q.body, "Authorization", authorization)
@@ -197,7 +197,7 @@ func (w *hiddenWorld) leakIn(t *testing.T, q asked, authorization string) string
 }
 
 func TestNoRouteRevealsHiddenNames(t *testing.T) {
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	reads, _ := w.walk(t)
 
 	revealing := make(map[string]bool) // operations that show hidden names to an administrator
@@ -227,7 +227,7 @@ func TestNoRouteRevealsHiddenNames(t *testing.T) {
 }
 
 func TestNoSearchFindsHiddenNames(t *testing.T) {
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	values := w.pathValues(t)
 
 	for _, r := range w.api.Routes {
@@ -311,7 +311,7 @@ func onlyRefusalsSince(v *fsm.View, index uint64) bool {
 
 // Each request starts from the same state, and is sent by a user with all rights.
 func TestNoRouteChangesHiddenObjects(t *testing.T) {
-	w := newHiddenWorld(t)
+	w := newHiddenEnv(t)
 	_, changes := w.walk(t)
 
 	start, want := w.view(), hiddenRows(w.view())

@@ -50,13 +50,13 @@ func (n *newcomer) body(t testing.TB) string {
 }
 
 // joinToken creates a join token through the API.
-func (w *world) joinToken(t testing.TB, uses string, roles string) string {
+func (w *testEnv) joinToken(t testing.TB, uses string, roles string) string {
 	t.Helper()
 	return w.want(t, 201, "POST", "/v1/join-tokens", `{"roles":`+roles+`,"uses":`+uses+`}`)["token"].(string)
 }
 
 func TestNodeJoins(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	n := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
 	first := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	again := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
@@ -70,7 +70,7 @@ func TestNodeJoins(t *testing.T) {
 	}
 
 	if first["ca"] != string(w.ca.CertPEM()) ||
-		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.solo.GossipKey()) ||
+		first["gossip_key"] != base64.StdEncoding.EncodeToString(w.soloCluster.GossipKey()) ||
 		first["cluster_key"] != nil ||
 		len(first["managers"].([]any)) != 1 {
 		t.Errorf("the answer is %v", first)
@@ -89,7 +89,7 @@ func TestNodeJoins(t *testing.T) {
 // A new manager gets the cluster key, and a certificate for the names under which people reach
 // it.
 func TestManagerJoins(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	n := newNewcomer(t, w.joinToken(t, "1", `["cluster-manager"]`), "m2", grid.RoleManager)
 	out := w.want(t, 200, "POST", "/v1/join", n.body(t), "Authorization", "")
 	if out["cluster_key"] == nil {
@@ -105,7 +105,7 @@ func TestManagerJoins(t *testing.T) {
 }
 
 func TestRefusedJoins(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	token := w.joinToken(t, "9", `["backup-storage"]`)
 	parsed, err := pki.ParseToken(token)
 	if err != nil {
@@ -171,7 +171,7 @@ func TestRefusedJoins(t *testing.T) {
 
 // A manager's certificate contains the names in its CSR. An agent's certificate contains none.
 func TestRequestedNames(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	for role, want := range map[string]bool{grid.RoleManager: true, grid.RoleBackupManager: false} {
 		n := newNewcomer(t, w.joinToken(t, "1", `["`+role+`"]`), "n-"+role, role)
 		csr, err := pki.NewCSR(n.key, "Manager-9.example.org", "2001:db8::9")

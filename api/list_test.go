@@ -12,7 +12,7 @@ import (
 )
 
 // page requests one page of a list and returns the ids of its rows.
-func (w *world) page(t testing.TB, path string) (ids []string, total int, next string) {
+func (w *testEnv) page(t testing.TB, path string) (ids []string, total int, next string) {
 	t.Helper()
 	rec := w.ask(t, "GET", path, "")
 	var out rest.List[rest.Meta]
@@ -29,7 +29,7 @@ func (w *world) page(t testing.TB, path string) (ids []string, total int, next s
 }
 
 func TestFilters(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 204, "DELETE", "/v1/backups/b1", "")
 
 	for path, want := range map[string]string{
@@ -72,7 +72,7 @@ func TestFilters(t *testing.T) {
 
 // many applies commands of the administrator in one log record, with 40 commands per second of
 // world time.
-func (w *world) many(t testing.TB, cmds []fsm.Command) {
+func (w *testEnv) many(t testing.TB, cmds []fsm.Command) {
 	t.Helper()
 	entries := make([]fsm.Entry, len(cmds))
 	for i, cmd := range cmds {
@@ -90,7 +90,7 @@ func (w *world) many(t testing.TB, cmds []fsm.Command) {
 
 // A cursor stays valid when its row is removed, but not for another sort order.
 func TestCursorOfARemovedRow(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	first, total, next := w.page(t, "/v1/users?limit=1&sort=name")
 	if total != 3 || len(first) != 1 || first[0] != "u-ada" {
 		t.Fatalf("first page: %v of %d", first, total)

@@ -11,7 +11,7 @@ import (
 
 // The log of a manager is streamed as it is written, from the requested level on.
 func TestFollowLog(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	log := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Error, Output: t.Output()})
 	w.api.Log = log
 	front, client := w.front(t)
@@ -43,7 +43,7 @@ func TestFollowLog(t *testing.T) {
 }
 
 func TestProfiles(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	rec := w.ask(t, "GET", "/v1/cluster/profile?of=goroutine", "")
 	if !strings.HasPrefix(rec.Body.String(), "goroutine profile:") {
 		t.Errorf("goroutines: %d %.80s", rec.Code, rec.Body)

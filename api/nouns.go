@@ -48,6 +48,7 @@ func nouns(a *rest.API) []rest.Definition {
 		notificationapi.ReceiverNoun(),
 		notificationapi.NotificationNoun(),
 		notificationapi.MailServerArea(),
+		notificationapi.AlertArea(),
 		clusterapi.ClusterArea{},
 		clusterapi.StateCopyArea(),
 		clusterapi.SettingArea(),

@@ -6,9 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/listing"
 	"bcm/fsm"
-	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/sesamstate"
@@ -17,7 +15,7 @@ import (
 // Lists contain the objects of servers in addition to the cluster's own. A user who exists in
 // both places is listed once.
 func TestListsIncludeServerObjects(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -163,7 +161,7 @@ func TestListsIncludeServerObjects(t *testing.T) {
 
 // Users can be filtered by their synchronisation state with managed servers.
 func TestFilterUsersBySyncState(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	w.serve(t, "v2", "sesam-2")
 	found := func(query, wanted string) {
@@ -214,7 +212,7 @@ func TestFilterUsersBySyncState(t *testing.T) {
 // The list of backups contains those of the cluster and those of servers, each once,
 // regardless of who started them.
 func TestBackupsIncludeThoseOfServers(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	w.serve(t, "v2", "sesam-2")
 	v, err := w.View(t.Context(), fsm.Local())
@@ -393,7 +391,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	}
 }
 
-func carrierOf(t *testing.T, w *world, server string) string {
+func carrierOf(t *testing.T, w *testEnv, server string) string {
 	t.Helper()
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -404,80 +402,9 @@ func carrierOf(t *testing.T, w *world, server string) string {
 	return s.Carrier
 }
 
-// Pages with many objects of the cluster and some of servers follow each other without gaps,
-// with and without an index.
-func TestPagesIncludeServerObjects(t *testing.T) {
-	w := newGrownWorld(t)
-	w.serve(t, "v1", "sesam-1")
-	const own, seen = listing.FewRows + 10, 25
-	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
-
-	cmds := make([]fsm.Command, own)
-	for i := range cmds {
-		cmds[i] = &catalogcmd.CreateBackup{
-			ID:     fmt.Sprintf("own-%05d", i),
-			Client: "c1",
-			Source: &fsm.Source{Paths: []string{"/srv"}},
-		}
-	}
-
-	w.many(t, cmds)
-	v, err := w.View(t.Context(), fsm.Local())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	now := v.At
-	var results []fsm.Observed
-	for i := range seen {
-		results = append(results, fsm.Observed{
-			Name:  fmt.Sprint("SV", i),
-			State: "succeeded",
-			At:    now.Add(time.Duration(i-seen/2) * time.Hour),
-		})
-	}
-
-	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
-		Server:  "v1",
-		Kind:    fsm.ServerResult,
-		Whole:   true,
-		Objects: results,
-	})
-
-	for _, sort := range []string{"-created_at", "status"} {
-		got, theirs := make(map[string]bool), 0
-		for next := ""; ; {
-			page := w.want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
-			items, _ := page["items"].([]any)
-			for _, item := range items {
-				row, _ := item.(map[string]any)
-				if id := row["id"].(string); got[id] {
-					t.Fatalf("%s: %s is listed twice", sort, id)
-				} else {
-					got[id] = true
-				}
-
-				if row["origin"] == "sesam-1" {
-					theirs++
-				}
-			}
-
-			if next, _ = page["next"].(string); next == "" {
-				total, _ := page["total"].(float64)
-				if int(total) != len(got) || len(got) < own+seen || theirs != seen {
-					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server",
-						sort, total, len(got), theirs)
-				}
-
-				break
-			}
-		}
-	}
-}
-
 // A user or group of several servers is listed once, and the filter finds it by each of them.
 func TestOriginsOfUsersAndGroups(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	for _, server := range []string{"v1", "v2"} {
 		w.serve(t, server, strings.Replace(server, "v", "sesam-", 1))
 		s, _ := w.view().Servers.Get(server)

@@ -16,7 +16,7 @@ import (
 )
 
 // run creates a backup of the client and finishes it with the given status.
-func (w *world) run(t *testing.T, id string, status fsm.Status) {
+func (w *testEnv) run(t *testing.T, id string, status fsm.Status) {
 	t.Helper()
 	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
 		ID:     id,
@@ -29,7 +29,7 @@ func (w *world) run(t *testing.T, id string, status fsm.Status) {
 	w.Must(t, "node:m1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
 }
 
-func (w *world) stats(t *testing.T) (out stats.GridStats) {
+func (w *testEnv) stats(t *testing.T) (out stats.GridStats) {
 	t.Helper()
 	rec := w.ask(t, "GET", "/v1/stats", "")
 	if err := json.Unmarshal(rec.Body.Bytes(), &out); err != nil {
@@ -40,7 +40,7 @@ func (w *world) stats(t *testing.T) (out stats.GridStats) {
 }
 
 func TestTimelineCoversLastDay(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.run(t, "old", fsm.Succeeded)
 	w.Tick(2 * time.Hour)
@@ -77,7 +77,7 @@ func TestTimelineCoversLastDay(t *testing.T) {
 
 // The figures of the overview match the lists, including objects of servers.
 func TestStatsMatchLists(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	var results []fsm.Observed
 	for id, state := range map[string]string{"SV1": "succeeded", "SV2": "failed", "SV3": "running", "SV0": "failed"} {
@@ -142,7 +142,7 @@ func TestStatsMatchLists(t *testing.T) {
 }
 
 func TestCellsAndSites(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	site, mode := "fra1", grid.Draining
 	w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: "m1", Site: &site, Mode: &mode})
 	before := w.stats(t)
@@ -186,7 +186,7 @@ func only1(t *testing.T, m map[string]int) string {
 
 // Backups that were deleted by a retention policy still count in the statistics.
 func TestDeletedBackupsCount(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: 2})
 	w.ask(t, "GET", "/metrics", "")
@@ -218,7 +218,7 @@ func TestDeletedBackupsCount(t *testing.T) {
 }
 
 func TestSortingByStatusPutsTheWorstFirst(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
 
 	for id, status := range map[string]fsm.Status{"a": fsm.Succeeded, "b": fsm.Failed, "c": fsm.Warning} {

@@ -35,7 +35,7 @@ func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newGrownWorld(t)
+			w := newPopulatedEnv(t)
 			failed := fsm.Outcome{Status: fsm.Failed, Error: "no route to host"}
 			w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: failed})
 			w.Must(t, "user:admin", c.change...)

@@ -15,7 +15,7 @@ import (
 )
 
 // protected returns the protection of each client as status and reason, worst first.
-func (w *world) protected(t testing.TB, query string) (says []string, counts map[string]any) {
+func (w *testEnv) protected(t testing.TB, query string) (says []string, counts map[string]any) {
 	t.Helper()
 	out := w.want(t, 200, "GET", "/v1/protection"+query, "")
 	for _, row := range out["items"].([]any) {
@@ -86,7 +86,7 @@ func TestProtection(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newGrownWorld(t)
+			w := newPopulatedEnv(t)
 			w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
@@ -103,7 +103,7 @@ func TestProtection(t *testing.T) {
 
 // A client without a task is judged by its newest backup, as long as that can be restored.
 func TestProtectionWithoutTask(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"enabled":false}`)
 	expect := func(status, backedUpAt string) {
 		t.Helper()
@@ -127,7 +127,7 @@ func TestProtectionWithoutTask(t *testing.T) {
 }
 
 func TestProtectionFollowsStorageAndDrills(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	expect := func(want string) {
 		t.Helper()
 		if got, _ := w.protected(t, ""); got[0] != "c1 "+want {
@@ -151,7 +151,7 @@ func TestProtectionFollowsStorageAndDrills(t *testing.T) {
 
 // A new task is fine until its first backup is due.
 func TestProtectionOfNewTasks(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	w.want(t, 201, "POST", "/v1/tasks",
 		`{"name":"dump","client":"db-1","source":{"paths":["/srv"]},"schedule":"nightly"}`)
@@ -184,7 +184,7 @@ func TestProtectionOfNewTasks(t *testing.T) {
 
 // The list has the worst clients first, can be filtered, and counts all clients.
 func TestProtectionList(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 	got, counts := w.protected(t, "")
 	if len(got) != 2 || got[0] != "db-1 unprotected: No task backs it up." || got[1] != "c1 protected:" {
@@ -208,7 +208,7 @@ func TestProtectionList(t *testing.T) {
 
 // BenchmarkProtection reads the first page of 10,000 clients with a task each.
 func BenchmarkProtection(b *testing.B) {
-	w := newGrownWorld(b)
+	w := newPopulatedEnv(b)
 	var cmds []fsm.Command
 	for i := range 10_000 {
 		name := fmt.Sprintf("web-%05d", i)

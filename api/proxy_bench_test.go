@@ -42,7 +42,7 @@ func (p *pool) Put(b []byte) { p.Pool.Put((*[64 << 10]byte)(b)) }
 // sides. For comparison, "library" does the same with only the proxy of the standard library.
 func BenchmarkPassThrough(b *testing.B) {
 	small := `{"name":"` + strings.Repeat("x", 288) + `"}`
-	w := newGrownWorld(b)
+	w := newPopulatedEnv(b)
 	to := &http.Transport{
 		TLSClientConfig:     &tls.Config{InsecureSkipVerify: true},
 		MaxIdleConnsPerHost: 256,

@@ -40,16 +40,16 @@ const proxied = "/v1/nodes/sesam-1/proxy/ws"
 
 // sesamWorld returns a grown world with the SEP sesam server sesam-1, whose responses come
 // from the handler.
-func sesamWorld(t testing.TB, handler http.HandlerFunc) (*world, *apitest.Servers) {
+func sesamWorld(t testing.TB, handler http.HandlerFunc) (*testEnv, *apitest.Servers) {
 	t.Helper()
-	w, servers := newGrownWorld(t), new(apitest.Servers)
+	w, servers := newPopulatedEnv(t), new(apitest.Servers)
 	w.setServers(t, sesamServers{Servers: servers})
 	w.AddSesam(t, w.key, "v1", "sesam-1", handler)
 	return w, servers
 }
 
 // front serves the API over HTTPS until the test ends.
-func (w *world) front(t testing.TB) (*httptest.Server, *http.Client) {
+func (w *testEnv) front(t testing.TB) (*httptest.Server, *http.Client) {
 	t.Helper()
 	server := rest.Server(w.api.Handler())
 	server.RegisterOnShutdown(w.api.Close)
@@ -144,7 +144,7 @@ func TestRightsToTheProxy(t *testing.T) {
 }
 
 // sockets returns a function that opens upgraded connections through the API.
-func (w *world) sockets(t *testing.T) func(path, token string) *apitest.Socket {
+func (w *testEnv) sockets(t *testing.T) func(path, token string) *apitest.Socket {
 	t.Helper()
 	front, client := w.front(t)
 	return func(path, token string) *apitest.Socket {

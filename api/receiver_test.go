@@ -12,9 +12,9 @@ import (
 	"bcm/notify"
 )
 
-// newNotifyWorld returns a world with notifications, and the addresses that got a test message.
-func newNotifyWorld(t *testing.T) (w *world, sent func() []string) {
-	w = newGrownWorld(t)
+// newNotifyEnv returns a world with notifications, and the addresses that got a test message.
+func newNotifyEnv(t *testing.T) (w *testEnv, sent func() []string) {
+	w = newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	var got []string
@@ -36,7 +36,7 @@ func newNotifyWorld(t *testing.T) (w *world, sent func() []string) {
 }
 
 func TestReceiverIsTestedFirst(t *testing.T) {
-	w, sent := newNotifyWorld(t)
+	w, sent := newNotifyEnv(t)
 
 	// there is no mail server
 	w.want(t, 409, "POST", "/v1/receivers", `{"name":"ops","type":"email","to":["ops@example.org"]}`)
@@ -69,7 +69,7 @@ func TestReceiverIsTestedFirst(t *testing.T) {
 }
 
 func TestBadReceivers(t *testing.T) {
-	w, _ := newNotifyWorld(t)
+	w, _ := newNotifyEnv(t)
 	w.want(t, 200, "PUT", "/v1/mail-server?untested=true", `{"address":"mail:587","from":"bcm@example.org"}`)
 
 	for body, want := range map[string]string{

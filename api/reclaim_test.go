@@ -13,7 +13,7 @@ import (
 	"bcm/fsm/usage"
 )
 
-func reportUsage(t *testing.T, w *world, storage string, r usage.Report) {
+func reportUsage(t *testing.T, w *testEnv, storage string, r usage.Report) {
 	t.Helper()
 
 	r.Repository, r.Blobs = "r1", 3
@@ -21,7 +21,7 @@ func reportUsage(t *testing.T, w *world, storage string, r usage.Report) {
 }
 
 // leaveOldCopy adds a full storage with an old copy that the cluster knows nothing about.
-func leaveOldCopy(t *testing.T, w *world) {
+func leaveOldCopy(t *testing.T, w *testEnv) {
 	t.Helper()
 
 	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
@@ -36,8 +36,8 @@ func leaveOldCopy(t *testing.T, w *world) {
 }
 
 func spaceScenes() []scene {
-	quota := func(daily ...usage.Report) func(*testing.T, *world) {
-		return func(t *testing.T, w *world) {
+	quota := func(daily ...usage.Report) func(*testing.T, *testEnv) {
+		return func(t *testing.T, w *testEnv) {
 			w.Must(t, "user:admin", &catalogcmd.UpdateRepository{ID: "r1", Quota: new(int64(600e3))})
 			for i, r := range daily {
 				w.Tick(time.Duration(i) * 24 * time.Hour)
@@ -47,7 +47,7 @@ func spaceScenes() []scene {
 		}
 	}
 
-	released := func(t *testing.T, w *world) {
+	released := func(t *testing.T, w *testEnv) {
 		leaveOldCopy(t, w)
 		w.Must(t, "user:admin", &catalogcmd.ReleaseCopies{Storage: "s9", Repositories: []string{"r1"}})
 
@@ -62,7 +62,7 @@ func spaceScenes() []scene {
 	return []scene{
 		{"a full storage keeps an old copy", []string{"old_copies_kept", "storage_nearly_full"}, leaveOldCopy},
 		{"a full storage will delete an old copy", []string{"storage_nearly_full"}, released},
-		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *world) {
+		{"the state is older than a move", []string{"data_moved"}, func(t *testing.T, w *testEnv) {
 			w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 			w.Must(t, "node:n2", &catalogcmd.ReportUsage{
 				Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
@@ -76,7 +76,7 @@ func spaceScenes() []scene {
 }
 
 func TestReclaim(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	leaveOldCopy(t, w)

@@ -13,7 +13,7 @@ import (
 // A new manager may take the name of a lost one that was removed from the Raft cluster. In all
 // other cases, the error says what to do.
 func TestReplaceLostManager(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Admit(t, "m9", "manager-9", grid.RoleManager)
 	refused := func(name, part string) {
 		t.Helper()

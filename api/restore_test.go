@@ -11,7 +11,7 @@ import (
 )
 
 func TestRestoreOfSeveralPaths(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	for body, want := range map[string]fsm.Restore{
 		`{"paths":["/a/b","/a/c/d","/a/b/x"],"node":"backup-1","target":"/t","overwrite":"beside","dry_run":true}`: {
 			Path:      "/a",
@@ -55,7 +55,7 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 
 // Restores from backups and those from repositories can find owners by name.
 func TestRestoreOwners(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 
@@ -77,7 +77,7 @@ func TestRestoreOwners(t *testing.T) {
 }
 
 func TestBadRestores(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	before := w.State.Now().Jobs.Len()
 
 	for body, field := range map[string]string{
@@ -107,7 +107,7 @@ func TestBadRestores(t *testing.T) {
 
 func TestExactRestoresAndLongPaths(t *testing.T) {
 	const route = "/v1/backups/b1/restore"
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 

@@ -10,7 +10,7 @@ import (
 // The preview shows which backups a retention policy keeps and why, for the task's own policy
 // or another. It changes nothing.
 func TestPreviewRetention(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,
@@ -49,7 +49,7 @@ func TestPreviewRetention(t *testing.T) {
 
 // A backup that is pinned or on hold can't be deleted, and the error says why.
 func TestProtectedBackupsAreNotDeleted(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	out := w.want(t, 200, "PATCH", "/v1/backups/b1",
 		`{"pinned":true,"hold":{"until":"2027-01-01T00:00:00Z","reason":"audit"}}`)
 	hold := out["hold"].(map[string]any)

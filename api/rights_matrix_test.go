@@ -27,7 +27,7 @@ type identity struct {
 
 // matrix sends each request in the name of many identities, always to the same state.
 type matrix struct {
-	*world
+	*testEnv
 	everybody []identity                // anonymous, without groups, each predefined group and each single right
 	allBut    map[access.Right]identity // they have all other rights
 	exact     map[string]identity       // by the only rights that they have
@@ -38,7 +38,7 @@ type matrix struct {
 func newMatrix(t *testing.T) *matrix {
 	t.Helper()
 
-	m := &matrix{world: newGoldenWorld(t), allBut: make(map[access.Right]identity), exact: make(map[string]identity)}
+	m := &matrix{testEnv: newGoldenEnv(t), allBut: make(map[access.Right]identity), exact: make(map[string]identity)}
 	m.api.Notify = func(context.Context, notify.Target, notify.Message) error {
 		m.calls++
 		return nil
@@ -106,7 +106,7 @@ func (m *matrix) exactly(t *testing.T, rights []access.Right) identity {
 }
 
 // send sends a request, and returns the answer and the effects that it had.
-func (m *matrix) send(t *testing.T, who identity, q asked) (rec *httptest.ResponseRecorder, effects []string) {
+func (m *matrix) send(t *testing.T, who identity, q goldenRequest) (rec *httptest.ResponseRecorder, effects []string) {
 	t.Helper()
 
 	before := m.view()
@@ -131,7 +131,7 @@ func (m *matrix) send(t *testing.T, who identity, q asked) (rec *httptest.Respon
 }
 
 // checkRefused checks that a request is refused with one of the missing rights, and has no effect.
-func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []access.Right) {
+func (m *matrix) checkRefused(t *testing.T, who identity, q goldenRequest, missing []access.Right) {
 	t.Helper()
 
 	rec, effects := m.send(t, who, q)
@@ -158,7 +158,7 @@ func (m *matrix) checkRefused(t *testing.T, who identity, q asked, missing []acc
 
 // check shows that a request needs each of the rights and no other, and returns the status that
 // callers with these rights get. It leaves the state as it was.
-func (m *matrix) check(t *testing.T, q asked, needs []access.Right) (status int) {
+func (m *matrix) check(t *testing.T, q goldenRequest, needs []access.Right) (status int) {
 	t.Helper()
 
 	callers := append(slices.Clone(m.everybody), m.exactly(t, needs))
@@ -222,7 +222,7 @@ func TestRightsOfOrdinaryRequests(t *testing.T) {
 }
 
 // checkHarmless checks that a request changes nothing, whoever sends it.
-func (m *matrix) checkHarmless(t *testing.T, q asked) {
+func (m *matrix) checkHarmless(t *testing.T, q goldenRequest) {
 	t.Helper()
 
 	for _, who := range m.everybody {
@@ -244,7 +244,7 @@ func TestRightsFollowEffects(t *testing.T) {
 
 	for _, w := range ways {
 		t.Run(w.id+"/"+w.name, func(t *testing.T) {
-			if got := m.check(t, w.asked, w.needs); got >= 300 {
+			if got := m.check(t, w.goldenRequest, w.needs); got >= 300 {
 				t.Errorf("got status %d with the rights %v, want a success", got, w.needs)
 			}
 		})
@@ -256,7 +256,7 @@ func TestRightsOfAllRoutes(t *testing.T) {
 	m := newMatrix(t)
 
 	for _, r := range m.api.Routes {
-		q := asked{r.ID, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
+		q := goldenRequest{r.ID, tried(r), strings.NewReplacer("{", "", "}", "").Replace(r.Path), ""}
 		t.Run(r.ID, func(t *testing.T) {
 			for _, who := range m.everybody {
 				if r.Right != rest.Anyone && !who.access.May(r.Right) {
@@ -269,7 +269,7 @@ func TestRightsOfAllRoutes(t *testing.T) {
 
 // A new route that may change something must be added to the matrix.
 func TestRightsCoverAllRoutes(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	listed := rightsOfOperations()
 
 	tried := make(map[string]bool)

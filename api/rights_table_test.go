@@ -95,7 +95,7 @@ func TestRightsInManual(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	groups := slices.SortedFunc(newWorld(t).view().Groups.All(), func(a, b *access.Group) int {
+	groups := slices.SortedFunc(newTestEnv(t).view().Groups.All(), func(a, b *access.Group) int {
 		return cmp.Compare(b.Rank, a.Rank)
 	})
 

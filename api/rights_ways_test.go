@@ -22,7 +22,7 @@ import (
 
 // way is a request with the rights that its effects need.
 type way struct {
-	asked
+	goldenRequest
 	name  string
 	needs []access.Right
 }
@@ -32,11 +32,11 @@ func newWay(operation, name, request string, needs ...access.Right) way {
 	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
 
-	return way{asked{operation, method, path, body}, name, needs}
+	return way{goldenRequest{operation, method, path, body}, name, needs}
 }
 
 // addManagers gives the cluster three managers that are online.
-func (w *world) addManagers(t *testing.T) {
+func (w *testEnv) addManagers(t *testing.T) {
 	t.Helper()
 
 	if m, _ := w.view().Nodes.Get("m1"); m.Status != grid.Online {

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"bcm/api/accessapi"
 	"bcm/api/openapi"
 	"bcm/api/proxy"
 	"bcm/api/rest"
@@ -19,7 +18,7 @@ import (
 
 // Every route that the router serves is in the table and needs a right.
 func TestEveryRouteHasARight(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	known := append(access.Rights(), access.Self, rest.Anyone)
 	rights := make(map[string]access.Right)
 	ids := make(map[string]bool)
@@ -65,8 +64,8 @@ func has[T comparable](list []T, v T) bool {
 // The API does not start if a route in the table has no right.
 func TestRouteWithoutRightIsRejected(t *testing.T) {
 	for name, table := range map[string][]rest.Route{
-		"no right": {rest.Get("/v1/x", "", "x", "", rest.Handle(accessapi.GetMe))},
-		"unknown":  {rest.Get("/v1/x", "x:read", "x", "", rest.Handle(accessapi.GetMe))},
+		"no right": {rest.Get("/v1/x", "", "x", "", nil)},
+		"unknown":  {rest.Get("/v1/x", "x:read", "x", "", nil)},
 	} {
 		if err := rest.CheckTable(table); err == nil {
 			t.Errorf("%s: the table was accepted", name)
@@ -90,7 +89,7 @@ type stranger struct {
 	code   fsm.Code
 }
 
-func strangers(t *testing.T, w *world) []stranger {
+func strangers(t *testing.T, w *testEnv) []stranger {
 	t.Helper()
 	ended := pki.NewBearer(pki.BearerAPI)
 	revoked := pki.NewBearer(pki.BearerAPI)
@@ -130,7 +129,7 @@ func strangers(t *testing.T, w *world) []stranger {
 
 // Every route refuses unauthorized requests, which change nothing.
 func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	unwanted := strangers(t, w)
 	before := w.State.Now().Digest()
 
@@ -168,7 +167,7 @@ func TestRoutesRefuseUnauthorizedRequests(t *testing.T) {
 
 // The right of a route is sufficient: a user with only this right gets through.
 func TestRightOfRouteIsSufficient(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	tokens := make(map[access.Right]string)
 	for i, right := range access.Rights() {
 		name := "only-" + strings.ReplaceAll(string(right), ":", "-")

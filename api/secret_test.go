@@ -9,7 +9,7 @@ import (
 
 // Secrets of commands are encrypted in the state, and no response contains them.
 func TestSecretsOfCommands(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	const word = "correct horse"
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"db-1"}`)
 

@@ -17,7 +17,7 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 401, "GET", "/metrics", "", "Authorization", "")
 	w.want(t, 404, "GET", "/v1/users/nobody", "")
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c9"}`)
@@ -84,7 +84,7 @@ func TestMetrics(t *testing.T) {
 
 // HEAD returns the same status and headers as GET. Monitoring tools use it.
 func TestHead(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for path, status := range map[string]int{
 		"/livez":           200,
 		"/readyz":          200,
@@ -109,7 +109,7 @@ func TestHead(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	ask := func(path string, status int, says string) {
 		t.Helper()
 		rec := w.ask(t, "GET", path, "", "Authorization", "")
@@ -136,7 +136,7 @@ func TestHealth(t *testing.T) {
 
 // The OpenAPI document lists all routes, and its HTML page loads nothing from other sites.
 func TestDocuments(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	rec := w.ask(t, "GET", "/openapi.json", "", "Authorization", "")
 	var doc struct {
 		OpenAPI string                               `json:"openapi"`
@@ -168,7 +168,7 @@ func TestDocuments(t *testing.T) {
 
 // All paths outside the API belong to the console, and those of the API never do.
 func TestConsoleRoutes(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	if rec := w.ask(t, "GET", "/nodes", ""); rec.Code != 404 {
 		t.Errorf("without a console: %d", rec.Code)
 	}
@@ -200,7 +200,7 @@ func TestConsoleRoutes(t *testing.T) {
 }
 
 func TestResponseHeaders(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for _, path := range []string{"/v1/users", "/v1/nope", "/livez", "/v1/users?colour=red"} {
 		h := w.ask(t, "GET", path, "").Header()
 		if h.Get("X-Content-Type-Options") != "nosniff" ||
@@ -222,7 +222,7 @@ func TestResponseHeaders(t *testing.T) {
 }
 
 func TestSnapshots(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	rec := w.ask(t, "GET", "/v1/cluster/snapshot", "")
 	v, err := fsm.ReadSnapshot(rec.Body)
 	if err != nil || v.Digest() != w.State.Now().Digest() {
@@ -238,7 +238,7 @@ func TestSnapshots(t *testing.T) {
 
 // No response contains a secret from the state.
 func TestResponsesContainNoSecrets(t *testing.T) {
-	w := newGoldenWorld(t)
+	w := newGoldenEnv(t)
 	secrets := []string{adminHash(), "argon2id", "open sesame"}
 	for _, r := range w.api.Routes {
 		if r.Method != "GET" || r.ID == "stream" || r.ID == "saveSnapshot" || r.ID == "openapi" || r.ID == "docs" {
@@ -266,10 +266,10 @@ func TestResponsesContainNoSecrets(t *testing.T) {
 
 // A panic in a handler causes an internal error, and the manager keeps running.
 func TestPanicReturnsInternalError(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	cfg := w.api.Config
 	cfg.Files = nil
-	cfg.Cluster = &falling{solo: w.solo}
+	cfg.Cluster = &falling{soloCluster: w.soloCluster}
 
 	api, err := New(cfg)
 	if err != nil {
@@ -288,7 +288,7 @@ func TestPanicReturnsInternalError(t *testing.T) {
 
 // falling is a cluster whose status panics at times.
 type falling struct {
-	*solo
+	*soloCluster
 	asked int
 }
 
@@ -296,13 +296,13 @@ func (f *falling) Leadership() backend.Leadership {
 	if f.asked++; f.asked == 1 {
 		panic("it fell")
 	}
-	return f.solo.Leadership()
+	return f.soloCluster.Leadership()
 }
 
 // The audit trail records leadership transfers, removals of managers and restores of the
 // state. If it can't, the error says so.
 func TestClusterOperationsAreAudited(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	acts := [][3]string{
 		{"POST", "/v1/cluster/transfer-leadership", "cluster.transfer"},
 		{"DELETE", "/v1/cluster/members/manager-1", "cluster.remove"},

@@ -24,7 +24,7 @@ import (
 const aFingerprint = apitest.Fingerprint
 
 // serve adds a SEP sesam server to the cluster, with the manager as its monitor.
-func (w *world) serve(t testing.TB, id, name string) {
+func (w *testEnv) serve(t testing.TB, id, name string) {
 	t.Helper()
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -116,7 +116,7 @@ func (s shownBy) Probe(context.Context, string) (backend.ServerCertificate, erro
 }
 
 func TestAddServerNeedsFingerprint(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	const in = `{"name":"sesam-2","roles":["sesam-server"],"address":"https://sesam-2:11401",` +
 		`"user":"bcm","password":"s3cret"`
 	p := problemIn(t, w.ask(t, "POST", "/v1/nodes", in+"}"))
@@ -164,7 +164,7 @@ func TestAddServerNeedsFingerprint(t *testing.T) {
 }
 
 func TestServersBecomeManaged(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 
 	for what, bad := range map[string]string{
@@ -210,11 +210,14 @@ func TestServersBecomeManaged(t *testing.T) {
 	}
 
 	zoe, _ := v.Users.Find("zoe")
-	if p, ok := v.Passwords.Get(zoe.ID); !ok {
-		t.Error("the password of a new user is not stored for the server")
-	} else if plain, err := pki.Open(w.key, "secret/"+zoe.ID, p.Sealed); err != nil ||
-		string(plain) != "correct horse battery" {
-		t.Errorf("%q %v", plain, err)
+	stored, ok := v.Passwords.Get(zoe.ID)
+	if !ok {
+		t.Fatal("the password of a new user is not stored for the server")
+	}
+
+	password, err := pki.Open(w.key, "secret/"+zoe.ID, stored.Sealed)
+	if err != nil || string(password) != "correct horse battery" {
+		t.Errorf("the stored password is %q (error %v), want %q", password, err, "correct horse battery")
 	}
 
 	if waiting := w.want(t, 200, "GET", "/v1/users/zoe", "")["waiting"]; !reflect.DeepEqual(waiting, []any{"sesam-1"}) {
@@ -239,7 +242,7 @@ func TestServersBecomeManaged(t *testing.T) {
 
 // A server in maintenance is not synchronised, so its differences raise no alert.
 func TestServersInMaintenanceAreQuiet(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.three(1)
 	w.serve(t, "v1", "sesam-1")
 	managed := sesamstate.Managed

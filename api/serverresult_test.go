@@ -10,7 +10,7 @@ import (
 
 // A result in an unknown state is listed, raises an alert, and is no success in the statistics.
 func TestUnknownResultsOfServers(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 
 	succeeded := func() any {

@@ -19,13 +19,13 @@ func loginBody(name, password string) string {
 }
 
 // login logs a user in and returns the session token.
-func (w *world) login(t testing.TB, name, password string) string {
+func (w *testEnv) login(t testing.TB, name, password string) string {
 	t.Helper()
 	return w.want(t, 200, "POST", "/v1/login", loginBody(name, password), "Authorization", "")["token"].(string)
 }
 
 func TestSession(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	rec := w.ask(t, "POST", "/v1/login", loginBody("ada", adminPassword), "Authorization", "")
 	cookies := rec.Result().Cookies()
 	if len(cookies) != 1 || rec.Code != 200 {
@@ -70,7 +70,7 @@ func TestSession(t *testing.T) {
 
 // The error for a failed login does not say whether the name or the password was wrong.
 func TestWrongLogins(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	var details []string
 	for _, c := range [][2]string{
 		{"ada", "wrong"},
@@ -99,7 +99,7 @@ func TestWrongLogins(t *testing.T) {
 
 // Pages of other origins can't use the session cookie to change anything.
 func TestCrossOrigin(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	cookie := rest.CookieName + "=" + w.login(t, "admin", adminPassword)
 	for _, c := range []struct {
 		name, header, value string
@@ -119,7 +119,7 @@ func TestCrossOrigin(t *testing.T) {
 }
 
 func TestChangingTheOwnPassword(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	mine := w.login(t, "ada", adminPassword)
 	other := w.login(t, "ada", adminPassword)
 	by := []string{"Authorization", "Bearer " + mine}
@@ -143,7 +143,7 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 		"without a group":  &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{}},
 		"another password": &accesscmd.UpdateUser{ID: "u-ada", Password: new(string)},
 	} {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		token := w.login(t, "ada", adminPassword)
 		w.want(t, 200, "GET", "/v1/nodes", "", "Authorization", "Bearer "+token)
 		w.Must(t, "user:admin", change)
@@ -157,7 +157,7 @@ func TestLostRightsApplyImmediately(t *testing.T) {
 
 // The API enforces ranks: users can't grant more rights than they have.
 func TestRanks(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "user:admin", &accesscmd.CreateUser{
 		ID:       "u-deputy",
 		Name:     "deputy",
@@ -185,7 +185,7 @@ func TestRanks(t *testing.T) {
 // Each login attempt is rate-limited by the client's network before the password is checked,
 // and its result is reported to the cluster.
 func TestLoginsAreLimited(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	spoofed := []string{"Authorization", "", "X-Forwarded-For", "203.0.113.7"}
 	w.want(t, 200, "POST", "/v1/login", loginBody("ada", adminPassword), spoofed...)
 	w.want(t, 401, "POST", "/v1/login", loginBody("ada", "wrong"), spoofed...)
@@ -214,7 +214,7 @@ func TestLoginsAreLimited(t *testing.T) {
 // A session ends after half an hour without requests. An active session lasts up to the
 // maximum lifetime, and its last use is stored every few minutes.
 func TestIdleSessionsEnd(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	used := w.login(t, "ada", adminPassword)
 	idle := w.login(t, "ada", adminPassword)
 	me := func(token string, status int) {

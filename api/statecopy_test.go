@@ -19,9 +19,9 @@ import (
 const kitPhrase = "four words make sense"
 
 // upgraded returns a world in which the newest version of the stored formats is active.
-func upgraded(t *testing.T) *world {
+func upgraded(t *testing.T) *testEnv {
 	t.Helper()
-	w := newWorld(t)
+	w := newTestEnv(t)
 	if next := w.view().NextVersion(); next != 0 {
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
 	}
@@ -39,7 +39,7 @@ func upgraded(t *testing.T) *world {
 	return w
 }
 
-func (w *world) view() *fsm.View { return w.State.Now() }
+func (w *testEnv) view() *fsm.View { return w.State.Now() }
 
 func jsonOf(t *testing.T, v any) string {
 	t.Helper()

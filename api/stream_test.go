@@ -21,8 +21,8 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// told is an event of a stream.
-type told struct {
+// streamEvent is an event of a stream.
+type streamEvent struct {
 	id, name string
 	data     map[string]any
 }
@@ -31,7 +31,7 @@ type told struct {
 type listener struct {
 	t      *testing.T
 	close  context.CancelFunc
-	events chan told
+	events chan streamEvent
 	beats  chan string
 	done   chan struct{}
 }
@@ -48,7 +48,7 @@ func (w *tap) WriteHeader(status int) { w.status = status }
 func (w *tap) Flush()                 {}
 
 // listen opens a stream. Headers are pairs of name and value.
-func (w *world) listen(t *testing.T, query string, headers ...string) *listener {
+func (w *testEnv) listen(t *testing.T, query string, headers ...string) *listener {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	r := httptest.NewRequestWithContext(ctx, "GET", "/v1/stream"+query, nil)
@@ -62,7 +62,7 @@ func (w *world) listen(t *testing.T, query string, headers ...string) *listener 
 	l := &listener{
 		t:      t,
 		close:  cancel,
-		events: make(chan told, 1000),
+		events: make(chan streamEvent, 1000),
 		beats:  make(chan string, 1000),
 		done:   make(chan struct{}),
 	}
@@ -81,7 +81,7 @@ func (w *world) listen(t *testing.T, query string, headers ...string) *listener 
 func (l *listener) read(from io.Reader) {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 1<<20)
-	var e told
+	var e streamEvent
 	for lines.Scan() {
 		field, value, _ := strings.Cut(lines.Text(), ": ")
 		switch {
@@ -89,7 +89,7 @@ func (l *listener) read(from io.Reader) {
 			if e.name != "" || e.id != "" {
 				l.events <- e
 			}
-			e = told{}
+			e = streamEvent{}
 		case strings.HasPrefix(lines.Text(), ":"):
 			l.beats <- lines.Text()
 		case field == "id":
@@ -105,7 +105,7 @@ func (l *listener) read(from io.Reader) {
 }
 
 // all returns the events so far, and their names and object ids as text.
-func (l *listener) all() (events []told, short string) {
+func (l *listener) all() (events []streamEvent, short string) {
 	time.Sleep(3 * clusterapi.StreamPause)
 	synctest.Wait()
 	var names []string
@@ -126,7 +126,7 @@ func (l *listener) all() (events []told, short string) {
 	}
 }
 
-func lastID(events []told) string {
+func lastID(events []streamEvent) string {
 	id := ""
 	for _, e := range events {
 		if e.id != "" {
@@ -139,7 +139,7 @@ func lastID(events []told) string {
 
 func TestStreamSendsChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		l := w.listen(t, "?topics=users,backups&topics=nodes")
 		if _, got := l.all(); got != "ready, progress b2" {
 			t.Fatalf("first events: %s", got)
@@ -196,7 +196,7 @@ func TestStreamSendsChanges(t *testing.T) {
 // Backups that the cluster starts on a server are streamed like its own.
 func TestStreamSendsServerBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		w.serve(t, "v1", "sesam-1")
 		l := w.listen(t, "?topics=backups")
 		l.all()
@@ -231,7 +231,7 @@ func mustJSON(t *testing.T, v any) string {
 // with an id twice.
 func TestStreamResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		from := strconv.FormatUint(w.State.Now().Index, 10)
 
 		// Create three users at one index, then one more.
@@ -291,7 +291,7 @@ func TestStreamResumes(t *testing.T) {
 
 func TestStreamSendsClusterStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.listen(t, "?topics=cluster")
 		events, got := l.all()
 		if got != "ready, cluster grid" || events[1].data["leader"] != "manager-1" {
@@ -301,7 +301,7 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 		w.mu.Lock()
 		w.status.LeaderName, w.status.Term = "manager-2", 4
 		w.mu.Unlock()
-		time.Sleep(2 * clusterapi.ClusterLook)
+		time.Sleep(2 * clusterapi.ClusterCheckInterval)
 
 		events, got = l.all()
 		if got != "cluster grid" || events[0].data["term"] != 4.0 {
@@ -320,19 +320,19 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 
 // A stream ends when its user loses the rights to it, and when the manager stops.
 func TestStreamEnds(t *testing.T) {
-	for name, end := range map[string]func(w *world){
-		"disabled": func(w *world) { w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)}) },
-		"less rights": func(w *world) {
+	for name, end := range map[string]func(w *testEnv){
+		"disabled": func(w *testEnv) { w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)}) },
+		"less rights": func(w *testEnv) {
 			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{access.BackupUsers}})
 		},
-		"shutdown": func(w *world) {
+		"shutdown": func(w *testEnv) {
 			w.api.Close()
 			w.api.Close()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newGrownWorld(t)
+				w := newPopulatedEnv(t)
 				l := w.listen(t, "?topics=events", "Authorization", "Bearer "+w.speaksFor(t, "u-ada"))
 				l.all()
 				end(w)
@@ -352,7 +352,7 @@ func TestStreamEnds(t *testing.T) {
 // A stream sends only topics that the user may read. A request that names another topic is
 // refused. Without named topics, the others are left out.
 func TestTopicsNeedTheirRights(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "user:admin", &accesscmd.CreateUser{
 		ID:       "u-run",
 		Name:     "run",
@@ -367,7 +367,7 @@ func TestTopicsNeedTheirRights(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		w := newGrownWorld(t)
+		w := newPopulatedEnv(t)
 		w.Must(t, "user:admin", &accesscmd.CreateUser{
 			ID:       "u-run",
 			Name:     "run",

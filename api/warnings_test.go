@@ -17,7 +17,7 @@ import (
 )
 
 // warned finishes a restore with warnings, some of which are stored in the list.
-func (w *world) warned(t *testing.T, id string, listed, more int) (texts []string) {
+func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []string) {
 	t.Helper()
 	var all []warninglist.Warning
 	for i := range listed {
@@ -54,7 +54,7 @@ func (w *world) warned(t *testing.T, id string, listed, more int) (texts []strin
 
 // All files that could not be restored are listed, page by page, and appear in the job's log.
 func TestAllWarningsOfAJob(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 	want := w.warned(t, "r", 301, 7)
@@ -103,7 +103,7 @@ func TestAllWarningsOfAJob(t *testing.T) {
 
 // Runs of older versions have no stored list. The API returns their first warnings.
 func TestWarningsWithoutAList(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
 		ID:      "b2",
 		Attempt: 1,

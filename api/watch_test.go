@@ -24,8 +24,8 @@ import (
 	"bcm/testenv"
 )
 
-// hugeShelf is a [shelf] whose files are too large to arrive during a test.
-type hugeShelf struct{ shelf }
+// hugeFiles is a [shelf] whose files are too large to arrive during a test.
+type hugeFiles struct{ fakeFiles }
 
 type zeros struct{}
 
@@ -34,7 +34,7 @@ func (zeros) ReadAt(p []byte, _ int64) (int, error) {
 	return len(p), nil
 }
 
-func (hugeShelf) Open(context.Context, backend.Stored, string) (io.ReadSeekCloser, backend.File, error) {
+func (hugeFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCloser, backend.File, error) {
 	return struct {
 		io.ReadSeeker
 		io.Closer
@@ -80,7 +80,7 @@ func (c *slowClient) SetWriteDeadline(at time.Time) error {
 }
 
 // begin serves a request in the background. The channel is closed when the handler has returned.
-func (w *world) begin(t *testing.T, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
+func (w *testEnv) begin(t *testing.T, to http.ResponseWriter, r *http.Request, token string) <-chan struct{} {
 	t.Helper()
 	r.Header.Set("Authorization", "Bearer "+token)
 
@@ -104,13 +104,13 @@ func isClosed(done <-chan struct{}) bool {
 	}
 }
 
-// newWatchedWorld returns a grown world with huge files, a log, and a group with all rights to
+// newRevocationEnv returns a grown world with huge files, a log, and a group with all rights to
 // which access lists apply.
-func newWatchedWorld(t *testing.T) *world {
+func newRevocationEnv(t *testing.T) *testEnv {
 	t.Helper()
 
-	w := newGrownWorld(t)
-	w.api.Files = hugeShelf{}
+	w := newPopulatedEnv(t)
+	w.api.Files = hugeFiles{}
 	w.api.Log = hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard})
 	w.Must(t, "user:admin",
 		&accesscmd.CreateGroup{
@@ -124,7 +124,7 @@ func newWatchedWorld(t *testing.T) *world {
 }
 
 // newSession creates a user and a session of one hour, both with the same id. It returns the token.
-func (w *world) newSession(t *testing.T, id string) string {
+func (w *testEnv) newSession(t *testing.T, id string) string {
 	t.Helper()
 
 	token := pki.NewBearer(pki.BearerSession)
@@ -166,7 +166,7 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatchedWorld(t)
+		w := newRevocationEnv(t)
 		change := func(cmd fsm.Command) func() { return func() { w.Must(t, "user:admin", cmd) } }
 
 		for _, loss := range []struct {
@@ -215,7 +215,7 @@ func TestOpenRequestsEndWithTheRight(t *testing.T) {
 
 func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatchedWorld(t)
+		w := newRevocationEnv(t)
 
 		for user, ahead := range map[string]uint64{"woken": 0, "not-woken": 1000} {
 			token, rec := w.newSession(t, user), httptest.NewRecorder()
@@ -235,7 +235,7 @@ func TestWaitDoesNotAnswerAfterTheRightIsGone(t *testing.T) {
 
 func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatchedWorld(t)
+		w := newRevocationEnv(t)
 
 		for user, path := range map[string]string{"change": "/v1/clients", "upload": "/v1/cluster/snapshot"} {
 			body, sender := io.Pipe()
@@ -260,7 +260,7 @@ func TestSlowBodyDoesNotOutlastTheSession(t *testing.T) {
 
 func TestDownloadKeepsItsSessionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatchedWorld(t)
+		w := newRevocationEnv(t)
 		r := httptest.NewRequestWithContext(t.Context(), "GET", "/v1/backups/b1/files/content?path=/huge", nil)
 		done := w.begin(t, newSlowClient(false), r, w.newSession(t, "patient"))
 
@@ -283,7 +283,7 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 			t.Run(protocol+path, func(t *testing.T) {
 				t.Parallel()
 
-				w := newWatchedWorld(t)
+				w := newRevocationEnv(t)
 				w.setServers(t, sesamServers{Servers: new(apitest.Servers)})
 				w.AddSesam(t, w.key, "v1", "sesam-1", func(rw http.ResponseWriter, _ *http.Request) {
 					_, _ = io.Copy(rw, io.NewSectionReader(zeros{}, 0, 1<<40))
@@ -308,7 +308,7 @@ func TestStalledConnectionsEndWithTheRight(t *testing.T) {
 
 // download begins a download over a real connection. The channel is closed when the handler has
 // returned.
-func (w *world) download(t *testing.T, protocol, path, token string) (*http.Response, <-chan struct{}) {
+func (w *testEnv) download(t *testing.T, protocol, path, token string) (*http.Response, <-chan struct{}) {
 	t.Helper()
 
 	done := make(chan struct{})

@@ -26,7 +26,7 @@ func TestRepeatedRequest(t *testing.T) {
 		{"change", "PATCH", "/v1/nodes/n1", `{"mode":"draining"}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newGrownWorld(t)
+			w := newPopulatedEnv(t)
 			first := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
 			rows := rowsOf(w.State.Now())
 			again := w.ask(t, c.method, c.path, c.body, rest.RequestHeader, "mine-1")
@@ -48,7 +48,7 @@ func TestRepeatedRequest(t *testing.T) {
 }
 
 func TestReusedRequestID(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.want(t, 201, "POST", "/v1/clients", `{"name":"c8","labels":{"a":"1","b":"2"}}`, rest.RequestHeader, "mine")
 
 	// The same request in another notation.
@@ -71,7 +71,7 @@ func TestReusedRequestID(t *testing.T) {
 
 // A token in a repeated response is valid.
 func TestReplayedTokenIsValid(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")
 	token := w.want(t, 201, "POST", "/v1/api-tokens", `{"name":"x"}`, rest.RequestHeader, "mine")["token"].(string)
 	me := w.want(t, 200, "GET", "/v1/me", "", "Authorization", "Bearer "+token)
@@ -81,7 +81,7 @@ func TestReplayedTokenIsValid(t *testing.T) {
 }
 
 func TestIfMatch(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	tag := w.ask(t, "GET", "/v1/users/ada", "").Header().Get("ETag")
 	w.want(t, 200, "PATCH", "/v1/users/ada", `{"email":"a@b.c"}`, "If-Match", tag)
 
@@ -102,7 +102,7 @@ func TestIfMatch(t *testing.T) {
 // With ?index&wait, the response comes when there is a newer state or the wait is over.
 func TestWaitForNewerIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		begin := time.Now()
 		at := w.ask(t, "GET", "/v1/users", "").Header().Get(rest.IndexHeader)
 		got := w.ask(t, "GET", "/v1/users?wait=30s&index="+at, "").Header().Get(rest.IndexHeader)
@@ -125,30 +125,30 @@ func TestWaitForNewerIndex(t *testing.T) {
 
 // freshnessSeen records the requested freshness of views.
 type freshnessSeen struct {
-	*solo
+	*soloCluster
 	asked []fsm.Freshness
 }
 
 func (f *freshnessSeen) View(ctx context.Context, fresh fsm.Freshness) (*fsm.View, error) {
 	f.asked = append(f.asked, fresh)
-	return f.solo.View(ctx, fresh)
+	return f.soloCluster.View(ctx, fresh)
 }
 
 // alone is a manager that can't reach the others.
-type alone struct{ *solo }
+type alone struct{ *soloCluster }
 
 func (a alone) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	if f == fsm.Linearizable() {
 		return nil, fsm.Errorf(fsm.Unavailable, "there is no leader")
 	}
-	return a.solo.View(ctx, f)
+	return a.soloCluster.View(ctx, f)
 }
 
 // A manager that has just started may not know a token yet, so it must not reject it as
 // invalid.
 func TestUnknownTokenWithoutALeader(t *testing.T) {
-	w := newWorld(t)
-	api, err := New(rest.Config{Cluster: alone{w.solo}, Key: w.key, Now: w.Clock})
+	w := newTestEnv(t)
+	api, err := New(rest.Config{Cluster: alone{w.soloCluster}, Key: w.key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,8 +164,8 @@ func TestUnknownTokenWithoutALeader(t *testing.T) {
 }
 
 func TestConsistent(t *testing.T) {
-	w := newWorld(t)
-	seen := &freshnessSeen{solo: w.solo}
+	w := newTestEnv(t)
+	seen := &freshnessSeen{soloCluster: w.soloCluster}
 	api, err := New(rest.Config{Cluster: seen, Key: w.key, Now: w.Clock})
 	if err != nil {
 		t.Fatal(err)
@@ -205,7 +205,7 @@ func TestConsistent(t *testing.T) {
 }
 
 func TestRedirect(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.want(t, 201, "POST", "/v1/clients?redirect", `{"name":"c1"}`) // this manager leads
 	w.status.IsLeader = false
 	w.status.LeaderAPI = "10.0.0.9:7443"
@@ -231,7 +231,7 @@ func TestRedirect(t *testing.T) {
 
 // Each error code has its HTTP status. Retryable errors have a Retry-After header.
 func TestStatusOfErrors(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for code, status := range map[fsm.Code]int{
 		fsm.Invalid:        422,
 		fsm.NotFound:       404,

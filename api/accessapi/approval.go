@@ -14,7 +14,7 @@ import (
 func approvalTable(v *fsm.View) fsm.Table[access.Approval] { return v.Approvals }
 func approvalMeta(a *access.Approval) *fsm.Meta            { return &a.Meta }
 
-func decisions() []access.Decision {
+func approvalStatuses() []access.Decision {
 	return []access.Decision{access.Pending, access.Granted, access.Refused, access.Expired}
 }
 
@@ -34,7 +34,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 			{
 				Name:    "status",
 				Summary: "Status of the request",
-				Known:   rest.Strings(decisions()),
+				Known:   rest.Strings(approvalStatuses()),
 				Has:     func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key },
 			},
 			{
@@ -49,7 +49,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 			listing.ByName("by", func(a *access.Approval) string { return a.By }),
 			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
 			listing.ByNumber("status", func(a *access.Approval) int64 {
-				return rest.Severity(decisions(), a.At(fsm.At(now())))
+				return rest.Severity(approvalStatuses(), a.At(fsm.At(now())))
 			}),
 			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
 		},

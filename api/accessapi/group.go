@@ -133,7 +133,7 @@ func GroupNoun() rest.Noun[access.Group, Group] {
 	}
 }
 
-func groupMade(c *rest.Call, cmd fsm.Command) (Group, error) {
+func applyGroupCommand(c *rest.Call, cmd fsm.Command) (Group, error) {
 	g, err := rest.ApplyAndGet(c, cmd, "group", groupTable)
 	if err != nil {
 		return Group{}, err
@@ -155,11 +155,11 @@ func getGroup(c *rest.Call) (Group, error) {
 }
 
 func createGroup(c *rest.Call, in *GroupInput) (Group, error) {
-	return groupMade(c, &accesscmd.CreateGroup{
+	return applyGroupCommand(c, &accesscmd.CreateGroup{
 		ID:          pki.NewID(),
 		Name:        in.Name,
 		Description: in.Description,
-		Rights:      rights(in.Rights),
+		Rights:      toRights(in.Rights),
 		Rank:        in.Rank,
 		External:    in.External,
 	})
@@ -181,11 +181,11 @@ func updateGroup(c *rest.Call, in *GroupChange) (Group, error) {
 	}
 
 	if in.Rights != nil {
-		list := rights(*in.Rights)
+		list := toRights(*in.Rights)
 		cmd.Rights = &list
 	}
 
-	return groupMade(c, cmd)
+	return applyGroupCommand(c, cmd)
 }
 
 func removeGroup(c *rest.Call) error {
@@ -198,7 +198,7 @@ func removeGroup(c *rest.Call) error {
 	return err
 }
 
-func rights(names []string) []access.Right {
+func toRights(names []string) []access.Right {
 	list := make([]access.Right, 0, len(names))
 	for _, n := range names {
 		list = append(list, access.Right(n))

@@ -72,20 +72,20 @@ func SessionArea() rest.Area {
 	return rest.Area{
 		rest.Post("/v1/login", rest.Anyone, "login", "Log in", rest.HandleJSON(login)),
 		rest.Post("/v1/logout", access.Self, "logout", "Log out", rest.NoContent(logout)),
-		rest.Get("/v1/me", access.Self, "getMe", "Get the current user and their rights", rest.Handle(GetMe)),
+		rest.Get("/v1/me", access.Self, "getMe", "Get the current user and their rights", rest.Handle(getMe)),
 		rest.Post("/v1/me/password", access.Self, "changePassword",
 			"Change your password and end your other sessions", rest.NoContentJSON(changePassword)),
 	}
 }
 
-// nobody is a password hash for checking logins of unknown users, so that they take as long as
+// dummyPasswordHash is a password hash for checking logins of unknown users, so that they take as long as
 // those of known users.
-var nobody = sync.OnceValue(func() string { return pki.HashPassword(pki.NewBearer("")) })
+var dummyPasswordHash = sync.OnceValue(func() string { return pki.HashPassword(pki.NewBearer("")) })
 
 // login starts a session. Its error does not reveal whether the name or the password was wrong.
 func login(c *rest.Call, in *Login) (LoggedIn, error) {
 	address := c.ClientIP()
-	user, err := try(c, in)
+	user, err := attemptLogin(c, in)
 	switch {
 	case fsm.CodeOf(err) == fsm.Exhausted:
 		c.Metrics.Login("limited")
@@ -95,16 +95,16 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 	case user == nil:
 		c.Metrics.Login("refused")
 		c.Logger.Info("login refused", "user", in.Name, "from", address)
-		return LoggedIn{}, wrongLogin()
+		return LoggedIn{}, wrongLoginError()
 	}
 
 	c.Metrics.Login("ok")
 	return beginSession(c, user, address)
 }
 
-// try returns the user if the name and password are correct, or else nil. It limits the number
+// attemptLogin returns the user if the name and password are correct, or else nil. It limits the number
 // of attempts.
-func try(c *rest.Call, in *Login) (*access.User, error) {
+func attemptLogin(c *rest.Call, in *Login) (*access.User, error) {
 	from := ratelimit.Network(c.ClientIP())
 	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {
 		c.SetHeader("Retry-After", strconv.Itoa(int(math.Ceil(wait.Seconds()))))
@@ -122,7 +122,7 @@ func try(c *rest.Call, in *Login) (*access.User, error) {
 		return nil, err
 	}
 
-	user, err := prove(c, view, in)
+	user, err := checkCredentials(c, view, in)
 	if err != nil {
 		return nil, err
 	}
@@ -131,14 +131,14 @@ func try(c *rest.Call, in *Login) (*access.User, error) {
 	return user, nil
 }
 
-func wrongLogin() error {
+func wrongLoginError() error {
 	return fsm.Errorf(fsm.Unauthorized, "the name or the password is wrong, or the user is disabled")
 }
 
-// prove returns the user if the name and password are correct, or else nil.
-func prove(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
+// checkCredentials returns the user if the name and password are correct, or else nil.
+func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
 	var user *access.User
-	hash := nobody()
+	hash := dummyPasswordHash()
 
 	for u := range view.Users.By(table.NameIndex, in.Name) {
 		user = u
@@ -148,15 +148,18 @@ func prove(c *rest.Call, view *fsm.View, in *Login) (*access.User, error) {
 		hash = user.Password
 	}
 
-	var right bool
-	var bad error
-	if err := c.Limits.Hash(c.Context(), func() { right, _, bad = pki.CheckPassword(hash, in.Password) }); err != nil {
+	var matches bool
+	var checkErr error
+	check := func() { matches, _, checkErr = pki.CheckPassword(hash, in.Password) }
+	if err := c.Limits.Hash(c.Context(), check); err != nil {
 		return nil, err
 	}
-	if bad != nil {
-		return nil, bad
+	if checkErr != nil {
+		return nil, checkErr
 	}
-	if user == nil || user.Password == "" || !right || !user.Enabled {
+
+	mayLogIn := user != nil && user.Password != "" && user.Enabled
+	if !mayLogIn || !matches {
 		return nil, nil
 	}
 
@@ -214,7 +217,7 @@ func logout(c *rest.Call) error {
 	return err
 }
 
-func GetMe(c *rest.Call) (Me, error) {
+func getMe(c *rest.Call) (Me, error) {
 	return Me{
 		User:      showUser(c.API, c.View, c.User),
 		Groups:    naming.Groups(c.View, c.Access.Groups),
@@ -228,7 +231,7 @@ func GetMe(c *rest.Call) (Me, error) {
 
 // changePassword changes the user's own password and ends all other sessions of the user.
 func changePassword(c *rest.Call, in *PasswordChange) error {
-	user, err := try(c, &Login{Name: c.User.Name, Password: in.Old})
+	user, err := attemptLogin(c, &Login{Name: c.User.Name, Password: in.Old})
 	if err != nil {
 		return err
 	}
@@ -236,7 +239,7 @@ func changePassword(c *rest.Call, in *PasswordChange) error {
 		return rest.Invalid("old_password", "is wrong")
 	}
 
-	hash, err := hashed(c, in.New, c.User.Name)
+	hash, err := hashPassword(c, in.New, c.User.Name)
 	if err != nil {
 		return err
 	}

@@ -142,15 +142,14 @@ func showAPIToken(_ *rest.API, v *fsm.View, t *access.Token) APIToken {
 	}
 }
 
-func tokensOf(kind access.TokenKind) func(*rest.Call) ([]listing.Condition[access.Token], error) {
+func onlyTokensOfKind(kind access.TokenKind) func(*rest.Call) ([]listing.Condition[access.Token], error) {
 	return func(*rest.Call) ([]listing.Condition[access.Token], error) {
-		return listing.Only(
-			listing.Filter[access.Token]{
-				Index: "kind",
-				Has:   func(t *access.Token, key string) bool { return string(t.Kind) == key },
-			},
-			string(kind),
-		), nil
+		byKind := listing.Filter[access.Token]{
+			Index: "kind",
+			Has:   func(t *access.Token, key string) bool { return string(t.Kind) == key },
+		}
+
+		return listing.Only(byKind, string(kind)), nil
 	}
 }
 
@@ -192,7 +191,7 @@ func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 			revokedFilter(),
 		},
 		Orders: tokenOrders(),
-		Within: tokensOf(access.JoinToken),
+		Within: onlyTokensOfKind(access.JoinToken),
 		Routes: []rest.Route{
 			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken",
 				"Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
@@ -232,7 +231,7 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 		Orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string {
 			return naming.User(v, t.User)
 		})),
-		Within: tokensOf(access.APIToken),
+		Within: onlyTokensOfKind(access.APIToken),
 		Texts: func(v *fsm.View, q string) func(t *access.Token) bool {
 			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
 			return func(t *access.Token) bool { return users[t.User] }
@@ -246,9 +245,9 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 	}
 }
 
-// secretOf derives the secret of a token from its id and the cluster key. A retried request
+// deriveSecret derives the secret of a token from its id and the cluster key. A retried request
 // therefore returns the same secret, although the state has only its hash.
-func secretOf(a *rest.API, kind access.TokenKind, id string) string {
+func deriveSecret(a *rest.API, kind access.TokenKind, id string) string {
 	mac := hmac.New(sha256.New, a.Key[:])
 	mac.Write([]byte("token/" + string(kind) + "/" + id))
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)))
@@ -265,7 +264,7 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 		uses = *in.Uses
 	}
 
-	return JoinTokenMade(c, &tokencmd.CreateToken{
+	return IssueJoinToken(c, &tokencmd.CreateToken{
 		Name:  in.Name,
 		Roles: in.Roles,
 		Uses:  uses,
@@ -273,11 +272,11 @@ func createJoinToken(c *rest.Call, in *JoinTokenInput) (MadeJoinToken, error) {
 	}, "")
 }
 
-// JoinTokenMade creates a join token. The commands for the new node contain its name, if there is
+// IssueJoinToken creates a join token. The commands for the new node contain its name, if there is
 // one.
-func JoinTokenMade(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJoinToken, error) {
+func IssueJoinToken(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJoinToken, error) {
 	cmd.ID, cmd.Kind = pki.NewID(), access.JoinToken
-	cmd.Hash = pki.HashSecret(secretOf(c.API, access.JoinToken, cmd.ID))
+	cmd.Hash = pki.HashSecret(deriveSecret(c.API, access.JoinToken, cmd.ID))
 	row, err := rest.ApplyAndGet(c, cmd, "token", tokenTable)
 	if err != nil {
 		return MadeJoinToken{}, err
@@ -291,7 +290,7 @@ func JoinTokenMade(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJo
 	token := pki.Token{
 		Manager: slices.Contains(row.Roles, grid.RoleManager),
 		ID:      row.ID,
-		Secret:  secretOf(c.API, access.JoinToken, row.ID),
+		Secret:  deriveSecret(c.API, access.JoinToken, row.ID),
 		Pin:     pin,
 	}
 
@@ -303,29 +302,29 @@ func JoinTokenMade(c *rest.Call, cmd *tokencmd.CreateToken, node string) (MadeJo
 // joinCommands returns the commands to run on a new node: one that runs it in the foreground, and
 // one for the installed service.
 func joinCommands(c *rest.Call, roles []string, token pki.Token, node string) (command, service string) {
-	words := []string{token.String()}
+	joinArgs := []string{token.String()}
 	for n := range c.View.Nodes.By("role", grid.RoleManager) {
-		if n.Addresses.API != "" && len(words) <= 3 {
-			words = append(words, n.Addresses.API)
+		if n.Addresses.API != "" && len(joinArgs) <= 3 {
+			joinArgs = append(joinArgs, n.Addresses.API)
 		}
 	}
 
-	if len(words) == 1 {
-		words = append(words, c.Request.Host)
+	if len(joinArgs) == 1 {
+		joinArgs = append(joinArgs, c.Request.Host)
 	}
 
 	if token.Manager {
-		return "bcm manager --join " + strings.Join(words, ","),
-			"echo 'join: [" + strings.Join(words, ", ") +
+		return "bcm manager --join " + strings.Join(joinArgs, ","),
+			"echo 'join: [" + strings.Join(joinArgs, ", ") +
 				"]' >> /etc/bcm/bcm.yaml && systemctl enable --now bcm-manager"
 	}
 
-	does := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(words, ",")
+	flags := "--roles " + strings.Join(roles, ",") + " --join " + strings.Join(joinArgs, ",")
 	if node != "" {
-		does = "--name " + node + " " + does
+		flags = "--name " + node + " " + flags
 	}
 
-	return "bcm agent " + does, "bcm agent --service " + does
+	return "bcm agent " + flags, "bcm agent --service " + flags
 }
 
 func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
@@ -350,7 +349,7 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 		Name: in.Name,
 		User: user,
 		TTL:  ttl,
-		Hash: pki.HashSecret(pki.BearerAPI + secretOf(c.API, access.APIToken, id)),
+		Hash: pki.HashSecret(pki.BearerAPI + deriveSecret(c.API, access.APIToken, id)),
 	}, "token", tokenTable)
 	if err != nil {
 		return MadeAPIToken{}, err
@@ -358,7 +357,7 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 
 	return MadeAPIToken{
 		APIToken: showAPIToken(c.API, c.View, row),
-		Token:    pki.BearerAPI + secretOf(c.API, access.APIToken, row.ID),
+		Token:    pki.BearerAPI + deriveSecret(c.API, access.APIToken, row.ID),
 	}, nil
 }
 

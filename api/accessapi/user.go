@@ -87,8 +87,8 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 		Email:    u.Email,
 		Groups:   naming.Groups(v, u.Groups),
 		Enabled:  u.Enabled,
-		Sync:     userSync(v, u),
-		Origins:  foreign.Origins(v, fsm.ServerUser, u.Name, ours(v, u.ID)),
+		Sync:     userSyncStatus(v, u),
+		Origins:  foreign.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
 		Origin:   userOrigin(v, u),
 	}
 
@@ -103,15 +103,15 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 // syncWaiting applies only to users; they share the other values with servers.
 const syncWaiting = "waiting"
 
-// userSync returns the synchronisation status of a user on managed servers.
-func userSync(v *fsm.View, u *access.User) string {
+// userSyncStatus returns the synchronisation status of a user on managed servers.
+func userSyncStatus(v *fsm.View, u *access.User) string {
 	outdated, _ := sesamsync.Outdated(v.Tables, u.ID)
 	switch {
 	case len(outdated) > 0:
 		return syncWaiting
 	case sesamsync.UserDiffers(v, u.Name):
 		return rest.SyncDrift
-	case ours(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
+	case isClusterUser(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
 		return rest.SyncInStep
 	}
 
@@ -122,7 +122,7 @@ func userSync(v *fsm.View, u *access.User) string {
 		}
 	}
 
-	return rest.SyncAlone
+	return rest.SyncStandalone
 }
 
 // UserNoun defines users.
@@ -163,8 +163,8 @@ func UserNoun() rest.Noun[access.User, User] {
 			{
 				Name:    "sync",
 				Summary: "Sync status of the user on managed SEP sesam servers",
-				Known:   []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncAlone},
-				HasIn:   func(v *fsm.View, u *access.User, key string) bool { return userSync(v, u) == key },
+				Known:   []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
+				HasIn:   func(v *fsm.View, u *access.User, key string) bool { return userSyncStatus(v, u) == key },
 			},
 		},
 		Orders: []listing.Order[access.User]{
@@ -206,8 +206,8 @@ func UserNoun() rest.Noun[access.User, User] {
 	}
 }
 
-// ours reports whether the user belongs to the cluster and was not only found on a server.
-func ours(v *fsm.View, id string) bool {
+// isClusterUser reports whether the user belongs to the cluster and was not only found on a server.
+func isClusterUser(v *fsm.View, id string) bool {
 	_, ok := v.Users.Get(id)
 	return ok
 }
@@ -215,13 +215,13 @@ func ours(v *fsm.View, id string) bool {
 // userOrigin returns the origin of a user. A user that was taken over from a server belongs to
 // the cluster.
 func userOrigin(v *fsm.View, u *access.User) rest.Origin {
-	if ours(v, u.ID) {
+	if isClusterUser(v, u.ID) {
 		return rest.Origin{Origin: u.Origin}
 	}
 	return rest.OriginOf(v, u.ID)
 }
 
-func userMade(c *rest.Call, cmd fsm.Command) (User, error) {
+func applyUserCommand(c *rest.Call, cmd fsm.Command) (User, error) {
 	u, err := rest.ApplyAndGet(c, cmd, "user", userTable)
 	if err != nil {
 		return User{}, err
@@ -245,13 +245,13 @@ func getUser(c *rest.Call) (User, error) {
 }
 
 func createUser(c *rest.Call, in *UserInput) (User, error) {
-	hash, err := hashed(c, in.Password, in.Name)
+	hash, err := hashPassword(c, in.Password, in.Name)
 	if err != nil {
 		return User{}, err
 	}
 
 	id := pki.NewID()
-	return userMade(c, &accesscmd.CreateUser{
+	return applyUserCommand(c, &accesscmd.CreateUser{
 		ID:       id,
 		Name:     in.Name,
 		FullName: in.FullName,
@@ -279,7 +279,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 	}
 
 	if in.Password != nil {
-		hash, err := hashed(c, *in.Password, naming.User(c.View, id))
+		hash, err := hashPassword(c, *in.Password, naming.User(c.View, id))
 		if err != nil {
 			return User{}, err
 		}
@@ -288,7 +288,7 @@ func updateUser(c *rest.Call, in *UserChange) (User, error) {
 		cmd.Secret = c.SealUserPassword(id, *in.Password)
 	}
 
-	return userMade(c, cmd)
+	return applyUserCommand(c, cmd)
 }
 
 func removeUser(c *rest.Call) error {
@@ -301,8 +301,8 @@ func removeUser(c *rest.Call) error {
 	return err
 }
 
-// hashed checks a new password and returns its hash.
-func hashed(c *rest.Call, password, user string) (string, error) {
+// hashPassword checks a new password and returns its hash.
+func hashPassword(c *rest.Call, password, user string) (string, error) {
 	if len(password) > rest.MaxPassword {
 		return "", rest.Invalid("password", "must have at most %d bytes", rest.MaxPassword)
 	}

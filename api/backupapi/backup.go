@@ -73,111 +73,6 @@ type Backup struct {
 	rest.Origin
 }
 
-// Run has the fields that backups, restores and verifications share.
-type Run struct {
-	// queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted;
-	// unknown for some backups of SEP sesam servers
-	Status string `json:"status"`
-
-	Attempt int32 `json:"attempt"`
-
-	// Whether cancellation was requested
-	Cancelling bool `json:"cancelling"`
-
-	// Name of the node that runs it or ran it last
-	Node string `json:"node"`
-
-	StartedAt  *time.Time `json:"started_at"`
-	FinishedAt *time.Time `json:"finished_at"`
-	Error      *string    `json:"error"`
-
-	// Time of the next attempt after a failure
-	RetryAt *time.Time `json:"retry_at"`
-
-	Stats Stats `json:"stats"`
-
-	// Progress; only while it runs
-	Progress *Progress `json:"progress,omitempty"`
-
-	// What keeps it from starting; only while it waits
-	WaitsFor *Wait `json:"waits_for,omitempty"`
-}
-
-// Wait says what a queued or interrupted run waits for.
-type Wait struct {
-	// The reason for people
-	Text string `json:"text" example:"storage-2, which has the data of web-1, is offline"`
-
-	// Name of the node, if it waits for a certain one
-	Node string `json:"node,omitempty"`
-
-	// When this node was last online
-	Since *time.Time `json:"since,omitempty"`
-}
-
-func showWait(v *fsm.View, w placement.Wait) *Wait {
-	if w.Text == "" {
-		return nil
-	}
-
-	out := &Wait{Text: w.Text, Since: model.Moment(w.Since)}
-	if w.Node != "" {
-		out.Node = naming.Node(v, w.Node)
-	}
-
-	return out
-}
-
-// Stats are the statistics of a finished run.
-type Stats struct {
-	Files int64 `json:"files"`
-	Bytes int64 `json:"bytes"`
-
-	// Files that are new since the previous backup
-	NewFiles int64 `json:"new_files"`
-
-	// Bytes written to storage
-	NewBytes int64 `json:"new_bytes"`
-
-	Warnings int64 `json:"warnings"`
-
-	// Restore only: existing files and links that were left unchanged
-	Skipped int64 `json:"skipped,omitempty"`
-
-	// Prune only: deleted blobs
-	Deleted int64 `json:"deleted,omitempty"`
-
-	// Prune only: unused blobs that are still too new to delete
-	Young int64 `json:"young,omitempty"`
-}
-
-// Progress is the progress of a run.
-type Progress struct {
-	Phase string `json:"phase"`
-	Files int64  `json:"files"`
-	Bytes int64  `json:"bytes"`
-
-	// 0 if unknown
-	TotalFiles int64 `json:"total_files"`
-
-	// 0 if unknown
-	TotalBytes int64 `json:"total_bytes"`
-
-	// Bytes written to storage
-	Uploaded int64 `json:"uploaded"`
-
-	Errors int64 `json:"errors"`
-
-	// Bytes per second
-	Rate int64 `json:"rate"`
-
-	// Estimated remaining time, as a duration; empty if unknown
-	ETA string `json:"eta" example:"12s"`
-
-	// Current item, for example a file
-	Item string `json:"item"`
-}
-
 // BackupInput starts a backup, either of a task or of a client and a source.
 type BackupInput struct {
 	// Id or name of the task
@@ -198,50 +93,6 @@ func backupTable(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups }
 func backupMeta(b *catalog.Backup) *fsm.Meta            { return &b.Meta }
 func backupID(b *catalog.Backup) string                 { return b.ID }
 
-func ShowProgress(p fsm.Progress) *Progress {
-	out := &Progress{
-		Phase:      p.Phase,
-		Files:      p.Files,
-		Bytes:      p.Bytes,
-		TotalFiles: p.TotalFiles,
-		TotalBytes: p.TotalBytes,
-		Uploaded:   p.Uploaded,
-		Errors:     p.Errors,
-		Rate:       p.Rate,
-		Item:       p.Item,
-	}
-	if p.ETA > 0 {
-		out.ETA = (time.Duration(p.ETA) * time.Second).String()
-	}
-
-	return out
-}
-
-func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) Run {
-	out := Run{
-		Status:     string(r.Status),
-		Attempt:    r.Attempt,
-		Cancelling: r.Cancel && r.Status.Live(),
-		StartedAt:  model.Moment(r.StartedAt),
-		FinishedAt: model.Moment(r.FinishedAt),
-		RetryAt:    model.Moment(r.RetryAt),
-		Error:      rest.NullIfEmpty(r.Error),
-		Stats:      Stats(stats),
-	}
-	if r.Node != "" {
-		out.Node = naming.Node(v, r.Node)
-	}
-
-	if r.Status.Live() {
-		p, ok := a.Cluster.Progress(id)
-		if ok && p.Attempt == r.Attempt {
-			out.Progress = ShowProgress(p)
-		}
-	}
-
-	return out
-}
-
 func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 	out := Backup{
 		Meta:       rest.MetaOf(&b.Meta),
@@ -255,7 +106,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		Priority:   b.Priority,
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),
-		TestedAt:   testedAt(v, b),
+		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.Lost(b),
 		Anomaly:    b.Anomaly,
 		Origin:     rest.Origin{Origin: access.OriginCluster},
@@ -297,11 +148,6 @@ func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 	}
 }
 
-func runStatuses() []string {
-	return rest.Strings([]fsm.Status{fsm.Queued, fsm.Assigned, fsm.Running, fsm.Succeeded, fsm.Warning, fsm.Failed,
-		fsm.Cancelled, fsm.Interrupted, fsm.Deleted})
-}
-
 // BackupNoun defines backups, including those that SEP sesam servers make for the cluster.
 func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 	return rest.Noun[catalog.Backup, Backup]{
@@ -326,7 +172,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 			rest.ByClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
 			rest.ByTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
 			rest.ByNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
-			rest.ByHome(foreign.MadeOn),
+			rest.ByServer(foreign.MadeOn),
 			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool {
 				return b.Pinned
 			}),
@@ -365,10 +211,11 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 			nodes := naming.NodesLike(v, q)
 
 			return func(b *catalog.Backup) bool {
-				return clients[b.Client] ||
-					tasks[b.Task] ||
-					nodes[b.Node] ||
-					foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
+				if clients[b.Client] || tasks[b.Task] || nodes[b.Node] {
+					return true
+				}
+
+				return foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
 			}
 		},
 		Matches: func(v *fsm.View, q string) map[string]map[string]bool {
@@ -387,7 +234,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
 			rest.Get("/v1/backups/{backup}", access.BackupsRead, "getBackup", "Get a backup", rest.Handle(getBackup)),
 			rest.Get("/v1/backups/{backup}/log", access.BackupsRead, "getBackupLog",
-				"Get the log of a backup", rest.Handle(backupLog), wholeLog()...),
+				"Get the log of a backup", rest.Handle(backupLog), logParams()...),
 			rest.Get("/v1/backups/{backup}/warnings", access.BackupsRead, "listBackupWarnings",
 				"List the warnings of a backup", rest.Handle(backupWarnings), rest.PageParams()...),
 			rest.Patch("/v1/backups/{backup}", access.DataWrite, "protectBackup",
@@ -405,7 +252,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 	}
 }
 
-func backupMade(c *rest.Call, cmd fsm.Command) (Backup, error) {
+func applyBackupCommand(c *rest.Call, cmd fsm.Command) (Backup, error) {
 	b, err := rest.ApplyAndGet(c, cmd, "backup", backupTable)
 	if err != nil {
 		return Backup{}, err
@@ -446,12 +293,12 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		return showBackup(c.API, c.View, foreign.Launched(c.View, j)), nil
 	}
 
-	commands, err := in.commands(c)
+	commands, err := in.commandOptions(c)
 	if err != nil {
 		return Backup{}, err
 	}
 
-	return backupMade(c, &catalogcmd.CreateBackup{
+	return applyBackupCommand(c, &catalogcmd.CreateBackup{
 		ID:       pki.NewID(),
 		Task:     in.Task,
 		Client:   in.Client,
@@ -486,7 +333,7 @@ func rerunBackup(c *rest.Call) (Backup, error) {
 		cmd.Commands = b.Commands
 	}
 
-	return backupMade(c, cmd)
+	return applyBackupCommand(c, cmd)
 }
 
 // acceptBackup confirms that a suspicious result is correct.
@@ -495,7 +342,7 @@ func acceptBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return backupMade(c, &catalogcmd.AcceptBackup{ID: id, IfIndex: index})
+	return applyBackupCommand(c, &catalogcmd.AcceptBackup{ID: id, IfIndex: index})
 }
 
 func cancelBackup(c *rest.Call) (Backup, error) {
@@ -503,7 +350,7 @@ func cancelBackup(c *rest.Call) (Backup, error) {
 	if err != nil {
 		return Backup{}, err
 	}
-	return backupMade(c, &catalogcmd.CancelBackup{ID: id, IfIndex: index})
+	return applyBackupCommand(c, &catalogcmd.CancelBackup{ID: id, IfIndex: index})
 }
 
 // deleteBackup deletes the stored data. The row remains, with the status deleted.
@@ -520,66 +367,4 @@ func deleteBackup(c *rest.Call) error {
 	})
 
 	return err
-}
-
-// Hold protects a backup from deletion until a given time.
-type Hold struct {
-	Until  time.Time `json:"until"`
-	Reason string    `json:"reason"`
-
-	// Who placed the hold
-	By string `json:"by"`
-}
-
-// BackupChange changes the protection of a backup. Absent fields stay as they are.
-type BackupChange struct {
-	// A pinned backup never expires and cannot be deleted
-	Pinned *bool `json:"pinned,omitempty"`
-
-	// Protects the backup from expiry and deletion until a given time; an empty object removes the
-	// hold
-	Hold *HoldChange `json:"hold,omitempty"`
-}
-
-// HoldChange places a hold on a backup, or removes it if both fields are absent.
-type HoldChange struct {
-	Until  *time.Time `json:"until,omitempty"`
-	Reason string     `json:"reason,omitempty"`
-}
-
-func showHold(h *catalog.Hold) *Hold {
-	if h == nil {
-		return nil
-	}
-
-	return &Hold{
-		Until:  h.Until.Time(),
-		Reason: h.Reason,
-		By:     h.By,
-	}
-}
-
-func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
-	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
-	if err != nil {
-		return Backup{}, err
-	}
-
-	cmd := &catalogcmd.ProtectBackup{
-		ID:      id,
-		IfIndex: index,
-		Pinned:  in.Pinned,
-	}
-
-	if h := in.Hold; h != nil {
-		cmd.Hold = &catalog.Hold{Reason: h.Reason}
-		switch {
-		case h.Until != nil:
-			cmd.Hold.Until = fsm.At(*h.Until)
-		case h.Reason != "":
-			return Backup{}, rest.Invalid("hold.until", "is required: the time when the hold ends")
-		}
-	}
-
-	return backupMade(c, cmd)
 }

@@ -21,15 +21,15 @@ type CommandInput struct {
 	Secrets map[string]string `json:"secrets,omitempty"`
 }
 
-// maxSecret is the maximum length of a secret's value.
-const maxSecret = 4 << 10
+// maxSecretLength is the maximum length of a secret's value.
+const maxSecretLength = 4 << 10
 
 // SealSecrets encrypts the secrets of commands, each under its own id. Empty values stay empty.
 func SealSecrets(c *rest.Call, values map[string]string) (sealed []fsm.Secret, err error) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := values[name]
-		if len(value) > maxSecret || strings.ContainsRune(value, 0) {
-			return nil, rest.Invalid("secrets", "%s must have at most %d bytes and no zero bytes", name, maxSecret)
+		if len(value) > maxSecretLength || strings.ContainsRune(value, 0) {
+			return nil, rest.Invalid("secrets", "%s must have at most %d bytes and no zero bytes", name, maxSecretLength)
 		}
 
 		id := pki.NewID()
@@ -43,8 +43,8 @@ func SealSecrets(c *rest.Call, values map[string]string) (sealed []fsm.Secret, e
 	return sealed, nil
 }
 
-// commands returns the command options of a backup without a task, or nil if there are none.
-func (in *CommandInput) commands(c *rest.Call) (*fsm.CommandOptions, error) {
+// commandOptions returns the command options of a backup without a task, or nil if there are none.
+func (in *CommandInput) commandOptions(c *rest.Call) (*fsm.CommandOptions, error) {
 	if in.CommandUser == nil && len(in.Secrets) == 0 {
 		return nil, nil
 	}

@@ -3,7 +3,6 @@ package backupapi
 import (
 	"time"
 
-	"bcm/api/hiding"
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
@@ -80,7 +79,7 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 
 // DrillNoun defines restore drills.
 func DrillNoun() rest.Noun[catalog.Job, Job] {
-	n := jobsOf(catalog.DrillJob)
+	n := commonJobNoun(catalog.DrillJob)
 	n.Name = "drills"
 	n.OperationID = "listDrills"
 	n.Summary = "List restore drills"
@@ -103,7 +102,7 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 		return Job{}, err
 	}
 
-	return jobMade(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &jobcmd.CreateJob{
 		ID:     pki.NewID(),
 		Kind:   catalog.DrillJob,
 		Backup: b.ID,
@@ -112,8 +111,8 @@ func drillBackup(c *rest.Call, in *DrillInput) (Job, error) {
 	})
 }
 
-// testedAt returns when a restore drill of a backup last succeeded, or nil if none did.
-func testedAt(v *fsm.View, b *catalog.Backup) *time.Time {
+// lastSuccessfulDrill returns when a restore drill of a backup last succeeded, or nil if none did.
+func lastSuccessfulDrill(v *fsm.View, b *catalog.Backup) *time.Time {
 	var last fsm.Time
 	for j := range v.Jobs.By("backup", b.ID) {
 		if j.Kind == catalog.DrillJob && j.Status == fsm.Succeeded && j.Report.Proves() {
@@ -122,14 +121,4 @@ func testedAt(v *fsm.View, b *catalog.Backup) *time.Time {
 	}
 
 	return model.Moment(last)
-}
-
-// reportOf returns the job in the path, if the user may read its log.
-func reportOf(c *rest.Call) (*catalog.Job, error) {
-	j, err := jobOf(c, "")
-	if err != nil {
-		return nil, err
-	}
-
-	return j, c.MustSeeRow(hiding.ReportOf(c.View, j))
 }

@@ -23,18 +23,18 @@ import (
 	"bcm/pki"
 )
 
-// maxBrowse is the timeout for listing a directory or the snapshots of a repository.
-const maxBrowse = 60 * time.Second
+// browseTimeout is the timeout for listing a directory or the snapshots of a repository.
+const browseTimeout = 60 * time.Second
 
 // BackupFileArea defines the access to the files of a backup.
 func BackupFileArea() rest.Area {
-	inside := []rest.Param{{
+	pathParams := []rest.Param{{
 		Name:    "path",
 		Kind:    "string",
 		Summary: "Path in the backup or original path on the client; default: /",
 	}}
 
-	packed := append(inside[:1:1], rest.Param{
+	archiveParams := append(pathParams[:1:1], rest.Param{
 		Name:    "format",
 		Kind:    "string",
 		Summary: "Archive format: tar.gz or zip; default: tar.gz",
@@ -42,12 +42,12 @@ func BackupFileArea() rest.Area {
 
 	return rest.Area{
 		rest.Get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles",
-			"List a directory in a backup", rest.Handle(listFiles), inside...),
+			"List a directory in a backup", rest.Handle(listFiles), pathParams...),
 		rest.Get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile",
-			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), inside...).Streaming(),
+			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).Streaming(),
 		rest.Get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive",
 			"Download a file or folder from a backup as an archive",
-			rest.Raw("application/gzip, application/zip", sendArchive), packed...).Streaming(),
+			rest.Raw("application/gzip, application/zip", sendArchive), archiveParams...).Streaming(),
 	}
 }
 
@@ -63,7 +63,7 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 // repositoryAccess returns a backup with the access to its repository, including the decrypted
 // password.
 func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
-	c.WhileSeen(b)
+	c.WhileVisible(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
 	}
@@ -90,14 +90,14 @@ func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
 	}, nil
 }
 
-// inside returns the query parameter path, cleaned and absolute within the backup.
-func inside(c *rest.Call) (string, error) {
+// queryPath returns the query parameter path, cleaned and absolute within the backup.
+func queryPath(c *rest.Call) (string, error) {
 	p := c.Query.Get("path")
-	return path.Clean("/" + p), checkInside("path", p)
+	return path.Clean("/" + p), checkPathInBackup("path", p)
 }
 
-// checkInside returns an error if a path could lead out of a backup.
-func checkInside(field, p string) error {
+// checkPathInBackup returns an error if a path could lead out of a backup.
+func checkPathInBackup(field, p string) error {
 	if strings.ContainsRune(p, 0) {
 		return rest.Invalid(field, "must not contain a zero byte")
 	}
@@ -113,12 +113,12 @@ func checkInside(field, p string) error {
 
 // listFiles lists a directory of a backup.
 func listFiles(c *rest.Call) (rest.List[backend.File], error) {
-	return directory(c, func() (backend.Stored, error) { return storedBackup(c) })
+	return listDirectory(c, func() (backend.Stored, error) { return storedBackup(c) })
 }
 
-// directory lists the directory in the query parameter path.
-func directory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[backend.File], error) {
-	dir, err := inside(c)
+// listDirectory lists the directory in the query parameter path.
+func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[backend.File], error) {
+	dir, err := queryPath(c)
 	if err != nil {
 		return rest.List[backend.File]{}, err
 	}
@@ -128,7 +128,7 @@ func directory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[b
 		return rest.List[backend.File]{}, err
 	}
 
-	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
+	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
 	defer cancel()
 
 	files, err := c.Files.List(ctx, s, dir)
@@ -142,7 +142,7 @@ func directory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[b
 // sendFile sends a file of a backup, or the requested range of it. An interrupted download can
 // resume on any manager. If several ranges are requested, it sends the whole file.
 func sendFile(c *rest.Call) error {
-	name, err := inside(c)
+	name, err := queryPath(c)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func sendFile(c *rest.Call) error {
 		c.Request.Header.Del("Range")
 	}
 
-	source := &watched{ReadSeeker: content}
+	source := &errorRecorder{ReadSeeker: content}
 	http.ServeContent(c.Writer, c.Request, "", time.Time{}, source)
 	if source.err != nil {
 		c.Logger.Warn("sending a file of a backup broke off", "backup", s.Backup, "error", source.err)
@@ -180,13 +180,13 @@ func sendFile(c *rest.Call) error {
 	return nil
 }
 
-// watched records the error that ended reading early.
-type watched struct {
+// errorRecorder records the error that ended reading early.
+type errorRecorder struct {
 	io.ReadSeeker
 	err error
 }
 
-func (w *watched) Read(p []byte) (int, error) {
+func (w *errorRecorder) Read(p []byte) (int, error) {
 	n, err := w.ReadSeeker.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		w.err = err
@@ -198,7 +198,7 @@ func (w *watched) Read(p []byte) (int, error) {
 // manager. If an error occurs midway, it aborts the connection, because a truncated archive
 // could look complete.
 func sendArchive(c *rest.Call) error {
-	name, err := inside(c)
+	name, err := queryPath(c)
 	if err != nil {
 		return err
 	}
@@ -222,18 +222,15 @@ func sendArchive(c *rest.Call) error {
 	}
 
 	var out *archive.Writer
-	err = c.Files.Walk(
-		c.Context(),
-		s,
-		name,
-		func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
-			if out == nil { // the path exists, so the response can begin
-				beginArchive(c, s, top, format)
-				out = archive.New(format, c.Writer)
-			}
-			return out.Add(path.Join(top, rel), f, open)
-		},
-	)
+	add := func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
+		if out == nil { // the path exists, so the response can begin
+			beginArchive(c, s, top, format)
+			out = archive.New(format, c.Writer)
+		}
+		return out.Add(path.Join(top, rel), f, open)
+	}
+
+	err = c.Files.Walk(c.Context(), s, name, add)
 	if err == nil {
 		err = out.Close()
 	}

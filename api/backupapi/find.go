@@ -20,9 +20,9 @@ import (
 
 // Limits of a search in the backups of a client.
 const (
-	findFor  = 20 * time.Second // maximum duration; the response has what was found by then
-	maxFound = 10_000
-	maxQuery = 255 // maximum length of a name in bytes
+	clientSearchTimeout = 20 * time.Second // maximum duration; the response has what was found by then
+	maxFound            = 10_000
+	maxNameLength       = 255 // maximum length of a name in bytes
 )
 
 // FoundFiles is a page of search results.
@@ -47,7 +47,7 @@ type FoundFiles struct {
 
 // FileSearchArea defines the search for files in all backups of a client.
 func FileSearchArea() rest.Area {
-	span := []rest.Param{
+	rangeParams := []rest.Param{
 		{
 			Name:    "task",
 			Kind:    "string",
@@ -65,22 +65,22 @@ func FileSearchArea() rest.Area {
 		},
 	}
 
-	named := slices.Concat(span, []rest.Param{{
+	searchParams := slices.Concat(rangeParams, []rest.Param{{
 		Name:    "name",
 		Kind:    "string",
 		Summary: "Part of the file name, or a pattern for the whole name with * ? [a-z]; case-insensitive",
 	}}, rest.PageParams())
 
-	dated := append(span[:len(span):len(span)], rest.Param{
+	historyParams := append(rangeParams[:len(rangeParams):len(rangeParams)], rest.Param{
 		Name:    "path",
 		Kind:    "string",
 		Summary: "Path in the backups or original path on the client",
 	})
 
-	anywhere := []rest.Param{
-		span[1],
-		span[2],
-		named[3],
+	gridSearchParams := []rest.Param{
+		rangeParams[1],
+		rangeParams[2],
+		searchParams[3],
 		{
 			Name:    "limit",
 			Kind:    "integer",
@@ -96,45 +96,45 @@ func FileSearchArea() rest.Area {
 	return rest.Area{
 		rest.Get("/v1/files", access.BackupsRestore, "findFilesAnywhere",
 			"Search the backups of all clients by file name. Answers after a few seconds with a part of the clients",
-			rest.Handle(findAnywhere), anywhere...).Requires(
-			"name"),
+			rest.Handle(findAnywhere), gridSearchParams...).
+			Requires("name"),
 		rest.Get("/v1/clients/{client}/files", access.BackupsRestore, "findFiles",
-			"Search the backups of a client by file name", rest.Handle(findFiles), named...).Requires(
-			"name"),
+			"Search the backups of a client by file name", rest.Handle(findFiles), searchParams...).
+			Requires("name"),
 		rest.Get("/v1/clients/{client}/history", access.BackupsRestore, "getFileHistory",
-			"List the versions of a file in the backups of a client", rest.Handle(fileHistory), dated...).Requires(
-			"path"),
+			"List the versions of a file in the backups of a client", rest.Handle(fileHistory), historyParams...).
+			Requires("path"),
 	}
 }
 
-// ofClient returns the readable backups of the client in the path, newest first. The query
+// backupsToSearch returns the readable backups of the client in the path, newest first. The query
 // parameters task, from and to restrict them.
-func ofClient(c *rest.Call) ([]*catalog.Backup, error) {
+func backupsToSearch(c *rest.Call) ([]*catalog.Backup, error) {
 	client, err := rest.FindVisible(c, c.View.Clients, "client")
 	if err != nil {
 		return nil, err
 	}
 
-	from, to, err := span(c)
+	from, to, err := timeRange(c)
 	if err != nil {
 		return nil, err
 	}
 
-	return readable(c, client, from, to, c.Query.Get("task")), nil
+	return readableBackups(c, client, from, to, c.Query.Get("task")), nil
 }
 
-// readable returns the readable backups of a client that began in a time range, newest first.
+// readableBackups returns the readable backups of a client that began in a time range, newest first.
 // Without a task, it returns those of all tasks.
-func readable(c *rest.Call, client *catalog.Client, from, to fsm.Time, task string) (all []*catalog.Backup) {
+func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, task string) []*catalog.Backup {
+	var all []*catalog.Backup
 	tasks := append(naming.IDs(c.View, c.View.Tasks, task), task)
 	for b := range c.View.Backups.By("client", client.ID) {
-		if b.Snapshot == "" || b.Status == fsm.Deleted || b.Repository != client.Repository ||
-			!c.Sees(b) || b.StartedAt < from || to != 0 && b.StartedAt >= to ||
-			task != "" && !slices.Contains(tasks, b.Task) {
-			continue
+		stored := b.Snapshot != "" && b.Status != fsm.Deleted && b.Repository == client.Repository
+		inRange := b.StartedAt >= from && (to == 0 || b.StartedAt < to)
+		ofTask := task == "" || slices.Contains(tasks, b.Task)
+		if stored && inRange && ofTask && c.Sees(b) {
+			all = append(all, b)
 		}
-
-		all = append(all, b)
 	}
 
 	slices.SortFunc(all, func(a, b *catalog.Backup) int {
@@ -144,8 +144,8 @@ func readable(c *rest.Call, client *catalog.Client, from, to fsm.Time, task stri
 	return all
 }
 
-// span returns the time range of the query parameters from and to.
-func span(c *rest.Call) (from, to fsm.Time, err error) {
+// timeRange returns the time range of the query parameters from and to.
+func timeRange(c *rest.Call) (from, to fsm.Time, err error) {
 	for name, at := range map[string]*fsm.Time{"from": &from, "to": &to} {
 		value := c.Query.Get(name)
 		if value == "" {
@@ -163,8 +163,8 @@ func span(c *rest.Call) (from, to fsm.Time, err error) {
 	return from, to, nil
 }
 
-// openAll opens the backups of a client for reading.
-func openAll(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, error) {
+// openBackups opens the backups of a client for reading.
+func openBackups(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, error) {
 	in := make([]backend.Stored, 0, len(backups))
 	for _, b := range backups {
 		if len(in) > 0 { // all are in one repository, which is opened once
@@ -191,7 +191,7 @@ func openAll(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, error) 
 // fileQuery returns the query for the parameter name, and the parameter limit.
 func fileQuery(c *rest.Call) (backend.FileQuery, int, error) {
 	q := backend.FileQuery{Name: c.Query.Get("name")}
-	if q.Name == "" || len(q.Name) > maxQuery || strings.ContainsAny(q.Name, "/\x00") {
+	if q.Name == "" || len(q.Name) > maxNameLength || strings.ContainsAny(q.Name, "/\x00") {
 		return q, 0, rest.Invalid("name", "must be part of a file name or a pattern with * ? [a-z], without /")
 	}
 
@@ -206,18 +206,18 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 		return FoundFiles{}, err
 	}
 
-	q.Within, q.Most = findFor, maxFound
-	backups, err := ofClient(c)
+	q.Within, q.Most = clientSearchTimeout, maxFound
+	backups, err := backupsToSearch(c)
 	if err != nil {
 		return FoundFiles{}, err
 	}
 
-	q.In, err = openAll(c, backups)
+	q.In, err = openBackups(c, backups)
 	if err != nil || len(q.In) == 0 {
 		return FoundFiles{Items: []backend.FoundFile{}}, err
 	}
 
-	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
+	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
 	defer cancel()
 
 	found, err := c.Files.Find(ctx, q)
@@ -253,8 +253,10 @@ func foundPage(c *rest.Call, backups []*catalog.Backup, found backend.FileFindin
 			return FoundFiles{}, rest.Invalid("next", "is not a cursor of this search; start again without next")
 		}
 
-		for len(remainder) > 0 &&
-			cmp.Or(cmp.Compare(order[remainder[0].Backup], at), cmp.Compare(remainder[0].Path, name)) <= 0 {
+		sent := func(f backend.FoundFile) bool {
+			return cmp.Or(cmp.Compare(order[f.Backup], at), cmp.Compare(f.Path, name)) <= 0
+		}
+		for len(remainder) > 0 && sent(remainder[0]) {
 			remainder = remainder[1:]
 		}
 	}
@@ -279,7 +281,7 @@ func foundPage(c *rest.Call, backups []*catalog.Backup, found backend.FileFindin
 
 // fileHistory returns the versions of a file in the backups of a client.
 func fileHistory(c *rest.Call) (rest.List[backend.FileVersion], error) {
-	name, err := inside(c)
+	name, err := queryPath(c)
 	if err != nil {
 		return rest.List[backend.FileVersion]{}, err
 	}
@@ -287,17 +289,17 @@ func fileHistory(c *rest.Call) (rest.List[backend.FileVersion], error) {
 		return rest.List[backend.FileVersion]{}, rest.Invalid("path", "must be the path of a file in the backups")
 	}
 
-	backups, err := ofClient(c)
+	backups, err := backupsToSearch(c)
 	if err != nil {
 		return rest.List[backend.FileVersion]{}, err
 	}
 
-	in, err := openAll(c, backups)
+	in, err := openBackups(c, backups)
 	if err != nil || len(in) == 0 {
 		return rest.List[backend.FileVersion]{Items: []backend.FileVersion{}}, err
 	}
 
-	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
+	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
 	defer cancel()
 
 	versions, err := c.Files.History(ctx, in, name)

@@ -14,9 +14,9 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// partTime is how long a search in all clients looks for files before it answers with those found
+// searchTimeout is how long a search in all clients looks for files before it answers with those found
 // so far.
-const partTime = 3 * time.Second
+const searchTimeout = 3 * time.Second
 
 // FoundAnywhere is a part of the results of a search in the backups of all clients.
 type FoundAnywhere struct {
@@ -43,13 +43,13 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		return FoundAnywhere{}, err
 	}
 
-	q.Within, q.Most = partTime, limit
-	from, to, err := span(c)
+	q.Within, q.Most = searchTimeout, limit
+	from, to, err := timeRange(c)
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
 
-	now, last, id, err := searchCursor(c.Query.Get("next"), fsm.At(c.Now()))
+	now, last, id, err := parseSearchCursor(c.Query.Get("next"), fsm.At(c.Now()))
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
@@ -57,48 +57,48 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		to = now // new backups must not change the order of the clients between two parts
 	}
 
-	var rest []storedfiles.Client
+	var remaining []storedfiles.Client
 	var out FoundAnywhere
 	for client := range c.View.Clients.All() {
-		b := storedfiles.Client{Client: client, Backups: readable(c, client, from, to, "")}
+		b := storedfiles.Client{Client: client, Backups: readableBackups(c, client, from, to, "")}
 		if len(b.Backups) == 0 {
 			continue
 		}
 
 		out.Clients++
 		if id == "" || b.Compare(last, id) > 0 {
-			rest = append(rest, b)
+			remaining = append(remaining, b)
 		}
 	}
 
-	slices.SortFunc(rest, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
-	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openAll(c, backups) }
+	slices.SortFunc(remaining, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
+	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openBackups(c, backups) }
 	search := storedfiles.Search{
 		Files:  c.Files,
 		View:   c.View,
 		Open:   open,
-		Within: partTime,
+		Within: searchTimeout,
 	}
 
-	done, err := search.Part(c.Context(), rest, q)
+	done, err := search.Part(c.Context(), remaining, q)
 	if err != nil {
 		return FoundAnywhere{}, err
 	}
 
 	out.Items = model.List(search.Found)
 	out.Missed = model.List(search.Missed)
-	out.Searched = out.Clients - len(rest) + done
-	if done < len(rest) {
-		b := rest[done-1]
+	out.Searched = out.Clients - len(remaining) + done
+	if done < len(remaining) {
+		b := remaining[done-1]
 		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d %d %s", now, b.Backups[0].StartedAt, b.ID))
 	}
 
 	return out, nil
 }
 
-// searchCursor returns what a cursor contains: the time of the first request, and the last client
-// of the part before with the time of its newest backup.
-func searchCursor(text string, now fsm.Time) (first, last fsm.Time, client string, err error) {
+// parseSearchCursor returns the contents of a cursor: the time of the first request, and the
+// previous part's last client with the time of its newest backup.
+func parseSearchCursor(text string, now fsm.Time) (first, last fsm.Time, client string, err error) {
 	if text == "" {
 		return now, 0, "", nil
 	}

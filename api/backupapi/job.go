@@ -113,6 +113,7 @@ type Job struct {
 func jobTable(v *fsm.View) fsm.Table[catalog.Job] { return v.Jobs }
 func jobMeta(j *catalog.Job) *fsm.Meta            { return &j.Meta }
 
+// ShowJob converts a job to its JSON type, without regard to access lists.
 func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	out := Job{
 		Meta:       rest.MetaOf(&j.Meta),
@@ -159,9 +160,9 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	return out
 }
 
-// veilJob removes the damaged backups that access lists hide from the user, and an error that may
+// redactJob removes the damaged backups that access lists hide from the user, and an error that may
 // be about them.
-func veilJob(c *rest.Call, j *catalog.Job, shown *Job) {
+func redactJob(c *rest.Call, j *catalog.Job, shown *Job) {
 	if shown.Error != nil && !c.Sees(hiding.ReportOf(c.View, j)) {
 		shown.Error = rest.NullIfEmpty(
 			"the details are hidden, because an access list restricts some data in this repository")
@@ -175,7 +176,7 @@ func veilJob(c *rest.Call, j *catalog.Job, shown *Job) {
 	}
 }
 
-func showJob(c *rest.Call, j *catalog.Job) Job { return rest.ShowTo(c, j, ShowJob, veilJob) }
+func showVisibleJob(c *rest.Call, j *catalog.Job) Job { return rest.ShowTo(c, j, ShowJob, redactJob) }
 
 // jobKinds lists the kinds of jobs that users can filter by.
 func jobKinds() []string {
@@ -196,7 +197,7 @@ func jobHasKind(j *catalog.Job, key string) bool { return string(j.Kind) == key 
 
 // JobNoun defines jobs of all kinds.
 func JobNoun() rest.Noun[catalog.Job, Job] {
-	n := jobsOf("")
+	n := commonJobNoun("")
 	n.Name = "jobs"
 	n.OperationID = "listJobs"
 	n.Summary = "List jobs"
@@ -206,7 +207,7 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
 		rest.Get("/v1/jobs/{job}/log", access.BackupsRead, "getJobLog", "Get the log of a job",
-			rest.Handle(jobLog), wholeLog()...),
+			rest.Handle(jobLog), logParams()...),
 		rest.Get("/v1/jobs/{job}/warnings", access.BackupsRead, "listJobWarnings",
 			"List the warnings of a job", rest.Handle(jobWarnings), rest.PageParams()...),
 		rest.Post("/v1/jobs/{job}/cancel", access.BackupsRead, "cancelJob",
@@ -248,15 +249,15 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	return n
 }
 
-// jobsOf returns the part of the definition that all kinds of jobs share.
-func jobsOf(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
+// commonJobNoun returns the part of the definition that all kinds of jobs share.
+func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 	return rest.Noun[catalog.Job, Job]{
 		Right:   access.BackupsRead,
 		Streams: true,
 		Table:   jobTable,
 		Meta:    jobMeta,
 		Show:    ShowJob,
-		Redact:  veilJob,
+		Redact:  redactJob,
 		Sort:    "-created_at",
 		Filters: []listing.Filter[catalog.Job]{
 			{
@@ -315,11 +316,12 @@ func jobsOf(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 	}
 }
 
-// jobOf returns the job in the path if it has the kind; "" stands for any kind.
-func jobOf(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
+// jobInPath returns the job in the path if it has the kind; "" stands for any kind.
+func jobInPath(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
 	id := c.PathParam("job")
 	j, ok := c.View.Jobs.Get(id)
-	if !ok || kind != "" && j.Kind != kind {
+	found := ok && (kind == "" || j.Kind == kind)
+	if !found {
 		if kind == "" {
 			kind = "job"
 		}
@@ -331,17 +333,17 @@ func jobOf(c *rest.Call, kind catalog.JobKind) (*catalog.Job, error) {
 
 func getJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 	return func(c *rest.Call) (Job, error) {
-		j, err := jobOf(c, kind)
+		j, err := jobInPath(c, kind)
 		if err != nil {
 			return Job{}, err
 		}
-		return showJob(c, j), nil
+		return showVisibleJob(c, j), nil
 	}
 }
 
 func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 	return func(c *rest.Call) (Job, error) {
-		j, err := jobOf(c, kind)
+		j, err := jobInPath(c, kind)
 		if err != nil {
 			return Job{}, err
 		}
@@ -351,14 +353,14 @@ func cancelJob(kind catalog.JobKind) func(*rest.Call) (Job, error) {
 			return Job{}, err
 		}
 
-		return jobMade(c, &jobcmd.CancelJob{ID: j.ID, IfIndex: index})
+		return applyJobCommand(c, &jobcmd.CancelJob{ID: j.ID, IfIndex: index})
 	}
 }
 
-func jobMade(c *rest.Call, cmd fsm.Command) (Job, error) {
+func applyJobCommand(c *rest.Call, cmd fsm.Command) (Job, error) {
 	j, err := rest.ApplyAndGet(c, cmd, "job", jobTable)
 	if err != nil {
 		return Job{}, err
 	}
-	return showJob(c, j), nil
+	return showVisibleJob(c, j), nil
 }

@@ -2,22 +2,20 @@ package backupapi
 
 import (
 	"cmp"
-	"encoding/base64"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"bcm/api/foreign"
-	"bcm/api/listing"
+	"bcm/api/hiding"
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/audit"
+	"bcm/fsm/catalog"
 	"bcm/fsm/run"
-	"bcm/fsm/warninglist"
 )
 
 // Lines is the log of a run.
@@ -28,8 +26,8 @@ type Lines struct {
 	Total int `json:"total"`
 }
 
-// wholeLog returns the parameters of logs.
-func wholeLog() []rest.Param {
+// logParams returns the parameters of logs.
+func logParams() []rest.Param {
 	return []rest.Param{{
 		Name:    "all",
 		Kind:    "boolean",
@@ -59,64 +57,63 @@ func backupLog(c *rest.Call) (Lines, error) {
 	if err != nil {
 		return Lines{}, err
 	}
-	return logOf(c, c.View.Backups.Name(), &b.Meta, &b.Run, b.Stats)
+	return buildLog(c, c.View.Backups.Name(), &b.Meta, &b.Run, b.Stats)
 }
 
 func jobLog(c *rest.Call) (Lines, error) {
-	j, err := reportOf(c)
+	j, err := jobWithVisibleLog(c)
 	if err != nil {
 		return Lines{}, err
 	}
-	return logOf(c, c.View.Jobs.Name(), &j.Meta, foreign.RunOf(j), j.Stats)
+	return buildLog(c, c.View.Jobs.Name(), &j.Meta, foreign.RunOf(j), j.Stats)
 }
 
-// logOf returns the log of a run, as far as the managers know it: events of the audit trail,
-// and warnings of the node. If the audit trail no longer has an event, logOf uses the row
-// instead.
-func logOf(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stats) (Lines, error) {
-	whole, err := c.BoolParam("all")
+// buildLog returns the log of a run, as far as the managers know it: events of the audit trail, and
+// warnings of the node. If the audit trail no longer has an event, it uses the row instead.
+func buildLog(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stats) (Lines, error) {
+	includeAll, err := c.BoolParam("all")
 	if err != nil {
 		return Lines{}, err
 	}
 
-	l := RunLog{View: c.View, Told: make(map[string]bool)}
+	l := runLog{view: c.View, hasAction: make(map[string]bool)}
 	for e := range c.View.Events.By("object", m.ID) {
 		if e.Object.Noun == noun {
-			l.event(e)
+			l.addEvent(e)
 		}
 	}
 
-	l.Row(m, r)
-	if err := l.warnings(m.ID, r, stats, whole); err != nil {
+	l.addFromRow(m, r)
+	if err := l.addWarnings(m.ID, r, stats, includeAll); err != nil {
 		return Lines{}, err
 	}
 
-	slices.SortStableFunc(l.Lines, func(a, b Line) int { return a.At.Compare(b.At) })
-	return Lines{Items: model.List(l.Lines), Total: len(l.Lines)}, nil
+	slices.SortStableFunc(l.lines, func(a, b Line) int { return a.At.Compare(b.At) })
+	return Lines{Items: model.List(l.lines), Total: len(l.lines)}, nil
 }
 
-// RunLog collects the lines of a log.
-type RunLog struct {
-	View  *fsm.View
-	Told  map[string]bool // actions that the log already has, for example start
-	Lines []Line
+// runLog collects the lines of a log.
+type runLog struct {
+	view      *fsm.View
+	hasAction map[string]bool // actions that the log already has, for example start
+	lines     []Line
 }
 
-func (l *RunLog) add(at fsm.Time, level, format string, args ...any) {
-	l.Lines = append(l.Lines, Line{at.Time(), level, fmt.Sprintf(format, args...)})
+func (l *runLog) add(at fsm.Time, level, format string, args ...any) {
+	l.lines = append(l.lines, Line{at.Time(), level, fmt.Sprintf(format, args...)})
 }
 
-// event adds an event of the audit trail.
-func (l *RunLog) event(e *audit.Event) {
-	who := rest.Actor(l.View, e.By)
+// addEvent adds an event of the audit trail.
+func (l *runLog) addEvent(e *audit.Event) {
+	who := rest.Actor(l.view, e.By)
 	if e.Result != "" {
 		l.add(e.CreatedAt, levelWarning, "%s by %s was refused: %s", e.Action, who, e.Detail)
 		return
 	}
 
-	_, done, _ := strings.Cut(e.Action, ".")
-	l.Told[done] = true
-	switch done {
+	_, action, _ := strings.Cut(e.Action, ".")
+	l.hasAction[action] = true
+	switch action {
 	case "create":
 		l.add(e.CreatedAt, levelInfo, "queued by %s", who)
 	case "assign":
@@ -144,15 +141,15 @@ func (l *RunLog) event(e *audit.Event) {
 	}
 }
 
-// Row adds the events that the audit trail no longer has.
-func (l *RunLog) Row(m *fsm.Meta, r *fsm.Run) {
-	if !l.Told["create"] {
+// addFromRow adds the events that the audit trail no longer has.
+func (l *runLog) addFromRow(m *fsm.Meta, r *fsm.Run) {
+	if !l.hasAction["create"] {
 		l.add(m.CreatedAt, levelInfo, "queued")
 	}
-	if r.StartedAt != 0 && !l.Told["start"] {
-		l.add(r.StartedAt, levelInfo, "started by %s", naming.Node(l.View, r.Node))
+	if r.StartedAt != 0 && !l.hasAction["start"] {
+		l.add(r.StartedAt, levelInfo, "started by %s", naming.Node(l.view, r.Node))
 	}
-	if r.FinishedAt != 0 && !l.Told["finish"] {
+	if r.FinishedAt != 0 && !l.hasAction["finish"] {
 		l.add(r.FinishedAt, levelOf(r.Status), "%s", r.Status)
 	}
 	if r.Error != "" && r.FinishedAt != 0 && r.Status != fsm.Warning {
@@ -160,10 +157,10 @@ func (l *RunLog) Row(m *fsm.Meta, r *fsm.Run) {
 	}
 }
 
-// warnings adds the warnings of the node: the first ones, or all of them.
-func (l *RunLog) warnings(id string, r *fsm.Run, stats fsm.Stats, whole bool) error {
+// addWarnings adds the warnings of the node: the first ones, or all of them.
+func (l *runLog) addWarnings(id string, r *fsm.Run, stats fsm.Stats, includeAll bool) error {
 	var texts []string
-	if w, ok := l.View.Warnings.Get(id); ok {
+	if w, ok := l.view.Warnings.Get(id); ok {
 		texts = w.Texts
 		for _, text := range w.Log {
 			l.add(w.UpdatedAt, levelInfo, "%s", text)
@@ -171,8 +168,8 @@ func (l *RunLog) warnings(id string, r *fsm.Run, stats fsm.Stats, whole bool) er
 	}
 
 	more := stats.Warnings - int64(len(texts))
-	if whole {
-		all, further, err := allWarnings(l.View, id, stats)
+	if includeAll {
+		all, further, err := allWarnings(l.view, id, stats)
 		if err != nil {
 			return err
 		}
@@ -187,13 +184,13 @@ func (l *RunLog) warnings(id string, r *fsm.Run, stats fsm.Stats, whole bool) er
 		l.add(r.FinishedAt, levelWarning, "%s", text)
 	}
 
-	switch list, ok := l.View.WarningLists.Get(id); {
+	switch list, ok := l.view.WarningLists.Get(id); {
 	case more <= 0 || r.FinishedAt == 0:
-	case ok && list.Count > 0 && !whole:
+	case ok && list.Count > 0 && !includeAll:
 		l.add(r.FinishedAt, levelWarning, "%d more warnings are in the list of all", more)
 	default:
 		l.add(r.FinishedAt, levelWarning, "%d warnings are not kept here; the log of node %s has them",
-			more, naming.Node(l.View, r.Node))
+			more, naming.Node(l.view, r.Node))
 	}
 
 	return nil
@@ -210,99 +207,12 @@ func levelOf(s fsm.Status) string {
 	return levelInfo
 }
 
-// PathWarning is a warning of a run about a path, for example one that was skipped.
-type PathWarning struct {
-	// Path relative to the source or target; empty if the warning is not about a path
-	Path string `json:"path"`
-
-	Reason string `json:"reason"`
-}
-
-// RunWarnings is one page of a run's warnings.
-type RunWarnings struct {
-	rest.List[PathWarning]
-
-	// Number of further warnings that were not stored
-	More int64 `json:"more"`
-
-	// Name of the node whose log has all warnings
-	Node string `json:"node"`
-}
-
-func backupWarnings(c *rest.Call) (RunWarnings, error) {
-	b, err := rest.FindVisible(c, c.View.Backups, "backup")
+// jobWithVisibleLog returns the job in the path, if the user may read its log.
+func jobWithVisibleLog(c *rest.Call) (*catalog.Job, error) {
+	j, err := jobInPath(c, "")
 	if err != nil {
-		return RunWarnings{}, err
-	}
-	return warningsOf(c, b.ID, &b.Run, b.Stats)
-}
-
-func jobWarnings(c *rest.Call) (RunWarnings, error) {
-	j, err := reportOf(c)
-	if err != nil {
-		return RunWarnings{}, err
-	}
-	return warningsOf(c, j.ID, foreign.RunOf(j), j.Stats)
-}
-
-// warningsOf returns the requested page of a run's warnings.
-func warningsOf(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarnings, error) {
-	limit, err := listing.Limit(c.Query)
-	if err != nil {
-		return RunWarnings{}, err
+		return nil, err
 	}
 
-	all, more, err := allWarnings(c.View, id, stats)
-	if err != nil {
-		return RunWarnings{}, err
-	}
-
-	begin := 0
-	if next := c.Query.Get("next"); next != "" {
-		text, err := base64.RawURLEncoding.DecodeString(next)
-		attempt, number, _ := strings.Cut(string(text), "/")
-		begin, _ = strconv.Atoi(number)
-		if err != nil || attempt != fmt.Sprint(r.Attempt) || begin <= 0 || begin > len(all) {
-			return RunWarnings{}, rest.Invalid("next", "is not a cursor of this list; start again without next")
-		}
-	}
-
-	end := min(begin+limit, len(all))
-	out := RunWarnings{List: rest.List[PathWarning]{Items: []PathWarning{}, Total: len(all)}, More: more}
-	for _, w := range all[begin:end] {
-		out.Items = append(out.Items, PathWarning(w))
-	}
-
-	if end < len(all) {
-		out.Next = base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%d/%d", r.Attempt, end))
-	}
-	if r.Node != "" {
-		out.Node = naming.Node(c.View, r.Node)
-	}
-
-	return out, nil
-}
-
-// allWarnings returns the stored warnings of a run and the number of those that were not
-// stored. Older runs have no list, only their first warnings.
-func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []warninglist.Warning, more int64, err error) {
-	list, listed := v.WarningLists.Get(id)
-	listed = listed && list.Count > 0
-	if w, ok := v.Warnings.Get(id); ok {
-		for _, text := range w.Texts {
-			path, reason, about := strings.Cut(text, ": ")
-			if !about { // a warning of the managers, not about a path
-				all = append(all, warninglist.Warning{Reason: text})
-			} else if !listed {
-				all = append(all, warninglist.Warning{Path: path, Reason: reason})
-			}
-		}
-	}
-
-	if !listed {
-		return all, max(0, stats.Warnings-int64(len(all))), nil
-	}
-
-	named, err := list.Warnings()
-	return append(all, named...), list.More, err
+	return j, c.MustSeeRow(hiding.ReportOf(c.View, j))
 }

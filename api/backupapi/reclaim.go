@@ -19,6 +19,8 @@ type Reclaimed struct {
 	Repositories []string `json:"repositories"`
 }
 
+// ReclaimNode releases the old copies on a storage for deletion: those of one repository, or all
+// that the user may see.
 func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 	if err != nil {

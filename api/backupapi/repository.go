@@ -96,7 +96,7 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 		Table:       repositoryTable,
 		Meta:        repositoryMeta,
 		Show:        showRepository,
-		Redact:      veilRepository,
+		Redact:      redactRepository,
 		Sort:        "name",
 		Foreign:     foreign.All(fsm.ServerDatastore, foreign.Repository),
 		Filters: []listing.Filter[catalog.Repository]{
@@ -140,8 +140,8 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 	}
 }
 
-// veilRepository removes the clients that access lists hide from the user.
-func veilRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
+// redactRepository removes the clients that access lists hide from the user.
+func redactRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
 	shown.Clients = []string{}
 	for client := range c.View.Clients.By("repository", r.ID) {
 		if c.Sees(client) {
@@ -150,8 +150,9 @@ func veilRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
 	}
 }
 
+// ShowRepository converts a repository to its JSON type, as the user may see it.
 func ShowRepository(c *rest.Call, r *catalog.Repository) Repository {
-	return rest.ShowTo(c, r, showRepository, veilRepository)
+	return rest.ShowTo(c, r, showRepository, redactRepository)
 }
 
 func getRepository(c *rest.Call) (Repository, error) {
@@ -219,7 +220,7 @@ func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
 		storage = r.Storages[0]
 	}
 
-	return jobMade(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &jobcmd.CreateJob{
 		ID:         pki.NewID(),
 		Kind:       catalog.ScrubJob,
 		Repository: r.ID,
@@ -266,5 +267,5 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 		job.Trim = catalog.TrimAll
 	}
 
-	return jobMade(c, job)
+	return applyJobCommand(c, job)
 }

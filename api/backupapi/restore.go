@@ -41,7 +41,7 @@ func (out *Job) showRestore(j *catalog.Job) {
 
 // RestoreNoun defines restores.
 func RestoreNoun() rest.Noun[catalog.Job, Job] {
-	n := jobsOf(catalog.RestoreJob)
+	n := commonJobNoun(catalog.RestoreJob)
 	n.Name = "restores"
 	n.OperationID = "listRestores"
 	n.Summary = "List restores"
@@ -69,7 +69,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		if in.Path != "" {
 			return Job{}, rest.Invalid("path", "can't be combined with paths")
 		}
-		if r.Path, r.Only, err = chosen(in.Paths); err != nil {
+		if r.Path, r.Only, err = splitRestorePaths(in.Paths); err != nil {
 			return Job{}, err
 		}
 	}
@@ -80,7 +80,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		}
 	}
 
-	return jobMade(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &jobcmd.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    catalog.RestoreJob,
 		Backup:  b.ID,
@@ -89,14 +89,14 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	})
 }
 
-// chosen checks several paths within a backup, and returns their common folder and the paths
+// splitRestorePaths checks several paths within a backup, and returns their common folder and the paths
 // below it.
-func chosen(paths []string) (folder string, only []string, err error) {
+func splitRestorePaths(paths []string) (folder string, only []string, err error) {
 	for _, p := range paths {
 		if p == "" {
 			return "", nil, rest.Invalid("paths", "must not contain an empty path; use / for everything")
 		}
-		if err := checkInside("paths", p); err != nil {
+		if err := checkPathInBackup("paths", p); err != nil {
 			return "", nil, err
 		}
 	}

@@ -47,7 +47,7 @@ type RepositoryRestoreInput struct {
 
 // SnapshotArea defines the access to snapshots that the cluster may not know.
 func SnapshotArea() rest.Area {
-	past := []rest.Param{
+	sourceParams := []rest.Param{
 		{
 			Name:    "as_of",
 			Kind:    "string",
@@ -60,7 +60,7 @@ func SnapshotArea() rest.Area {
 		},
 	}
 
-	inside := append(past[:2:2], rest.Param{
+	fileParams := append(sourceParams[:2:2], rest.Param{
 		Name:    "path",
 		Kind:    "string",
 		Summary: "Path in the snapshot; default: /",
@@ -68,17 +68,17 @@ func SnapshotArea() rest.Area {
 
 	return rest.Area{
 		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots",
-			"List the snapshots in a repository", rest.Handle(listSnapshots), past...),
+			"List the snapshots in a repository", rest.Handle(listSnapshots), sourceParams...),
 		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite,
-			"listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), inside...),
+			"listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), fileParams...),
 		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore,
 			"restoreRepository", "Restore a snapshot from a repository",
 			rest.StartJob("/v1/restores/", restoreRepository)),
 	}
 }
 
-// repositoryStored returns the access to the repository in the path, now or as of an earlier time.
-func repositoryStored(c *rest.Call) (backend.Stored, error) {
+// storedRepository returns the access to the repository in the path, now or as of an earlier time.
+func storedRepository(c *rest.Call) (backend.Stored, error) {
 	r, err := rest.Find(c.View.Repositories, "repository", c.PathParam("repository"))
 	if err != nil {
 		return backend.Stored{}, err
@@ -126,12 +126,12 @@ func repositoryStored(c *rest.Call) (backend.Stored, error) {
 
 // listSnapshots lists the snapshots that a repository has.
 func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
-	s, err := repositoryStored(c)
+	s, err := storedRepository(c)
 	if err != nil {
 		return rest.List[backend.Snapshot]{}, err
 	}
 
-	ctx, cancel := context.WithTimeout(c.Context(), maxBrowse)
+	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
 	defer cancel()
 
 	all, err := c.Files.Snapshots(ctx, s)
@@ -151,8 +151,8 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 // listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares
 // the repository, so the route needs the right to change all of them.
 func listSnapshotFiles(c *rest.Call) (rest.List[backend.File], error) {
-	return directory(c, func() (backend.Stored, error) {
-		s, err := repositoryStored(c)
+	return listDirectory(c, func() (backend.Stored, error) {
+		s, err := storedRepository(c)
 		if err != nil {
 			return s, err
 		}
@@ -187,5 +187,5 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		job.AsOf = fsm.At(*in.AsOf)
 	}
 
-	return jobMade(c, job)
+	return applyJobCommand(c, job)
 }

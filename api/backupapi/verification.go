@@ -19,7 +19,7 @@ type VerificationInput struct {
 
 // VerificationNoun defines verifications.
 func VerificationNoun() rest.Noun[catalog.Job, Job] {
-	n := jobsOf(catalog.VerifyJob)
+	n := commonJobNoun(catalog.VerifyJob)
 	n.Name = "verifications"
 	n.OperationID = "listVerifications"
 	n.Summary = "List verifications"
@@ -47,7 +47,7 @@ func verifyBackup(c *rest.Call, in *VerificationInput) (Job, error) {
 		percent = *in.Percent
 	}
 
-	return jobMade(c, &jobcmd.CreateJob{
+	return applyJobCommand(c, &jobcmd.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    catalog.VerifyJob,
 		Backup:  b.ID,
@@ -75,5 +75,5 @@ func verifyRepository(c *rest.Call, in *VerificationInput) (Job, error) {
 		job.Percent = *in.Percent
 	}
 
-	return jobMade(c, job)
+	return applyJobCommand(c, job)
 }

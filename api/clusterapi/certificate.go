@@ -145,8 +145,8 @@ func certificateKind(c *grid.Certificate) string {
 // isCurrent reports whether a certificate is in use.
 func isCurrent(v *fsm.View, c *grid.Certificate) bool {
 	if c.Kind == grid.HTTPSCertificate {
-		h, err := v.CertificateTarget(c.Node)
-		return err == nil && h.Pair().Certificate == c.ID
+		target, err := v.CertificateTarget(c.Node)
+		return err == nil && target.Pair().Certificate == c.ID
 	}
 
 	n, ok := v.Nodes.Get(c.Node)
@@ -191,7 +191,7 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 		Routes: []rest.Route{
 			rest.Post("/v1/certificates", access.CertificatesWrite, "createCertificate",
 				"Issue or upload an HTTPS certificate for a SEP sesam server or a manager",
-				rest.Create("/v1/certificates/", createPair)),
+				rest.Create("/v1/certificates/", createCertificate)),
 			rest.Get("/v1/certificates/{certificate}", access.CertificatesRead, "getCertificate",
 				"Get a certificate", rest.Handle(getCertificate)),
 			rest.Post("/v1/certificates/{certificate}/rotate", access.CertificatesWrite,
@@ -229,35 +229,35 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 	return showCertificate(c.API, c.View, row), nil
 }
 
-// createPair installs an HTTPS certificate on a SEP sesam server or a manager. It imports the
+// createCertificate installs an HTTPS certificate on a SEP sesam server or a manager. It imports the
 // given certificate and key, or has the cluster's CA issue a certificate.
-func createPair(c *rest.Call, in *PairInput) (Certificate, error) {
+func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 	in.Certificate = string(textfile.Unindent([]byte(in.Certificate)))
 	in.Key = string(textfile.Unindent([]byte(in.Key)))
-	h, err := holderNamed(c, in.Node)
+	target, err := findCertificateTarget(c, in.Node)
 	if err != nil {
 		return Certificate{}, err
 	}
 
-	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: h.Node.ID}
+	row := grid.Certificate{Meta: fsm.Meta{ID: pki.NewID()}, Node: target.Node.ID}
 	switch {
 	case (in.Certificate == "") != (in.Key == ""):
 		return Certificate{}, rest.Invalid("key",
 			"your own certificate needs its private key; omit both to have the cluster's CA issue one")
 	case in.Certificate == "":
-		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{httpscert.Host(h)}, in.Hosts...))
+		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{httpscert.Host(target)}, in.Hosts...))
 	case len(in.Hosts) > 0:
 		err = rest.Invalid("hosts", "can't be set for your own certificate, which already contains its host names")
 	default:
 		row.Imported = true
-		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, h)
+		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, target)
 	}
 
 	if err != nil {
 		return Certificate{}, err
 	}
 
-	return installPair(c, row)
+	return installCertificate(c, row)
 }
 
 // rotateCertificate replaces the certificate of a SEP sesam server or a manager. The cluster's
@@ -272,7 +272,7 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 			"node %s renews its own certificate automatically; to block the node, revoke the certificate",
 			naming.Node(c.View, old.Node))
 	case old.Directory != "":
-		return Certificate{}, errShared
+		return Certificate{}, errManagedByACME
 	case old.Imported:
 		return Certificate{}, fsm.Errorf(fsm.Conflict,
 			"this certificate of %s was imported and can't be rotated; import a new one, or have one issued",
@@ -284,39 +284,39 @@ func rotateCertificate(c *rest.Call) (Certificate, error) {
 		return Certificate{}, err
 	}
 
-	return installPair(c, row)
+	return installCertificate(c, row)
 }
 
-func installPair(c *rest.Call, row grid.Certificate) (Certificate, error) {
-	is, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row},
+func installCertificate(c *rest.Call, row grid.Certificate) (Certificate, error) {
+	installed, err := rest.ApplyAndGet(c, &certcmd.InstallKeyPair{Job: pki.NewID(), Certificate: row},
 		"certificate", certificateTable)
 	if err != nil {
 		return Certificate{}, err
 	}
 
-	return showCertificate(c.API, c.View, is), nil
+	return showCertificate(c.API, c.View, installed), nil
 }
 
-// errShared refuses to change a certificate that the managers would replace again at once.
-var errShared = fsm.Errorf(fsm.Conflict,
+// errManagedByACME refuses to change a certificate that the managers would replace again at once.
+var errManagedByACME = fsm.Errorf(fsm.Conflict,
 	"the managers use a certificate from an external authority; remove https.acme from their configuration first")
 
-// holderNamed returns the SEP sesam server or manager with that id or name.
-func holderNamed(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
+// findCertificateTarget returns the SEP sesam server or manager with that id or name.
+func findCertificateTarget(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
 	n, ok := c.View.Nodes.Find(ref)
 	if !ok {
 		return sesamstate.CertificateTarget{}, rest.Invalid("node", "no node %q", ref)
 	}
 
-	h, err := c.View.CertificateTarget(n.ID)
+	target, err := c.View.CertificateTarget(n.ID)
 	switch {
 	case err != nil:
-		return h, rest.Invalid("node", "%v", err)
-	case h.Server == nil && c.ACME:
-		return h, errShared
+		return target, rest.Invalid("node", "%v", err)
+	case target.Server == nil && c.ACME:
+		return target, errManagedByACME
 	}
 
-	return h, nil
+	return target, nil
 }
 
 func getCA(c *rest.Call) (CA, error) {

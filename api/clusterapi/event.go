@@ -105,11 +105,11 @@ func resultOf(e *audit.Event) string {
 
 // EventNoun defines events of the audit trail.
 func EventNoun() rest.Noun[audit.Event, Event] {
-	is := func(name, says string, of func(e *audit.Event) string) listing.Filter[audit.Event] {
+	equals := func(name, summary string, field func(e *audit.Event) string) listing.Filter[audit.Event] {
 		return listing.Filter[audit.Event]{
 			Name:    name,
-			Summary: says,
-			Has:     func(e *audit.Event, key string) bool { return of(e) == key },
+			Summary: summary,
+			Has:     func(e *audit.Event, key string) bool { return field(e) == key },
 		}
 	}
 
@@ -124,9 +124,9 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 		Show:        showEvent,
 		Sort:        "-created_at",
 		Filters: []listing.Filter[audit.Event]{
-			is("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
-			is("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
-			is("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
+			equals("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
+			equals("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
+			equals("kind", "Kind of object, such as users", func(e *audit.Event) string { return e.Object.Noun }),
 			{
 				Name:    "object",
 				Summary: "Id of the object",
@@ -136,7 +136,7 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 			{
 				Name:    "result",
 				Summary: "ok or an error code",
-				Known:   results(),
+				Known:   resultCodes(),
 				Has:     func(e *audit.Event, key string) bool { return resultOf(e) == key },
 			},
 			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time {
@@ -156,7 +156,7 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 		Texts: func(v *fsm.View, q string) func(e *audit.Event) bool {
 			nodes := naming.NodesLike(v, q)
 			return func(e *audit.Event) bool {
-				id, ok := rest.CutClass(e.By, "node")
+				id, ok := rest.CutActorKind(e.By, "node")
 				return ok && nodes[id]
 			}
 		},
@@ -170,7 +170,7 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 	}
 }
 
-func results() []string {
+func resultCodes() []string {
 	return append(
 		[]string{resultOK},
 		rest.Strings([]fsm.Code{fsm.Invalid, fsm.NotFound, fsm.Conflict, fsm.Precondition, fsm.Denied,

@@ -43,42 +43,44 @@ func livez(c *rest.Call) error {
 	return nil
 }
 
-// check is one condition for a manager to be ready.
-type check struct {
-	name string
-	ok   bool
-	says string
+// readinessCheck is one condition for a manager to be ready.
+type readinessCheck struct {
+	name   string
+	ok     bool
+	detail string
 }
 
-// ready returns the conditions for a manager to serve requests: it has the state, knows a
+// readinessChecks returns the conditions for a manager to serve requests: it has the state, knows a
 // leader, has recent contact with it, and has free disk space.
-func ready(a *rest.API, v *fsm.View) []check {
+func readinessChecks(a *rest.API, v *fsm.View) []readinessCheck {
 	s := a.Cluster.Status()
 	heard := s.LastContact >= 0 && s.LastContact <= maxSilence
-	room, full := diskOf(s.Members, a.Name)
+	hasRoom, diskDetail := checkDisk(s.Members, a.Name)
 
-	return []check{
+	return []readinessCheck{
 		{"state", len(v.Setting(fsm.ClusterID)) > 0, fmt.Sprintf("index %d", v.Index)},
 		{"leader", s.Leader != "", fmt.Sprintf("term %d", s.Term)},
 		{"contact", s.IsLeader || heard, s.LastContact.Round(time.Millisecond).String()},
-		{"disk", room, full},
+		{"disk", hasRoom, diskDetail},
 	}
 }
 
-// diskOf reports whether a manager's disk has room for changes, and otherwise what is
+// checkDisk reports whether a manager's disk has room for changes, and otherwise what is
 // exhausted. If no other manager is healthy, it returns true anyway, because no other one could
 // take the changes.
-func diskOf(members []backend.Member, name string) (ok bool, says string) {
-	ok, says = true, "has room"
-	others := false
+func checkDisk(members []backend.Member, name string) (ok bool, detail string) {
+	ok, detail = true, "has room"
+	otherIsHealthy := false
 	for _, m := range members {
 		if m.Name == name && m.Full != "" {
-			ok, says = false, m.Full
+			ok, detail = false, m.Full
 		}
-		others = others || m.Name != name && m.Healthy
+		if m.Name != name && m.Healthy {
+			otherIsHealthy = true
+		}
 	}
 
-	return ok || !others, says
+	return ok || !otherIsHealthy, detail
 }
 
 // readyz answers 200 if the manager can serve requests, and 503 if not. The parameter verbose
@@ -91,7 +93,7 @@ func readyz(c *rest.Call) error {
 
 	status, text := http.StatusOK, "ok\n"
 	var lines strings.Builder
-	for _, check := range ready(c.API, c.View) {
+	for _, check := range readinessChecks(c.API, c.View) {
 		mark := "+"
 		if !check.ok {
 			mark = "-"
@@ -99,7 +101,7 @@ func readyz(c *rest.Call) error {
 			text = "not ready; ?verbose says why\n"
 		}
 
-		fmt.Fprintf(&lines, "[%s]%s %s\n", mark, check.name, check.says)
+		fmt.Fprintf(&lines, "[%s]%s %s\n", mark, check.name, check.detail)
 	}
 
 	if status != http.StatusOK {

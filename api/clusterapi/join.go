@@ -98,7 +98,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 		return Joined{}, err
 	}
 
-	v, err := knowsToken(c, token)
+	v, err := viewWithToken(c, token)
 	if err != nil {
 		return Joined{}, err
 	}
@@ -145,7 +145,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 		return Joined{}, err
 	}
 
-	return welcome(c, result.ID)
+	return joinResponse(c, result.ID)
 }
 
 // maxSkew is how far the clock of a new node may be off. Storages compare the age of data with the
@@ -165,8 +165,15 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 		return fsm.Errorf(fsm.Denied, "the join token does not allow the roles %v", n.Roles)
 	}
 
-	for field, address := range map[string]string{"api": n.Addresses.API, "member": n.Addresses.Member,
-		"gossip": n.Addresses.Gossip, "storage": n.Addresses.Storage, "metrics": n.Addresses.Metrics} {
+	addresses := map[string]string{
+		"api":     n.Addresses.API,
+		"member":  n.Addresses.Member,
+		"gossip":  n.Addresses.Gossip,
+		"storage": n.Addresses.Storage,
+		"metrics": n.Addresses.Metrics,
+	}
+
+	for field, address := range addresses {
 		if address == "" {
 			continue
 		}
@@ -180,9 +187,9 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 	return nil
 }
 
-// knowsToken returns a view that has the token. If this manager doesn't have it yet, knowsToken
+// viewWithToken returns a view that has the token. If this manager doesn't have it yet, it
 // waits for the newest state.
-func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
+func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
 		return ok && t.Kind == access.JoinToken && pki.EqualHash(t.Hash, token.Hash())
@@ -201,8 +208,8 @@ func knowsToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
 }
 
-// welcome returns the answer for a node that has joined with the certificate serial.
-func welcome(c *rest.Call, serial string) (Joined, error) {
+// joinResponse returns the answer for a node that has joined with the certificate serial.
+func joinResponse(c *rest.Call, serial string) (Joined, error) {
 	cert, err := rest.ChangedObject(c.View.Certificates, "certificate", serial)
 	if err != nil {
 		return Joined{}, err

@@ -18,8 +18,8 @@ import (
 
 // Limits for logs and profiles.
 const (
-	keptLines  = 1024 // lines of the log that are buffered for a slow reader
-	mostSample = time.Minute
+	logBufferLines     = 1024 // lines of the log that are buffered for a slow reader
+	maxProfileDuration = time.Minute
 )
 
 // MonitorArea defines the log and the profiles of a manager.
@@ -34,7 +34,7 @@ func MonitorArea() rest.Area {
 		{
 			Name:    "of",
 			Kind:    "string",
-			Summary: "Profile type: " + strings.Join(profiles(), ", "),
+			Summary: "Profile type: " + strings.Join(profileKinds(), ", "),
 		},
 		{
 			Name:    "for",
@@ -47,9 +47,9 @@ func MonitorArea() rest.Area {
 		rest.Get("/v1/cluster/log", access.ClusterWrite, "followLog",
 			"Follow the log of the responding manager", rest.Raw("text/plain", followLog), level...).Streaming(),
 		rest.Get("/v1/cluster/profile", access.ClusterWrite, "getProfile",
-			"Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, profile),
-			sample...).Streaming().Requires(
-			"of"),
+			"Download a pprof profile of the responding manager", rest.Raw(rest.BinaryType, sendProfile),
+			sample...).Streaming().
+			Requires("of"),
 	}
 }
 
@@ -84,7 +84,7 @@ func followLog(c *rest.Call) error {
 		return fsm.Errorf(fsm.Unavailable, "this manager can't stream its log")
 	}
 
-	l := &logLines{lines: make(chan []byte, keptLines)}
+	l := &logLines{lines: make(chan []byte, logBufferLines)}
 	sink := hclog.NewSinkAdapter(&hclog.LoggerOptions{Level: level, Output: l})
 	log.RegisterSink(sink)
 	defer log.DeregisterSink(sink)
@@ -113,24 +113,24 @@ func followLog(c *rest.Call) error {
 	}
 }
 
-// profiles lists the available profiles of this process.
-func profiles() []string {
+// profileKinds lists the available profiles of this process.
+func profileKinds() []string {
 	return []string{"cpu", "goroutine", "heap", "mutex", "block", "threadcreate"}
 }
 
-// profile sends a profile of this process in pprof format, or as text for goroutines.
-func profile(c *rest.Call) error {
+// sendProfile sends a profile of this process in pprof format, or as text for goroutines.
+func sendProfile(c *rest.Call) error {
 	kind := c.Query.Get("of")
-	if !slices.Contains(profiles(), kind) {
-		return rest.Invalid("of", "%q is not one of %s", kind, strings.Join(profiles(), ", "))
+	if !slices.Contains(profileKinds(), kind) {
+		return rest.Invalid("of", "%q is not one of %s", kind, strings.Join(profileKinds(), ", "))
 	}
 
 	span := 5 * time.Second
 	if s := c.Query.Get("for"); s != "" {
 		var err error
 		span, err = time.ParseDuration(s)
-		if err != nil || span <= 0 || span > mostSample {
-			return rest.Invalid("for", "%q is not a duration up to %v", s, mostSample)
+		if err != nil || span <= 0 || span > maxProfileDuration {
+			return rest.Invalid("for", "%q is not a duration up to %v", s, maxProfileDuration)
 		}
 	}
 

@@ -220,7 +220,7 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 				"Delete the old copies that a storage keeps",
 				rest.HandleJSON(backupapi.ReclaimNode)).Approvable(),
 			rest.Get("/v1/nodes/{node}/files", access.DataWrite, "listNodeFiles",
-				"List a folder on a node, as its agent sees it now", rest.Handle(taskapi.NodeFolder),
+				"List a folder on a node, as its agent sees it now", rest.Handle(taskapi.ListNodeFolder),
 				taskapi.FolderParam()),
 			rest.Get("/v1/nodes/{node}/impact", access.DataRead, "getNodeImpact",
 				"Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
@@ -228,7 +228,7 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 	}
 }
 
-func nodeMade(c *rest.Call, cmd fsm.Command) (Node, error) {
+func applyNodeCommand(c *rest.Call, cmd fsm.Command) (Node, error) {
 	n, err := rest.ApplyAndGet(c, cmd, "node", nodeTable)
 	if err != nil {
 		return Node{}, err
@@ -245,8 +245,9 @@ func getNode(c *rest.Call) (Node, error) {
 }
 
 func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
-	if in.any() {
-		if in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil {
+	if in.hasFields() {
+		changesNode := in.Mode != nil || in.Roles != nil || in.Site != nil || in.Labels != nil || in.Parallel != nil
+		if changesNode {
 			return Node{}, rest.Invalid("mode",
 				"can't be changed together with the server's connection settings; send two requests")
 		}
@@ -275,7 +276,7 @@ func changeNode(c *rest.Call, cmd *gridcmd.UpdateNode) (Node, error) {
 	}
 
 	cmd.ID, cmd.IfIndex = id, index
-	return nodeMade(c, cmd)
+	return applyNodeCommand(c, cmd)
 }
 
 func removeNode(c *rest.Call) error {
@@ -300,88 +301,4 @@ func removeNode(c *rest.Call) error {
 
 	_, err = c.Apply(cmd)
 	return err
-}
-
-// Impact lists what stops working or is lost if a node fails.
-type Impact struct {
-	// Name of the node
-	Node string `json:"node"`
-
-	// Names of the clients that the node is responsible for
-	Clients []string `json:"clients"`
-
-	// Names of clients with tasks that no other node could run now
-	WithoutRunner []string `json:"without_runner"`
-
-	// Names of clients whose backups would wait for a complete copy or for the return of the node
-	Waiting []string `json:"waiting"`
-
-	// Repositories whose only complete copy is on this node
-	OnlyCopies []OnlyCopies `json:"only_copies"`
-
-	// Ids of the backups running on the node
-	Backups []string `json:"backups"`
-
-	// Ids of the restores and other jobs running on the node
-	Jobs []string `json:"jobs"`
-
-	// Names of the SEP sesam servers that only this node can reach
-	Servers []string `json:"servers"`
-}
-
-// OnlyCopies is a repository that would be lost with the node.
-type OnlyCopies struct {
-	// Name of the repository
-	Repository string `json:"repository"`
-
-	// Names of the clients whose data it holds
-	Clients []string `json:"clients"`
-}
-
-func nodeImpact(c *rest.Call) (Impact, error) {
-	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
-	if err != nil {
-		return Impact{}, err
-	}
-
-	names := func(ids []string) []string {
-		names := make([]string, 0, len(ids))
-		for _, client := range rest.Visible(c, c.View.Clients, ids) {
-			names = append(names, client.Name)
-		}
-		return names
-	}
-
-	i := placement.ImpactOf(c.View, n)
-	out := Impact{
-		Node:          n.Name,
-		Clients:       names(i.Clients),
-		WithoutRunner: names(i.Stranded),
-		Waiting:       names(i.Waiting),
-		OnlyCopies:    []OnlyCopies{},
-		Backups:       []string{},
-		Jobs:          []string{},
-		Servers:       []string{},
-	}
-
-	for _, r := range rest.Visible(c, c.View.Repositories, i.Only) {
-		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{
-			Repository: r.Name,
-			Clients:    backupapi.ShowRepository(c, r).Clients,
-		})
-	}
-
-	for _, b := range rest.Visible(c, c.View.Backups, i.Backups) {
-		out.Backups = append(out.Backups, b.ID)
-	}
-
-	for _, j := range rest.Visible(c, c.View.Jobs, i.Jobs) {
-		out.Jobs = append(out.Jobs, j.ID)
-	}
-
-	for _, id := range i.Servers {
-		out.Servers = append(out.Servers, naming.Node(c.View, id))
-	}
-
-	return out, nil
 }

@@ -27,7 +27,7 @@ func getStats(c *rest.Call) (stats.GridStats, error) {
 		Status: c.Cluster.Status(),
 		Now:    c.Now(),
 	}
-	if c.MayBeBarred() {
+	if c.IsSubjectToACLs() {
 		in.Sees = c.Sees
 	}
 

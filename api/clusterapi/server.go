@@ -86,8 +86,8 @@ type ServerChange struct {
 	Entrances *[]sesamapi.Entrance `json:"entrances,omitempty"`
 }
 
-// any reports whether the change has any fields.
-func (s *ServerChange) any() bool { return *s != ServerChange{} }
+// hasFields reports whether the change has any fields.
+func (s *ServerChange) hasFields() bool { return *s != ServerChange{} }
 
 // ServerArea defines what SEP sesam servers have beyond other nodes.
 func ServerArea() rest.Area {
@@ -109,10 +109,10 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 			grid.RoleSesam)
 	}
 	if in.Fingerprint == "" {
-		return Node{}, untrusted(c, in.Address)
+		return Node{}, untrustedServerError(c, in.Address)
 	}
 
-	// a node given by via connects only to servers that it knows
+	// The login can't be checked through another node: a node connects only to servers that it knows.
 	if c.Servers != nil && in.Via == "" && in.Password != "" {
 		to := fsm.ServerAccess{
 			Name:        in.Name,
@@ -127,7 +127,7 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 	}
 
 	id := pki.NewID()
-	return nodeMade(c, &sesamcmd.AddServer{
+	return applyNodeCommand(c, &sesamcmd.AddServer{
 		ID:          id,
 		Name:        in.Name,
 		Address:     in.Address,
@@ -162,8 +162,8 @@ func probeServer(c *rest.Call, in *ProbeInput) (backend.ServerCertificate, error
 	return cert, nil
 }
 
-// untrusted returns the error for a server whose certificate is not trusted yet.
-func untrusted(c *rest.Call, address string) error {
+// untrustedServerError returns the error for a server whose certificate is not trusted yet.
+func untrustedServerError(c *rest.Call, address string) error {
 	cert, err := probeServer(c, &ProbeInput{address})
 	if fsm.CodeOf(err) == fsm.Unavailable {
 		return rest.Invalid("fingerprint", "is required: the SHA-256 fingerprint of the server's certificate")
@@ -203,9 +203,9 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 		cmd.Password = &sealed
 	}
 
-	if cmd.Accounts, err = sesamapi.Accounts(c, id, in.Accounts); err != nil {
+	if cmd.Accounts, err = sesamapi.SealAccounts(c, id, in.Accounts); err != nil {
 		return Node{}, err
 	}
 
-	return nodeMade(c, cmd)
+	return applyNodeCommand(c, cmd)
 }

@@ -124,48 +124,44 @@ func showSettings(v *fsm.View) Settings {
 
 func getSettings(c *rest.Call) (Settings, error) { return showSettings(c.View), nil }
 
+// intervalField connects an optional duration in a request with its field in a command.
+type intervalField struct {
+	name string
+	text *string
+	to   **time.Duration
+}
+
+// parseIntervals sets the durations that a request has. An error shows the example.
+func parseIntervals(fields []intervalField, example string) error {
+	for _, field := range fields {
+		if field.text == nil {
+			continue
+		}
+
+		d, err := time.ParseDuration(*field.text)
+		if err != nil {
+			return rest.Invalid(field.name, "%q is not a duration, such as %s", *field.text, example)
+		}
+
+		*field.to = &d
+	}
+
+	return nil
+}
+
 func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	var cmd clustercmd.ChangeSettings
 	if m := in.Maintenance; m != nil {
 		cmd.Upkeep.VerifyPercent = m.VerifyPercent
 		cmd.Upkeep.DrillFiles = m.DrillFiles
-		for _, every := range []struct {
-			name string
-			text *string
-			to   **time.Duration
-		}{
-			{
-				name: "prune_every",
-				text: m.PruneEvery,
-				to:   &cmd.Upkeep.PruneEvery,
-			},
-			{
-				name: "verify_every",
-				text: m.VerifyEvery,
-				to:   &cmd.Upkeep.VerifyEvery,
-			},
-			{
-				name: "drill_every",
-				text: m.DrillEvery,
-				to:   &cmd.Upkeep.DrillEvery,
-			},
-			{
-				name: "scrub_every",
-				text: m.ScrubEvery,
-				to:   &cmd.Upkeep.ScrubEvery,
-			},
-		} {
-			if every.text == nil {
-				continue
-			}
-
-			d, err := time.ParseDuration(*every.text)
-			if err != nil {
-				return Settings{}, rest.Invalid("maintenance."+every.name, "%q is not a duration, such as 24h or 0",
-					*every.text)
-			}
-
-			*every.to = &d
+		intervals := []intervalField{
+			{"maintenance.prune_every", m.PruneEvery, &cmd.Upkeep.PruneEvery},
+			{"maintenance.verify_every", m.VerifyEvery, &cmd.Upkeep.VerifyEvery},
+			{"maintenance.drill_every", m.DrillEvery, &cmd.Upkeep.DrillEvery},
+			{"maintenance.scrub_every", m.ScrubEvery, &cmd.Upkeep.ScrubEvery},
+		}
+		if err := parseIntervals(intervals, "24h or 0"); err != nil {
+			return Settings{}, err
 		}
 	}
 

@@ -1,17 +1,12 @@
 package clusterapi
 
 import (
-	"context"
 	"io"
-	"net/http"
 	"time"
-
-	"github.com/danielgtaylor/huma/v2"
 
 	"bcm/api/alerts"
 	"bcm/api/model"
 	"bcm/api/naming"
-	"bcm/api/openapi"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -155,7 +150,7 @@ type RecoveryKitInput struct {
 func StateCopyArea() rest.Area {
 	return rest.Area{
 		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit",
-			"Create an encrypted recovery kit", given("bcm.kit", saveRecoveryKit)),
+			"Create an encrypted recovery kit", rest.Download("bcm.kit", saveRecoveryKit)),
 		rest.Get("/v1/cluster/state-copies", access.ClusterRead, "getStateCopies",
 			"Get the settings and status of state copies", rest.Handle(getStateCopies)),
 		rest.Patch("/v1/cluster/state-copies", access.ClusterWrite, "changeStateCopies",
@@ -224,9 +219,10 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 		out.NextRehearsal = model.Moment(max(at, s.Key.Since))
 	}
 
+	awaitsRehearsal := s.Rehearsed == 0 && s.RehearseEvery != 0
 	if problems := alerts.StateCopies(s, now); len(problems) > 0 {
 		out.Status, out.Problem = copiesFailing, problems[0].Text
-	} else if s.Copy.At < s.Key.Since || s.Rehearsed == 0 && s.RehearseEvery != 0 {
+	} else if s.Copy.At < s.Key.Since || awaitsRehearsal {
 		out.Status = copiesWaiting
 	}
 
@@ -244,21 +240,12 @@ func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error)
 		Rehearse:  in.Rehearse,
 	}
 
-	for _, every := range []struct {
-		name string
-		text *string
-		to   **time.Duration
-	}{{"every", in.Every, &cmd.Every}, {"rehearse_every", in.RehearseEvery, &cmd.RehearseEvery}} {
-		if every.text == nil {
-			continue
-		}
-
-		d, err := time.ParseDuration(*every.text)
-		if err != nil {
-			return StateCopies{}, rest.Invalid(every.name, "%q is not a duration, such as 1h or 0", *every.text)
-		}
-
-		*every.to = &d
+	intervals := []intervalField{
+		{"every", in.Every, &cmd.Every},
+		{"rehearse_every", in.RehearseEvery, &cmd.RehearseEvery},
+	}
+	if err := parseIntervals(intervals, "1h or 0"); err != nil {
+		return StateCopies{}, err
 	}
 
 	if in.Key != nil {
@@ -312,31 +299,4 @@ func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error,
 	}
 
 	return func(to io.Writer) error { return kit.Write(to, lock, contents, v.WriteSnapshot) }, nil
-}
-
-// given binds a handler that takes a body and answers with a file.
-func given[I any](name string, h func(c *rest.Call, in *I) (func(io.Writer) error, error)) func(*rest.API, rest.Route) {
-	return func(a *rest.API, r rest.Route) {
-		r.Download = true
-		op := a.Operation(r, http.StatusOK)
-		op.Responses["200"] = &huma.Response{Description: r.Summary, Content: openapi.Content(rest.BinaryType)}
-		huma.Register(a.Huma, op, func(ctx context.Context, in *rest.Body[I]) (*huma.StreamResponse, error) {
-			c := rest.CallOf(ctx)
-			write, err := h(c, &in.Body)
-			if err != nil {
-				return nil, c.Refusal(err)
-			}
-
-			return &huma.StreamResponse{Body: func(out huma.Context) {
-				out.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
-				out.SetHeader("Content-Type", rest.BinaryType)
-				out.SetStatus(http.StatusOK)
-
-				if err := write(out.BodyWriter()); err != nil {
-					c.Logger.Warn("sending a file broke off", "file", name, "error", err)
-					panic(http.ErrAbortHandler)
-				}
-			}}, nil
-		})
-	}
 }

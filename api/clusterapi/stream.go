@@ -2,7 +2,6 @@ package clusterapi
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -12,30 +11,28 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
-	"bcm/api/hiding"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/audit"
 )
 
 // These are the intervals and timeouts of a stream.
 const (
-	Heartbeat    = 15 * time.Second
-	StreamPause  = 100 * time.Millisecond // collects changes that happen closely together
-	ClusterLook  = time.Second            // how often the group of managers is checked
-	writeTimeout = 10 * time.Second
+	Heartbeat            = 15 * time.Second
+	StreamPause          = 100 * time.Millisecond // collects changes that happen closely together
+	ClusterCheckInterval = time.Second            // how often the group of managers is checked
+	writeTimeout         = 10 * time.Second
 )
 
-// feed is one open stream of server-sent events.
-type feed struct {
+// eventStream is one open stream of server-sent events.
+type eventStream struct {
 	*rest.Call
-	topics []rest.Topic
-	at     uint64 // all changes up to this index have been sent
-	out    bytes.Buffer
-	told   map[string]fsm.Progress
-	group  string // the group of managers as sent last
-	last   time.Time
+	topics       []rest.Topic
+	sentIndex    uint64 // all changes up to this index have been sent
+	buffer       bytes.Buffer
+	sentProgress map[string]fsm.Progress
+	sentMembers  string // the group of managers as sent last
+	lastWrite    time.Time
 }
 
 // Removed is the event for a removed object.
@@ -68,7 +65,7 @@ func StreamArea() rest.Area {
 
 // bindStream binds the stream to its route. The parameter names all topics.
 func bindStream(a *rest.API, r rest.Route) {
-	rest.Raw("text/event-stream", stream)(a, r.With(rest.Param{
+	rest.Raw("text/event-stream", serveStream)(a, r.With(rest.Param{
 		Name: "topics",
 		Kind: "array",
 		Summary: "Topics to include, repeated or separated by commas: " +
@@ -76,15 +73,15 @@ func bindStream(a *rest.API, r rest.Route) {
 	}))
 }
 
-// stream sends changes as server-sent events. An event has the object after its last change, and
+// serveStream sends changes as server-sent events. An event has the object after its last change, and
 // the index of the change as its id, so an interrupted stream resumes without a gap.
-func stream(c *rest.Call) error {
+func serveStream(c *rest.Call) error {
 	chosen, err := c.WantedTopics()
 	if err != nil {
 		return err
 	}
 
-	since, resumes, err := position(c)
+	since, resumes, err := resumeIndex(c)
 	if err != nil {
 		return err
 	}
@@ -101,24 +98,24 @@ func stream(c *rest.Call) error {
 		c.WhileAllowed(t.Right)
 	}
 
-	f := &feed{
-		Call:   c,
-		topics: chosen,
-		told:   make(map[string]fsm.Progress),
+	es := &eventStream{
+		Call:         c,
+		topics:       chosen,
+		sentProgress: make(map[string]fsm.Progress),
 	}
 
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
 	h.Set("X-Accel-Buffering", "no")
 	c.Writer.WriteHeader(http.StatusOK)
-	f.begin(since, resumes)
-	f.run()
+	es.begin(since, resumes)
+	es.run()
 
 	return nil
 }
 
-// position returns the index from which to resume: Last-Event-ID, or ?index.
-func position(c *rest.Call) (index uint64, resumes bool, err error) {
+// resumeIndex returns the index from which to resume: Last-Event-ID, or ?index.
+func resumeIndex(c *rest.Call) (index uint64, resumes bool, err error) {
 	name := "Last-Event-ID"
 	s := c.Request.Header.Get("Last-Event-ID")
 	if s == "" {
@@ -136,270 +133,152 @@ func position(c *rest.Call) (index uint64, resumes bool, err error) {
 
 // begin sends the position of the stream. A stream can't resume from an index that is so old that
 // removals may be missing from the audit trail, or that a restored snapshot does not have.
-func (f *feed) begin(since uint64, resumes bool) {
-	f.out.WriteString("retry: 1000\n\n")
-	if resumes && since <= f.View.Index && f.remembers(since) && !f.mayRevealRemovals(since) {
-		f.at = since
+func (es *eventStream) begin(since uint64, resumes bool) {
+	es.buffer.WriteString("retry: 1000\n\n")
+	canResume := resumes && since <= es.View.Index && es.hasEventsSince(since)
+	if canResume && !es.mayRevealRemovals(since) {
+		es.sentIndex = since
 		return
 	}
 
-	f.at = f.View.Index
+	es.sentIndex = es.View.Index
 	name := "ready"
 	if resumes {
 		name = "reset"
 	}
 
-	f.event(name, f.at, Position{f.at})
+	es.addEvent(name, es.sentIndex, Position{es.sentIndex})
 }
 
-// remembers reports whether the audit trail still has all events after index.
-func (f *feed) remembers(index uint64) bool {
-	if index < f.View.Replaced() {
+// hasEventsSince reports whether the audit trail still has all events after index.
+func (es *eventStream) hasEventsSince(index uint64) bool {
+	if index < es.View.Replaced() {
 		return false
 	}
-	people, grid := f.View.Reach()
+	people, grid := es.View.Reach()
 	return people.Index <= index && grid.Index <= index
 }
 
 // mayRevealRemovals reports whether objects were removed after index that may have been hidden from
 // the user. Their access lists are gone, so the client has to read all objects again.
-func (f *feed) mayRevealRemovals(index uint64) bool {
-	return f.Filter().HidesAnything() && len(f.removedSince(index)) > 0
+func (es *eventStream) mayRevealRemovals(index uint64) bool {
+	return es.Filter().HidesAnything() && len(es.removedSince(index)) > 0
 }
 
 // run sends changes until the client disconnects or loses its right.
-func (f *feed) run() {
+func (es *eventStream) run() {
 	beat := time.NewTicker(Heartbeat)
-	look := time.NewTicker(ClusterLook)
+	clusterCheck := time.NewTicker(ClusterCheckInterval)
 	defer beat.Stop()
-	defer look.Stop()
+	defer clusterCheck.Stop()
 
 	for {
-		moved := f.Cluster.ProgressChanged() // taken before reading the progress, so that no change is missed
-		if !f.tell() {
+		progressChanged := es.Cluster.ProgressChanged() // taken before reading the progress, so that no change is missed
+		if !es.sendUpdates() {
 			return
 		}
 
 		beating := false
 		select {
-		case <-f.View.Stale():
-		case <-moved:
-		case <-look.C:
+		case <-es.View.Stale():
+		case <-progressChanged:
+		case <-clusterCheck.C:
 		case <-beat.C:
 			beating = true
-		case <-f.Context().Done():
+		case <-es.Context().Done():
 			return
-		case <-f.Closed:
+		case <-es.Closed:
 			return
 		}
 
-		if beating && time.Since(f.last) >= Heartbeat-time.Second {
-			f.out.WriteString(": still here\n\n")
+		if beating && time.Since(es.lastWrite) >= Heartbeat-time.Second {
+			es.buffer.WriteString(": still here\n\n")
 		}
-		if !f.pause() {
+		if !es.pause() {
 			return
 		}
 	}
 }
 
 // pause waits for [StreamPause]. It returns false when the stream ends.
-func (f *feed) pause() bool {
+func (es *eventStream) pause() bool {
 	t := time.NewTimer(StreamPause)
 	defer t.Stop()
 	select {
 	case <-t.C:
 		return true
-	case <-f.Context().Done():
+	case <-es.Context().Done():
 		return false
-	case <-f.Closed:
+	case <-es.Closed:
 		return false
 	}
 }
 
-// tell sends all changes since the last call. It returns false when the stream must end.
-func (f *feed) tell() bool {
-	v, err := f.Cluster.View(f.Context(), fsm.Local())
+// sendUpdates sends all changes since the last call. It returns false when the stream must end.
+func (es *eventStream) sendUpdates() bool {
+	v, err := es.Cluster.View(es.Context(), fsm.Local())
 	if err != nil {
 		return false
 	}
 
-	before := f.View
-	f.View = v
-	if v.Index < f.at || f.at < v.Replaced() { // a snapshot was restored
-		f.at = v.Index
-		f.event("reset", f.at, Position{f.at})
+	before := es.View
+	es.View = v
+	if v.Index < es.sentIndex || es.sentIndex < v.Replaced() { // a snapshot was restored
+		es.sentIndex = v.Index
+		es.addEvent("reset", es.sentIndex, Position{es.sentIndex})
 	}
 
-	if !f.allowed() {
+	if !es.stillAllowed() {
 		return false
 	}
 
-	f.tellChanges(before)
-	f.tellProgress()
-	f.tellCluster()
+	es.addChanges(before)
+	es.addProgress()
+	es.addClusterStatus()
 
-	return f.flush()
+	return es.flush()
 }
 
-// allowed checks again whether the client may read all topics.
-func (f *feed) allowed() bool {
-	user, access, err := f.Recheck(f.View)
+// stillAllowed checks again whether the client may read all topics.
+func (es *eventStream) stillAllowed() bool {
+	user, access, err := es.Recheck(es.View)
 	if err != nil {
 		return false
 	}
 
-	f.User, f.Access = user, access // access lists may have changed, too
-	return !slices.ContainsFunc(f.topics, func(t rest.Topic) bool { return !access.May(t.Right) })
+	es.User, es.Access = user, access // access lists may have changed, too
+	return !slices.ContainsFunc(es.topics, func(t rest.Topic) bool { return !access.May(t.Right) })
 }
 
-// tellChanges sends the changes of the state. Of several changes at one index only the last has the
-// id, so that a resumed stream repeats all of them or none.
-func (f *feed) tellChanges(before *fsm.View) {
-	if f.View.Index == f.at {
-		return
-	}
-
-	var all []rest.Change
-	for _, t := range f.topics {
-		if t.Changes != nil {
-			all = append(all, t.Changes(f.Call, f.at)...)
-		}
-	}
-
-	all = append(all, f.removals(before)...)
-	slices.SortStableFunc(all, func(a, b rest.Change) int { return cmp.Compare(a.Index, b.Index) })
-
-	for i, c := range all {
-		id := c.Index
-		if i+1 < len(all) && all[i+1].Index == id {
-			id = 0
-		}
-		f.event(c.Topic, id, c.Object)
-	}
-
-	f.at = f.View.Index
-	fmt.Fprintf(&f.out, "id: %d\n\n", f.at)
-}
-
-// removals returns the removed objects that the user could see in an earlier state. Without a row
-// in that state, an object is left out if any access list could have hidden it.
-func (f *feed) removals(before *fsm.View) []rest.Change {
-	filter := hiding.For(before, f.User)
-
-	var all []rest.Change
-	for _, e := range f.removedSince(f.at) {
-		seen := f.Sees(e)
-		if row := hiding.Find(before, e.Object.Noun, e.Object.ID); row != nil {
-			seen = filter.Sees(row)
-		}
-
-		if seen {
-			all = append(all, rest.Change{
-				Index:  e.Index,
-				Topic:  "removed",
-				Object: Removed{e.Object.Noun, e.Object.ID},
-			})
-		}
-	}
-
-	return all
-}
-
-// removedSince returns the events of the audit trail about objects that were removed after index.
-func (f *feed) removedSince(index uint64) (all []*audit.Event) {
-	for e := range f.View.Events.Since(index) {
-		if e.Result != "" || !strings.HasSuffix(e.Action, ".remove") {
-			continue
-		}
-		if slices.ContainsFunc(f.topics, func(t rest.Topic) bool { return t.Name == e.Object.Noun }) {
-			all = append(all, e)
-		}
-	}
-
-	return all
-}
-
-// tellProgress sends the progress of the runs for which it has changed.
-func (f *feed) tellProgress() {
-	now := make(map[string]fsm.Progress)
-	for _, p := range f.Cluster.Progresses() {
-		topic := f.topicOfRun(p.Run)
-		if topic == "" {
-			continue
-		}
-
-		now[p.Run] = p
-		if f.told[p.Run] != p {
-			f.event("progress", 0, RunProgress{topic, p.Run, backupapi.ShowProgress(p)})
-		}
-	}
-
-	f.told = now
-}
-
-// topicOfRun returns the topic of a run, or "" if the client does not get its progress.
-func (f *feed) topicOfRun(id string) string {
-	for _, t := range f.topics {
-		if t.LiveRun == nil {
-			continue
-		}
-
-		row := t.LiveRun(f.View, id)
-		if row != nil && f.Sees(row) {
-			return t.Name
-		}
-	}
-
-	return ""
-}
-
-// tellCluster sends the group of managers if it has changed.
-func (f *feed) tellCluster() {
-	if !slices.ContainsFunc(f.topics, func(t rest.Topic) bool { return t.Name == clusterTopic }) {
-		return
-	}
-
-	s := f.Cluster.Status()
-	seen := fmt.Sprint(s.Leader, s.LeaderName, s.Term, s.FailureTolerance)
-	for _, m := range s.Members {
-		seen += fmt.Sprint(" ", m.ID, m.Name, m.Voter, m.Healthy)
-	}
-
-	if seen != f.group {
-		f.group = seen
-		f.event(clusterTopic, 0, clusterState(f.API, f.View))
-	}
-}
-
-// event adds an event to the buffer. An id of 0 is left out.
-func (f *feed) event(name string, id uint64, data any) {
+// addEvent adds an event to the buffer. An id of 0 is left out.
+func (es *eventStream) addEvent(name string, id uint64, data any) {
 	text, err := json.Marshal(data)
 	if err != nil {
-		f.Logger.Error("event not encoded", "event", name, "error", err)
+		es.Logger.Error("event not encoded", "event", name, "error", err)
 		return
 	}
 
 	if id != 0 {
-		fmt.Fprintf(&f.out, "id: %d\n", id)
+		fmt.Fprintf(&es.buffer, "id: %d\n", id)
 	}
 
-	fmt.Fprintf(&f.out, "event: %s\ndata: %s\n\n", name, text)
+	fmt.Fprintf(&es.buffer, "event: %s\ndata: %s\n\n", name, text)
 }
 
 // flush sends the buffer to the client.
-func (f *feed) flush() bool {
-	if f.out.Len() == 0 {
+func (es *eventStream) flush() bool {
+	if es.buffer.Len() == 0 {
 		return true
 	}
 
-	control := http.NewResponseController(f.Writer)
+	control := http.NewResponseController(es.Writer)
 	_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // fails only in tests
-	if _, err := f.Writer.Write(f.out.Bytes()); err != nil {
+	if _, err := es.Writer.Write(es.buffer.Bytes()); err != nil {
 		return false
 	}
 
-	f.out.Reset()
-	f.last = time.Now()
+	es.buffer.Reset()
+	es.lastWrite = time.Now()
 	if err := control.Flush(); err != nil {
 		return false
 	}

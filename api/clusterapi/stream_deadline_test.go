@@ -11,8 +11,8 @@ import (
 // over HTTP/2.
 func TestStreamClearsWriteDeadline(t *testing.T) {
 	w := apitest.NewRecorder()
-	f := &feed{Call: &rest.Call{Writer: w}}
-	f.event("ready", 7, Position{7})
+	f := &eventStream{Call: &rest.Call{Writer: w}}
+	f.addEvent("ready", 7, Position{7})
 
 	if !f.flush() {
 		t.Fatal("the event could not be sent")

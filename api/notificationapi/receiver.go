@@ -1,23 +1,19 @@
 package notificationapi
 
 import (
-	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/rest"
-	"bcm/api/timetable"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/alerting"
-	"bcm/fsm/calendar"
 	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/receiver"
 	"bcm/notify"
 	"bcm/notify/alerttype"
+	"bcm/notify/probe"
 	"bcm/pki"
 )
 
@@ -44,28 +40,6 @@ type Receiver struct {
 
 	// Problems that the test has found; only shown after a change
 	Warnings []string `json:"warnings,omitempty"`
-}
-
-// ReceiverRule says which alerts a receiver gets, and when.
-type ReceiverRule struct {
-	// Least severe alerts that it gets: critical, warning or notice
-	Severity string `json:"severity"`
-
-	// Types of alerts that it gets, such as backup_failed; empty for all
-	Alerts []string `json:"alerts"`
-
-	// mon, tue, wed, thu, fri, sat or sun; empty for every day
-	Weekdays []string `json:"weekdays"`
-
-	// Time of day for notifications, such as 08:00-18:00; empty for the whole day. Alerts outside
-	// these hours are sent when the hours begin, if they still exist
-	Hours string `json:"hours"`
-
-	// Time of the daily report, such as 07:00; empty for none
-	ReportAt string `json:"report_at"`
-
-	// Time zone of these times, and of those in messages
-	Zone string `json:"zone"`
 }
 
 // ReceiverInput creates a receiver.
@@ -171,8 +145,7 @@ func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
 				rest.Handle(getReceiver)),
 			rest.Patch("/v1/receivers/{receiver}", access.ClusterWrite, "updateReceiver",
 				"Update a receiver, after sending a test message to a new address", rest.HandleJSON(updateReceiver)).
-				With(
-					untested),
+				With(untested),
 			rest.Delete("/v1/receivers/{receiver}", access.ClusterWrite, "removeReceiver",
 				"Delete a receiver", rest.NoContent(removeReceiver)),
 			rest.Post("/v1/receivers/{receiver}/test", access.ClusterWrite, "testReceiver",
@@ -191,89 +164,6 @@ func showReceiver(_ *rest.API, _ *fsm.View, r *alerting.Receiver) Receiver {
 		URL:          r.Place,
 		ReceiverRule: showReceiverRule(&r.Rule),
 	}
-}
-
-func showReceiverRule(r *receiver.Rule) ReceiverRule {
-	out := ReceiverRule{
-		Severity: string(r.Severity),
-		Alerts:   model.List(r.Alerts),
-		Weekdays: []string{},
-		Zone:     r.Zone,
-	}
-
-	for _, day := range r.Days {
-		out.Weekdays = append(out.Weekdays, calendar.Weekdays()[day])
-	}
-
-	if r.From != r.To {
-		out.Hours = timeOfDay(r.From) + "-" + timeOfDay(r.To)
-	}
-	if r.Report >= 0 {
-		out.ReportAt = timeOfDay(r.Report)
-	}
-
-	return out
-}
-
-func timeOfDay(minute int) string { return fmt.Sprintf("%02d:%02d", minute/60, minute%60) }
-
-// minuteOfDay parses a time of day from 00:00 to 24:00.
-func minuteOfDay(field, text string) (int, error) {
-	if text = strings.TrimSpace(text); text == "24:00" {
-		return receiver.MinutesOfDay, nil
-	}
-
-	at, err := time.Parse("15:04", text)
-	if err != nil {
-		return 0, rest.Invalid(field, "%q is not a time of day, such as 08:00", text)
-	}
-
-	return at.Hour()*60 + at.Minute(), nil
-}
-
-// stored checks a rule and returns it as the state has it.
-func (r *ReceiverRule) stored() (receiver.Rule, error) {
-	out := receiver.Rule{
-		Severity: receiver.Severity(r.Severity),
-		Alerts:   r.Alerts,
-		Report:   -1,
-		Zone:     r.Zone,
-	}
-
-	weekdays := calendar.Weekdays()
-	for _, name := range r.Weekdays {
-		day := slices.Index(weekdays, strings.ToLower(name))
-		if day < 0 {
-			return out, rest.Invalid("weekdays", "%q is not one of %s", name, strings.Join(weekdays, ", "))
-		}
-		out.Days = append(out.Days, day)
-	}
-
-	var err error
-	if r.Hours != "" {
-		from, to, ok := strings.Cut(r.Hours, "-")
-		if !ok {
-			return out, rest.Invalid("hours", "%q is not a span such as 08:00-18:00", r.Hours)
-		}
-		if out.From, err = minuteOfDay("hours", from); err != nil {
-			return out, err
-		}
-		if out.To, err = minuteOfDay("hours", to); err != nil {
-			return out, err
-		}
-	}
-
-	if r.ReportAt != "" {
-		if out.Report, err = minuteOfDay("report_at", r.ReportAt); err != nil {
-			return out, err
-		}
-	}
-
-	if err := timetable.CheckZone(r.Zone); err != nil {
-		return out, err
-	}
-
-	return out, out.Check()
 }
 
 func getReceiver(c *rest.Call) (Receiver, error) {
@@ -319,9 +209,9 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 		target.Key = notify.NewKey()
 	}
 
-	made, err := putReceiver(c, cmd, rule, target, true)
-	made.Key = target.Key
-	return made, err
+	created, err := putReceiver(c, cmd, rule, target, true)
+	created.Key = target.Key
+	return created, err
 }
 
 func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
@@ -349,24 +239,24 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 	}
 
 	rule := showReceiverRule(&old.Rule)
-	assign(&cmd.Name, in.Name)
-	assign(&cmd.Enabled, in.Enabled)
-	assign(&to.To, in.To)
-	assign(&to.URL, in.URL)
-	assign(&rule.Severity, in.Severity)
-	assign(&rule.Alerts, in.Alerts)
-	assign(&rule.Weekdays, in.Weekdays)
-	assign(&rule.Hours, in.Hours)
-	assign(&rule.ReportAt, in.ReportAt)
-	assign(&rule.Zone, in.Zone)
+	setIfPresent(&cmd.Name, in.Name)
+	setIfPresent(&cmd.Enabled, in.Enabled)
+	setIfPresent(&to.To, in.To)
+	setIfPresent(&to.URL, in.URL)
+	setIfPresent(&rule.Severity, in.Severity)
+	setIfPresent(&rule.Alerts, in.Alerts)
+	setIfPresent(&rule.Weekdays, in.Weekdays)
+	setIfPresent(&rule.Hours, in.Hours)
+	setIfPresent(&rule.ReportAt, in.ReportAt)
+	setIfPresent(&rule.Zone, in.Zone)
 	to.To = notify.Addresses(to.To)
 	cmd.To = to.To
 
 	return putReceiver(c, cmd, rule, to, in.URL != nil || !slices.Equal(to.To, old.To))
 }
 
-// assign sets a field if a change has a value for it.
-func assign[T any](to, from *T) {
+// setIfPresent sets a field if a change has a value for it.
+func setIfPresent[T any](to, from *T) {
 	if from != nil {
 		*to = *from
 	}
@@ -391,7 +281,7 @@ func putReceiver(
 		return Receiver{}, rest.Invalid("alerts", "%v", err)
 	}
 
-	if cmd.Rule, err = rule.stored(); err != nil {
+	if cmd.Rule, err = rule.toStored(); err != nil {
 		return Receiver{}, err
 	}
 	if cmd.Place, err = to.Place(); err != nil {
@@ -444,7 +334,7 @@ func sendTest(c *rest.Call, to notify.Target) (warnings []string, err error) {
 	}
 
 	message := notify.TestMessage(pki.NewID(), string(c.View.Setting(fsm.ClusterID)), c.Now())
-	warnings, err = prober(c).Receiver(c.Context(), to, message)
+	warnings, err = newProber(c).Receiver(c.Context(), to, message)
 	if err == nil {
 		return warnings, nil
 	}
@@ -481,4 +371,17 @@ func removeReceiver(c *rest.Call) error {
 
 	_, err = c.Apply(&notifycmd.RemoveReceiver{ID: id, IfIndex: index})
 	return err
+}
+
+// newProber returns a prober, which tests receivers and the mail server from the managers.
+func newProber(c *rest.Call) probe.Prober {
+	remote, _ := c.Cluster.(probe.Remote)
+
+	return probe.Prober{
+		View:   c.View,
+		Self:   c.Name,
+		Leader: c.Cluster.Leadership().LeaderName,
+		Send:   probe.Send(c.Notify),
+		Remote: remote,
+	}
 }

@@ -83,7 +83,7 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 		DefaultStatus: status,
 		MaxBodyBytes:  -1, // the middleware limits the body
 		Extensions:    map[string]any{"x-right": string(r.Right)},
-		Responses:     map[string]*huma.Response{"default": d.problems()},
+		Responses:     map[string]*huma.Response{"default": d.problemResponse()},
 
 		BodyReadTimeout:    -1,
 		SkipValidateParams: true,
@@ -109,19 +109,19 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 	op.Parameters = append(op.Parameters, queryParams(r)...)
 	if r.Documented() != http.MethodGet {
 		op.Parameters = append(op.Parameters,
-			header(problem.RequestHeader,
+			headerParam(problem.RequestHeader,
 				"Id of the request. Repeating the request with the same id has no further effect"),
-			header("If-Match", "Refuse the request if the object no longer has this ETag"))
+			headerParam("If-Match", "Refuse the request if the object no longer has this ETag"))
 	}
 
 	return op
 }
 
-func header(name, says string) *huma.Param {
+func headerParam(name, description string) *huma.Param {
 	return &huma.Param{
 		Name:        name,
 		In:          "header",
-		Description: says,
+		Description: description,
 		Schema:      &huma.Schema{Type: huma.TypeString},
 	}
 }
@@ -131,9 +131,11 @@ func header(name, says string) *huma.Param {
 func queryParams(r Route) []*huma.Param {
 	var params []*huma.Param
 	for _, p := range r.Query() {
-		waits := p.Name == "wait" || p.Name == "index"
-		if waits && r.Method != http.MethodGet ||
-			p.Name == "redirect" && r.Method == http.MethodGet {
+		onlyForReads := p.Name == "wait" || p.Name == "index"
+		if onlyForReads && r.Method != http.MethodGet {
+			continue
+		}
+		if p.Name == "redirect" && r.Method == http.MethodGet {
 			continue
 		}
 
@@ -158,8 +160,8 @@ func queryParams(r Route) []*huma.Param {
 	return params
 }
 
-// problems documents the error response.
-func (d *Document) problems() *huma.Response {
+// problemResponse documents the error response.
+func (d *Document) problemResponse() *huma.Response {
 	return &huma.Response{
 		Description: "Error",
 		Content: map[string]*huma.MediaType{
@@ -195,6 +197,13 @@ func (d *Document) operation(r Route) *huma.Operation {
 		return nil
 	}
 
-	return map[string]*huma.Operation{http.MethodGet: item.Get, http.MethodPost: item.Post, http.MethodPut: item.Put,
-		http.MethodPatch: item.Patch, http.MethodDelete: item.Delete}[r.Documented()]
+	byMethod := map[string]*huma.Operation{
+		http.MethodGet:    item.Get,
+		http.MethodPost:   item.Post,
+		http.MethodPut:    item.Put,
+		http.MethodPatch:  item.Patch,
+		http.MethodDelete: item.Delete,
+	}
+
+	return byMethod[r.Documented()]
 }

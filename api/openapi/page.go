@@ -33,7 +33,7 @@ dl { margin: .25rem 0 .75rem 1.5rem } dt { font-family: ui-monospace, monospace 
 <h1>HTTP API</h1>
 <p>The exact form is the OpenAPI document at <a href="openapi.json">/openapi.json</a>.</p>
 {{range .}}<details>
-<summary><code>{{.Method}} {{.Path}}</code> {{.Says}}</summary>
+<summary><code>{{.Method}} {{.Path}}</code> {{.Summary}}</summary>
 <dl><dt>right</dt><dd>{{.Right}}</dd><dt>answer</dt><dd>{{.Status}}</dd>
 {{range .Params}}<dt>{{.Name}}</dt><dd>{{.In}}: {{.Description}}</dd>{{end}}
 {{range .Fields}}<dt>{{.}}</dt><dd>body</dd>{{end}}</dl>
@@ -45,20 +45,20 @@ dl { margin: .25rem 0 .75rem 1.5rem } dt { font-family: ui-monospace, monospace 
 
 // Page writes the documentation as an HTML page without external resources.
 func (d *Document) Page(to io.Writer) error {
-	var rows []row
+	var rows []pageRow
 	for _, r := range d.routes {
 		op := d.operation(r)
 		if op == nil {
 			continue
 		}
 
-		one := row{
-			Method: r.Method,
-			Path:   r.Path,
-			Says:   r.Summary,
-			Right:  string(r.Right),
-			Status: strconv.Itoa(op.DefaultStatus),
-			Params: op.Parameters,
+		one := pageRow{
+			Method:  r.Method,
+			Path:    r.Path,
+			Summary: r.Summary,
+			Right:   string(r.Right),
+			Status:  strconv.Itoa(op.DefaultStatus),
+			Params:  op.Parameters,
 		}
 
 		if op.RequestBody != nil && op.RequestBody.Content["application/json"] != nil {
@@ -73,9 +73,9 @@ func (d *Document) Page(to io.Writer) error {
 	return pageTemplate().Execute(to, rows)
 }
 
-// row is an operation on the page.
-type row struct {
-	Method, Path, Says, Right, Status string
-	Params                            []*huma.Param
-	Fields                            []string
+// pageRow is an operation on the page.
+type pageRow struct {
+	Method, Path, Summary, Right, Status string
+	Params                               []*huma.Param
+	Fields                               []string
 }

@@ -48,8 +48,8 @@ func (r Route) Documented() string {
 	return r.Method
 }
 
-// common returns the query parameters of all routes that need a right.
-func common() []Param {
+// commonParams returns the query parameters of all routes that need a right.
+func commonParams() []Param {
 	return []Param{
 		{"consistent", "boolean", "Return the latest state of the cluster, not only this manager's state"},
 		{"index", "integer", "With wait: respond when the state is newer than this index"},
@@ -64,5 +64,5 @@ func (r Route) Query() []Param {
 	if r.Right == Anyone || r.Method == AnyMethod {
 		return r.Params
 	}
-	return slices.Concat(r.Params, common())
+	return slices.Concat(r.Params, commonParams())
 }

@@ -9,43 +9,43 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 )
 
-// published contains the schemas as the OpenAPI document shows them. The API validates
+// publishedRegistry contains the schemas as the OpenAPI document shows them. The API validates
 // requests with the original schemas, which allow neither additional fields nor null.
-type published struct {
+type publishedRegistry struct {
 	huma.Registry
 	schemas map[string]*huma.Schema
 }
 
-func (p published) MarshalJSON() ([]byte, error) { return json.Marshal(p.schemas) }
+func (p publishedRegistry) MarshalJSON() ([]byte, error) { return json.Marshal(p.schemas) }
 
 // publish returns the schemas that operations use. Schemas of responses allow additional
 // fields: newer versions may add some, and strict clients would fail otherwise.
-func (d *Document) publish() published {
-	out := published{d.doc.Components.Schemas, map[string]*huma.Schema{}}
+func (d *Document) publish() publishedRegistry {
+	out := publishedRegistry{d.doc.Components.Schemas, map[string]*huma.Schema{}}
 	for _, r := range d.routes {
 		op := d.operation(r)
 		for _, answer := range op.Responses {
-			out.take(answer.Content, true)
+			out.addContent(answer.Content, true)
 		}
 	}
 
 	for _, r := range d.routes {
 		if op := d.operation(r); op.RequestBody != nil {
-			out.take(op.RequestBody.Content, false)
+			out.addContent(op.RequestBody.Content, false)
 		}
 	}
 
 	return out
 }
 
-func (p published) take(content map[string]*huma.MediaType, grows bool) {
+func (p publishedRegistry) addContent(content map[string]*huma.MediaType, extensible bool) {
 	for _, media := range content {
-		p.add(media.Schema, grows)
+		p.add(media.Schema, extensible)
 	}
 }
 
 // add publishes s and all named schemas that it refers to.
-func (p published) add(s *huma.Schema, grows bool) {
+func (p publishedRegistry) add(s *huma.Schema, extensible bool) {
 	if s == nil {
 		return
 	}
@@ -53,23 +53,23 @@ func (p published) add(s *huma.Schema, grows bool) {
 	name := s.Ref[strings.LastIndex(s.Ref, "/")+1:]
 	if name != "" && p.schemas[name] == nil {
 		shown := *p.SchemaFromRef(s.Ref)
-		if shown.AdditionalProperties == false && grows {
+		if shown.AdditionalProperties == false && extensible {
 			shown.AdditionalProperties = nil
 		}
 
-		shown.Properties = nullable(p.TypeFromRef(s.Ref), shown.Properties)
+		shown.Properties = withNullableObjects(p.TypeFromRef(s.Ref), shown.Properties)
 		p.schemas[name] = &shown
-		p.add(&shown, grows)
+		p.add(&shown, extensible)
 	}
 
-	for _, part := range parts(s) {
-		p.add(part, grows)
+	for _, part := range subschemas(s) {
+		p.add(part, extensible)
 	}
 }
 
-// nullable returns the properties of a type, and allows null for optional objects that are
+// withNullableObjects returns the properties of a type, and allows null for optional objects that are
 // always present. huma does so only for simple values.
-func nullable(t reflect.Type, properties map[string]*huma.Schema) map[string]*huma.Schema {
+func withNullableObjects(t reflect.Type, properties map[string]*huma.Schema) map[string]*huma.Schema {
 	if t == nil || t.Kind() != reflect.Struct {
 		return properties
 	}
@@ -92,8 +92,8 @@ func nullable(t reflect.Type, properties map[string]*huma.Schema) map[string]*hu
 	return out
 }
 
-// parts returns the schemas directly inside another one.
-func parts(s *huma.Schema) []*huma.Schema {
+// subschemas returns the schemas directly inside another one.
+func subschemas(s *huma.Schema) []*huma.Schema {
 	var out []*huma.Schema
 	for _, p := range s.Properties {
 		out = append(out, p)
@@ -115,17 +115,17 @@ func (d *Document) Finish() {
 	registry := d.doc.Components.Schemas
 	for name, s := range registry.Map() {
 		describeFields(s, registry.TypeFromRef(schemaPrefix+name))
-		settle(s)
+		forbidNullArrays(s)
 	}
 }
 
-func settle(s *huma.Schema) {
+func forbidNullArrays(s *huma.Schema) {
 	if s.Type == huma.TypeArray {
 		s.Nullable = false
 	}
 
-	for _, p := range parts(s) {
-		settle(p)
+	for _, p := range subschemas(s) {
+		forbidNullArrays(p)
 	}
 }
 
@@ -171,10 +171,8 @@ func (d *Document) UnknownField(op *huma.Operation, location string) (known []st
 	}
 
 	last := parts[len(parts)-1]
-	if schema == nil ||
-		schema.Properties == nil ||
-		schema.AdditionalProperties != false ||
-		schema.Properties[last] != nil {
+	hasFixedFields := schema != nil && schema.Properties != nil && schema.AdditionalProperties == false
+	if !hasFixedFields || schema.Properties[last] != nil {
 		return nil, false
 	}
 

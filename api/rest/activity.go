@@ -13,25 +13,27 @@ import (
 // every few minutes, and not without a leader; a session in use must not end because of that.
 type sessionActivity struct {
 	mu   sync.Mutex
-	used map[string]used // by session id
+	used map[string]sessionUse // by session id
 }
 
-type used struct {
+type sessionUse struct {
 	at       fsm.Time // last use
 	recorded fsm.Time // last use that the state has
 }
 
-func newSessionActivity() *sessionActivity { return &sessionActivity{used: make(map[string]used)} }
+func newSessionActivity() *sessionActivity {
+	return &sessionActivity{used: make(map[string]sessionUse)}
+}
 
-// last returns when the session was last used, as far as this manager knows.
-func (p *sessionActivity) last(t *access.Token) fsm.Time {
+// lastUse returns when the session was last used, as far as this manager knows.
+func (p *sessionActivity) lastUse(t *access.Token) fsm.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return max(t.LastUse(), p.used[t.ID].at)
 }
 
-// use notes that a session is used now. It returns true if the state should be updated.
-func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
+// noteUse notes that a session is used now. It returns true if the state should be updated.
+func (p *sessionActivity) noteUse(t *access.Token, now fsm.Time) (record bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -54,27 +56,9 @@ func (p *sessionActivity) use(t *access.Token, now fsm.Time) (record bool) {
 	return record
 }
 
-// bearer returns the token with a hash, and its user. It returns an error for a session that was
-// not used for too long.
-func (a *API) bearer(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
-	now := fsm.At(a.Now())
-	t, u, err := tokencmd.Bearer(v, hash, now)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	if t.Kind == access.Session && now.Sub(a.activity.last(t)) >= access.SessionIdle {
-		return nil, nil, fsm.Errorf(fsm.Unauthorized,
-			"the session expired after %.0f minutes without activity; log in again",
-			access.SessionIdle.Minutes())
-	}
-
-	return t, u, nil
-}
-
 // markUsed notes that a session is in use. It updates the state in the background.
 func (a *API) markUsed(t *access.Token) {
-	if t.Kind != access.Session || !a.activity.use(t, fsm.At(a.Now())) {
+	if t.Kind != access.Session || !a.activity.noteUse(t, fsm.At(a.Now())) {
 		return
 	}
 

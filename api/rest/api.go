@@ -75,7 +75,7 @@ type API struct {
 	HTTPSIssuer httpscert.Issuer
 	agents      *agentapi.API
 	Closed      chan struct{} // closed when the manager shuts down
-	close       func()
+	closeOnce   func()
 	Routes      []Route // of all nouns
 	topics      []Topic // of the event stream
 }
@@ -109,7 +109,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		Closed:      make(chan struct{}),
 	}
 
-	a.close = sync.OnceFunc(func() { close(a.Closed) })
+	a.closeOnce = sync.OnceFunc(func() { close(a.Closed) })
 	a.Metrics = metrics.New(metrics.Config{
 		Cluster: cfg.Cluster,
 		Servers: cfg.Servers,
@@ -182,7 +182,7 @@ func (a *API) Agents() *agentapi.API { return a.agents }
 
 // Close ends the open streams, which would otherwise keep the server from shutting down.
 // Register it with [http.Server.RegisterOnShutdown].
-func (a *API) Close() { a.close() }
+func (a *API) Close() { a.closeOnce() }
 
 // idleTimeout is how long an unused connection stays open. Reverse proxies must close theirs first
 // (nginx does after one minute, Caddy after two), or a request may meet a closing connection and

@@ -82,6 +82,7 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	return &pendingApproval{ShowApproval(c.API, c.View, row)}
 }
 
+// ShowApproval converts an approval request to its JSON type.
 func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
 	return Approval{
 		Meta:      MetaOf(&a.Meta),

@@ -2,8 +2,6 @@ package rest
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"net"
 	"net/http"
 	"net/url"
@@ -33,8 +31,8 @@ type Call struct {
 	response           response // the writer below all wrappers
 	pathParams         []pathParam
 	hasClientRequestID bool
-	hides              *hiding.Filter // see [Call.Filter]
-	opened             *openRequest   // nil if the call is not watched
+	filter             *hiding.Filter  // see [Call.Filter]
+	watch              *watchedRequest // nil if the call is not watched
 }
 
 type callKey struct{}
@@ -75,121 +73,8 @@ func (c *Call) ClientIP() string {
 	return ip.String()
 }
 
-// requestID returns the id that the client sent, or else the one that the manager made.
-func (c *Call) requestID() string { return c.Request.Header.Get(RequestHeader) }
-
-// maxWait bounds how long a read may wait for something newer.
-const maxWait = 5 * time.Minute
-
-// loadView gets the view for the call, and sets the headers that report its index and age.
-func (c *Call) loadView() error {
-	freshness, index, wait, err := c.freshness()
-	if err != nil {
-		return err
-	}
-
-	ctx, cancel := context.WithTimeout(c.Context(), CallTimeout)
-	defer cancel()
-
-	if c.View, err = c.Cluster.View(ctx, freshness); err != nil {
-		return err
-	}
-	if err := c.admit(); err != nil {
-		return err
-	}
-
-	if wait > 0 {
-		if err := c.await(index, wait); err != nil {
-			return err
-		}
-		if err := c.admit(); err != nil {
-			return err
-		}
-	}
-
-	status := c.Cluster.Leadership()
-	h := c.Writer.Header()
-	h.Set(LeaderHeader, status.LeaderName)
-	h.Set(contactHeader, status.LastContact.Round(time.Millisecond).String())
-	c.setIndexHeader()
-
-	return nil
-}
-
-func (c *Call) setIndexHeader() {
-	c.SetHeader(IndexHeader, strconv.FormatUint(c.View.Index, 10))
-}
-
-// freshness reads ?index, ?wait and ?consistent.
-func (c *Call) freshness() (f fsm.Freshness, index uint64, wait time.Duration, err error) {
-	if s := c.Query.Get("index"); s != "" {
-		if index, err = strconv.ParseUint(s, 10, 64); err != nil {
-			return f, 0, 0, Invalid("index", "%q is not a number", s)
-		}
-	}
-
-	if s := c.Query.Get("wait"); s != "" {
-		wait, err = time.ParseDuration(s)
-		if err != nil || wait < 0 || wait > maxWait {
-			return f, 0, 0, Invalid("wait", "%q is not a duration up to %v, such as 30s", s, maxWait)
-		}
-		if !c.Query.Has("index") {
-			return f, 0, 0, Invalid("wait", "requires the parameter index: the request waits for a later index")
-		}
-	}
-
-	consistent, err := c.BoolParam("consistent")
-	if consistent {
-		return fsm.Linearizable(), index, wait, err
-	}
-
-	return fsm.AtLeast(c.minIndex), index, wait, err
-}
-
-// await waits until the view is newer than index, or until the time is over.
-func (c *Call) await(index uint64, wait time.Duration) error {
-	end := time.NewTimer(wait)
-	defer end.Stop()
-	for c.View.Index <= index {
-		select {
-		case <-c.View.Stale():
-		case <-end.C:
-			return nil
-		case <-c.Context().Done():
-			return c.Context().Err()
-		}
-
-		view, err := c.Cluster.View(c.Context(), fsm.Local())
-		if err != nil {
-			return err
-		}
-
-		c.View = view
-	}
-
-	return nil
-}
-
-// redirected handles ?redirect: a follower answers with the leader's address instead of forwarding
-// a change. It returns true if it has answered.
-func (c *Call) redirected() bool {
-	wished, err := c.BoolParam("redirect")
-	status := c.Cluster.Leadership()
-	if err == nil && (!wished || status.IsLeader) {
-		return false
-	}
-	if err == nil {
-		err = redirect(c.Writer, c.Request, status)
-	}
-	if err != nil {
-		c.refuse(err)
-	}
-
-	return true
-}
-
 // Apply makes a change as the user, with the request's id, and updates the view to show it. If the
-// change needs the approval of a second user, apply returns an error that says so.
+// change needs the approval of a second user, Apply returns an error that says so.
 func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 	if err := c.Filter().CheckChange(cmd); err != nil {
 		return fsm.Result{}, err
@@ -214,6 +99,8 @@ func (c *Call) ApplyAs(system string, cmd fsm.Command) (fsm.Result, error) {
 	return c.ApplyBy(c.Context(), "system:"+system, cmd)
 }
 
+// ApplyBy makes a change for an actor, such as user:ada, and updates the view to show it. Unlike
+// [Call.Apply], it does not check access lists or ask for an approval.
 func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -231,33 +118,6 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 
 	c.setIndexHeader()
 	return result, nil
-}
-
-// LatestView returns the newest state of the cluster. Authentication decisions need it.
-func (c *Call) LatestView(within time.Duration) (*fsm.View, error) {
-	ctx, cancel := context.WithTimeout(c.Context(), within)
-	defer cancel()
-	return c.Cluster.View(ctx, fsm.Linearizable())
-}
-
-// HasClientRequestID reports whether the client chose the request id, and so may retry with it.
-func (c *Call) HasClientRequestID() bool { return c.hasClientRequestID }
-
-// fingerprint returns a hash of the request without its secrets.
-func (c *Call) fingerprint() []byte {
-	r := c.Request
-	query := url.Values{}
-	for name, values := range c.Query {
-		if name != "redirect" {
-			query[name] = values
-		}
-	}
-
-	text := strings.Join(
-		[]string{r.Method, r.URL.Path, query.Encode(), r.Header.Get("If-Match"), withoutSecrets(c.body)}, "\x00")
-	sum := sha256.Sum256([]byte(text))
-
-	return sum[:16]
 }
 
 // IfMatch returns the index that the object must still have according to If-Match, or 0 for any.
@@ -286,8 +146,8 @@ func Find[T any](t fsm.Table[T], noun, ref string) (*T, error) {
 }
 
 // ChangeTarget returns the id and the expected index of the object that a request changes. A
-// retried request may name an object that its first attempt has removed; then target returns the
-// name, and the cluster returns the remembered result.
+// retried request may name an object that its first attempt has removed; then ChangeTarget returns
+// the name, and the cluster returns the remembered result.
 func ChangeTarget[T any](c *Call, t fsm.Table[T], noun string, id func(*T) string) (string, uint64, error) {
 	ref := c.PathParam(noun)
 	index, err := c.IfMatch()
@@ -338,54 +198,4 @@ func (c *Call) BoolParam(name string) (bool, error) {
 	default:
 		return false, Invalid(name, "%q is neither true nor false", value)
 	}
-}
-
-// withoutSecrets returns a JSON body in a normalised form, with empty values for secrets. It
-// returns an empty string for invalid JSON, which the API refuses anyway.
-func withoutSecrets(body []byte) string {
-	if len(body) == 0 {
-		return ""
-	}
-
-	var v any
-	if json.Unmarshal(body, &v) != nil {
-		return ""
-	}
-
-	removeSecrets(v)
-	out, err := json.Marshal(v) // sorts the keys
-	if err != nil {
-		return ""
-	}
-
-	return string(out)
-}
-
-func removeSecrets(v any) {
-	switch v := v.(type) {
-	case map[string]any:
-		for name, inner := range v {
-			if isSecretField(name) {
-				v[name] = ""
-				continue
-			}
-			removeSecrets(inner)
-		}
-	case []any:
-		for _, inner := range v {
-			removeSecrets(inner)
-		}
-	}
-}
-
-// isSecretField reports whether a field with that name contains a secret.
-func isSecretField(name string) bool {
-	name = strings.ToLower(name)
-	for _, word := range []string{"password", "secret", "token", "key"} {
-		if strings.Contains(name, word) {
-			return true
-		}
-	}
-
-	return false
 }

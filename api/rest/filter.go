@@ -10,9 +10,8 @@ import (
 	"bcm/fsm/access"
 )
 
-// These filters accept the id or name of an object. Rows may still refer to a removed object;
-// its id or name finds them.
-
+// ByNode returns a filter by the id or name of a node. It also finds rows that refer to a removed
+// node.
 func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    "node",
@@ -26,6 +25,8 @@ func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filt
 	}
 }
 
+// ByClient returns a filter by the id or name of a client. It also finds rows that refer to a
+// removed client.
 func ByClient[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    "client",
@@ -43,6 +44,8 @@ func ByClient[T any](index string, has func(row *T, key string) bool) listing.Fi
 	}
 }
 
+// ByTask returns a filter by the id or name of a task. It also finds rows that refer to a removed
+// task.
 func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    "task",
@@ -71,17 +74,17 @@ func Severity[S ~string](order []S, state S) int64 {
 
 // ByOrigin returns the filter for the origin of rows.
 func ByOrigin[T any](meta func(*T) *fsm.Meta) listing.Filter[T] {
-	return ByHome(func(row *T) string { return foreign.ServerOf(meta(row).ID) })
+	return ByServer(func(row *T) string { return foreign.ServerOf(meta(row).ID) })
 }
 
-// ByOrigins is byOrigin for users and groups, of which lists show one row for all servers.
-func ByOrigins[T any](kind fsm.RemoteKind, naming func(*T) (id, name string)) listing.Filter[T] {
+// ByOrigins is [ByOrigin] for users and groups, which lists show once for each name.
+func ByOrigins[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    listing.OriginFilter,
-		Summary: originSays,
+		Summary: originSummary,
 		Key:     originKey,
 		HasIn: func(v *fsm.View, row *T, key string) bool {
-			id, name := naming(row)
+			id, name := identify(row)
 			if key == "" || foreign.ServerOf(id) == "" {
 				return key == foreign.ServerOf(id)
 			}
@@ -92,18 +95,18 @@ func ByOrigins[T any](kind fsm.RemoteKind, naming func(*T) (id, name string)) li
 	}
 }
 
-// ByHome is byOrigin for rows whose id does not contain the server. The function home returns
-// the server's id, or "" for an object of the cluster.
-func ByHome[T any](home func(*T) string) listing.Filter[T] {
+// ByServer is [ByOrigin] for rows whose id does not contain the server. The function serverOf
+// returns the server's id, or "" for an object of the cluster.
+func ByServer[T any](serverOf func(*T) string) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    listing.OriginFilter,
-		Summary: originSays,
+		Summary: originSummary,
 		Key:     originKey,
-		Has:     func(row *T, key string) bool { return home(row) == key },
+		Has:     func(row *T, key string) bool { return serverOf(row) == key },
 	}
 }
 
-const originSays = "Origin: cluster, or the id or name of a SEP sesam server"
+const originSummary = "Origin: cluster, or the id or name of a SEP sesam server"
 
 // originKey returns the id of the server that an origin names, or "" for the cluster.
 func originKey(v *fsm.View, value string) (string, error) {
@@ -118,4 +121,12 @@ func originKey(v *fsm.View, value string) (string, error) {
 	}
 
 	return "", Invalid("origin", "%q is neither cluster nor a SEP sesam server", value)
+}
+
+// BoolOrder returns a sort key that puts false before true.
+func BoolOrder(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -13,18 +13,20 @@ import (
 
 // Filter returns what access lists hide from the user in the view of the call.
 func (c *Call) Filter() *hiding.Filter {
-	if !c.hides.Is(c.View, c.User) {
-		c.hides = hiding.For(c.View, c.User)
+	if !c.filter.Is(c.View, c.User) {
+		c.filter = hiding.For(c.View, c.User)
 	}
 
-	return c.hides
+	return c.filter
 }
 
 // Sees reports whether the access lists let the user see a row.
 func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
 
-// MayBeBarred reports whether an access list could hide anything from the user.
-func (c *Call) MayBeBarred() bool { return c.View.ACLs.Len() > 0 && c.Access.Rank < access.Unbarred }
+// IsSubjectToACLs reports whether an access list could hide anything from the user.
+func (c *Call) IsSubjectToACLs() bool {
+	return c.View.ACLs.Len() > 0 && c.Access.Rank < access.Unbarred
+}
 
 // MustSee returns an error if an access list of one of the objects doesn't include the user.
 func (c *Call) MustSee(guards []audit.Object) error { return c.MustSeeRow(hiding.Guards(guards)) }
@@ -32,7 +34,7 @@ func (c *Call) MustSee(guards []audit.Object) error { return c.MustSeeRow(hiding
 // MustSeeRow returns an error if an access list hides a row from the user. If that happens later,
 // while the call is still open, the call ends.
 func (c *Call) MustSeeRow(row any) error {
-	c.WhileSeen(row)
+	c.WhileVisible(row)
 
 	return c.Filter().Check(row)
 }
@@ -119,9 +121,9 @@ func Visible[T any](c *Call, t fsm.Table[T], ids []string) (rows []*T) {
 	return rows
 }
 
-// Unhidden returns a filter that removes the rows that access lists hide from the user.
-func Unhidden[T any](c *Call) []listing.Condition[T] {
-	if !c.MayBeBarred() {
+// VisibleOnly returns a filter that removes the rows that access lists hide from the user.
+func VisibleOnly[T any](c *Call) []listing.Condition[T] {
+	if !c.IsSubjectToACLs() {
 		return nil
 	}
 

@@ -6,6 +6,8 @@ import (
 	"bcm/api/backend"
 	"bcm/api/proxy"
 	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/clustercmd"
 )
 
 // openProxy makes the proxy to SEP sesam servers.
@@ -13,7 +15,7 @@ func (a *API) openProxy() (err error) {
 	a.SesamProxy, err = proxy.New(proxy.Config{
 		Cluster:  a.Cluster,
 		Servers:  a.Servers,
-		Redirect: a.toLeader,
+		Redirect: a.redirectToLeader,
 		Name:     a.Name,
 		Key:      a.Key,
 		Cookie:   CookieName,
@@ -29,8 +31,8 @@ func (a *API) openProxy() (err error) {
 // Proxy returns the proxy to SEP sesam servers.
 func (a *API) Proxy() *proxy.Proxy { return a.SesamProxy }
 
-// toLeader redirects a client to the leader, unless this manager is the leader.
-func (a *API) toLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
+// redirectToLeader redirects a client to the leader, unless this manager is the leader.
+func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	status := a.Cluster.Leadership()
 	if status.IsLeader {
 		return false, nil
@@ -38,19 +40,19 @@ func (a *API) toLeader(w http.ResponseWriter, r *http.Request) (bool, error) {
 	return true, redirect(w, r, status)
 }
 
-// OnLeader calls do if this manager is the leader. Otherwise it redirects the client to the leader.
+// OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the leader.
 // Requests of the console are forwarded instead: browsers don't send its cookie to another host.
-func (c *Call) OnLeader(do func() error) error {
+func (c *Call) OnLeader(handle func() error) error {
 	status := c.Cluster.Leadership()
 	switch {
 	case status.IsLeader:
-		return do()
+		return handle()
 	case status.LeaderAPI == "" || c.Request.Header.Get(proxy.ForwardedHeader) != "":
 		if _, err := c.LatestView(CallTimeout); err != nil {
 			return err // it says whether managers are missing
 		}
 		return ErrNoLeader
-	case !byCookie(c.Request) || c.Managers == nil:
+	case !usesCookie(c.Request) || c.Managers == nil:
 		return redirect(c.Writer, c.Request, status)
 	}
 
@@ -58,6 +60,7 @@ func (c *Call) OnLeader(do func() error) error {
 	return nil
 }
 
+// ErrNoLeader is the error for a request that needs a leader while there is none.
 var ErrNoLeader = fsm.Errorf(fsm.Unavailable, "the managers have no leader at the moment; try again")
 
 // redirect sends the client to the same path at the leader.
@@ -73,8 +76,8 @@ func redirect(w http.ResponseWriter, r *http.Request, l backend.Leadership) erro
 	return nil
 }
 
-// byCookie reports whether the request comes from the console.
-func byCookie(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
+// usesCookie reports whether the request comes from the console.
+func usesCookie(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 
 // forward lets the leader answer the request.
 func (c *Call) forward(status backend.Leadership) {
@@ -83,4 +86,39 @@ func (c *Call) forward(status backend.Leadership) {
 		Address:   status.LeaderAPI,
 		Transport: c.Managers(status.Leader),
 	})
+}
+
+// redirected handles ?redirect: a follower answers with the leader's address instead of forwarding
+// a change. It returns true if it has answered.
+func (c *Call) redirected() bool {
+	wanted, err := c.BoolParam("redirect")
+	status := c.Cluster.Leadership()
+	if err == nil && (!wanted || status.IsLeader) {
+		return false
+	}
+	if err == nil {
+		err = redirect(c.Writer, c.Request, status)
+	}
+	if err != nil {
+		c.refuse(err)
+	}
+
+	return true
+}
+
+// CheckMajority returns an error if a command would cost the cluster its majority. The command
+// checks the same, but the state learns of a failed manager later than the raft group does.
+func (c *Call) CheckMajority(cmd fsm.Command) error {
+	if !c.Access.May(access.ClusterWrite) {
+		return nil // the command is refused with the missing right
+	}
+
+	voters := make(fsm.Voters)
+	for _, m := range c.Cluster.Status().Members {
+		if m.Voter {
+			voters[m.ID] = m.Healthy
+		}
+	}
+
+	return clustercmd.CheckMajority(c.View.Tables, cmd, voters)
 }

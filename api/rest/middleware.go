@@ -17,7 +17,6 @@ import (
 	"bcm/api/problem"
 	"bcm/api/proxy"
 	"bcm/fsm"
-	"bcm/fsm/access"
 	"bcm/pki"
 )
 
@@ -34,13 +33,17 @@ const (
 // only with Secure, for the path / and for this host alone.
 const CookieName = "__Host-bcm"
 
+// These limit the size of requests, in bytes.
 const (
 	MaxBody      = 1 << 20
-	maxRequestID = 128
 	MaxPassword  = 1024
-	CallTimeout  = 15 * time.Second // of requests other than long polls
+	maxRequestID = 128
+)
 
-	LookupTimeout = 2 * time.Second // to ask the leader about an unknown token
+// These limit how long a call waits for the cluster.
+const (
+	CallTimeout   = 15 * time.Second // of requests other than long polls
+	LookupTimeout = 2 * time.Second  // to ask the leader about an unknown token
 )
 
 // Anyone is the right of routes that need no login.
@@ -171,7 +174,7 @@ func (c *Call) serveEndpoint(e *endpoint) {
 	c.Request = c.Request.WithContext(withCall(c.Context(), c))
 	defer c.endWatch()
 
-	if err := c.check(e.queryParams); err != nil {
+	if err := c.checkRequest(e.queryParams); err != nil {
 		c.refuse(err)
 		return
 	}
@@ -183,9 +186,9 @@ func (c *Call) serveEndpoint(e *endpoint) {
 	e.handle(c)
 }
 
-// check checks the origin and the query, authenticates the client, reads the body, and gets a view
+// checkRequest checks the origin and the query, authenticates the client, reads the body, and gets a view
 // that is as fresh as the client wants it.
-func (c *Call) check(known []string) error {
+func (c *Call) checkRequest(known []string) error {
 	if c.Route.Method == openapi.AnyMethod {
 		return c.checkProxied()
 	}
@@ -205,7 +208,7 @@ func (c *Call) check(known []string) error {
 	return c.loadView()
 }
 
-// checkProxied is check for requests whose query and body belong to a SEP sesam server.
+// checkProxied is checkRequest for requests whose query and body belong to a SEP sesam server.
 func (c *Call) checkProxied() error {
 	r := *c.Request
 	if proxy.Changes(&r) { // the origin check lets all GET requests pass
@@ -252,84 +255,6 @@ func checkQuery(query url.Values, known []string) error {
 	return Invalid(unknown[0], "unknown parameter; the parameters are %s", strings.Join(known, ", "))
 }
 
-// authenticate identifies the user by the token, and checks the user's right to the route.
-func (c *Call) authenticate() error {
-	if c.Route.Right == Anyone {
-		return nil
-	}
-
-	secret, err := bearer(c.Request)
-	if err != nil {
-		return err
-	}
-
-	view, err := c.API.Cluster.View(c.Context(), fsm.Local())
-	if err != nil {
-		return err
-	}
-
-	hash := pki.HashSecret(secret)
-	token, user, err := c.bearer(view, hash)
-	if err != nil && c.Limits.Lookup(c.ClientIP()) {
-		// Another manager may have just made the token, or this one has not caught up since its
-		// start. Only the newest state may refuse it.
-		fresh, late := c.LatestView(LookupTimeout)
-		if late != nil {
-			return fsm.Errorf(fsm.Unavailable,
-				"the token can't be checked, because this manager can't reach the leader; try again")
-		}
-
-		view, c.minIndex = fresh, fresh.Index
-		token, user, err = c.bearer(view, hash)
-	}
-
-	if err != nil {
-		return err
-	}
-
-	c.markUsed(token)
-	c.Token = token
-	c.User = user
-	c.Access = view.Access(user)
-	if err := c.Access.Need(c.Route.Right, ""); err != nil {
-		return err
-	}
-
-	c.startWatch()
-
-	return nil
-}
-
-// Recheck authenticates the client again in a newer state, and checks the right to the route. A
-// request can outlast the session or the right.
-func (c *Call) Recheck(v *fsm.View) (*access.User, access.Access, error) {
-	_, user, err := c.bearer(v, c.Token.Hash)
-	if err != nil {
-		return nil, access.Access{}, err
-	}
-
-	access := v.Access(user)
-	return user, access, access.Need(c.Route.Right, "")
-}
-
-// bearer returns the token from the Authorization header or the cookie.
-func bearer(r *http.Request) (string, error) {
-	if h := r.Header.Get("Authorization"); h != "" {
-		scheme, secret, _ := strings.Cut(h, " ")
-		if !strings.EqualFold(scheme, "Bearer") || secret == "" {
-			return "", fsm.Errorf(fsm.Unauthorized, "the Authorization header must read: Bearer TOKEN")
-		}
-		return strings.TrimSpace(secret), nil
-	}
-
-	cookie, err := r.Cookie(CookieName)
-	if err == nil && cookie.Value != "" {
-		return cookie.Value, nil
-	}
-
-	return "", fsm.Errorf(fsm.Unauthorized, "log in first: POST /v1/login, or send Authorization: Bearer TOKEN")
-}
-
 // readBody reads the body of a route that takes JSON, within the server's read timeout. Then it
 // removes the timeout, which would end long polls and streams.
 func (c *Call) readBody() error {
@@ -343,7 +268,7 @@ func (c *Call) readBody() error {
 			return fsm.Errorf(problem.Unreadable, "the request body is incomplete; send it again")
 		}
 
-		if err := checkMedia(r, data); err != nil {
+		if err := checkMediaType(r, data); err != nil {
 			return err
 		}
 
@@ -356,9 +281,9 @@ func (c *Call) readBody() error {
 	return nil
 }
 
-// checkMedia refuses bodies of another type than JSON. It removes capital letters and parameters
+// checkMediaType refuses bodies of another type than JSON. It removes capital letters and parameters
 // from the type, because huma does not accept them.
-func checkMedia(r *http.Request, body []byte) error {
+func checkMediaType(r *http.Request, body []byte) error {
 	const wanted = "application/json"
 	kind := r.Header.Get("Content-Type")
 	if len(body) == 0 || kind == "" {

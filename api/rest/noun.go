@@ -19,8 +19,11 @@ type Definition interface {
 // Area defines routes that belong together, but to no list of objects.
 type Area []Route
 
+// Operations returns the routes of the area.
 func (a Area) Operations() []Route { return a }
-func (Area) Topics() []Topic       { return nil }
+
+// Topics returns nil: an area has no objects to stream.
+func (Area) Topics() []Topic { return nil }
 
 // Noun defines one kind of object: its list with filters, orders and search, its other routes, and
 // its topic of the event stream. The rows T of the state are shown as D.
@@ -66,6 +69,7 @@ type List[D any] struct {
 	Next string `json:"next,omitempty"`
 }
 
+// Operations returns the route of the list, followed by the other routes.
 func (n Noun[T, D]) Operations() []Route {
 	return append([]Route{Get("/v1/"+n.Name, n.Right, n.OperationID, n.Summary, n.list)}, n.Routes...)
 }
@@ -100,7 +104,7 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 		}
 	}
 
-	q, err := rows.Read(c.View, c.Query, append(within, Unhidden[T](c)...))
+	q, err := rows.Read(c.View, c.Query, append(within, VisibleOnly[T](c)...))
 	if err != nil {
 		return List[D]{}, err
 	}
@@ -120,10 +124,10 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 }
 
 // ShowTo returns a row as the user may see it.
-func ShowTo[T, D any](c *Call, row *T, show func(*API, *fsm.View, *T) D, veil func(*Call, *T, *D)) D {
+func ShowTo[T, D any](c *Call, row *T, show func(*API, *fsm.View, *T) D, redact func(*Call, *T, *D)) D {
 	d := show(c.API, c.View, row)
-	if veil != nil && c.MayBeBarred() {
-		veil(c, row, &d)
+	if redact != nil && c.IsSubjectToACLs() {
+		redact(c, row, &d)
 	}
 	return d
 }
@@ -146,6 +150,7 @@ type Change struct {
 	Object any
 }
 
+// Topics returns the noun's topic of the event stream, if it has one.
 func (n Noun[T, D]) Topics() []Topic {
 	if !n.Streams {
 		return nil
@@ -213,7 +218,11 @@ func (c *Call) WantedTopics() ([]Topic, error) {
 
 	var chosen []Topic
 	for _, t := range c.topics {
-		if len(wanted) > 0 && !slices.Contains(wanted, t.Name) || len(wanted) == 0 && !c.Access.May(t.Right) {
+		selected := slices.Contains(wanted, t.Name)
+		if len(wanted) == 0 {
+			selected = c.Access.May(t.Right)
+		}
+		if !selected {
 			continue
 		}
 		if err := c.Access.Need(t.Right, t.Name); err != nil {

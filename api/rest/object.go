@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/json"
 	"strconv"
+	"strings"
 	"time"
 
 	"bcm/api/model"
@@ -15,17 +16,18 @@ import (
 
 // Actor returns who did something, with the name of a node instead of its id.
 func Actor(v *fsm.View, by string) string {
-	if id, ok := CutClass(by, "node"); ok {
+	if id, ok := CutActorKind(by, "node"); ok {
 		return "node:" + naming.Node(v, id)
 	}
 	return by
 }
 
-func CutClass(by, class string) (string, bool) {
-	if len(by) > len(class) && by[:len(class)] == class && by[len(class)] == ':' {
-		return by[len(class)+1:], true
+// CutActorKind returns the name in an actor such as node:NAME, and whether the actor is of the kind.
+func CutActorKind(actor, kind string) (name string, ok bool) {
+	if name, ok = strings.CutPrefix(actor, kind+":"); !ok {
+		return "", false
 	}
-	return "", false
+	return name, true
 }
 
 // Meta has the fields that all objects share.
@@ -43,6 +45,7 @@ type Meta struct {
 func (m Meta) meta() Meta   { return m }
 func (m Meta) etag() string { return `"` + strconv.FormatUint(m.Index, 10) + `"` }
 
+// MetaOf converts the fields that all rows share to their JSON type.
 func MetaOf(m *fsm.Meta) Meta {
 	return Meta{
 		ID:        m.ID,
@@ -138,14 +141,14 @@ func IsStale(v *fsm.View, server string) bool {
 	return !ok || !s.Reachable()
 }
 
-// Values of [sesamapi.SyncState].Status.
+// These are the synchronisation statuses of SEP sesam servers and of their users.
 const (
-	SyncAlone   = "standalone"
-	SyncAway    = "unreachable"
-	SyncFailing = "failing"
-	SyncBusy    = "syncing"
-	SyncDrift   = "drift"
-	SyncInStep  = "in-step"
+	SyncStandalone  = "standalone"
+	SyncUnreachable = "unreachable"
+	SyncFailing     = "failing"
+	SyncRunning     = "syncing"
+	SyncDrift       = "drift"
+	SyncInStep      = "in-step"
 )
 
 // RemoteDocument parses the JSON of an object on a server. It returns an empty map for invalid
@@ -158,10 +161,10 @@ func RemoteDocument(doc []byte) map[string]any {
 	return out
 }
 
-// ParseDuration parses a duration. It returns otherwise for an empty string.
-func ParseDuration(field, s string, otherwise time.Duration) (time.Duration, error) {
+// ParseDuration parses a duration. It returns fallback for an empty string.
+func ParseDuration(field, s string, fallback time.Duration) (time.Duration, error) {
 	if s == "" {
-		return otherwise, nil
+		return fallback, nil
 	}
 
 	d, err := time.ParseDuration(s)
@@ -170,11 +173,4 @@ func ParseDuration(field, s string, otherwise time.Duration) (time.Duration, err
 	}
 
 	return d, nil
-}
-
-func BoolOrder(b bool) int64 {
-	if b {
-		return 1
-	}
-	return 0
 }

@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,7 +38,7 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 		e.Message = "the body has invalid fields"
 	}
 
-	var says []string
+	var details []string
 	for _, d := range m.Errors {
 		f := fsm.FieldError{Field: strings.TrimPrefix(d.Location, "body."), Message: d.Message}
 		if known, unknown := a.Document.UnknownField(ctx.Operation(), d.Location); unknown {
@@ -45,13 +46,26 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 		}
 
 		e.Fields = append(e.Fields, f)
-		says = append(says, f.Field+": "+f.Message)
+		details = append(details, f.Field+": "+f.Message)
 	}
 
-	slices.Sort(says)
-	if len(says) > 0 {
-		e.Message += ": " + strings.Join(says, "; ")
+	slices.Sort(details)
+	if len(details) > 0 {
+		e.Message += ": " + strings.Join(details, "; ")
 	}
 
 	return problem.Of(a.Logger, ctx.Header(RequestHeader), e), nil
+}
+
+// Refusal converts an error to one that huma writes unchanged.
+func (c *Call) Refusal(err error) error {
+	if w, ok := errors.AsType[*pendingApproval](err); ok {
+		c.SetHeader(ApprovalHeader, w.ID)
+		c.SetHeader("Location", "/v1/approvals/"+w.ID)
+		return w
+	}
+
+	p := problem.Of(c.Logger, c.requestID(), c.redacted(err))
+	p.SetHeaders(c.Writer.Header())
+	return p
 }

@@ -12,10 +12,11 @@ import (
 	"bcm/fsm/access"
 )
 
+// StreamPath is the path of the event stream.
 const StreamPath = "/v1/stream"
 
-// openRequest is a request that ends as soon as its user would no longer be allowed to make it.
-type openRequest struct {
+// watchedRequest is a request that ends as soon as its user would no longer be allowed to make it.
+type watchedRequest struct {
 	*revocation.Watch
 
 	mu         sync.Mutex
@@ -33,24 +34,24 @@ func (c *Call) startWatch() {
 		return
 	}
 
-	c.opened = new(openRequest)
-	c.opened.Watch = revocation.Start(c.Writer, c.Request, c.stillAllowed)
-	c.Writer = c.opened.Writer()
-	c.Request = c.opened.Request()
+	c.watch = new(watchedRequest)
+	c.watch.Watch = revocation.Start(c.Writer, c.Request, c.stillAllowed)
+	c.Writer = c.watch.Writer()
+	c.Request = c.watch.Request()
 
 	if c.Route.Stream && c.Route.Method == http.MethodPost {
-		c.opened.StopAfterUpload() // a snapshot replaces the tokens, too
+		c.watch.StopAfterUpload() // a snapshot replaces the tokens, too
 	}
 }
 
 // endWatch stops watching the call. It answers a call that was revoked before its response began.
 func (c *Call) endWatch() {
-	if c.opened == nil {
+	if c.watch == nil {
 		return
 	}
 
 	c.Writer = &c.response
-	if reason := c.opened.End(); reason != nil {
+	if reason := c.watch.End(); reason != nil {
 		c.refuse(reason)
 	}
 }
@@ -77,10 +78,10 @@ func (c *Call) stillAllowed(active bool) error {
 		c.markUsed(c.Token)
 	}
 
-	return c.opened.check(v, user)
+	return c.watch.check(v, user)
 }
 
-func (r *openRequest) check(v *fsm.View, user *access.User) error {
+func (r *watchedRequest) check(v *fsm.View, user *access.User) error {
 	r.mu.Lock()
 	rows := slices.Clone(r.rows)
 	conditions := slices.Clone(r.conditions)
@@ -102,9 +103,9 @@ func (r *openRequest) check(v *fsm.View, user *access.User) error {
 	return nil
 }
 
-// WhileSeen ends the call when an access list hides a row from the user.
-func (c *Call) WhileSeen(row any) {
-	if r := c.opened; r != nil {
+// WhileVisible ends the call when an access list hides a row from the user.
+func (c *Call) WhileVisible(row any) {
+	if r := c.watch; r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.rows = append(r.rows, row)
@@ -113,7 +114,7 @@ func (c *Call) WhileSeen(row any) {
 
 // While ends the call when a condition returns an error.
 func (c *Call) While(condition func(v *fsm.View) error) {
-	if r := c.opened; r != nil {
+	if r := c.watch; r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.conditions = append(r.conditions, condition)
@@ -132,9 +133,9 @@ func (c *Call) WhileAllowed(right access.Right) {
 	})
 }
 
-// admit checks the user's right to the route and to the objects in the path, in the view of the
+// checkAccess checks the user's right to the route and to the objects in the path, in the view of the
 // call. The right may be gone since the authentication if the body came slowly, or after a wait.
-func (c *Call) admit() error {
+func (c *Call) checkAccess() error {
 	if c.Token == nil {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 	"bcm/pki"
 )
 
-// Directory is an LDAP or AD directory, with the places of its users and groups.
+// Directory is an LDAP or AD directory, with the locations of its users and groups.
 type Directory struct {
 	// LDAP or AD
 	Type string `json:"type"`
@@ -186,7 +186,7 @@ func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 	}
 }
 
-func credentialMade(c *rest.Call, cmd fsm.Command) (Credential, error) {
+func applyCredentialCommand(c *rest.Call, cmd fsm.Command) (Credential, error) {
 	r, err := rest.ApplyAndGet(c, cmd, "credential", credentialTable)
 	if err != nil {
 		return Credential{}, err
@@ -202,8 +202,8 @@ func getCredential(c *rest.Call) (Credential, error) {
 	return showCredential(c.API, c.View, r), nil
 }
 
-// credentialSecret encrypts the secret of a credential.
-func credentialSecret(c *rest.Call, id, secret string) ([]byte, error) {
+// sealCredentialSecret encrypts the secret of a credential.
+func sealCredentialSecret(c *rest.Call, id, secret string) ([]byte, error) {
 	if len(secret) > rest.MaxPassword {
 		return nil, rest.Invalid("secret", "must have at most %d bytes", rest.MaxPassword)
 	}
@@ -212,12 +212,12 @@ func credentialSecret(c *rest.Call, id, secret string) ([]byte, error) {
 
 func createCredential(c *rest.Call, in *CredentialInput) (Credential, error) {
 	id := pki.NewID()
-	sealed, err := credentialSecret(c, id, in.Secret)
+	sealed, err := sealCredentialSecret(c, id, in.Secret)
 	if err != nil {
 		return Credential{}, err
 	}
 
-	return credentialMade(c, &sesamcmd.CreateCredential{
+	return applyCredentialCommand(c, &sesamcmd.CreateCredential{
 		ID:       id,
 		Name:     in.Name,
 		Disabled: in.Enabled != nil && !*in.Enabled,
@@ -261,12 +261,12 @@ func updateCredential(c *rest.Call, in *CredentialChange) (Credential, error) {
 			return Credential{}, rest.Invalid("secret",
 				"can't be empty, because servers may use it; omit the field or send a new secret")
 		}
-		if cmd.Sealed, err = credentialSecret(c, id, *in.Secret); err != nil {
+		if cmd.Sealed, err = sealCredentialSecret(c, id, *in.Secret); err != nil {
 			return Credential{}, err
 		}
 	}
 
-	return credentialMade(c, cmd)
+	return applyCredentialCommand(c, cmd)
 }
 
 func removeCredential(c *rest.Call) error {

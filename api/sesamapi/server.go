@@ -52,6 +52,8 @@ type SesamServer struct {
 	Lacks map[string]string `json:"lacks"`
 }
 
+// ShowServer returns the cluster mode and the settings of a SEP sesam server. Both are nil for
+// other nodes.
 func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 	s, ok := v.Servers.Get(id)
 	if !ok {
@@ -93,7 +95,7 @@ type LaunchInput struct {
 
 // StartTask starts a task on a SEP sesam server.
 func StartTask(c *rest.Call, in *LaunchInput) (backupapi.Job, error) {
-	s, err := serverOf(c, c.PathParam("node"))
+	s, err := findServer(c, c.PathParam("node"))
 	if err != nil {
 		return backupapi.Job{}, err
 	}
@@ -134,10 +136,10 @@ func showAccounts(v *fsm.View, s *sesamstate.SesamServer) []GroupAccount {
 	return all
 }
 
-// Accounts converts a change of accounts for a command; nil means no change. Each password is
+// SealAccounts converts a change of accounts for a command; nil means no change. Each password is
 // sealed for one group on one server. Groups that share an account get the same password, so that
 // they also share its session.
-func Accounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
+func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamstate.GroupAccount, error) {
 	if in == nil {
 		return nil, nil
 	}
@@ -156,9 +158,9 @@ func Accounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesamsta
 			return nil, rest.Invalid("accounts", "no group %q", a.Group)
 		}
 
-		made := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
-		made.Password = c.Seal(made.Place(server), passwords[a.User])
-		all = append(all, made)
+		account := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
+		account.Password = c.Seal(account.Place(server), passwords[a.User])
+		all = append(all, account)
 	}
 
 	return &all, nil
@@ -194,4 +196,18 @@ func EntrancesOf(in *[]Entrance) *[]fsm.Entrance {
 	}
 
 	return &out
+}
+
+func findServer(c *rest.Call, ref string) (*sesamstate.SesamServer, error) {
+	n, err := rest.Find(c.View.Nodes, "node", ref)
+	if err != nil {
+		return nil, err
+	}
+
+	s, ok := c.View.Servers.Get(n.ID)
+	if !ok {
+		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
+	}
+
+	return s, nil
 }

@@ -90,13 +90,12 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 				return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
 			}
 
-			return listing.Only(
-				listing.Filter[sesamstate.RemoteObject]{
-					Index: "server",
-					Has:   func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key },
-				},
-				n.ID,
-			), nil
+			byServer := listing.Filter[sesamstate.RemoteObject]{
+				Index: "server",
+				Has:   func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key },
+			}
+
+			return listing.Only(byServer, n.ID), nil
 		},
 		Filters: []listing.Filter[sesamstate.RemoteObject]{
 			{

@@ -79,7 +79,7 @@ type ChangedThere struct {
 	ChangedBy *string `json:"changed_by"`
 }
 
-func changedThere(at fsm.Time, by string) ChangedThere {
+func showRemoteChange(at fsm.Time, by string) ChangedThere {
 	c := ChangedThere{ChangedAt: model.Moment(at)}
 	if by != "" {
 		c.ChangedBy = &by
@@ -134,15 +134,15 @@ type SyncAnswer struct {
 func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
 	switch {
 	case s.Mode == sesamstate.Standalone:
-		return rest.SyncAlone
+		return rest.SyncStandalone
 	case !s.Reachable():
-		return rest.SyncAway
+		return rest.SyncUnreachable
 	case s.Sync.Failures > 0:
 		return rest.SyncFailing
 	case len(s.Sync.Drift) > 0:
 		return rest.SyncDrift
 	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0:
-		return rest.SyncBusy
+		return rest.SyncRunning
 	}
 
 	return rest.SyncInStep
@@ -217,8 +217,8 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 	}
 }
 
-// diffOf returns the differences between a server and the cluster that the user may see.
-func diffOf(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
+// visibleDiff returns the differences between a server and the cluster that the user may see.
+func visibleDiff(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 	v := c.View
 	out := SyncDiff{
 		Node:     naming.Node(v, s.ID),
@@ -230,7 +230,7 @@ func diffOf(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 	}
 
 	for _, step := range sesamsync.Differences(v, s) {
-		if !seesNamed(c, step.Kind, step.Name) {
+		if !seesRemoteObject(c, step.Kind, step.Name) {
 			continue
 		}
 
@@ -244,7 +244,7 @@ func diffOf(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 		}
 
 		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
-			one.ChangedThere = changedThere(m.Changed, m.ChangedBy)
+			one.ChangedThere = showRemoteChange(m.Changed, m.ChangedBy)
 			if step.Do == fsm.DisableStep && sesamsync.Takeable(v.Tables, s, m) {
 				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
 			}
@@ -280,26 +280,12 @@ func showFacts(f *fsm.Facts) *SyncFact {
 	return out
 }
 
-func serverOf(c *rest.Call, ref string) (*sesamstate.SesamServer, error) {
-	n, err := rest.Find(c.View.Nodes, "node", ref)
-	if err != nil {
-		return nil, err
-	}
-
-	s, ok := c.View.Servers.Get(n.ID)
-	if !ok {
-		return nil, fsm.Errorf(fsm.Conflict, "node %s is not a SEP sesam server", n.Name)
-	}
-
-	return s, nil
-}
-
 func syncDiff(c *rest.Call) (SyncDiff, error) {
-	s, err := serverOf(c, c.PathParam("node"))
+	s, err := findServer(c, c.PathParam("node"))
 	if err != nil {
 		return SyncDiff{}, err
 	}
-	return diffOf(c, s), nil
+	return visibleDiff(c, s), nil
 }
 
 // runSync synchronises servers at once. That includes servers that wait after a failure, and
@@ -308,7 +294,7 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 	out := SyncAnswer{Diffs: []SyncDiff{}}
 	var all []*sesamstate.SesamServer
 	for _, ref := range in.Nodes {
-		s, err := serverOf(c, ref)
+		s, err := findServer(c, ref)
 		if err != nil {
 			return out, err
 		}
@@ -327,7 +313,7 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 	}
 
 	for _, s := range all {
-		out.Diffs = append(out.Diffs, diffOf(c, s))
+		out.Diffs = append(out.Diffs, visibleDiff(c, s))
 	}
 
 	if in.DryRun {
@@ -345,129 +331,4 @@ func runSync(c *rest.Call, in *SyncInput) (SyncAnswer, error) {
 
 	_, err := c.Apply(&sesamcmd.RetrySync{IDs: ids})
 	return out, err
-}
-
-// Conflict is an object that differs between the cluster and SEP sesam servers. A user decides
-// which version is right.
-type Conflict struct {
-	// user, group, external-group, credential or acl
-	Kind string `json:"kind"`
-
-	Name string `json:"name"`
-
-	// Fields that differ; exists if one side lacks the object
-	Fields []string `json:"fields"`
-
-	// Version of the conflict; send it with your decision to detect later changes
-	Index uint64 `json:"index"`
-
-	// The versions of the object, that of the cluster first
-	Sides []ConflictSide `json:"sides"`
-}
-
-// ConflictSide is one version of the object in a conflict.
-type ConflictSide struct {
-	// cluster, or the name of a SEP sesam server
-	Origin string `json:"origin"`
-
-	// Null if this side lacks the object
-	Facts *SyncFact `json:"facts"`
-
-	ChangedThere
-}
-
-// Conflicts is the list of all conflicts.
-type Conflicts struct {
-	Items []Conflict `json:"items"`
-	Total int        `json:"total"`
-}
-
-// ConflictDecision selects the version that resolves a conflict.
-type ConflictDecision struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-
-	// Version to keep: cluster, or the id or name of a SEP sesam server
-	Take string `json:"take"`
-
-	// Index of the conflict that you saw; if absent, the current conflict is resolved
-	Index uint64 `json:"index,omitempty"`
-}
-
-// ConflictAnswer is the result of resolving a conflict.
-type ConflictAnswer struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-
-	// The version that was kept
-	Taken string `json:"taken"`
-
-	// Number of remaining conflicts
-	Left int `json:"left"`
-}
-
-// conflicts returns the conflicts that the user may see.
-func conflicts(c *rest.Call) []Conflict {
-	all := []Conflict{}
-	for _, d := range sesamsync.SyncConflicts(c.View.Tables) {
-		if seesNamed(c, d.Kind, d.Name) {
-			all = append(all, showConflict(c.View, d))
-		}
-	}
-
-	return all
-}
-
-// seesNamed reports whether access lists let the user see the objects of this kind and name on
-// SEP sesam servers.
-func seesNamed(c *rest.Call, kind fsm.RemoteKind, name string) bool {
-	return c.Sees(&sesamstate.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
-}
-
-func showConflict(v *fsm.View, d *sesamstate.SyncConflict) Conflict {
-	out := Conflict{
-		Kind:   string(d.Kind),
-		Name:   d.Name,
-		Fields: model.List(d.Fields),
-		Index:  d.Index,
-	}
-
-	for _, s := range d.Sides {
-		side := ConflictSide{
-			Origin:       s.Origin,
-			Facts:        showFacts(s.Facts),
-			ChangedThere: changedThere(s.Changed, s.ChangedBy),
-		}
-		if s.Origin != access.OriginCluster {
-			side.Origin = naming.Node(v, s.Origin)
-		}
-
-		out.Sides = append(out.Sides, side)
-	}
-
-	return out
-}
-
-func listConflicts(c *rest.Call) (Conflicts, error) {
-	all := conflicts(c)
-	return Conflicts{Items: all, Total: len(all)}, nil
-}
-
-func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
-	_, err := c.Apply(&sesamcmd.ResolveConflict{
-		Kind:  fsm.RemoteKind(in.Kind),
-		Name:  in.Name,
-		Take:  in.Take,
-		Index: in.Index,
-	})
-	if err != nil {
-		return ConflictAnswer{}, err
-	}
-
-	return ConflictAnswer{
-		Kind:  in.Kind,
-		Name:  in.Name,
-		Taken: in.Take,
-		Left:  len(conflicts(c)),
-	}, nil
 }

@@ -78,12 +78,12 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 		Nodes:    []AssignedNode{},
 	}
 
-	for place, id := range a.Managers {
+	for position, id := range a.Managers {
 		role := grid.RoleBackupManager
 		if n, ok := v.Nodes.Get(id); ok {
 			role = n.As(role)
 		}
-		out.Nodes = append(out.Nodes, assignedNode(v, id, role, place))
+		out.Nodes = append(out.Nodes, assignedNode(v, id, role, position))
 	}
 
 	if a.Server != "" {
@@ -98,8 +98,8 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	out.Repository = naming.Repository(v, c.Repository)
 	out.Copies = v.WantedCopies(c.Repository)
 	r, ok := v.Repositories.Get(c.Repository)
-	for place, id := range a.Storages {
-		n := assignedNode(v, id, grid.RoleStorage, place)
+	for position, id := range a.Storages {
+		n := assignedNode(v, id, grid.RoleStorage, position)
 		complete := ok && v.Complete(r, id)
 		if n.Complete = &complete; complete {
 			out.Complete++
@@ -111,11 +111,11 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	return out
 }
 
-func assignedNode(v *fsm.View, id, role string, place int) AssignedNode {
+func assignedNode(v *fsm.View, id, role string, position int) AssignedNode {
 	out := AssignedNode{
 		Node:   id,
 		Role:   role,
-		As:     placement.AsOf(role, place),
+		As:     placement.AsOf(role, position),
 		Status: "removed",
 	}
 

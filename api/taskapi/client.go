@@ -155,7 +155,7 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 	}
 }
 
-func clientMade(c *rest.Call, cmd fsm.Command) (Client, error) {
+func applyClientCommand(c *rest.Call, cmd fsm.Command) (Client, error) {
 	row, err := rest.ApplyAndGet(c, cmd, "client", clientTable)
 	if err != nil {
 		return Client{}, err
@@ -181,7 +181,7 @@ func createClient(c *rest.Call, in *ClientInput) (Client, error) {
 	if err != nil {
 		return Client{}, err
 	}
-	return clientMade(c, (*catalogcmd.CreateClient)(client))
+	return applyClientCommand(c, (*catalogcmd.CreateClient)(client))
 }
 
 // newClient returns the command that creates a client, with a password for its repository.
@@ -198,7 +198,7 @@ func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
 		Share:    in.Repository,
 		Parallel: in.Parallel,
 	}
-	if err := in.wishes(cmd); err != nil {
+	if err := in.setPlacement(cmd); err != nil {
 		return nil, err
 	}
 
@@ -231,7 +231,7 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 			c.PathParam("client"))
 	}
 
-	return clientMade(c, &catalogcmd.UpdateClient{
+	return applyClientCommand(c, &catalogcmd.UpdateClient{
 		ID:        id,
 		IfIndex:   index,
 		Detach:    in.Node != nil,
@@ -263,8 +263,8 @@ func checkCopies(copies *int) error {
 	return nil
 }
 
-// wishes copies the number of copies and the placement of a new client to the command.
-func (in *ClientInput) wishes(cmd *catalog.NewClient) error {
+// setPlacement copies the number of copies and the placement of a new client to the command.
+func (in *ClientInput) setPlacement(cmd *catalog.NewClient) error {
 	if err := checkCopies(in.Copies); err != nil {
 		return err
 	}

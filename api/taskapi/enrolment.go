@@ -12,7 +12,7 @@ import (
 	"bcm/fsm/grid"
 )
 
-// enrollClient creates a join token for the own agent of a client.
+// enrollClient creates a join token for the client's own agent.
 func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinToken, error) {
 	ttl, err := rest.ParseDuration("ttl", in.TTL, time.Hour)
 	if err != nil {
@@ -26,28 +26,35 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 	row, exists := c.View.Clients.Find(name)
 	if exists {
 		name, e.Client = row.Name, row.ID
-		if in.Address != "" || len(in.Labels) > 0 || in.Copies != nil || in.Placement != (model.PlacementChange{}) {
+		hasSettings := in.Address != "" || len(in.Labels) > 0 || in.Copies != nil || in.Placement != (model.PlacementChange{})
+		if hasSettings {
 			return accessapi.MadeJoinToken{}, fsm.Errorf(fsm.Conflict,
 				"client %s exists already and keeps its settings; change them with PATCH /v1/clients/%s",
 				name, name)
 		}
-	} else if e.New, err = newClient(c, &ClientInput{
-		Name:      name,
-		Address:   in.Address,
-		Labels:    in.Labels,
-		Copies:    in.Copies,
-		Placement: in.Placement,
-	}); err != nil {
-		return accessapi.MadeJoinToken{}, err
+	} else {
+		client := &ClientInput{
+			Name:      name,
+			Address:   in.Address,
+			Labels:    in.Labels,
+			Copies:    in.Copies,
+			Placement: in.Placement,
+		}
+
+		if e.New, err = newClient(c, client); err != nil {
+			return accessapi.MadeJoinToken{}, err
+		}
 	}
 
-	if in.Task != nil || !in.NoTask && (!exists || c.View.Tasks.Count("client", row.ID) == 0) {
+	hasTasks := exists && c.View.Tasks.Count("client", row.ID) > 0
+	needsDefaultTask := !in.NoTask && !hasTasks
+	if in.Task != nil || needsDefaultTask {
 		if err := in.AddTask(e, name, c.View.Version()); err != nil {
 			return accessapi.MadeJoinToken{}, err
 		}
 	}
 
-	return accessapi.JoinTokenMade(c, &tokencmd.CreateToken{
+	return accessapi.IssueJoinToken(c, &tokencmd.CreateToken{
 		Name:   "agent of " + name,
 		Roles:  []string{grid.RoleClient},
 		Uses:   1,
@@ -57,8 +64,8 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 		agentName(c, in.Node, name))
 }
 
-// agentName returns the name for the agent of a client. A host can have another node, which is
-// usually called like the host.
+// agentName returns the name for the agent of a client. A host can have another node, which
+// usually has the name of the host.
 func agentName(c *rest.Call, wanted, client string) string {
 	if wanted != "" {
 		return wanted

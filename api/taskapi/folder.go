@@ -22,6 +22,7 @@ const FolderTimeout = 5 * time.Second
 // MaxPath is the maximum length of a path in Linux.
 const MaxPath = 4096
 
+// FolderParam returns the query parameter that selects a folder.
 func FolderParam() rest.Param {
 	return rest.Param{
 		Name:    "path",
@@ -30,10 +31,10 @@ func FolderParam() rest.Param {
 	}
 }
 
-// NodeFolder lists a folder of a backup manager. No access list applies: users with the right to
+// ListNodeFolder lists a folder of a backup manager. No access list applies: users with the right to
 // create tasks can back up any path of a backup manager anyway. Other machines can only be listed
 // as clients, whose access lists apply.
-func NodeFolder(c *rest.Call) (model.Folder, error) {
+func ListNodeFolder(c *rest.Call) (model.Folder, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 	if err != nil {
 		return model.Folder{}, err
@@ -45,7 +46,7 @@ func NodeFolder(c *rest.Call) (model.Folder, error) {
 			n.Name)
 	}
 
-	return folderOn(c, n)
+	return listFolder(c, n)
 }
 
 // clientFolder lists a folder on the backup manager that is the first choice for the client's
@@ -59,7 +60,7 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 	for _, id := range placement.New(c.View, c.Now()).Managers(client) {
 		n, ok := c.View.Nodes.Get(id)
 		if ok && n.Up() {
-			return folderOn(c, n)
+			return listFolder(c, n)
 		}
 	}
 
@@ -67,8 +68,8 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 		client.Name)
 }
 
-// folderOn lists the folder in the query parameter path.
-func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
+// listFolder lists the folder in the query parameter path.
+func listFolder(c *rest.Call, n *grid.Node) (model.Folder, error) {
 	at := path.Clean("/" + c.Query.Get("path"))
 	switch given := c.Query.Get("path"); {
 	case given != "" && given[0] != '/':
@@ -91,7 +92,7 @@ func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
 	l, err := c.Cluster.ListFolder(ctx, n.ID, at)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return model.Folder{}, noFolder(c, n)
+		return model.Folder{}, folderTimeoutError(c, n)
 	case err != nil:
 		return model.Folder{}, err
 	case l.Missing:
@@ -113,8 +114,8 @@ func folderOn(c *rest.Call, n *grid.Node) (model.Folder, error) {
 	return out, nil
 }
 
-// noFolder returns the error for a node that did not answer.
-func noFolder(c *rest.Call, n *grid.Node) error {
+// folderTimeoutError returns the error for a node that did not answer.
+func folderTimeoutError(c *rest.Call, n *grid.Node) error {
 	for m := range c.View.Nodes.By("role", grid.RoleManager) {
 		if m.Understands < folder.Since {
 			return fsm.Errorf(problem.GatewayTimeout,

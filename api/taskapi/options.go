@@ -43,8 +43,8 @@ type ConductInput struct {
 	backupapi.CommandInput
 }
 
-// change returns the change of a task's options.
-func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err error) {
+// optionsChange returns the change of a task's options.
+func (in *ConductInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChange, err error) {
 	out.User = in.CommandUser
 	if out.Secrets, err = backupapi.SealSecrets(c, in.Secrets); err != nil {
 		return out, err
@@ -54,13 +54,13 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 	out.Priority = in.Priority
 	out.Pre = in.Pre
 	out.Post = in.Post
-	if out.MaxRuntime, err = span("max_runtime", in.MaxRuntime); err != nil {
+	if out.MaxRuntime, err = optionalDuration("max_runtime", in.MaxRuntime); err != nil {
 		return out, err
 	}
-	if out.HookLimit, err = span("command_timeout", in.CommandTimeout); err != nil {
+	if out.HookLimit, err = optionalDuration("command_timeout", in.CommandTimeout); err != nil {
 		return out, err
 	}
-	if out.MaxAge, err = span("max_age", in.MaxAge); err != nil {
+	if out.MaxAge, err = optionalDuration("max_age", in.MaxAge); err != nil {
 		return out, err
 	}
 
@@ -87,9 +87,9 @@ func (in *ConductInput) change(c *rest.Call) (out fsm.TaskOptionsChange, err err
 	return out, nil
 }
 
-// conduct returns the options of a new task.
-func (in *ConductInput) conduct(c *rest.Call) (out fsm.TaskOptions, err error) {
-	change, err := in.change(c)
+// options returns the options of a new task.
+func (in *ConductInput) options(c *rest.Call) (out fsm.TaskOptions, err error) {
+	change, err := in.optionsChange(c)
 	if err == nil {
 		change.Apply(&out)
 	}

@@ -8,7 +8,7 @@ import (
 	"bcm/notify"
 )
 
-// ProtectionList is one page of the protection of clients, with counts of all of them.
+// ProtectionList is one page of clients with their protection, and counts over all clients.
 type ProtectionList struct {
 	rest.List[protection.ClientProtection]
 
@@ -19,7 +19,7 @@ type ProtectionList struct {
 	ByStatus map[string]int `json:"by_status"`
 }
 
-// ListProtection is the list of the protection of all clients, worst first.
+// ListProtection binds the list that says how well each client is protected, worst first.
 func ListProtection(a *rest.API, r rest.Route) {
 	for _, p := range protection.Listing(protection.Input{}, nil).Params() {
 		r = r.With(rest.Param(p))
@@ -30,7 +30,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 		if err != nil {
 			return ProtectionList{}, err
 		}
-		if c.MayBeBarred() {
+		if c.IsSubjectToACLs() {
 			in.Sees = c.Sees
 		}
 
@@ -40,7 +40,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 			by[all[i].Client.ID] = &all[i]
 		}
 
-		q, err := protection.Listing(in, by).Read(c.View, c.Query, rest.Unhidden[catalog.Client](c))
+		q, err := protection.Listing(in, by).Read(c.View, c.Query, rest.VisibleOnly[catalog.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}

@@ -73,7 +73,7 @@ type Rule struct {
 	At []string `json:"at"`
 }
 
-func rulesOf(in []Rule) []fsm.Rule {
+func storedRules(in []Rule) []fsm.Rule {
 	out := make([]fsm.Rule, 0, len(in))
 	for _, r := range in {
 		out = append(out, fsm.Rule(r))
@@ -142,7 +142,7 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 		Zone:     s.Zone,
 		Missed:   string(s.Missed),
 		Enabled:  s.Enabled,
-		Tasks:    v.Tasks.Count("schedule", s.ID) + len(startedThere(v, s)),
+		Tasks:    v.Tasks.Count("schedule", s.ID) + len(serverTasksOf(v, s)),
 		NextAt:   timetable.Next(s, a.Now()),
 		Origin:   rest.OriginOf(v, s.ID),
 		Calendar: []Rule{},
@@ -162,17 +162,17 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 	return out
 }
 
-// startedThere returns the tasks that a schedule of a SEP sesam server starts, or none for a
+// serverTasksOf returns the tasks that a schedule of a SEP sesam server starts, or none for a
 // schedule of the cluster.
-func startedThere(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
-	there, ok := v.RemoteObjects.Get(s.ID)
+func serverTasksOf(v *fsm.View, s *catalog.Schedule) []*sesamstate.RemoteObject {
+	remote, ok := v.RemoteObjects.Get(s.ID)
 	if !ok {
 		return nil
 	}
 
 	return slices.DeleteFunc(
-		sesamsync.RemoteObjectsOf(v.Tables, there.Server, fsm.ServerTask),
-		func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, there.Name) },
+		sesamsync.RemoteObjectsOf(v.Tables, remote.Server, fsm.ServerTask),
+		func(task *sesamstate.RemoteObject) bool { return !slices.Contains(task.Schedules, remote.Name) },
 	)
 }
 
@@ -188,7 +188,7 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 		Meta:        scheduleMeta,
 		Show:        showSchedule,
 		Foreign:     foreign.All(fsm.ServerSchedule, foreign.Schedule),
-		Redact:      veilSchedule,
+		Redact:      redactSchedule,
 		Sort:        "name",
 		Filters: []listing.Filter[catalog.Schedule]{
 			rest.ByOrigin(scheduleMeta),
@@ -214,35 +214,39 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 			rest.Delete("/v1/schedules/{schedule}", access.DataWrite, "removeSchedule",
 				"Delete an unused schedule", rest.NoContent(removeSchedule)),
 			rest.Get("/v1/schedules/{schedule}/next", access.DataRead, "nextSlots",
-				"List the next run times of a schedule", rest.Handle(nextSlots), slotCount()...),
+				"List the next run times of a schedule", rest.Handle(nextSlots), slotParams()...),
 			rest.Post("/v1/schedules/preview", access.DataRead, "previewSchedule",
-				"Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotCount()...),
+				"Preview the run times of a new schedule", rest.HandleJSON(previewSchedule), slotParams()...),
 		},
 	}
 }
 
-// veilSchedule subtracts the tasks that access lists hide from the user.
-func veilSchedule(c *rest.Call, s *catalog.Schedule, shown *Schedule) {
+// redactSchedule subtracts the tasks that access lists hide from the user.
+func redactSchedule(c *rest.Call, s *catalog.Schedule, shown *Schedule) {
 	for t := range c.View.Tasks.By("schedule", s.ID) {
-		shown.Tasks -= int(rest.BoolOrder(!c.Sees(t)))
+		if !c.Sees(t) {
+			shown.Tasks--
+		}
 	}
 
-	for _, m := range startedThere(c.View, s) {
-		shown.Tasks -= int(rest.BoolOrder(!c.Sees(m)))
+	for _, m := range serverTasksOf(c.View, s) {
+		if !c.Sees(m) {
+			shown.Tasks--
+		}
 	}
 }
 
-func scheduleMade(c *rest.Call, cmd fsm.Command) (Schedule, error) {
+func applyScheduleCommand(c *rest.Call, cmd fsm.Command) (Schedule, error) {
 	s, err := rest.ApplyAndGet(c, cmd, "schedule", scheduleTable)
 	if err != nil {
 		return Schedule{}, err
 	}
-	return rest.ShowTo(c, s, showSchedule, veilSchedule), nil
+	return rest.ShowTo(c, s, showSchedule, redactSchedule), nil
 }
 
 func getSchedule(c *rest.Call) (Schedule, error) {
 	if row := rest.SeenOnServer(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
-		return rest.ShowTo(c, row, showSchedule, veilSchedule), c.MustSee(c.View.GuardsOf(row))
+		return rest.ShowTo(c, row, showSchedule, redactSchedule), c.MustSee(c.View.GuardsOf(row))
 	}
 
 	s, err := rest.FindVisible(c, c.View.Schedules, "schedule")
@@ -250,7 +254,7 @@ func getSchedule(c *rest.Call) (Schedule, error) {
 		return Schedule{}, err
 	}
 
-	return rest.ShowTo(c, s, showSchedule, veilSchedule), nil
+	return rest.ShowTo(c, s, showSchedule, redactSchedule), nil
 }
 
 // command returns the command that creates the schedule. It checks only what the state does
@@ -281,7 +285,7 @@ func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 		ID:       pki.NewID(),
 		Name:     in.Name,
 		Cron:     in.Cron,
-		Calendar: rulesOf(in.Calendar),
+		Calendar: storedRules(in.Calendar),
 		Zone:     in.Zone,
 		Window:   window,
 		Jitter:   jitter,
@@ -295,7 +299,7 @@ func createSchedule(c *rest.Call, in *ScheduleInput) (Schedule, error) {
 	if err != nil {
 		return Schedule{}, err
 	}
-	return scheduleMade(c, cmd)
+	return applyScheduleCommand(c, cmd)
 }
 
 // command returns the command that changes the schedule.
@@ -324,7 +328,7 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 	}
 
 	if in.Calendar != nil {
-		rules := rulesOf(*in.Calendar)
+		rules := storedRules(*in.Calendar)
 		cmd.Calendar = &rules
 	}
 
@@ -337,16 +341,16 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 	}
 
 	var err error
-	if cmd.Window, err = span("window", in.Window); err != nil {
+	if cmd.Window, err = optionalDuration("window", in.Window); err != nil {
 		return nil, err
 	}
 
-	cmd.Jitter, err = span("jitter", in.Jitter)
+	cmd.Jitter, err = optionalDuration("jitter", in.Jitter)
 	return cmd, err
 }
 
-// span parses the duration in a change. It returns nil if the field is absent.
-func span(field string, text *string) (*time.Duration, error) {
+// optionalDuration parses the duration in a change. It returns nil if the field is absent.
+func optionalDuration(field string, text *string) (*time.Duration, error) {
 	if text == nil {
 		return nil, nil //nolint:nilnil // nil means no change
 	}
@@ -363,7 +367,7 @@ func updateSchedule(c *rest.Call, in *ScheduleChange) (Schedule, error) {
 		return Schedule{}, err
 	}
 
-	return scheduleMade(c, cmd)
+	return applyScheduleCommand(c, cmd)
 }
 
 func removeSchedule(c *rest.Call) error {

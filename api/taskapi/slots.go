@@ -37,13 +37,13 @@ type Slot struct {
 }
 
 const (
-	someSlots = 10
-	mostSlots = 100
-	mostNamed = 20
+	defaultSlots = 10
+	maxSlots     = 100
+	maxTaskNames = 20
 )
 
-// slotCount returns the parameters of lists of slots.
-func slotCount() []rest.Param {
+// slotParams returns the parameters of lists of slots.
+func slotParams() []rest.Param {
 	return []rest.Param{{
 		Name:    "count",
 		Kind:    "integer",
@@ -57,7 +57,7 @@ func nextSlots(c *rest.Call) (Slots, error) {
 	if err != nil {
 		return Slots{}, err
 	}
-	return slots(c, s)
+	return listSlots(c, s)
 }
 
 // previewSchedule returns the slots of a schedule that does not exist yet. It checks the input
@@ -77,17 +77,17 @@ func previewSchedule(c *rest.Call, in *ScheduleInput) (Slots, error) {
 		return Slots{}, err
 	}
 
-	return slots(c, s)
+	return listSlots(c, s)
 }
 
-// slots returns the next slots of a schedule.
-func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
-	count := someSlots
+// listSlots returns the next slots of a schedule.
+func listSlots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
+	count := defaultSlots
 	if text := c.Query.Get("count"); text != "" {
 		var err error
 		count, err = strconv.Atoi(text)
-		if err != nil || count < 1 || count > mostSlots {
-			return Slots{}, rest.Invalid("count", "%q is not a number from 1 to %d", text, mostSlots)
+		if err != nil || count < 1 || count > maxSlots {
+			return Slots{}, rest.Invalid("count", "%q is not a number from 1 to %d", text, maxSlots)
 		}
 	}
 
@@ -98,7 +98,7 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 	}
 
 	out := Slots{Zone: s.Zone, Items: []Slot{}}
-	others := others(c, s)
+	others := otherSchedules(c, s)
 	for at := slots.Next(c.Now()); !at.IsZero() && len(out.Items) < count; at = slots.Next(at) {
 		slot := Slot{
 			At:    at.UTC(),
@@ -113,7 +113,7 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 			}
 
 			slot.Others += len(o.tasks)
-			slot.Tasks = append(slot.Tasks, o.tasks[:min(len(o.tasks), mostNamed-len(slot.Tasks))]...)
+			slot.Tasks = append(slot.Tasks, o.tasks[:min(len(o.tasks), maxTaskNames-len(slot.Tasks))]...)
 		}
 
 		out.Items = append(out.Items, slot)
@@ -123,15 +123,17 @@ func slots(c *rest.Call, s *catalog.Schedule) (Slots, error) {
 	return out, nil
 }
 
-// other is another schedule that starts tasks.
-type other struct {
+// otherSchedule is another schedule that starts tasks.
+type otherSchedule struct {
 	slots *calendar.Slots
 	tasks []string // names
 }
 
-func others(c *rest.Call, not *catalog.Schedule) (all []other) {
+// otherSchedules returns the other schedules that start tasks which the user may see.
+func otherSchedules(c *rest.Call, except *catalog.Schedule) (all []otherSchedule) {
 	for s := range c.View.Schedules.All() {
-		if s.ID == not.ID || !s.Enabled || s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0 {
+		pausedForGood := s.PausedAt(fsm.At(c.Now())) && s.PausedUntil == 0
+		if s.ID == except.ID || !s.Enabled || pausedForGood {
 			continue
 		}
 
@@ -149,7 +151,7 @@ func others(c *rest.Call, not *catalog.Schedule) (all []other) {
 
 		if len(tasks) > 0 {
 			slices.Sort(tasks)
-			all = append(all, other{slots, tasks})
+			all = append(all, otherSchedule{slots, tasks})
 		}
 	}
 

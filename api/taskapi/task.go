@@ -2,7 +2,6 @@ package taskapi
 
 import (
 	"slices"
-	"time"
 
 	"bcm/api/foreign"
 	"bcm/api/listing"
@@ -11,7 +10,6 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
-	"bcm/fsm/calendar"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/pki"
@@ -173,7 +171,7 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 	}
 }
 
-func taskMade(c *rest.Call, cmd fsm.Command) (Task, error) {
+func applyTaskCommand(c *rest.Call, cmd fsm.Command) (Task, error) {
 	t, err := rest.ApplyAndGet(c, cmd, "task", taskTable)
 	if err != nil {
 		return Task{}, err
@@ -199,12 +197,12 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 		return Task{}, err
 	}
 
-	conduct, err := in.conduct(c)
+	conduct, err := in.options(c)
 	if err != nil {
 		return Task{}, err
 	}
 
-	return taskMade(c, &catalogcmd.CreateTask{
+	return applyTaskCommand(c, &catalogcmd.CreateTask{
 		ID:          pki.NewID(),
 		Name:        in.Name,
 		Client:      in.Client,
@@ -223,7 +221,7 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		return Task{}, err
 	}
 
-	change, err := in.change(c)
+	change, err := in.optionsChange(c)
 	if err != nil {
 		return Task{}, err
 	}
@@ -233,7 +231,7 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		return Task{}, err
 	}
 
-	return taskMade(c, &catalogcmd.UpdateTask{
+	return applyTaskCommand(c, &catalogcmd.UpdateTask{
 		ID:                id,
 		IfIndex:           index,
 		Name:              in.Name,
@@ -255,89 +253,4 @@ func removeTask(c *rest.Call) error {
 
 	_, err = c.Apply(&catalogcmd.RemoveTask{ID: id, IfIndex: index})
 	return err
-}
-
-// RetentionInput selects the retention to preview.
-type RetentionInput struct {
-	// Retention to preview; defaults to the retention of the task
-	Retention *model.Retention `json:"retention,omitempty"`
-}
-
-// RetentionPreview shows which of a task's current backups a retention would keep.
-type RetentionPreview struct {
-	Retention model.Retention `json:"retention"`
-
-	// Time zone for the boundaries of days, from the schedule of the task
-	Zone string `json:"zone"`
-
-	// Restorable backups, newest first
-	Items []KeptBackup `json:"items"`
-
-	// Number of backups to keep
-	Kept int `json:"kept"`
-
-	// Number of backups to delete
-	Gone int `json:"gone"`
-}
-
-// KeptBackup shows whether a retention would keep a backup, and why.
-type KeptBackup struct {
-	// Id of the backup
-	Backup string `json:"backup"`
-
-	StartedAt time.Time `json:"started_at"`
-
-	// Total size of a full restore in bytes
-	Bytes int64 `json:"bytes"`
-
-	Keep bool `json:"keep"`
-
-	// Rules and protections that keep the backup; empty if it would be deleted
-	Reasons []string `json:"reasons"`
-}
-
-// previewRetention shows the effect of a retention without changing anything.
-func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error) {
-	t, err := rest.FindVisible(c, c.View.Tasks, "task")
-	if err != nil {
-		return RetentionPreview{}, err
-	}
-
-	r := t.Retention
-	if in.Retention != nil {
-		r = fsm.Retention(*in.Retention)
-	}
-	if err := r.Check(); err != nil {
-		return RetentionPreview{}, err
-	}
-
-	name := c.View.Zone(t)
-	zone, err := calendar.ZoneNamed(name)
-	if err != nil {
-		return RetentionPreview{}, rest.Invalid("schedule", "this manager does not know its time zone %q", name)
-	}
-
-	out := RetentionPreview{
-		Retention: model.Retention(r),
-		Zone:      name,
-		Items:     []KeptBackup{},
-	}
-
-	for _, k := range catalog.Keep(r, c.View.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
-		out.Items = append(out.Items, KeptBackup{
-			Backup:    k.Backup.ID,
-			StartedAt: k.Backup.StartedAt.Time(),
-			Bytes:     k.Backup.Stats.Bytes,
-			Keep:      k.Keep,
-			Reasons:   model.List(k.Reasons),
-		})
-
-		if k.Keep {
-			out.Kept++
-		} else {
-			out.Gone++
-		}
-	}
-
-	return out, nil
 }

@@ -18,10 +18,10 @@ import (
 	"bcm/pki"
 )
 
-// shelf is a mock of the stored backups.
-type shelf struct{}
+// fakeFiles is a mock of the stored backups.
+type fakeFiles struct{}
 
-func (shelf) List(_ context.Context, s backend.Stored, path string) ([]backend.File, error) {
+func (fakeFiles) List(_ context.Context, s backend.Stored, path string) ([]backend.File, error) {
 	if path != "/" {
 		return nil, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
 	}
@@ -50,7 +50,7 @@ func (shelf) List(_ context.Context, s backend.Stored, path string) ([]backend.F
 	}, nil
 }
 
-func (shelf) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
+func (fakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	all := []backend.Snapshot{
 		{
@@ -81,7 +81,7 @@ func (shelf) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot,
 	return all, nil
 }
 
-func (shelf) Open(_ context.Context, _ backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
+func (fakeFiles) Open(_ context.Context, _ backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
 	if path != "/a.txt" {
 		return nil, backend.File{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
 	}
@@ -95,7 +95,7 @@ func (text5) Close() error { return nil }
 
 // Walk visits a small tree. A file below /broken ends too early, and one below /endless never
 // ends.
-func (shelf) Walk(
+func (fakeFiles) Walk(
 	ctx context.Context,
 	_ backend.Stored,
 	at string,
@@ -154,7 +154,7 @@ type endless struct{ ctx context.Context }
 
 func (e endless) Read(p []byte) (int, error) { return len(p), e.ctx.Err() }
 
-func (shelf) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
+func (fakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
 	out := backend.FileFindings{Searched: len(q.In)}
 	for _, s := range q.In {
@@ -180,7 +180,7 @@ func (shelf) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings,
 	return out, nil
 }
 
-func (shelf) History(_ context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
+func (fakeFiles) History(_ context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
 	if path != "/a.txt" {
 		return nil, nil
 	}
@@ -205,10 +205,10 @@ func (shelf) History(_ context.Context, in []backend.Stored, path string) ([]bac
 	return []backend.FileVersion{v}, nil
 }
 
-// newGrownWorld returns a world with objects of every kind, under fixed ids.
-func newGrownWorld(t testing.TB) *world {
+// newPopulatedEnv returns a world with objects of every kind, under fixed ids.
+func newPopulatedEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
 	w.Admit(t, "n2", "storage-1", grid.RoleStorage)
 
@@ -307,7 +307,7 @@ func newGrownWorld(t testing.TB) *world {
 }
 
 // backup creates a backup of the task that the node n1 has started.
-func (w *world) backup(t testing.TB, id, task string) {
+func (w *testEnv) backup(t testing.TB, id, task string) {
 	t.Helper()
 	w.Must(t, "user:admin", &catalogcmd.CreateBackup{ID: id, Task: task})
 	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
@@ -321,7 +321,7 @@ func (w *world) backup(t testing.TB, id, task string) {
 }
 
 // job creates a job for the backup b1 that the node n1 has started.
-func (w *world) job(t testing.TB, id string, cmd *jobcmd.CreateJob) {
+func (w *testEnv) job(t testing.TB, id string, cmd *jobcmd.CreateJob) {
 	t.Helper()
 	cmd.ID, cmd.Backup = id, "b1"
 	w.Must(t, "user:admin", cmd)

@@ -21,7 +21,7 @@ import (
 )
 
 // host registers the manager as the node on the host of a server.
-func (w *world) host(t testing.TB, id string) {
+func (w *testEnv) host(t testing.TB, id string) {
 	t.Helper()
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -33,7 +33,7 @@ func (w *world) host(t testing.TB, id string) {
 }
 
 // pair issues a certificate for a server and installs it.
-func (w *world) pair(t testing.TB, server, id string) {
+func (w *testEnv) pair(t testing.TB, server, id string) {
 	t.Helper()
 	w.host(t, server)
 	v, err := w.View(t.Context(), fsm.Local())
@@ -55,7 +55,7 @@ func (w *world) pair(t testing.TB, server, id string) {
 }
 
 // end finishes the pending installation of a server's certificate with the given outcome.
-func (w *world) end(t testing.TB, server string, out fsm.Outcome) {
+func (w *testEnv) end(t testing.TB, server string, out fsm.Outcome) {
 	t.Helper()
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
@@ -80,7 +80,7 @@ func (w *world) end(t testing.TB, server string, out fsm.Outcome) {
 }
 
 func TestIssueServerCertificate(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	p := problemIn(t, w.ask(t, "POST", "/v1/certificates", `{"node":"sesam-1"}`))
 	if p.Status != 409 || !strings.Contains(p.Detail, "via") {
@@ -158,7 +158,7 @@ func TestIssueServerCertificate(t *testing.T) {
 // A renewed certificate has the name under which the server is reached now. If that name can't
 // be in a certificate, an alert says so.
 func TestNamesInRenewedCertificates(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	w.pair(t, "v1", "pair-1")
 	renewed := func(address string) fsm.Command {
@@ -175,11 +175,14 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 		})
 	}
 
-	if c, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair); !ok {
-		t.Error("no certificate for a name with a trailing dot")
-	} else if hosts, err := pki.CertHosts(c.Certificate.PEM); err != nil ||
-		!slices.Contains(hosts, "moved.example.org") {
-		t.Errorf("the certificate is valid for %q, %v", hosts, err)
+	dotted, ok := renewed("https://moved.example.org.:11401").(*certcmd.InstallKeyPair)
+	if !ok {
+		t.Fatal("no certificate for a name with a trailing dot")
+	}
+
+	dottedHosts, err := pki.CertHosts(dotted.Certificate.PEM)
+	if err != nil || !slices.Contains(dottedHosts, "moved.example.org") {
+		t.Errorf("the certificate is valid for %q (error %v), want moved.example.org", dottedHosts, err)
 	}
 
 	w.Must(t, "plan:certify", renewed("https://odd!name:11401"))
@@ -190,7 +193,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 
 // An imported certificate is checked before it is stored.
 func TestBadCertificatesAreRefused(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
 	w.pair(t, "v1", "pair-1")
 	own, err := pki.NewCA("own", w.Clock())
@@ -280,7 +283,7 @@ func TestBadCertificatesAreRefused(t *testing.T) {
 // A manager uses an imported certificate only for clients that request one of its names. The
 // certificate therefore doesn't need the names that other members use.
 func TestImportManagerCertificate(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	v, err := w.View(t.Context(), fsm.Local())
 	if err != nil {
 		t.Fatal(err)
@@ -352,16 +355,17 @@ func TestImportManagerCertificate(t *testing.T) {
 	w.want(t, 201, "POST", "/v1/certificates/"+again+"/rotate", "")
 	w.end(t, "m1", fsm.Outcome{Status: fsm.Succeeded})
 
-	if got := w.alarms(t); slices.Contains(got, "warning certificate_not_installed "+manager.Name) ||
-		slices.Contains(got, "warning certificate_ends "+manager.Name) {
-		t.Errorf("alerts after the next certificate was installed: %q", got)
+	remaining := w.alarms(t)
+	if slices.Contains(remaining, "warning certificate_not_installed "+manager.Name) ||
+		slices.Contains(remaining, "warning certificate_ends "+manager.Name) {
+		t.Errorf("alerts after the next certificate was installed: %q, want none about it", remaining)
 	}
 }
 
 // An ACME authority signs the certificates of all managers. Other certificates for managers
 // are refused then, and errors of the authority raise an alert.
 func TestACMEIsTheOnlyAuthority(t *testing.T) {
-	w := newGrownWorld(t)
+	w := newPopulatedEnv(t)
 	ca, err := pki.NewCA("ext", w.Clock())
 	if err != nil {
 		t.Fatal(err)

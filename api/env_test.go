@@ -19,9 +19,9 @@ import (
 	"bcm/pki"
 )
 
-// solo is a cluster with a single manager. Tests set the fields for everything that it can't
+// soloCluster is a cluster with a single manager. Tests set the fields for everything that it can't
 // do itself.
-type solo struct {
+type soloCluster struct {
 	*apitest.Cluster
 
 	mu       sync.Mutex
@@ -39,8 +39,8 @@ type solo struct {
 	folders  func(ctx context.Context, node, path string) (fsm.FolderListing, error)
 }
 
-func newSolo() *solo {
-	return &solo{
+func newSoloCluster() *soloCluster {
+	return &soloCluster{
 		Cluster:  apitest.NewCluster(),
 		progress: make(map[string]fsm.Progress),
 		changed:  make(chan struct{}),
@@ -63,7 +63,7 @@ func newSolo() *solo {
 	}
 }
 
-func (s *solo) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
+func (s *soloCluster) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error) {
 	s.mu.Lock()
 	refuse := s.refuse
 	s.mu.Unlock()
@@ -75,28 +75,28 @@ func (s *solo) Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Resul
 	return s.Cluster.Apply(ctx, by, cmd)
 }
 
-func (s *solo) Orders(_ context.Context, node string, _ uint64, _ time.Duration) (fsm.Orders, error) {
+func (s *soloCluster) Orders(_ context.Context, node string, _ uint64, _ time.Duration) (fsm.Orders, error) {
 	return dispatch.Orders(s.State.Now(), node), nil
 }
 
-func (s *solo) Seen(node string) {
+func (s *soloCluster) Seen(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seen = append(s.seen, node)
 }
 
-func (s *solo) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
+func (s *soloCluster) ListFolder(ctx context.Context, node, path string) (fsm.FolderListing, error) {
 	if s.folders == nil {
 		return fsm.FolderListing{Missing: true}, nil
 	}
 	return s.folders(ctx, node, path)
 }
 
-func (s *solo) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
+func (s *soloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
 
-func (s *solo) Tunnels(node string) []string { return s.tunnels[node] }
+func (s *soloCluster) Tunnels(node string) []string { return s.tunnels[node] }
 
-func (s *solo) SetProgress(all []fsm.Progress) {
+func (s *soloCluster) SetProgress(all []fsm.Progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -108,14 +108,14 @@ func (s *solo) SetProgress(all []fsm.Progress) {
 	s.changed = make(chan struct{})
 }
 
-func (s *solo) Progress(run string) (fsm.Progress, bool) {
+func (s *soloCluster) Progress(run string) (fsm.Progress, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p, ok := s.progress[run]
 	return p, ok
 }
 
-func (s *solo) Progresses() []fsm.Progress {
+func (s *soloCluster) Progresses() []fsm.Progress {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -127,16 +127,16 @@ func (s *solo) Progresses() []fsm.Progress {
 	return all
 }
 
-func (s *solo) ProgressChanged() <-chan struct{} {
+func (s *soloCluster) ProgressChanged() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.changed
 }
 
-func (s *solo) GossipKey() []byte              { return []byte("gossip") }
-func (s *solo) Leadership() backend.Leadership { return s.Status().Leadership }
+func (s *soloCluster) GossipKey() []byte              { return []byte("gossip") }
+func (s *soloCluster) Leadership() backend.Leadership { return s.Status().Leadership }
 
-func (s *solo) Status() backend.Status {
+func (s *soloCluster) Status() backend.Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -147,16 +147,16 @@ func (s *solo) Status() backend.Status {
 	return status
 }
 
-func (s *solo) TransferLeadership(_ context.Context, to string) error {
+func (s *soloCluster) TransferLeadership(_ context.Context, to string) error {
 	s.moved = to
 	return nil
 }
-func (s *solo) RemoveMember(_ context.Context, id string) error {
+func (s *soloCluster) RemoveMember(_ context.Context, id string) error {
 	s.removed = id
 	return nil
 }
 
-func (s *solo) TryLogin(_ context.Context, account, from string) time.Duration {
+func (s *soloCluster) TryLogin(_ context.Context, account, from string) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wait > 0 {
@@ -166,13 +166,13 @@ func (s *solo) TryLogin(_ context.Context, account, from string) time.Duration {
 	return s.wait
 }
 
-func (s *solo) RecordLogin(_ context.Context, account, from string, ok bool) {
+func (s *soloCluster) RecordLogin(_ context.Context, account, from string, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.logins = append(s.logins, fmt.Sprint(account, " ", from, " ", ok))
 }
 
-func (s *solo) SaveSnapshot(context.Context) (io.ReadCloser, error) {
+func (s *soloCluster) SaveSnapshot(context.Context) (io.ReadCloser, error) {
 	var buf bytes.Buffer
 	if err := s.State.Now().WriteSnapshot(&buf); err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (s *solo) SaveSnapshot(context.Context) (io.ReadCloser, error) {
 	return io.NopCloser(&buf), nil
 }
 
-func (s *solo) RestoreSnapshot(_ context.Context, from io.Reader) error {
+func (s *soloCluster) RestoreSnapshot(_ context.Context, from io.Reader) error {
 	data, err := io.ReadAll(from)
 	s.restored = data
 	return err
@@ -189,35 +189,35 @@ func (s *solo) RestoreSnapshot(_ context.Context, from io.Reader) error {
 // adminPassword is the password of the first user.
 const adminPassword = apitest.AdminPassword
 
-// world is an API of a solo cluster with an administrator.
-type world struct {
-	*solo
+// testEnv is an API of a solo cluster with an administrator.
+type testEnv struct {
+	*soloCluster
 	api   *rest.API
 	ca    *pki.CA
 	key   pki.Key
 	token string // API token of the administrator
 }
 
-func newWorld(t testing.TB) *world {
+func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := &world{solo: newSolo(), key: pki.Key{1, 2, 3}}
+	w := &testEnv{soloCluster: newSoloCluster(), key: pki.Key{1, 2, 3}}
 	w.ca = w.Init(t, w.key)
 	w.token = w.speaksFor(t, "u-admin")
 
 	w.rebuild(t, rest.Config{
-		Cluster: w.solo,
+		Cluster: w.soloCluster,
 		Key:     w.key,
 		Name:    "manager-1",
 		Version: "test",
 		Now:     w.Clock,
-		Files:   shelf{},
+		Files:   fakeFiles{},
 	})
 
 	return w
 }
 
 // rebuild replaces the API by a new one.
-func (w *world) rebuild(t testing.TB, cfg rest.Config) {
+func (w *testEnv) rebuild(t testing.TB, cfg rest.Config) {
 	t.Helper()
 	api, err := New(cfg)
 	if err != nil {
@@ -228,7 +228,7 @@ func (w *world) rebuild(t testing.TB, cfg rest.Config) {
 }
 
 // setServers replaces the connections to SEP sesam servers.
-func (w *world) setServers(t testing.TB, s backend.Servers) {
+func (w *testEnv) setServers(t testing.TB, s backend.Servers) {
 	t.Helper()
 	cfg := w.api.Config
 	cfg.Servers = s
@@ -236,7 +236,7 @@ func (w *world) setServers(t testing.TB, s backend.Servers) {
 }
 
 // speaksFor creates an API token for a user.
-func (w *world) speaksFor(t testing.TB, user string) string {
+func (w *testEnv) speaksFor(t testing.TB, user string) string {
 	t.Helper()
 	token := pki.NewBearer(pki.BearerAPI)
 	w.Must(t, "system:test", &tokencmd.CreateToken{

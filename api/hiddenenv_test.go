@@ -31,20 +31,20 @@ const (
 	hiddenID = "h-"
 )
 
-// hiddenWorld is a golden world in which only lena and the group Insiders are on the access lists.
-type hiddenWorld struct {
-	*world
+// hiddenEnv is a golden world in which only lena and the group Insiders are on the access lists.
+type hiddenEnv struct {
+	*testEnv
 	outsiders map[string]string // Authorization headers by user name
 }
 
 // newOutsiders returns a hidden world that has its users, but no hidden objects yet. eve has all
 // rights, and the others are in one predefined group each.
-func newOutsiders(t *testing.T) *hiddenWorld {
+func newOutsiders(t *testing.T) *hiddenEnv {
 	t.Helper()
 
-	w := &hiddenWorld{newGoldenWorld(t), map[string]string{}}
+	w := &hiddenEnv{newGoldenEnv(t), map[string]string{}}
 	cfg := w.api.Config
-	cfg.Files = hiddenShelf{}
+	cfg.Files = hiddenFiles{}
 	w.rebuild(t, cfg)
 
 	w.Must(
@@ -88,7 +88,7 @@ func newOutsiders(t *testing.T) *hiddenWorld {
 	return w
 }
 
-func newHiddenWorld(t *testing.T) *hiddenWorld {
+func newHiddenEnv(t *testing.T) *hiddenEnv {
 	t.Helper()
 
 	w := newOutsiders(t)
@@ -97,7 +97,7 @@ func newHiddenWorld(t *testing.T) *hiddenWorld {
 	return w
 }
 
-func (w *hiddenWorld) addHiddenObjects(t *testing.T) {
+func (w *hiddenEnv) addHiddenObjects(t *testing.T) {
 	t.Helper()
 
 	w.addHiddenData(t)
@@ -105,7 +105,7 @@ func (w *hiddenWorld) addHiddenObjects(t *testing.T) {
 	w.addHiddenRecords(t)
 }
 
-func (w *hiddenWorld) hide(t *testing.T, noun, id string) {
+func (w *hiddenEnv) hide(t *testing.T, noun, id string) {
 	t.Helper()
 	w.Must(t, "user:admin", &accesscmd.PutACL{
 		Noun:   noun,
@@ -115,7 +115,7 @@ func (w *hiddenWorld) hide(t *testing.T, noun, id string) {
 	})
 }
 
-func (w *hiddenWorld) clientWithRepository(id, name string) *catalogcmd.CreateClient {
+func (w *hiddenEnv) clientWithRepository(id, name string) *catalogcmd.CreateClient {
 	repository := id + "-repository"
 	password := pki.Seal(w.key, "repository/"+repository, []byte("open sesame"))
 
@@ -128,7 +128,7 @@ func (w *hiddenWorld) clientWithRepository(id, name string) *catalogcmd.CreateCl
 
 // addHiddenData hides a client, one of two clients of a repository, a repository, a task of a
 // visible client and a schedule.
-func (w *hiddenWorld) addHiddenData(t *testing.T) {
+func (w *hiddenEnv) addHiddenData(t *testing.T) {
 	t.Helper()
 
 	w.Must(t, "user:admin",
@@ -183,13 +183,13 @@ func (w *hiddenWorld) addHiddenData(t *testing.T) {
 	w.hide(t, "schedules", "h-schedule")
 }
 
-func (w *hiddenWorld) finish(t *testing.T, backup string, outcome fsm.Outcome) {
+func (w *hiddenEnv) finish(t *testing.T, backup string, outcome fsm.Outcome) {
 	t.Helper()
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: backup, Attempt: 1, Outcome: outcome})
 }
 
 // addHiddenAgents hides a client with a replaced agent, an offline agent and an unused enrolment.
-func (w *hiddenWorld) addHiddenAgents(t *testing.T) {
+func (w *hiddenEnv) addHiddenAgents(t *testing.T) {
 	t.Helper()
 
 	for i, node := range []string{"h-old-agent", "h-agent"} {
@@ -241,7 +241,7 @@ func laptopToken(id string, enrols *catalog.Enrolment) *tokencmd.CreateToken {
 
 // addHiddenRecords adds approvals, refusals, notifications and objects of a server with hidden
 // names.
-func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
+func (w *hiddenEnv) addHiddenRecords(t *testing.T) {
 	t.Helper()
 
 	w.want(t, 202, "DELETE", "/v1/nodes/storage-1?force", "")
@@ -255,7 +255,7 @@ func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
 		Path:   "/sep/api/v2/clients/hush-client/update",
 	})
 
-	w.Must(t, "node:"+carrierOf(t, w.world, "v1"),
+	w.Must(t, "node:"+carrierOf(t, w.testEnv, "v1"),
 		&sesamcmd.ObserveObjects{Server: "v1", Kind: fsm.ServerClient, Objects: []fsm.Observed{{Name: "hush-client"}}},
 		&sesamcmd.ObserveObjects{
 			Server:  "v1",
@@ -274,7 +274,7 @@ func (w *hiddenWorld) addHiddenRecords(t *testing.T) {
 	})
 }
 
-func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
+func (w *hiddenEnv) queueAllAlerts(t *testing.T) {
 	t.Helper()
 
 	w.want(t, 200, "PUT", "/v1/mail-server?untested", `{"address":"mail:587","from":"bcm@example.org"}`)
@@ -295,11 +295,11 @@ func (w *hiddenWorld) queueAllAlerts(t *testing.T) {
 	}
 }
 
-// hiddenShelf is a [shelf] that also has snapshots of the hidden task of the visible client.
-type hiddenShelf struct{ shelf }
+// hiddenFiles is a [shelf] that also has snapshots of the hidden task of the visible client.
+type hiddenFiles struct{ fakeFiles }
 
-func (s hiddenShelf) Snapshots(ctx context.Context, in backend.Stored) ([]backend.Snapshot, error) {
-	all, err := s.shelf.Snapshots(ctx, in)
+func (s hiddenFiles) Snapshots(ctx context.Context, in backend.Stored) ([]backend.Snapshot, error) {
+	all, err := s.fakeFiles.Snapshots(ctx, in)
 
 	return append(
 		all,
@@ -318,10 +318,10 @@ func (s hiddenShelf) Snapshots(ctx context.Context, in backend.Stored) ([]backen
 	), err
 }
 
-func (s hiddenShelf) List(ctx context.Context, in backend.Stored, path string) ([]backend.File, error) {
+func (s hiddenFiles) List(ctx context.Context, in backend.Stored, path string) ([]backend.File, error) {
 	if in.Snapshot != "snap-1" {
 		return []backend.File{{Name: "hush.txt"}}, nil
 	}
 
-	return s.shelf.List(ctx, in, path)
+	return s.fakeFiles.List(ctx, in, path)
 }

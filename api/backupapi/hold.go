@@ -1,0 +1,72 @@
+package backupapi
+
+import (
+	"time"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// Hold protects a backup from deletion until a given time.
+type Hold struct {
+	Until  time.Time `json:"until"`
+	Reason string    `json:"reason"`
+
+	// Who placed the hold
+	By string `json:"by"`
+}
+
+// BackupChange changes the protection of a backup. Absent fields stay as they are.
+type BackupChange struct {
+	// A pinned backup never expires and cannot be deleted
+	Pinned *bool `json:"pinned,omitempty"`
+
+	// Protects the backup from expiry and deletion until a given time; an empty object removes the
+	// hold
+	Hold *HoldChange `json:"hold,omitempty"`
+}
+
+// HoldChange places a hold on a backup, or removes it if both fields are absent.
+type HoldChange struct {
+	Until  *time.Time `json:"until,omitempty"`
+	Reason string     `json:"reason,omitempty"`
+}
+
+func showHold(h *catalog.Hold) *Hold {
+	if h == nil {
+		return nil
+	}
+
+	return &Hold{
+		Until:  h.Until.Time(),
+		Reason: h.Reason,
+		By:     h.By,
+	}
+}
+
+func protectBackup(c *rest.Call, in *BackupChange) (Backup, error) {
+	id, index, err := rest.ChangeTarget(c, c.View.Backups, "backup", backupID)
+	if err != nil {
+		return Backup{}, err
+	}
+
+	cmd := &catalogcmd.ProtectBackup{
+		ID:      id,
+		IfIndex: index,
+		Pinned:  in.Pinned,
+	}
+
+	if h := in.Hold; h != nil {
+		cmd.Hold = &catalog.Hold{Reason: h.Reason}
+		switch {
+		case h.Until != nil:
+			cmd.Hold.Until = fsm.At(*h.Until)
+		case h.Reason != "":
+			return Backup{}, rest.Invalid("hold.until", "is required: the time when the hold ends")
+		}
+	}
+
+	return applyBackupCommand(c, cmd)
+}

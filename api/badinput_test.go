@@ -1,0 +1,361 @@
+package api
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/api/problem"
+	"bcm/api/rest"
+	"bcm/fsm"
+)
+
+// badRequest is an invalid request with the expected error.
+type badRequest struct {
+	name         string
+	method, path string
+	body         string
+	status       int
+	code         fsm.Code
+	says         string // text that the detail must contain
+	field        string // field that the errors must name; "" for none
+}
+
+func badQueries() []badRequest {
+	return []badRequest{
+		{"unknown path", "GET", "/v1/nothing", "", 404, fsm.NotFound, "/v1/nothing", ""},
+		{"unknown method", "PUT", "/v1/users", "", 405, problem.NoSuchMethod, "PUT", ""},
+		{"unknown parameter", "GET", "/v1/users?colour=red", "", 422, fsm.Invalid, "enabled, group", "colour"},
+		{"parameter of a show", "GET", "/v1/users/ada?q=x", "", 422, fsm.Invalid, "unknown parameter", "q"},
+		{"unknown filter value", "GET", "/v1/nodes?status=on", "", 422, fsm.Invalid, "online, degraded", "status"},
+		{
+			name:   "one bad filter value of two",
+			method: "GET",
+			path:   "/v1/nodes?status=online&status=on",
+			body:   "",
+			status: 422,
+			code:   fsm.Invalid,
+			says:   `"on"`,
+			field:  "status",
+		},
+		{"unknown object in a filter", "GET", "/v1/backups?client=nobody", "", 422, fsm.Invalid, "nobody", "client"},
+		{"unknown sort field", "GET", "/v1/users?sort=-colour", "", 422, fsm.Invalid, "full_name", "sort"},
+		{"limit of zero", "GET", "/v1/users?limit=0", "", 422, fsm.Invalid, "1 to 1000", "limit"},
+		{"limit too large", "GET", "/v1/users?limit=1001", "", 422, fsm.Invalid, "1001", "limit"},
+		{"limit as a word", "GET", "/v1/users?limit=all", "", 422, fsm.Invalid, "all", "limit"},
+		{"no cursor", "GET", "/v1/users?next=zzz", "", 422, fsm.Invalid, "cursor", "next"},
+		{"no time", "GET", "/v1/backups?from=yesterday", "", 422, fsm.Invalid, "yesterday", "from"},
+		{"no index", "GET", "/v1/users?index=x", "", 422, fsm.Invalid, "not a number", "index"},
+		{"no duration", "GET", "/v1/users?index=1&wait=long", "", 422, fsm.Invalid, "long", "wait"},
+		{"wait without index", "GET", "/v1/users?wait=1s", "", 422, fsm.Invalid, "parameter index", "wait"},
+		{"waiting too long", "GET", "/v1/users?index=1&wait=1h", "", 422, fsm.Invalid, "5m", "wait"},
+		{"force as a word", "DELETE", "/v1/nodes/n1?force=please", "", 422, fsm.Invalid, "please", "force"},
+		{"consistent as a word", "GET", "/v1/users?consistent=maybe", "", 422, fsm.Invalid, "maybe", "consistent"},
+		{
+			name:   "redirect as a word",
+			method: "POST",
+			path:   "/v1/clients?redirect=maybe",
+			body:   `{"name":"x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "maybe",
+			field:  "redirect",
+		},
+		{"unknown topic", "GET", "/v1/stream?topics=colours", "", 422, fsm.Invalid, "backups", "topics"},
+		{"a stranger who waits", "GET", "/v1/ca?wait=5m", "", 422, fsm.Invalid, "has no parameters", "wait"},
+		{"unknown id", "GET", "/v1/backups/nope", "", 404, fsm.NotFound, "nope", ""},
+		{"unknown user", "PATCH", "/v1/users/nope", `{}`, 404, fsm.NotFound, "nope", ""},
+		{"unknown file", "GET", "/v1/backups/b1/files/content?path=/nope", "", 404, fsm.NotFound, "/nope", ""},
+		{"leaving the backup", "GET", "/v1/backups/b1/files?path=/../etc", "", 422, fsm.Invalid, "..", "path"},
+		{"files of a running backup", "GET", "/v1/backups/b2/files", "", 409, fsm.Conflict, "running", ""},
+		{"unknown manager", "DELETE", "/v1/cluster/members/nope", "", 404, fsm.NotFound, "nope", ""},
+	}
+}
+
+func badSyncs() []badRequest {
+	const made = `{"name":"ldap","type":"LDAP","url":"ldaps://ldap:636"`
+	return []badRequest{
+		{"no such credential", "GET", "/v1/credentials/nope", "", 404, fsm.NotFound, "nope", ""},
+		{"change of no credential", "PATCH", "/v1/credentials/nope", `{}`, 404, fsm.NotFound, "nope", ""},
+		{"removal of no credential", "DELETE", "/v1/credentials/nope", "", 404, fsm.NotFound, "nope", ""},
+		{"credentials of an unknown type", "GET", "/v1/credentials?type=S3", "", 422, fsm.Invalid, "LDAP, AD", "type"},
+		{
+			name:   "credential without a name",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   `{"name":"","type":"LDAP","url":"ldaps://x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "1 to 128",
+			field:  "name",
+		},
+		{
+			name:   "credential of another type",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   `{"name":"x","type":"AWS S3","url":"ldaps://x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "LDAP",
+			field:  "type",
+		},
+		{
+			name:   "credential for the web",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   `{"name":"x","type":"LDAP","url":"https://x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "ldaps://host:port",
+			field:  "url",
+		},
+		{
+			name:   "credential with a user in its URL",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   `{"name":"x","type":"LDAP","url":"ldaps://u:p@x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "without a user",
+			field:  "url",
+		},
+		{
+			name:   "AD without a domain",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   `{"name":"x","type":"AD","url":"ldaps://x"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "needed",
+			field:  "domain",
+		},
+		{
+			name:   "credential with a rank below zero",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   made + `,"rank":-1}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "between 0 and 1000",
+			field:  "rank",
+		},
+		{
+			name:   "credential for no server",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   made + `,"servers":["backup-1"]}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "backup-1",
+			field:  "servers",
+		},
+		{
+			name:   "credential with a secret that is too long",
+			method: "POST",
+			path:   "/v1/credentials",
+			body:   made + `,"secret":"` + strings.Repeat("x", rest.MaxPassword+1) + `"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "at most",
+			field:  "secret",
+		},
+		{
+			name:   "conflicts with a filter",
+			method: "GET",
+			path:   "/v1/sync/conflicts?kind=user",
+			body:   "",
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "unknown parameter",
+			field:  "kind",
+		},
+		{
+			name:   "conflict of an unknown kind",
+			method: "POST",
+			path:   "/v1/sync/conflicts/resolve",
+			body:   `{"kind":"task","name":"x","take":"cluster"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "external-group",
+			field:  "kind",
+		},
+		{
+			name:   "conflict about nothing",
+			method: "POST",
+			path:   "/v1/sync/conflicts/resolve",
+			body:   `{"kind":"user","name":"nobody","take":"cluster"}`,
+			status: 404,
+			code:   fsm.NotFound,
+			says:   "nobody",
+			field:  "",
+		},
+		{
+			name:   "conflict without a name",
+			method: "POST",
+			path:   "/v1/sync/conflicts/resolve",
+			body:   `{"kind":"user","take":"cluster"}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "name",
+			field:  "body",
+		},
+		{
+			name:   "external group without a name",
+			method: "PATCH",
+			path:   "/v1/groups/Operators",
+			body:   `{"external":[""]}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "1 to 512",
+			field:  "external",
+		},
+		{
+			name:   "external group that gets nowhere",
+			method: "PATCH",
+			path:   "/v1/groups/Auditors",
+			body:   `{"external":["x"]}`,
+			status: 422,
+			code:   fsm.Invalid,
+			says:   "counterpart",
+			field:  "external",
+		},
+		{
+			name:   "rights of a predefined group",
+			method: "PATCH",
+			path:   "/v1/groups/Operators",
+			body:   `{"rights":[],"external":["x"]}`,
+			status: 409,
+			code:   fsm.Conflict,
+			says:   "external",
+			field:  "",
+		},
+		{"list of what has none", "PUT", "/v1/acls/nodes/backup-1", `{}`, 422, fsm.Invalid, "schedules", "kind"},
+	}
+}
+
+// Invalid input returns an error that says what is wrong, and changes nothing.
+func TestBadInput(t *testing.T) {
+	w := newPopulatedEnv(t)
+	for _, b := range slices.Concat(badQueries(), badBodies(), badSyncs()) {
+		t.Run(b.name, func(t *testing.T) {
+			before := rowsOf(w.State.Now())
+			rec := w.ask(t, b.method, b.path, b.body)
+			p := problemIn(t, rec)
+			if rec.Code != b.status || p.Code != b.code {
+				t.Fatalf("%d %s, want %d %s: %s", rec.Code, p.Code, b.status, b.code, p.Detail)
+			}
+			if !strings.Contains(p.Detail, b.says) {
+				t.Errorf("the detail does not contain %q: %s", b.says, p.Detail)
+			}
+
+			names := fieldsOf(p)
+			if b.field != "" && !has(names, b.field) {
+				t.Errorf("the errors name the fields %v, want %s", names, b.field)
+			}
+			if after := rowsOf(w.State.Now()); after != before {
+				t.Errorf("the state changed from %v to %v", before, after)
+			}
+		})
+	}
+}
+
+func fieldsOf(p problem.Problem) []string {
+	var names []string
+	for _, e := range p.Errors {
+		names = append(names, e.Field)
+	}
+	return names
+}
+
+// counts holds the numbers of rows that users create. Audit events are left out, because
+// refused requests may be audited.
+type counts struct {
+	users, groups, nodes, clients, tasks, schedules, backups, jobs, tokens, repositories int
+	changed                                                                              uint64
+}
+
+func rowsOf(v *fsm.View) counts {
+	changed := max(v.Users.LastIndex(), v.Groups.LastIndex(), v.Nodes.LastIndex(),
+		v.Clients.LastIndex(), v.Tasks.LastIndex(),
+		v.Schedules.LastIndex(), v.Backups.LastIndex(), v.Jobs.LastIndex(), v.Tokens.LastIndex(),
+		v.Repositories.LastIndex())
+
+	return counts{v.Users.Len(), v.Groups.Len(), v.Nodes.Len(), v.Clients.Len(), v.Tasks.Len(), v.Schedules.Len(),
+		v.Backups.Len(), v.Jobs.Len(), v.Tokens.Len(), v.Repositories.Len(), changed}
+}
+
+// Error messages never repeat input, because users may type a secret into the wrong field.
+func TestErrorsDoNotRepeatInput(t *testing.T) {
+	w := newTestEnv(t)
+	const canary = "canary-4711"
+	for _, body := range []string{
+		`{"name":"x","password":{"v":"` + canary + `"}}`,
+		`{"name":"x","pasword":"` + canary + `"}`,
+		`{"password":"` + canary,
+		`["` + canary + `"]`,
+		`"` + canary + `"`,
+	} {
+		if rec := w.ask(t, "POST", "/v1/users", body); strings.Contains(rec.Body.String(), canary) {
+			t.Errorf("the error for %s repeats the input: %s", body, rec.Body)
+		}
+	}
+}
+
+func TestContentType(t *testing.T) {
+	w := newTestEnv(t)
+	for kind, status := range map[string]int{"text/plain": 415, "application/x-www-form-urlencoded": 415, ";": 415,
+		"application/json; charset=utf-8": 201, "Application/JSON": 201, "": 201} {
+		rec := w.ask(t, "POST", "/v1/clients",
+			`{"name":"c`+strings.Trim(strings.ReplaceAll(kind, "/", "-"), ";")+`"}`, "Content-Type", kind)
+		if rec.Code != status {
+			t.Errorf("Content-Type %q: status %d, want %d: %s", kind, rec.Code, status, rec.Body)
+		}
+	}
+}
+
+// FuzzBody sends random bodies to the routes with the most complex input. No request may cause
+// an internal error or break the audit trail.
+func FuzzBody(f *testing.F) {
+	for _, q := range goldenRequests() {
+		if q.body != "" {
+			f.Add([]byte(q.body))
+		}
+	}
+
+	for _, b := range badBodies() {
+		if len(b.body) < 1<<12 {
+			f.Add([]byte(b.body))
+		}
+	}
+
+	paths := []string{"/v1/tasks", "/v1/groups", "/v1/schedules", "/v1/clients", "/v1/backups", "/v1/join-tokens",
+		"/v1/backups/b1/restore", "/v1/join"}
+	w := newPopulatedEnv(f)
+	var begun bytes.Buffer
+	if err := w.State.Now().WriteSnapshot(&begun); err != nil {
+		f.Fatal(err)
+	}
+
+	f.Fuzz(func(t *testing.T, body []byte) {
+		if err := w.State.Restore(io.NopCloser(bytes.NewReader(begun.Bytes()))); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, path := range paths {
+			rec := w.ask(t, "POST", path, string(body))
+			if rec.Code >= 500 {
+				t.Errorf("POST %s %q: %d %s", path, body, rec.Code, rec.Body)
+			}
+			if rec.Body.Len() > 0 && !json.Valid(rec.Body.Bytes()) {
+				t.Errorf("POST %s %q: the response is not JSON: %s", path, body, rec.Body)
+			}
+		}
+
+		if _, broken := w.State.Now().VerifyChain(); broken != "" {
+			t.Errorf("%q broke the audit trail at %s", body, broken)
+		}
+	})
+}

@@ -1,0 +1,154 @@
+package notificationapi
+
+import (
+	"net/mail"
+	"strings"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/alerting"
+	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/receiver"
+	"bcm/notify"
+)
+
+// MailServer is the SMTP server that sends the e-mails of the cluster.
+type MailServer struct {
+	// host:port; empty if no mail server is set
+	Address string `json:"address" example:"mail.example.org:587"`
+
+	// starttls, tls or none; default tls for port 465, otherwise starttls
+	Security string `json:"security,omitempty"`
+
+	User string `json:"user,omitempty"`
+
+	// Sender of the e-mails, with or without a name
+	From string `json:"from" example:"bcm@example.org"`
+
+	// PEM certificate of the authority that signed the server's certificate; empty for the
+	// authorities of the system
+	CA string `json:"ca,omitempty"`
+
+	// Problems that the test has found, after a change
+	Warnings []string `json:"warnings,omitempty" readOnly:"true"`
+}
+
+// MailServerInput sets the mail server.
+type MailServerInput struct {
+	MailServer
+
+	// Absent to keep the current password
+	Password *string `json:"password,omitempty"`
+}
+
+// MailServerArea defines the mail server.
+func MailServerArea() rest.Area {
+	untested := rest.Param{
+		Name:    "untested",
+		Kind:    "boolean",
+		Summary: "Save the mail server without connecting to it first",
+	}
+
+	return rest.Area{
+		rest.Get("/v1/mail-server", access.ClusterRead, "getMailServer", "Get the mail server",
+			rest.Handle(getMailServer)),
+		rest.Put("/v1/mail-server", access.ClusterWrite, "setMailServer",
+			"Set the mail server, after connecting to it", rest.HandleJSON(setMailServer)).
+			With(untested),
+		rest.Delete("/v1/mail-server", access.ClusterWrite, "removeMailServer",
+			"Remove the mail server", rest.NoContent(removeMailServer)),
+	}
+}
+
+func getMailServer(c *rest.Call) (MailServer, error) {
+	s, _ := c.View.MailServer()
+	return MailServer{
+		Address:  s.Address,
+		Security: string(s.Security),
+		User:     s.User,
+		From:     s.From,
+		CA:       string(s.CA),
+	}, nil
+}
+
+func setMailServer(c *rest.Call, in *MailServerInput) (MailServer, error) {
+	if in.Address == "" {
+		return MailServer{}, rest.Invalid("address", "is required, such as mail.example.org:587")
+	}
+
+	from, err := parseSender(c.View, in.From)
+	if err != nil {
+		return MailServer{}, err
+	}
+
+	in.From = from
+	if in.Security == "" {
+		in.Security = string(notify.DefaultSecurity(in.Address))
+	}
+
+	server, err := notify.MailServerOf(c.View, c.Open)
+	if err != nil {
+		return MailServer{}, err
+	}
+
+	server.MailServer = receiver.MailServer{
+		Address:  in.Address,
+		Security: receiver.Security(in.Security),
+		User:     in.User,
+		From:     in.From,
+		CA:       []byte(in.CA),
+	}
+
+	setIfPresent(&server.Password, in.Password)
+	untested, err := c.BoolParam("untested")
+	if err != nil {
+		return MailServer{}, err
+	}
+
+	var warnings []string
+	if !untested {
+		if warnings, err = newProber(c).MailServer(c.Context(), server); err != nil {
+			return MailServer{}, rest.Invalid("address", "%v", err)
+		}
+	}
+
+	server.Sealed = c.Seal(alerting.MailServerSetting, server.Password)
+	if _, err := c.Apply(&notifycmd.SetMailServer{Server: server.MailServer}); err != nil {
+		return MailServer{}, err
+	}
+
+	out, err := getMailServer(c)
+	out.Warnings = warnings
+
+	return out, err
+}
+
+// senderNamesSince is the version of the stored formats from which the sender may have a name.
+const senderNamesSince = 7
+
+// parseSender checks the sender of e-mails, and returns it as it is stored.
+func parseSender(v *fsm.View, text string) (string, error) {
+	sender, err := mail.ParseAddress(text)
+	if err == nil {
+		_, err = notify.Target{To: []string{sender.Address}}.Place()
+	}
+
+	switch {
+	case err != nil:
+		const forms = "bcm@example.org or Backups <bcm@example.org>"
+
+		return "", rest.Invalid("from", "%q is not an e-mail address, such as %s", text, forms)
+	case sender.Name == "":
+		return sender.Address, nil
+	case v.Version() < senderNamesSince:
+		return "", rest.Invalid("from", "can have a name only after all managers are upgraded; use %s", sender.Address)
+	}
+
+	return strings.TrimSpace(text), nil
+}
+
+func removeMailServer(c *rest.Call) error {
+	_, err := c.Apply(&notifycmd.SetMailServer{})
+	return err
+}

@@ -1,0 +1,83 @@
+package api
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"bcm/api/listing"
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/sesamcmd"
+)
+
+// Pages with many objects of the cluster and some of servers follow each other without gaps,
+// with and without an index.
+func TestPagesIncludeServerObjects(t *testing.T) {
+	w := newPopulatedEnv(t)
+	w.serve(t, "v1", "sesam-1")
+	const own, seen = listing.FewRows + 10, 25
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
+
+	cmds := make([]fsm.Command, own)
+	for i := range cmds {
+		cmds[i] = &catalogcmd.CreateBackup{
+			ID:     fmt.Sprintf("own-%05d", i),
+			Client: "c1",
+			Source: &fsm.Source{Paths: []string{"/srv"}},
+		}
+	}
+
+	w.many(t, cmds)
+	v, err := w.View(t.Context(), fsm.Local())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	now := v.At
+	var results []fsm.Observed
+	for i := range seen {
+		results = append(results, fsm.Observed{
+			Name:  fmt.Sprint("SV", i),
+			State: "succeeded",
+			At:    now.Add(time.Duration(i-seen/2) * time.Hour),
+		})
+	}
+
+	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
+		Server:  "v1",
+		Kind:    fsm.ServerResult,
+		Whole:   true,
+		Objects: results,
+	})
+
+	for _, sort := range []string{"-created_at", "status"} {
+		got, theirs := make(map[string]bool), 0
+		for next := ""; ; {
+			page := w.want(t, 200, "GET", "/v1/backups?limit=1000&sort="+sort+"&next="+next, "")
+			items, _ := page["items"].([]any)
+			for _, item := range items {
+				row, _ := item.(map[string]any)
+				if id := row["id"].(string); got[id] {
+					t.Fatalf("%s: %s is listed twice", sort, id)
+				} else {
+					got[id] = true
+				}
+
+				if row["origin"] == "sesam-1" {
+					theirs++
+				}
+			}
+
+			if next, _ = page["next"].(string); next == "" {
+				total, _ := page["total"].(float64)
+				if int(total) != len(got) || len(got) < own+seen || theirs != seen {
+					t.Errorf("%s: total %v, but %d rows listed, %d of them from the server",
+						sort, total, len(got), theirs)
+				}
+
+				break
+			}
+		}
+	}
+}

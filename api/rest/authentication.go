@@ -1,0 +1,107 @@
+package rest
+
+import (
+	"net/http"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/command/tokencmd"
+	"bcm/pki"
+)
+
+// authenticate identifies the user by the token, and checks the user's right to the route.
+func (c *Call) authenticate() error {
+	if c.Route.Right == Anyone {
+		return nil
+	}
+
+	secret, err := requestToken(c.Request)
+	if err != nil {
+		return err
+	}
+
+	view, err := c.API.Cluster.View(c.Context(), fsm.Local())
+	if err != nil {
+		return err
+	}
+
+	hash := pki.HashSecret(secret)
+	token, user, err := c.findToken(view, hash)
+	if err != nil && c.Limits.Lookup(c.ClientIP()) {
+		// Another manager may have just made the token, or this one has not caught up since its
+		// start. Only the newest state may refuse it.
+		fresh, leaderErr := c.LatestView(LookupTimeout)
+		if leaderErr != nil {
+			return fsm.Errorf(fsm.Unavailable,
+				"the token can't be checked, because this manager can't reach the leader; try again")
+		}
+
+		view, c.minIndex = fresh, fresh.Index
+		token, user, err = c.findToken(view, hash)
+	}
+
+	if err != nil {
+		return err
+	}
+
+	c.markUsed(token)
+	c.Token = token
+	c.User = user
+	c.Access = view.Access(user)
+	if err := c.Access.Need(c.Route.Right, ""); err != nil {
+		return err
+	}
+
+	c.startWatch()
+
+	return nil
+}
+
+// Recheck authenticates the client again in a newer state, and checks the right to the route. A
+// request can outlast the session or the right.
+func (c *Call) Recheck(v *fsm.View) (*access.User, access.Access, error) {
+	_, user, err := c.findToken(v, c.Token.Hash)
+	if err != nil {
+		return nil, access.Access{}, err
+	}
+
+	access := v.Access(user)
+	return user, access, access.Need(c.Route.Right, "")
+}
+
+// requestToken returns the token from the Authorization header or the cookie.
+func requestToken(r *http.Request) (string, error) {
+	if h := r.Header.Get("Authorization"); h != "" {
+		scheme, secret, _ := strings.Cut(h, " ")
+		if !strings.EqualFold(scheme, "Bearer") || secret == "" {
+			return "", fsm.Errorf(fsm.Unauthorized, "the Authorization header must read: Bearer TOKEN")
+		}
+		return strings.TrimSpace(secret), nil
+	}
+
+	cookie, err := r.Cookie(CookieName)
+	if err == nil && cookie.Value != "" {
+		return cookie.Value, nil
+	}
+
+	return "", fsm.Errorf(fsm.Unauthorized, "log in first: POST /v1/login, or send Authorization: Bearer TOKEN")
+}
+
+// findToken returns the token with a hash, and its user. It returns an error for a session that was
+// not used for too long.
+func (a *API) findToken(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
+	now := fsm.At(a.Now())
+	t, u, err := tokencmd.Bearer(v, hash, now)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	if t.Kind == access.Session && now.Sub(a.activity.lastUse(t)) >= access.SessionIdle {
+		return nil, nil, fsm.Errorf(fsm.Unauthorized,
+			"the session expired after %.0f minutes without activity; log in again",
+			access.SessionIdle.Minutes())
+	}
+
+	return t, u, nil
+}

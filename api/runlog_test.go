@@ -1,0 +1,69 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+)
+
+// The log of a backup contains its attempts with node and reason, its result, and its
+// warnings.
+func TestBackupLog(t *testing.T) {
+	w := newTestEnv(t)
+	w.Admit(t, "n1", "backup-1", grid.RoleBackupManager)
+	w.want(t, 201, "POST", "/v1/clients", `{"name":"c1"}`)
+	w.Must(t, "user:admin", &catalogcmd.CreateBackup{
+		ID:     "b1",
+		Client: "c1",
+		Source: &fsm.Source{Paths: []string{"/srv"}},
+	})
+
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{ID: "b1", From: fsm.Queued, Node: "n1"})
+	w.Must(t, "node:n1", &catalogcmd.StartBackup{ID: "b1", Attempt: 1})
+	w.Must(t, "plan:fail", &catalogcmd.InterruptBackup{ID: "b1", Attempt: 1, Reason: "node backup-1 is offline"})
+	w.Must(t, "plan:place", &catalogcmd.AssignBackup{
+		ID:      "b1",
+		From:    fsm.Interrupted,
+		Attempt: 1,
+		Node:    "m1",
+	})
+
+	w.Must(t, "node:m1", &catalogcmd.StartBackup{ID: "b1", Attempt: 2})
+	w.Must(t, "node:m1", &catalogcmd.FinishBackup{
+		ID:      "b1",
+		Attempt: 2,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Warning,
+			Snapshot: "s",
+			Stats:    fsm.Stats{Warnings: 3},
+			Warnings: []string{"/srv/a: gone", "/srv/b: denied"},
+		},
+	})
+
+	want := []string{
+		"info queued by user:admin",
+		"info assigned: attempt 1 on node backup-1",
+		"info started by node:backup-1",
+		"warning interrupted: node backup-1 is offline",
+		"info assigned: attempt 2 on node manager-1",
+		"info started by node:manager-1",
+		"warning warning, reported by node:manager-1",
+		"warning /srv/a: gone",
+		"warning /srv/b: denied",
+		"warning 1 warnings are not kept here; the log of node manager-1 has them",
+	}
+	if got := w.logOf(t, "b1"); !slices.Equal(got, want) {
+		t.Errorf("the log is\n%s\nnot\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+
+	w.run(t, "b2", fsm.Failed)
+	if got := w.logOf(t, "b2"); !slices.Contains(got, "error failed, reported by node:manager-1") {
+		t.Errorf("log of a failed backup: %q", got)
+	}
+
+	w.want(t, 404, "GET", "/v1/backups/nope/log", "")
+}
