@@ -71,7 +71,7 @@ func (w *writer) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// Flush implements [http.Flusher], which the router needs.
+// Flush implements [http.Flusher].
 func (w *writer) Flush() { _ = w.FlushError() }
 
 // FlushError lets [http.ResponseController] flush.
@@ -80,7 +80,7 @@ func (w *writer) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// Hijack implements [http.Hijacker], which the router needs.
+// Hijack implements [http.Hijacker].
 func (w *writer) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	return http.NewResponseController(w.ResponseWriter).Hijack()
 }
