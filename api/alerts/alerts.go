@@ -17,28 +17,57 @@ import (
 
 // Alerts is the list of current problems.
 type Alerts struct {
-	Items []Alert `json:"items" doc:"Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first"`
-	Total int     `json:"total"`
+	// Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among
+	// these, the most severe come first
+	Items []Alert `json:"items"`
+
+	Total int `json:"total"`
 }
 
 // Alert is a problem or a hint that needs attention.
 type Alert struct {
-	ID       string        `json:"id" doc:"Identifies the alert as long as its problem exists"`
-	Severity string        `json:"severity" doc:"critical, warning, or notice for a hint"`
-	Kind     string        `json:"kind" doc:"Type of the alert, such as node_offline"`
-	Object   naming.Object `json:"object" doc:"The affected object"`
-	Since    *time.Time    `json:"since" doc:"Start of the problem; null if unknown"`
-	Text     string        `json:"text" doc:"Harm, cause and next step in one text"`
+	// Identifies the alert as long as its problem exists
+	ID string `json:"id"`
 
-	Impact   Impact         `json:"impact" doc:"lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up data is safe"`
-	Harm     string         `json:"harm" doc:"What the problem means, in one sentence"`
-	Cause    string         `json:"cause" doc:"What has caused it; may be empty"`
-	NextStep string         `json:"next_step" doc:"What to do about it"`
-	Command  string         `json:"command" doc:"Command for the next step; empty if there is none"`
-	Related  *naming.Object `json:"related" doc:"Another object that shows more, such as the failed backup; null if there is none"`
-	Action   *Action        `json:"action" doc:"Request that carries out the next step; null if no single request can"`
+	// critical, warning, or notice for a hint
+	Severity string `json:"severity"`
 
-	Silence *Silence `json:"silence" doc:"Set while the alert is silenced, so that no notifications are sent about it"`
+	// Type of the alert, such as node_offline
+	Kind string `json:"kind"`
+
+	// The affected object
+	Object naming.Object `json:"object"`
+
+	// Start of the problem; null if unknown
+	Since *time.Time `json:"since"`
+
+	// Harm, cause and next step in one text
+	Text string `json:"text"`
+
+	// lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up
+	// data is safe
+	Impact Impact `json:"impact"`
+
+	// What the problem means, in one sentence
+	Harm string `json:"harm"`
+
+	// What has caused it; may be empty
+	Cause string `json:"cause"`
+
+	// What to do about it
+	NextStep string `json:"next_step"`
+
+	// Command for the next step; empty if there is none
+	Command string `json:"command"`
+
+	// Another object that shows more, such as the failed backup; null if there is none
+	Related *naming.Object `json:"related"`
+
+	// Request that carries out the next step; null if no single request can
+	Action *Action `json:"action"`
+
+	// Set while the alert is silenced, so that no notifications are sent about it
+	Silence *Silence `json:"silence"`
 
 	outage bool
 }
@@ -66,18 +95,24 @@ func (a *Alert) order() int {
 
 // Action is a request to this API that carries out the next step of an alert.
 type Action struct {
-	Label  string         `json:"label" doc:"Text for a button, such as Run task"`
+	// Text for a button, such as Run task
+	Label string `json:"label"`
+
 	Method string         `json:"method"`
 	Path   string         `json:"path"`
 	Body   map[string]any `json:"body"`
-	Right  string         `json:"right" doc:"Right that the request needs"`
+
+	// Right that the request needs
+	Right string `json:"right"`
 }
 
 // Silence stops notifications about an alert.
 type Silence struct {
-	Until  *time.Time `json:"until" doc:"null until the problem is solved"`
-	By     string     `json:"by"`
-	Reason string     `json:"reason"`
+	// null until the problem is solved
+	Until *time.Time `json:"until"`
+
+	By     string `json:"by"`
+	Reason string `json:"reason"`
 }
 
 const (

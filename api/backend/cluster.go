@@ -88,13 +88,30 @@ type Member struct {
 	Voter     bool   `json:"voter"`
 	Healthy   bool   `json:"healthy"`
 	LastIndex uint64 `json:"last_index"`
-	Differs   bool   `json:"differs" doc:"Its state differs from that of the answering manager at the same log index, so one of the two is damaged"`
-	Damaged   bool   `json:"damaged,omitempty" doc:"Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance"`
-	Full      string `json:"full,omitempty" doc:"Which disk resource is exhausted, so that it accepts no changes"`
-	Low       string `json:"low,omitempty" doc:"Which disk resource is running low"`
-	FreeBytes int64  `json:"free_bytes,omitempty" doc:"Free bytes on the disk of the data directory"`
-	FreeFiles int64  `json:"free_files,omitempty" doc:"Free inodes on the disk of the data directory"`
 
-	Version     string `json:"version" doc:"Program version"`
-	Understands int    `json:"understands" doc:"Newest version of the stored formats that the program supports"`
+	// Its state differs from that of the answering manager at the same log index, so one of the two
+	// is damaged
+	Differs bool `json:"differs"`
+
+	// Its state differs from that of most managers. It cannot lead and does not count towards the
+	// failure tolerance
+	Damaged bool `json:"damaged,omitempty"`
+
+	// Which disk resource is exhausted, so that it accepts no changes
+	Full string `json:"full,omitempty"`
+
+	// Which disk resource is running low
+	Low string `json:"low,omitempty"`
+
+	// Free bytes on the disk of the data directory
+	FreeBytes int64 `json:"free_bytes,omitempty"`
+
+	// Free inodes on the disk of the data directory
+	FreeFiles int64 `json:"free_files,omitempty"`
+
+	// Program version
+	Version string `json:"version"`
+
+	// Newest version of the stored formats that the program supports
+	Understands int `json:"understands"`
 }

@@ -43,17 +43,33 @@ type Files interface {
 
 // File is an entry of a directory in a backup.
 type File struct {
-	Name       string    `json:"name"`
-	Path       string    `json:"path" doc:"Path in the backup, or on the client if requested"`
-	Type       string    `json:"type" doc:"file, directory, symlink or other"`
-	Size       int64     `json:"size" doc:"Size in bytes"`
-	Mode       string    `json:"mode" example:"0644" doc:"Permission bits in octal"`
-	ModifiedAt time.Time `json:"modified_at"`
-	Owner      string    `json:"owner,omitempty" doc:"User id and group id"`
-	Target     string    `json:"target,omitempty" doc:"Target of a symlink"`
+	Name string `json:"name"`
 
-	OriginalPath string `json:"original_path,omitempty" doc:"Path on the client; absent for the output of a command"`
-	SourcePath   string `json:"source_path,omitempty" doc:"The backed-up path that contains it on the client"`
+	// Path in the backup, or on the client if requested
+	Path string `json:"path"`
+
+	// file, directory, symlink or other
+	Type string `json:"type"`
+
+	// Size in bytes
+	Size int64 `json:"size"`
+
+	// Permission bits in octal
+	Mode string `json:"mode" example:"0644"`
+
+	ModifiedAt time.Time `json:"modified_at"`
+
+	// User id and group id
+	Owner string `json:"owner,omitempty"`
+
+	// Target of a symlink
+	Target string `json:"target,omitempty"`
+
+	// Path on the client; absent for the output of a command
+	OriginalPath string `json:"original_path,omitempty"`
+
+	// The backed-up path that contains it on the client
+	SourcePath string `json:"source_path,omitempty"`
 }
 
 // FileQuery searches backups for files, in the order of In.
@@ -74,41 +90,68 @@ type FileFindings struct {
 // FoundFile is a version of a file that a search has found.
 type FoundFile struct {
 	File
-	Backup    string    `json:"backup" doc:"Id of the newest backup with this version"`
-	Task      string    `json:"task" doc:"Name of the backup's task; empty for a backup without a task"`
-	StartedAt time.Time `json:"started_at" doc:"Start time of that backup"`
-	Unchanged int       `json:"unchanged" doc:"Number of other backups with the same version; for a directory, of other backups that contain it"`
+
+	// Id of the newest backup with this version
+	Backup string `json:"backup"`
+
+	// Name of the backup's task; empty for a backup without a task
+	Task string `json:"task"`
+
+	// Start time of that backup
+	StartedAt time.Time `json:"started_at"`
+
+	// Number of other backups with the same version; for a directory, of other backups that contain
+	// it
+	Unchanged int `json:"unchanged"`
 }
 
 // ClientFile is a file that a search in all clients has found.
 type ClientFile struct {
 	FoundFile
-	Client string `json:"client" doc:"Name of the client"`
+
+	// Name of the client
+	Client string `json:"client"`
 }
 
 // MissedClient is a client whose backups could not be searched completely.
 type MissedClient struct {
-	Client string `json:"client" doc:"Name of the client"`
+	// Name of the client
+	Client string `json:"client"`
+
 	Reason string `json:"reason"`
 
-	Unavailable []string `json:"unavailable,omitempty" doc:"Storages with its data, if none of them is running"`
+	// Storages with its data, if none of them is running
+	Unavailable []string `json:"unavailable,omitempty"`
 }
 
 // FileVersion is a version of a file in backups.
 type FileVersion struct {
 	File
-	Object  string   `json:"object" doc:"Id of the content; equal for equal content"`
-	Backups []string `json:"backups" doc:"Ids of the backups with this version, newest first"`
+
+	// Id of the content; equal for equal content
+	Object string `json:"object"`
+
+	// Ids of the backups with this version, newest first
+	Backups []string `json:"backups"`
 }
 
 // Snapshot is a snapshot as listed by the repository itself. The cluster may not know it. If
 // the list is from an earlier time, the snapshot may have been deleted since.
 type Snapshot struct {
-	ID        string    `json:"id"`
-	Client    string    `json:"client" doc:"Name of the client at the time of the backup"`
-	Task      string    `json:"task" doc:"Name of the task at the time of the backup"`
-	Backup    string    `json:"backup" doc:"Id of the backup that created the snapshot"`
-	Known     bool      `json:"known" doc:"Whether the cluster has this backup and it is not deleted"`
+	ID string `json:"id"`
+
+	// Name of the client at the time of the backup
+	Client string `json:"client"`
+
+	// Name of the task at the time of the backup
+	Task string `json:"task"`
+
+	// Id of the backup that created the snapshot
+	Backup string `json:"backup"`
+
+	// Whether the cluster has this backup and it is not deleted
+	Known bool `json:"known"`
+
 	StartedAt time.Time `json:"started_at"`
 	EndedAt   time.Time `json:"ended_at"`
 	Files     int64     `json:"files"`

@@ -31,9 +31,13 @@ type Tunnel struct {
 
 // ServerCertificate is the certificate that a server presents before it is trusted.
 type ServerCertificate struct {
-	Fingerprint string    `json:"fingerprint" doc:"SHA-256 fingerprint in hexadecimal"`
-	Subject     string    `json:"subject"`
-	Issuer      string    `json:"issuer"`
-	NotAfter    time.Time `json:"not_after"`
-	Release     string    `json:"release" doc:"Release of the server; empty if it reports it only after login"`
+	// SHA-256 fingerprint in hexadecimal
+	Fingerprint string `json:"fingerprint"`
+
+	Subject  string    `json:"subject"`
+	Issuer   string    `json:"issuer"`
+	NotAfter time.Time `json:"not_after"`
+
+	// Release of the server; empty if it reports it only after login
+	Release string `json:"release"`
 }

@@ -12,17 +12,39 @@ import (
 
 // Copy is the copy of a repository on one storage.
 type Copy struct {
-	Storage    string     `json:"storage" doc:"Name of the storage"`
-	State      string     `json:"state" doc:"written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid"`
-	Blobs      int64      `json:"blobs" doc:"Number of blobs"`
-	Bytes      int64      `json:"bytes"`
-	Deleted    int64      `json:"deleted_bytes,omitempty" doc:"Deleted data that is kept for storage.keep_deleted"`
-	AsOf       *time.Time `json:"as_of" doc:"The copy has all data stored up to this time"`
-	ScrubbedAt *time.Time `json:"scrubbed_at" doc:"When the last full scrub finished"`
-	Lost       int64      `json:"lost" doc:"Damaged or missing blobs"`
-	Differ     int64      `json:"differ,omitempty" doc:"Blobs whose content differs from the source; they are kept unchanged"`
-	Extra      int64      `json:"extra,omitempty" doc:"Blobs that the source no longer has"`
-	Error      *string    `json:"error" doc:"Why the last copy or scrub failed"`
+	// Name of the storage
+	Storage string `json:"storage"`
+
+	// written: the primary copy, to which backups are written; whole: complete; copying: being
+	// updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs;
+	// gone: its storage has left the grid
+	State string `json:"state"`
+
+	// Number of blobs
+	Blobs int64 `json:"blobs"`
+
+	Bytes int64 `json:"bytes"`
+
+	// Deleted data that is kept for storage.keep_deleted
+	Deleted int64 `json:"deleted_bytes,omitempty"`
+
+	// The copy has all data stored up to this time
+	AsOf *time.Time `json:"as_of"`
+
+	// When the last full scrub finished
+	ScrubbedAt *time.Time `json:"scrubbed_at"`
+
+	// Damaged or missing blobs
+	Lost int64 `json:"lost"`
+
+	// Blobs whose content differs from the source; they are kept unchanged
+	Differ int64 `json:"differ,omitempty"`
+
+	// Blobs that the source no longer has
+	Extra int64 `json:"extra,omitempty"`
+
+	// Why the last copy or scrub failed
+	Error *string `json:"error"`
 }
 
 // Of describes the copy of a repository on a storage.

@@ -21,12 +21,24 @@ const (
 
 // OldCopies is data that is still on a storage after its repositories have moved away.
 type OldCopies struct {
-	Storage string     `json:"storage" doc:"Name of the storage"`
-	State   string     `json:"state" doc:"scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space"`
-	Count   int        `json:"count" doc:"Number of repositories"`
-	Bytes   int64      `json:"bytes" doc:"Space that comes back; 0 until the storage has reported it"`
-	FreedAt *time.Time `json:"freed_at" doc:"When all of the space is back; null unless scheduled"`
-	Reason  string     `json:"reason" doc:"Why the data is waiting or kept"`
+	// Name of the storage
+	Storage string `json:"storage"`
+
+	// scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a
+	// user reclaims the space
+	State string `json:"state"`
+
+	// Number of repositories
+	Count int `json:"count"`
+
+	// Space that comes back; 0 until the storage has reported it
+	Bytes int64 `json:"bytes"`
+
+	// When all of the space is back; null unless scheduled
+	FreedAt *time.Time `json:"freed_at"`
+
+	// Why the data is waiting or kept
+	Reason string `json:"reason"`
 }
 
 var keptReasons = map[usage.Reason]string{

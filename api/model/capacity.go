@@ -5,14 +5,26 @@ import "bcm/fsm"
 // Capacity is the disk space of a storage node, in bytes.
 type Capacity struct {
 	Total int64 `json:"total"`
-	Used  int64 `json:"used" doc:"Bytes used by blobs"`
-	Free  int64 `json:"free"`
-	Grows int64 `json:"grows,omitempty" doc:"Recent average decrease of free space per day"`
-	Full  int64 `json:"full_in_days,omitempty" doc:"Days until the disk is full at the current growth"`
-	Lost  int64 `json:"lost,omitempty" doc:"Damaged or missing blobs"`
 
-	Files     int64 `json:"files,omitempty" doc:"Total inodes; absent if the file system creates them as needed"`
-	FreeFiles int64 `json:"free_files,omitempty" doc:"Free inodes"`
+	// Bytes used by blobs
+	Used int64 `json:"used"`
+
+	Free int64 `json:"free"`
+
+	// Recent average decrease of free space per day
+	Grows int64 `json:"grows,omitempty"`
+
+	// Days until the disk is full at the current growth
+	Full int64 `json:"full_in_days,omitempty"`
+
+	// Damaged or missing blobs
+	Lost int64 `json:"lost,omitempty"`
+
+	// Total inodes; absent if the file system creates them as needed
+	Files int64 `json:"files,omitempty"`
+
+	// Free inodes
+	FreeFiles int64 `json:"free_files,omitempty"`
 }
 
 // CapacityOf converts the capacity that a node has reported.

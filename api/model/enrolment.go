@@ -15,27 +15,57 @@ import (
 // EnrolmentInput enrols the machine of a client: an agent on it backs it up. The client is created
 // when the machine joins, unless it exists.
 type EnrolmentInput struct {
-	TTL       string            `json:"ttl,omitempty" doc:"How long the machine may join; default 1h, at most 24h" example:"1h"`
-	Node      string            `json:"node,omitempty" doc:"Name of the new node; default that of the client"`
-	Address   string            `json:"address,omitempty" doc:"Of a new client"`
-	Labels    map[string]string `json:"labels,omitempty" doc:"Of a new client"`
-	Copies    *int              `json:"copies,omitempty" doc:"Of a new client: number of storages that should hold the data, at most 8; default 1"`
-	Placement PlacementChange   `json:"placement,omitempty" doc:"Of a new client: where the data may be stored"`
-	NoTask    bool              `json:"no_task,omitempty" doc:"Create no task. By default, a client without tasks gets one"`
-	Task      *EnrolmentTask    `json:"task,omitempty" doc:"The task to create; absent fields have the defaults"`
-	Zone      string            `json:"zone,omitempty" doc:"IANA time zone of the schedule nightly, if it has to be created; default UTC"`
+	// How long the machine may join; default 1h, at most 24h
+	TTL string `json:"ttl,omitempty" example:"1h"`
+
+	// Name of the new node; default that of the client
+	Node string `json:"node,omitempty"`
+
+	// Of a new client
+	Address string `json:"address,omitempty"`
+
+	// Of a new client
+	Labels map[string]string `json:"labels,omitempty"`
+
+	// Of a new client: number of storages that should hold the data, at most 8; default 1
+	Copies *int `json:"copies,omitempty"`
+
+	// Of a new client: where the data may be stored
+	Placement PlacementChange `json:"placement,omitempty"`
+
+	// Create no task. By default, a client without tasks gets one
+	NoTask bool `json:"no_task,omitempty"`
+
+	// The task to create; absent fields have the defaults
+	Task *EnrolmentTask `json:"task,omitempty"`
+
+	// IANA time zone of the schedule nightly, if it has to be created; default UTC
+	Zone string `json:"zone,omitempty"`
 }
 
 // EnrolmentTask is the task that a client gets when its machine joins.
 type EnrolmentTask struct {
-	Name      string     `json:"name,omitempty" doc:"Default: the name of the client"`
-	Paths     []string   `json:"paths,omitempty" doc:"Folders and files to back up; default: the whole machine"`
-	Exclude   []string   `json:"exclude,omitempty" doc:"Patterns to leave out; default for the whole machine: temporary files and caches"`
-	Schedule  string     `json:"schedule,omitempty" doc:"Id or name of a schedule; default nightly, which is created if there is none"`
-	Retention *Retention `json:"retention,omitempty" doc:"Default: 14 days, 8 weeks and 12 months"`
+	// Default: the name of the client
+	Name string `json:"name,omitempty"`
 
-	OneFileSystem    bool  `json:"one_file_system,omitempty" doc:"Exclude other file systems mounted below the paths"`
-	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty" doc:"Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths"`
+	// Folders and files to back up; default: the whole machine
+	Paths []string `json:"paths,omitempty"`
+
+	// Patterns to leave out; default for the whole machine: temporary files and caches
+	Exclude []string `json:"exclude,omitempty"`
+
+	// Id or name of a schedule; default nightly, which is created if there is none
+	Schedule string `json:"schedule,omitempty"`
+
+	// Default: 14 days, 8 weeks and 12 months
+	Retention *Retention `json:"retention,omitempty"`
+
+	// Exclude other file systems mounted below the paths
+	OneFileSystem bool `json:"one_file_system,omitempty"`
+
+	// Exclude snapshots, read-only images and mounts of containers; default true if / is among the
+	// paths
+	ExcludeSnapshots *bool `json:"exclude_snapshots,omitempty"`
 }
 
 // The schedule that enrolled clients get by default. Its jitter keeps many clients from starting at

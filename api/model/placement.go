@@ -4,28 +4,42 @@ import "bcm/fsm"
 
 // Placement restricts where a client's data may be processed and stored.
 type Placement struct {
-	Managers Constraint `json:"managers" doc:"Backup managers that may run the client's backups"`
-	Storages Constraint `json:"storages" doc:"Storages that may hold the client's data"`
-	Spread   string     `json:"spread" doc:"What copies must not share: site, or label:KEY; by default they are on different nodes, and on different sites if possible"`
+	// Backup managers that may run the client's backups
+	Managers Constraint `json:"managers"`
+
+	// Storages that may hold the client's data
+	Storages Constraint `json:"storages"`
+
+	// What copies must not share: site, or label:KEY; by default they are on different nodes, and
+	// on different sites if possible
+	Spread string `json:"spread"`
 }
 
 // Constraint selects nodes by site and label.
 type Constraint struct {
-	Sites  []string          `json:"sites" doc:"Allowed sites; empty for any"`
-	Labels map[string]string `json:"labels" doc:"Labels that a node must have"`
+	// Allowed sites; empty for any
+	Sites []string `json:"sites"`
+
+	// Labels that a node must have
+	Labels map[string]string `json:"labels"`
 }
 
 // PlacementChange changes a placement. Absent fields stay as they are.
 type PlacementChange struct {
 	Managers ConstraintChange `json:"managers,omitempty"`
 	Storages ConstraintChange `json:"storages,omitempty"`
-	Spread   *string          `json:"spread,omitempty" doc:"What copies must not share: site, label:KEY, or empty for the default"`
+
+	// What copies must not share: site, label:KEY, or empty for the default
+	Spread *string `json:"spread,omitempty"`
 }
 
 // ConstraintChange changes a constraint. Absent fields stay as they are.
 type ConstraintChange struct {
-	Sites  *[]string          `json:"sites,omitempty" doc:"Allowed sites; empty for any"`
-	Labels *map[string]string `json:"labels,omitempty" doc:"Labels that a node must have"`
+	// Allowed sites; empty for any
+	Sites *[]string `json:"sites,omitempty"`
+
+	// Labels that a node must have
+	Labels *map[string]string `json:"labels,omitempty"`
 }
 
 // ShowPlacement returns the placement of a client.

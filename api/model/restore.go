@@ -4,22 +4,49 @@ import "bcm/fsm"
 
 // RestoreInput starts a restore.
 type RestoreInput struct {
-	Path      string   `json:"path,omitempty" doc:"File to restore, or folder whose content to restore; a path in the backup or on the client, default / for everything"`
-	Paths     []string `json:"paths,omitempty" doc:"Several paths to restore instead of one; they keep their structure below their common folder"`
-	Node      string   `json:"node,omitempty" doc:"Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now"`
-	Target    string   `json:"target,omitempty" doc:"Absolute path of the target folder on the node"`
-	Origin    bool     `json:"origin,omitempty" doc:"Restore to the original location instead of a target"`
-	Overwrite string   `json:"overwrite,omitempty" doc:"When to overwrite existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead"`
-	Owners    string   `json:"owners,omitempty" doc:"Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node"`
-	Exact     bool     `json:"exact,omitempty" doc:"Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always"`
-	DryRun    bool     `json:"dry_run,omitempty" doc:"Only report what would change"`
+	// File to restore, or folder whose content to restore; a path in the backup or on the client,
+	// default / for everything
+	Path string `json:"path,omitempty"`
+
+	// Several paths to restore instead of one; they keep their structure below their common folder
+	Paths []string `json:"paths,omitempty"`
+
+	// Id or name of the backup manager to restore on; for a restore to the origin, default the node
+	// that reads the client now
+	Node string `json:"node,omitempty"`
+
+	// Absolute path of the target folder on the node
+	Target string `json:"target,omitempty"`
+
+	// Restore to the original location instead of a target
+	Origin bool `json:"origin,omitempty"`
+
+	// When to overwrite existing files: never (default), always or if-newer; beside writes
+	// NAME.restored-TIME instead
+	Overwrite string `json:"overwrite,omitempty"`
+
+	// Owners of restored files: number (default) keeps the ids, name finds users and groups of the
+	// same name on the node
+	Owners string `json:"owners,omitempty"`
+
+	// Also remove what was added to the restored folders after the backup, except what the backup
+	// left out; implies overwrite always
+	Exact bool `json:"exact,omitempty"`
+
+	// Only report what would change
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // Change counts the files and links that a restore treated, or would treat, in the same way.
 type Change struct {
-	Kind  string   `json:"kind" doc:"new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out"`
-	Count int64    `json:"count"`
-	Paths []string `json:"paths" doc:"The first paths, relative to the target"`
+	// new, replaced, beside, skipped or same; for an exact restore also removed, or kept because
+	// the backup left it out
+	Kind string `json:"kind"`
+
+	Count int64 `json:"count"`
+
+	// The first paths, relative to the target
+	Paths []string `json:"paths"`
 }
 
 // Options returns the options of the restore, without the choice of several paths.

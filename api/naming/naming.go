@@ -9,7 +9,9 @@ import (
 
 // Object identifies an object by kind, id and name.
 type Object struct {
-	Kind string `json:"kind" doc:"Plural noun as in API paths, such as users"`
+	// Plural noun as in API paths, such as users
+	Kind string `json:"kind"`
+
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }

@@ -114,6 +114,104 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.UserInput.Password": "At least 12 characters",
 
+	"bcm/api/alerts.Action.Label": "Text for a button, such as Run task",
+
+	"bcm/api/alerts.Action.Right": "Right that the request needs",
+
+	"bcm/api/alerts.Alert.Action": "Request that carries out the next step; null if no single request can",
+
+	"bcm/api/alerts.Alert.Cause": "What has caused it; may be empty",
+
+	"bcm/api/alerts.Alert.Command": "Command for the next step; empty if there is none",
+
+	"bcm/api/alerts.Alert.Harm": "What the problem means, in one sentence",
+
+	"bcm/api/alerts.Alert.ID": "Identifies the alert as long as its problem exists",
+
+	"bcm/api/alerts.Alert.Impact": "lost: data is lost. at_risk: data may get lost, or is not being backed up. other: backed up data is safe",
+
+	"bcm/api/alerts.Alert.Kind": "Type of the alert, such as node_offline",
+
+	"bcm/api/alerts.Alert.NextStep": "What to do about it",
+
+	"bcm/api/alerts.Alert.Object": "The affected object",
+
+	"bcm/api/alerts.Alert.Related": "Another object that shows more, such as the failed backup; null if there is none",
+
+	"bcm/api/alerts.Alert.Severity": "critical, warning, or notice for a hint",
+
+	"bcm/api/alerts.Alert.Silence": "Set while the alert is silenced, so that no notifications are sent about it",
+
+	"bcm/api/alerts.Alert.Since": "Start of the problem; null if unknown",
+
+	"bcm/api/alerts.Alert.Text": "Harm, cause and next step in one text",
+
+	"bcm/api/alerts.Alerts.Items": "Alerts, the most harmful first: lost data, then data at risk, then others, then hints. Among these, the most severe come first",
+
+	"bcm/api/alerts.Silence.Until": "null until the problem is solved",
+
+	"bcm/api/backend.ClientFile.Client": "Name of the client",
+
+	"bcm/api/backend.File.Mode": "Permission bits in octal",
+
+	"bcm/api/backend.File.OriginalPath": "Path on the client; absent for the output of a command",
+
+	"bcm/api/backend.File.Owner": "User id and group id",
+
+	"bcm/api/backend.File.Path": "Path in the backup, or on the client if requested",
+
+	"bcm/api/backend.File.Size": "Size in bytes",
+
+	"bcm/api/backend.File.SourcePath": "The backed-up path that contains it on the client",
+
+	"bcm/api/backend.File.Target": "Target of a symlink",
+
+	"bcm/api/backend.File.Type": "file, directory, symlink or other",
+
+	"bcm/api/backend.FileVersion.Backups": "Ids of the backups with this version, newest first",
+
+	"bcm/api/backend.FileVersion.Object": "Id of the content; equal for equal content",
+
+	"bcm/api/backend.FoundFile.Backup": "Id of the newest backup with this version",
+
+	"bcm/api/backend.FoundFile.StartedAt": "Start time of that backup",
+
+	"bcm/api/backend.FoundFile.Task": "Name of the backup's task; empty for a backup without a task",
+
+	"bcm/api/backend.FoundFile.Unchanged": "Number of other backups with the same version; for a directory, of other backups that contain it",
+
+	"bcm/api/backend.Member.Damaged": "Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance",
+
+	"bcm/api/backend.Member.Differs": "Its state differs from that of the answering manager at the same log index, so one of the two is damaged",
+
+	"bcm/api/backend.Member.FreeBytes": "Free bytes on the disk of the data directory",
+
+	"bcm/api/backend.Member.FreeFiles": "Free inodes on the disk of the data directory",
+
+	"bcm/api/backend.Member.Full": "Which disk resource is exhausted, so that it accepts no changes",
+
+	"bcm/api/backend.Member.Low": "Which disk resource is running low",
+
+	"bcm/api/backend.Member.Understands": "Newest version of the stored formats that the program supports",
+
+	"bcm/api/backend.Member.Version": "Program version",
+
+	"bcm/api/backend.MissedClient.Client": "Name of the client",
+
+	"bcm/api/backend.MissedClient.Unavailable": "Storages with its data, if none of them is running",
+
+	"bcm/api/backend.ServerCertificate.Fingerprint": "SHA-256 fingerprint in hexadecimal",
+
+	"bcm/api/backend.ServerCertificate.Release": "Release of the server; empty if it reports it only after login",
+
+	"bcm/api/backend.Snapshot.Backup": "Id of the backup that created the snapshot",
+
+	"bcm/api/backend.Snapshot.Client": "Name of the client at the time of the backup",
+
+	"bcm/api/backend.Snapshot.Known": "Whether the cluster has this backup and it is not deleted",
+
+	"bcm/api/backend.Snapshot.Task": "Name of the task at the time of the backup",
+
 	"bcm/api/backupapi.Backup.Anomaly": "Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
@@ -642,6 +740,184 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Verified.Events": "Number of checked entries",
 
+	"bcm/api/copies.Copy.AsOf": "The copy has all data stored up to this time",
+
+	"bcm/api/copies.Copy.Blobs": "Number of blobs",
+
+	"bcm/api/copies.Copy.Deleted": "Deleted data that is kept for storage.keep_deleted",
+
+	"bcm/api/copies.Copy.Differ": "Blobs whose content differs from the source; they are kept unchanged",
+
+	"bcm/api/copies.Copy.Error": "Why the last copy or scrub failed",
+
+	"bcm/api/copies.Copy.Extra": "Blobs that the source no longer has",
+
+	"bcm/api/copies.Copy.Lost": "Damaged or missing blobs",
+
+	"bcm/api/copies.Copy.ScrubbedAt": "When the last full scrub finished",
+
+	"bcm/api/copies.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
+
+	"bcm/api/copies.Copy.Storage": "Name of the storage",
+
+	"bcm/api/copies.OldCopies.Bytes": "Space that comes back; 0 until the storage has reported it",
+
+	"bcm/api/copies.OldCopies.Count": "Number of repositories",
+
+	"bcm/api/copies.OldCopies.FreedAt": "When all of the space is back; null unless scheduled",
+
+	"bcm/api/copies.OldCopies.Reason": "Why the data is waiting or kept",
+
+	"bcm/api/copies.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
+
+	"bcm/api/copies.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/model.Bandwidth.From": "Start of the period, as a time of day; without from and to, the limit always applies",
+
+	"bcm/api/model.Bandwidth.Rate": "Bytes per second",
+
+	"bcm/api/model.Bandwidth.To": "End of the period, as a time of day; if earlier than from, it is on the next day",
+
+	"bcm/api/model.Bandwidth.Zone": "IANA time zone of from and to; UTC by default",
+
+	"bcm/api/model.Capacity.Files": "Total inodes; absent if the file system creates them as needed",
+
+	"bcm/api/model.Capacity.FreeFiles": "Free inodes",
+
+	"bcm/api/model.Capacity.Full": "Days until the disk is full at the current growth",
+
+	"bcm/api/model.Capacity.Grows": "Recent average decrease of free space per day",
+
+	"bcm/api/model.Capacity.Lost": "Damaged or missing blobs",
+
+	"bcm/api/model.Capacity.Used": "Bytes used by blobs",
+
+	"bcm/api/model.Change.Kind": "new, replaced, beside, skipped or same; for an exact restore also removed, or kept because the backup left it out",
+
+	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
+
+	"bcm/api/model.Conduct.CommandTimeout": "Timeout of each of the commands pre and post",
+
+	"bcm/api/model.Conduct.CommandUser": "User that runs the commands; empty means the user of the agent",
+
+	"bcm/api/model.Conduct.MaxAge": "Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule",
+
+	"bcm/api/model.Conduct.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
+
+	"bcm/api/model.Conduct.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
+
+	"bcm/api/model.Conduct.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
+
+	"bcm/api/model.Conduct.Priority": "Priority in the queue, from -100 to 100; higher values start first",
+
+	"bcm/api/model.Conduct.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
+
+	"bcm/api/model.Constraint.Labels": "Labels that a node must have",
+
+	"bcm/api/model.Constraint.Sites": "Allowed sites; empty for any",
+
+	"bcm/api/model.ConstraintChange.Labels": "Labels that a node must have",
+
+	"bcm/api/model.ConstraintChange.Sites": "Allowed sites; empty for any",
+
+	"bcm/api/model.EnrolmentInput.Address": "Of a new client",
+
+	"bcm/api/model.EnrolmentInput.Copies": "Of a new client: number of storages that should hold the data, at most 8; default 1",
+
+	"bcm/api/model.EnrolmentInput.Labels": "Of a new client",
+
+	"bcm/api/model.EnrolmentInput.NoTask": "Create no task. By default, a client without tasks gets one",
+
+	"bcm/api/model.EnrolmentInput.Node": "Name of the new node; default that of the client",
+
+	"bcm/api/model.EnrolmentInput.Placement": "Of a new client: where the data may be stored",
+
+	"bcm/api/model.EnrolmentInput.TTL": "How long the machine may join; default 1h, at most 24h",
+
+	"bcm/api/model.EnrolmentInput.Task": "The task to create; absent fields have the defaults",
+
+	"bcm/api/model.EnrolmentInput.Zone": "IANA time zone of the schedule nightly, if it has to be created; default UTC",
+
+	"bcm/api/model.EnrolmentTask.Exclude": "Patterns to leave out; default for the whole machine: temporary files and caches",
+
+	"bcm/api/model.EnrolmentTask.ExcludeSnapshots": "Exclude snapshots, read-only images and mounts of containers; default true if / is among the paths",
+
+	"bcm/api/model.EnrolmentTask.Name": "Default: the name of the client",
+
+	"bcm/api/model.EnrolmentTask.OneFileSystem": "Exclude other file systems mounted below the paths",
+
+	"bcm/api/model.EnrolmentTask.Paths": "Folders and files to back up; default: the whole machine",
+
+	"bcm/api/model.EnrolmentTask.Retention": "Default: 14 days, 8 weeks and 12 months",
+
+	"bcm/api/model.EnrolmentTask.Schedule": "Id or name of a schedule; default nightly, which is created if there is none",
+
+	"bcm/api/model.Folder.Items": "Folders first, then by name; at most 1000",
+
+	"bcm/api/model.Folder.Node": "Name of the node that has read the folder",
+
+	"bcm/api/model.Folder.Total": "Number of entries; greater than the number of items if the list is incomplete",
+
+	"bcm/api/model.FolderEntry.Path": "Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up",
+
+	"bcm/api/model.FolderEntry.Problem": "Why the agent can't read it",
+
+	"bcm/api/model.FolderEntry.Readable": "Whether the agent can read it",
+
+	"bcm/api/model.FolderEntry.Size": "Size in bytes; 0 for folders",
+
+	"bcm/api/model.FolderEntry.Target": "Target of a symlink; for the requested path, the real path if it contains symlinks",
+
+	"bcm/api/model.FolderEntry.Type": "file, directory, symlink or other; empty if unknown",
+
+	"bcm/api/model.Placement.Managers": "Backup managers that may run the client's backups",
+
+	"bcm/api/model.Placement.Spread": "What copies must not share: site, or label:KEY; by default they are on different nodes, and on different sites if possible",
+
+	"bcm/api/model.Placement.Storages": "Storages that may hold the client's data",
+
+	"bcm/api/model.PlacementChange.Spread": "What copies must not share: site, label:KEY, or empty for the default",
+
+	"bcm/api/model.RestoreInput.DryRun": "Only report what would change",
+
+	"bcm/api/model.RestoreInput.Exact": "Also remove what was added to the restored folders after the backup, except what the backup left out; implies overwrite always",
+
+	"bcm/api/model.RestoreInput.Node": "Id or name of the backup manager to restore on; for a restore to the origin, default the node that reads the client now",
+
+	"bcm/api/model.RestoreInput.Origin": "Restore to the original location instead of a target",
+
+	"bcm/api/model.RestoreInput.Overwrite": "When to overwrite existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead",
+
+	"bcm/api/model.RestoreInput.Owners": "Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node",
+
+	"bcm/api/model.RestoreInput.Path": "File to restore, or folder whose content to restore; a path in the backup or on the client, default / for everything",
+
+	"bcm/api/model.RestoreInput.Paths": "Several paths to restore instead of one; they keep their structure below their common folder",
+
+	"bcm/api/model.RestoreInput.Target": "Absolute path of the target folder on the node",
+
+	"bcm/api/model.Retry.Attempts": "Total number of attempts; 0 and 1 mean no retry",
+
+	"bcm/api/model.Retry.Pause": "Pause before the second attempt; it doubles with each further one. 1m by default",
+
+	"bcm/api/model.Source.As": "For each path, the original path that it stands for, such as /srv for a snapshot of /srv. Restores, searches and excludes use it",
+
+	"bcm/api/model.Source.Command": "Program and arguments; the output is backed up",
+
+	"bcm/api/model.Source.Exclude": "Exclude patterns, as in .gitignore, or whole paths",
+
+	"bcm/api/model.Source.ExcludeSnapshots": "Exclude snapshots, read-only images and mounts of containers below the paths",
+
+	"bcm/api/model.Source.Name": "File name for the output of the command",
+
+	"bcm/api/model.Source.OneFileSystem": "Exclude other file systems mounted below the paths. Paths may then lie inside others",
+
+	"bcm/api/model.Source.Paths": "Absolute paths",
+
+	"bcm/api/model.Source.Shell": "Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails",
+
+	"bcm/api/naming.Object.Kind": "Plural noun as in API paths, such as users",
+
 	"bcm/api/notificationapi.AlertType.Name": "As in the kind of an alert and in the alerts of a receiver",
 
 	"bcm/api/notificationapi.MailServer.Address": "host:port; empty if no mail server is set",
@@ -721,6 +997,66 @@ var descriptions = map[string]string{
 	"bcm/api/notificationapi.ReceiverRule.Zone": "Time zone of these times, and of those in messages",
 
 	"bcm/api/notificationapi.SilenceInput.Until": "Absent until the problem is solved",
+
+	"bcm/api/problem.Problem.Code": "Type of the error; programs should compare only this field",
+
+	"bcm/api/problem.Problem.Detail": "What is wrong, and what to do",
+
+	"bcm/api/problem.Problem.Errors": "Each bad field or parameter",
+
+	"bcm/api/problem.Problem.Title": "The status in words",
+
+	"bcm/api/problem.Problem.Type": "urn:bcm:problem: and the code",
+
+	"bcm/api/protection.BackupFailure.At": "End of the backup",
+
+	"bcm/api/protection.BackupFailure.Backup": "Id of the backup",
+
+	"bcm/api/protection.BackupFailure.Task": "Name of the task",
+
+	"bcm/api/protection.ClientProtection.BackedUpAt": "End of the newest good backup. With several tasks, the one that is furthest behind counts. Null if a task has none",
+
+	"bcm/api/protection.ClientProtection.Client": "Name of the client",
+
+	"bcm/api/protection.ClientProtection.Copies": "Number of storages from which the data could be restored now",
+
+	"bcm/api/protection.ClientProtection.CopiesWanted": "Number of storages that should hold the data",
+
+	"bcm/api/protection.ClientProtection.DrilledAt": "End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none",
+
+	"bcm/api/protection.ClientProtection.Failure": "Set if the last backup of a task failed; the newest one",
+
+	"bcm/api/protection.ClientProtection.ID": "Id of the client",
+
+	"bcm/api/protection.ClientProtection.NewestBackupAt": "End of the newest good backup of any task",
+
+	"bcm/api/protection.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
+
+	"bcm/api/protection.ClientProtection.Reason": "What is wrong, as a sentence; empty if the client is protected",
+
+	"bcm/api/protection.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected",
+
+	"bcm/api/protection.ClientProtection.Tasks": "The enabled tasks of the client",
+
+	"bcm/api/protection.ClientProtection.TooOldAt": "When the next good backup must have ended; null without a limit",
+
+	"bcm/api/protection.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
+
+	"bcm/api/protection.TaskProtection.DrilledAt": "End of the last successful restore drill; null if there is none",
+
+	"bcm/api/protection.TaskProtection.Status": "As for clients",
+
+	"bcm/api/protection.TaskProtection.Task": "Name of the task",
+
+	"bcm/api/protection.TaskProtection.TooOldAt": "When this backup becomes too old; null without a limit",
+
+	"bcm/api/proxy.Way.At": "Addresses for the client's configuration, one per manager: a base URL, or host:port for data",
+
+	"bcm/api/proxy.Way.Closed": "Managers on which the route is closed, with the reason",
+
+	"bcm/api/proxy.Way.Listen": "Port on every manager, if the route is an entrance; otherwise 0",
+
+	"bcm/api/proxy.Way.Way": "Type of the route: passthrough, port, sni or data",
 
 	"bcm/api/rest.Approval.Action": "The requested action, such as task.update",
 
@@ -897,6 +1233,16 @@ var descriptions = map[string]string{
 	"bcm/api/sesamapi.SyncStep.Refused": "Whether the server refused the change or did not apply it; it is retried at retry_at",
 
 	"bcm/api/sesamapi.SyncStep.Wanted": "Desired state; null if the object is to be removed",
+
+	"bcm/api/stats.BackupStats.Timeline": "The last 24 hours, oldest first",
+
+	"bcm/api/stats.NodeCell.Status": "Status of the nodes; draining for online nodes that are being drained",
+
+	"bcm/api/stats.NodeStats.Cells": "Nodes by site, role and status",
+
+	"bcm/api/stats.SpanStats.From": "Start of the span, which lasts half an hour",
+
+	"bcm/api/stats.StorageStats.Sites": "Sites that have storages",
 
 	"bcm/api/taskapi.AssignedNode.As": "preferred or stand-in for a backup manager; primary or copy for a storage",
 

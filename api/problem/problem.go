@@ -14,13 +14,24 @@ import (
 
 // Problem is the form of every error, after RFC 9457.
 type Problem struct {
-	Type      string           `json:"type" doc:"urn:bcm:problem: and the code"`
-	Title     string           `json:"title" doc:"The status in words"`
-	Status    int              `json:"status"`
-	Detail    string           `json:"detail" doc:"What is wrong, and what to do"`
-	Code      fsm.Code         `json:"code" doc:"Type of the error; programs should compare only this field"`
-	RequestID string           `json:"request_id"`
-	Errors    []fsm.FieldError `json:"errors,omitempty" doc:"Each bad field or parameter"`
+	// urn:bcm:problem: and the code
+	Type string `json:"type"`
+
+	// The status in words
+	Title string `json:"title"`
+
+	Status int `json:"status"`
+
+	// What is wrong, and what to do
+	Detail string `json:"detail"`
+
+	// Type of the error; programs should compare only this field
+	Code fsm.Code `json:"code"`
+
+	RequestID string `json:"request_id"`
+
+	// Each bad field or parameter
+	Errors []fsm.FieldError `json:"errors,omitempty"`
 }
 
 // Error returns the detail.

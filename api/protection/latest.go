@@ -10,10 +10,16 @@ import (
 
 // BackupFailure describes the last backup of a task, which has failed.
 type BackupFailure struct {
-	Task   string    `json:"task" doc:"Name of the task"`
-	Backup string    `json:"backup" doc:"Id of the backup"`
-	At     time.Time `json:"at" doc:"End of the backup"`
-	Error  string    `json:"error"`
+	// Name of the task
+	Task string `json:"task"`
+
+	// Id of the backup
+	Backup string `json:"backup"`
+
+	// End of the backup
+	At time.Time `json:"at"`
+
+	Error string `json:"error"`
 }
 
 // newestBackupAt returns the end of the newest good backup of any of the client's tasks. If they

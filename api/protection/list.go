@@ -11,30 +11,66 @@ import (
 
 // ClientProtection says how well a client is protected.
 type ClientProtection struct {
-	ID           string           `json:"id" doc:"Id of the client"`
-	Client       string           `json:"client" doc:"Name of the client"`
-	Status       string           `json:"status" doc:"unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected"`
-	Reason       string           `json:"reason" doc:"What is wrong, as a sentence; empty if the client is protected"`
-	BackedUpAt   *time.Time       `json:"backed_up_at" doc:"End of the newest good backup. With several tasks, the one that is furthest behind counts. Null if a task has none"`
-	TooOldAt     *time.Time       `json:"too_old_at" doc:"When the next good backup must have ended; null without a limit"`
-	Copies       int              `json:"copies" doc:"Number of storages from which the data could be restored now"`
-	CopiesWanted int              `json:"copies_wanted" doc:"Number of storages that should hold the data"`
-	DrilledAt    *time.Time       `json:"drilled_at" doc:"End of the last successful restore drill. With several tasks, the oldest counts. Null if a task has none"`
-	Tasks        []TaskProtection `json:"tasks" doc:"The enabled tasks of the client"`
+	// Id of the client
+	ID string `json:"id"`
 
-	OverQuota string `json:"over_quota,omitempty" doc:"Id of the client's repository, if its quota is too small"`
+	// Name of the client
+	Client string `json:"client"`
 
-	NewestBackupAt *time.Time     `json:"newest_backup_at,omitempty" doc:"End of the newest good backup of any task"`
-	Failure        *BackupFailure `json:"failure,omitempty" doc:"Set if the last backup of a task failed; the newest one"`
+	// unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk:
+	// copies are missing, or the last restore drill failed. unscheduled: nothing starts the next
+	// backup. new: the first backup is not due yet. protected
+	Status string `json:"status"`
+
+	// What is wrong, as a sentence; empty if the client is protected
+	Reason string `json:"reason"`
+
+	// End of the newest good backup. With several tasks, the one that is furthest behind counts.
+	// Null if a task has none
+	BackedUpAt *time.Time `json:"backed_up_at"`
+
+	// When the next good backup must have ended; null without a limit
+	TooOldAt *time.Time `json:"too_old_at"`
+
+	// Number of storages from which the data could be restored now
+	Copies int `json:"copies"`
+
+	// Number of storages that should hold the data
+	CopiesWanted int `json:"copies_wanted"`
+
+	// End of the last successful restore drill. With several tasks, the oldest counts. Null if a
+	// task has none
+	DrilledAt *time.Time `json:"drilled_at"`
+
+	// The enabled tasks of the client
+	Tasks []TaskProtection `json:"tasks"`
+
+	// Id of the client's repository, if its quota is too small
+	OverQuota string `json:"over_quota,omitempty"`
+
+	// End of the newest good backup of any task
+	NewestBackupAt *time.Time `json:"newest_backup_at,omitempty"`
+
+	// Set if the last backup of a task failed; the newest one
+	Failure *BackupFailure `json:"failure,omitempty"`
 }
 
 // TaskProtection says how well a task protects its client.
 type TaskProtection struct {
-	Task       string     `json:"task" doc:"Name of the task"`
-	Status     string     `json:"status" doc:"As for clients"`
-	BackedUpAt *time.Time `json:"backed_up_at" doc:"End of the newest good backup; null if there is none"`
-	TooOldAt   *time.Time `json:"too_old_at" doc:"When this backup becomes too old; null without a limit"`
-	DrilledAt  *time.Time `json:"drilled_at" doc:"End of the last successful restore drill; null if there is none"`
+	// Name of the task
+	Task string `json:"task"`
+
+	// As for clients
+	Status string `json:"status"`
+
+	// End of the newest good backup; null if there is none
+	BackedUpAt *time.Time `json:"backed_up_at"`
+
+	// When this backup becomes too old; null without a limit
+	TooOldAt *time.Time `json:"too_old_at"`
+
+	// End of the last successful restore drill; null if there is none
+	DrilledAt *time.Time `json:"drilled_at"`
 }
 
 // Show returns the protection of a client as the API shows it.

@@ -14,10 +14,17 @@ import (
 
 // Way is a route by which the clients of a SEP sesam server reach it through the cluster.
 type Way struct {
-	Way    string            `json:"way" doc:"Type of the route: passthrough, port, sni or data"`
-	Listen int               `json:"listen" doc:"Port on every manager, if the route is an entrance; otherwise 0"`
-	At     []string          `json:"at" doc:"Addresses for the client's configuration, one per manager: a base URL, or host:port for data"`
-	Closed map[string]string `json:"closed" doc:"Managers on which the route is closed, with the reason"`
+	// Type of the route: passthrough, port, sni or data
+	Way string `json:"way"`
+
+	// Port on every manager, if the route is an entrance; otherwise 0
+	Listen int `json:"listen"`
+
+	// Addresses for the client's configuration, one per manager: a base URL, or host:port for data
+	At []string `json:"at"`
+
+	// Managers on which the route is closed, with the reason
+	Closed map[string]string `json:"closed"`
 }
 
 // Ways returns the routes to a server. There are none if pass-through is off.

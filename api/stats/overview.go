@@ -33,7 +33,9 @@ type NodeStats struct {
 	Total    int            `json:"total"`
 	ByStatus map[string]int `json:"by_status"`
 	ByRole   map[string]int `json:"by_role"`
-	Cells    []NodeCell     `json:"cells" doc:"Nodes by site, role and status"`
+
+	// Nodes by site, role and status
+	Cells []NodeCell `json:"cells"`
 }
 
 // BackupStats has the numbers of backups.
@@ -43,7 +45,9 @@ type BackupStats struct {
 	Running  int            `json:"running"`
 	Queued   int            `json:"queued"`
 	LastDay  DayStats       `json:"last_24h"`
-	Timeline []SpanStats    `json:"timeline" doc:"The last 24 hours, oldest first"`
+
+	// The last 24 hours, oldest first
+	Timeline []SpanStats `json:"timeline"`
 }
 
 // DayStats has the numbers of backups that ended in the last 24 hours.
@@ -56,10 +60,12 @@ type DayStats struct {
 
 // StorageStats has the total size of all storages in bytes.
 type StorageStats struct {
-	Used     int64         `json:"used"`
-	Capacity int64         `json:"capacity"`
-	Free     int64         `json:"free"`
-	Sites    []SiteStorage `json:"sites" doc:"Sites that have storages"`
+	Used     int64 `json:"used"`
+	Capacity int64 `json:"capacity"`
+	Free     int64 `json:"free"`
+
+	// Sites that have storages
+	Sites []SiteStorage `json:"sites"`
 }
 
 // ClusterStats summarises the raft group.
@@ -73,10 +79,13 @@ type ClusterStats struct {
 // NodeCell counts the nodes with the same site, role and status. A node with two roles is
 // counted twice.
 type NodeCell struct {
-	Site   string `json:"site"`
-	Role   string `json:"role"`
-	Status string `json:"status" doc:"Status of the nodes; draining for online nodes that are being drained"`
-	Nodes  int    `json:"nodes"`
+	Site string `json:"site"`
+	Role string `json:"role"`
+
+	// Status of the nodes; draining for online nodes that are being drained
+	Status string `json:"status"`
+
+	Nodes int `json:"nodes"`
 }
 
 // SiteStorage has the total size of the storages of a site in bytes.
@@ -88,10 +97,12 @@ type SiteStorage struct {
 
 // SpanStats counts the backups that ended in a half-hour span.
 type SpanStats struct {
-	From      time.Time `json:"from" doc:"Start of the span, which lasts half an hour"`
-	Succeeded int       `json:"succeeded"`
-	Warning   int       `json:"warning"`
-	Failed    int       `json:"failed"`
+	// Start of the span, which lasts half an hour
+	From time.Time `json:"from"`
+
+	Succeeded int `json:"succeeded"`
+	Warning   int `json:"warning"`
+	Failed    int `json:"failed"`
 }
 
 // SpanLength is the length of a span of the timeline.
