@@ -355,7 +355,8 @@ func stateCopyScenes() []scene {
 			name:  "a rehearsal failed",
 			kinds: []string{"rehearsal_failed"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy,
+					rehearsed clustercmd.RecordRehearsal) {
 					rehearsed.Rehearsal.Error = "the copy c1 can't be decrypted"
 					w.Must(t, "system:state", &copied, &rehearsed)
 				},
@@ -365,7 +366,8 @@ func stateCopyScenes() []scene {
 			name:  "no recovery was rehearsed for long",
 			kinds: []string{"rehearsal_overdue"},
 			do: with(
-				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy, rehearsed clustercmd.RecordRehearsal) {
+				func(t *testing.T, w *testEnv, copied clustercmd.RecordStateCopy,
+					rehearsed clustercmd.RecordRehearsal) {
 					w.Must(t, "system:state", &copied, &rehearsed)
 					w.Tick(40 * 24 * time.Hour)
 				},

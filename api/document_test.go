@@ -61,9 +61,9 @@ func TestResponsesMatchDocument(t *testing.T) {
 		if q.id == "restoreSnapshot" {
 			headers = []string{"Content-Type", rest.BinaryType}
 		}
-		says := documentMismatch(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
-		if says != "" {
-			t.Errorf("%s: %s", q.id, says)
+		mismatch := documentMismatch(t, schemas, doc, w.routeOf(q.id), w.ask(t, q.method, q.path, q.body, headers...))
+		if mismatch != "" {
+			t.Errorf("%s: %s", q.id, mismatch)
 		}
 	}
 }
@@ -108,7 +108,13 @@ func (w *testEnv) routeOf(id string) rest.Route {
 }
 
 // documentMismatch returns how a response differs from the document, or "" if it matches.
-func documentMismatch(t *testing.T, schemas *jsonschema.Compiler, doc any, r rest.Route, got *httptest.ResponseRecorder) string {
+func documentMismatch(
+	t *testing.T,
+	schemas *jsonschema.Compiler,
+	doc any,
+	r rest.Route,
+	got *httptest.ResponseRecorder,
+) string {
 	at := "/paths/" + strings.ReplaceAll(r.Path, "/", "~1") + "/" + strings.ToLower(r.Method) + "/responses/"
 	if status := strconv.Itoa(got.Code); resolvePointer(doc, at+status) != nil {
 		at += status

@@ -61,7 +61,8 @@ func TestEnrolmentChoices(t *testing.T) {
 
 	for body, want := range map[string]string{
 		`{"no_task":true}`: "",
-		`{"task":{"name":"etc","paths":["/etc"],"schedule":"hourly","retention":{"last":3}}}`: "etc [/etc] [] hourly 3 last",
+		`{"task":{"name":"etc","paths":["/etc"],` +
+			`"schedule":"hourly","retention":{"last":3}}}`: "etc [/etc] [] hourly 3 last",
 	} {
 		id := w.enrol(t, "db", body)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)

@@ -320,7 +320,8 @@ func watchRequests() []goldenRequest {
 // elsewhereTested lists operations without a golden file. Other tests cover them.
 func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
-		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs", "proxyNode", "passThrough", "passClient"}
+		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
+		"proxyNode", "passThrough", "passClient"}
 }
 
 // TestGolden compares the response of each operation with its golden file, so that changes of

@@ -173,7 +173,8 @@ func (w *hiddenEnv) walk(t *testing.T) (reads, changes []goldenRequest) {
 	}
 
 	for _, object := range []string{"tasks/h-task-h-client", "backups/h-good-h-client"} {
-		reads = append(reads, goldenRequest{"explainAccess", "GET", "/v1/access/explain?right=data:read&object=" + object, ""})
+		explain := "/v1/access/explain?right=data:read&object=" + object
+		reads = append(reads, goldenRequest{"explainAccess", "GET", explain, ""})
 	}
 
 	return reads, changes

@@ -321,7 +321,9 @@ func TestStreamSendsClusterStatus(t *testing.T) {
 // A stream ends when its user loses the rights to it, and when the manager stops.
 func TestStreamEnds(t *testing.T) {
 	for name, end := range map[string]func(w *testEnv){
-		"disabled": func(w *testEnv) { w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)}) },
+		"disabled": func(w *testEnv) {
+			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Enabled: new(bool)})
+		},
 		"less rights": func(w *testEnv) {
 			w.Must(t, "user:admin", &accesscmd.UpdateUser{ID: "u-ada", Groups: &[]string{access.BackupUsers}})
 		},

@@ -29,7 +29,8 @@ func SealSecrets(c *rest.Call, values map[string]string) (sealed []fsm.Secret, e
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := values[name]
 		if len(value) > maxSecretLength || strings.ContainsRune(value, 0) {
-			return nil, rest.Invalid("secrets", "%s must have at most %d bytes and no zero bytes", name, maxSecretLength)
+			return nil, rest.Invalid("secrets", "%s must have at most %d bytes and no zero bytes",
+				name, maxSecretLength)
 		}
 
 		id := pki.NewID()

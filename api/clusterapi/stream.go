@@ -173,7 +173,8 @@ func (es *eventStream) run() {
 	defer clusterCheck.Stop()
 
 	for {
-		progressChanged := es.Cluster.ProgressChanged() // taken before reading the progress, so that no change is missed
+		// Take the channel before reading the progress, so that no change is missed.
+		progressChanged := es.Cluster.ProgressChanged()
 		if !es.sendUpdates() {
 			return
 		}

@@ -101,7 +101,8 @@ func Raw(mediaTypes string, h func(c *Call) error) Binder {
 		}
 
 		op := a.Operation(r, status)
-		op.Responses[strconv.Itoa(status)] = &huma.Response{Description: r.Summary, Content: openapi.Content(mediaTypes)}
+		content := openapi.Content(mediaTypes)
+		op.Responses[strconv.Itoa(status)] = &huma.Response{Description: r.Summary, Content: content}
 		if r.Stream && r.Method == http.MethodPost {
 			op.RequestBody = &huma.RequestBody{
 				Required: true,

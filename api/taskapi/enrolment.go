@@ -26,8 +26,8 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 	row, exists := c.View.Clients.Find(name)
 	if exists {
 		name, e.Client = row.Name, row.ID
-		hasSettings := in.Address != "" || len(in.Labels) > 0 || in.Copies != nil || in.Placement != (model.PlacementChange{})
-		if hasSettings {
+		setsPlacement := in.Copies != nil || in.Placement != (model.PlacementChange{})
+		if in.Address != "" || len(in.Labels) > 0 || setsPlacement {
 			return accessapi.MadeJoinToken{}, fsm.Errorf(fsm.Conflict,
 				"client %s exists already and keeps its settings; change them with PATCH /v1/clients/%s",
 				name, name)
