@@ -54,7 +54,7 @@ func textsIn(t *testing.T, body []byte) (texts []string) {
 	return texts
 }
 
-// newACLEnv returns a golden world with alerts. An access list hides the client and
+// newACLEnv returns a golden env with alerts. An access list hides the client and
 // everything that belongs to it from eve, who may read and change everything else.
 func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 	t.Helper()

@@ -12,7 +12,7 @@ import (
 	"bcm/fsm/command/clustercmd"
 )
 
-// newApprovalEnv returns a grown world in which destructive changes need the approval of a
+// newApprovalEnv returns a populated env in which destructive changes need the approval of a
 // second administrator, and that administrator's token.
 func newApprovalEnv(t testing.TB) (w *testEnv, second string) {
 	w = newPopulatedEnv(t)

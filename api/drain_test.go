@@ -32,7 +32,7 @@ func (b *late) Read(p []byte) (int, error) {
 // rest of the body, and may finish sending. Without this, curl would miss the response with
 // HTTP/2, and when the connection closes after the response.
 func TestEarlyResponsesAreDelivered(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
 	w.status.IsLeader = false
@@ -63,7 +63,7 @@ func TestEarlyResponsesAreDelivered(t *testing.T) {
 func TestUnfinishedRequestTimesOut(t *testing.T) {
 	t.Parallel()
 
-	w, _ := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusUnauthorized) })
+	w, _ := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(http.StatusUnauthorized) })
 	front, client := w.front(t)
 	conn, err := tls.Dial("tcp", front.Listener.Addr().String(), client.Transport.(*http.Transport).TLSClientConfig)
 	if err != nil {

@@ -189,7 +189,7 @@ func (s *soloCluster) RestoreSnapshot(_ context.Context, from io.Reader) error {
 // adminPassword is the password of the first user.
 const adminPassword = apitest.AdminPassword
 
-// testEnv is an API of a solo cluster with an administrator.
+// testEnv is the API of a cluster with one manager and an administrator.
 type testEnv struct {
 	*soloCluster
 	api   *rest.API

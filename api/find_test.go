@@ -12,7 +12,7 @@ import (
 	"bcm/fsm/command/catalogcmd"
 )
 
-// stock returns a world in which the client c1 has three searchable backups: b1, and two later
+// stock returns a test environment in which the client c1 has three searchable backups: b1, and two later
 // ones of the task.
 func stock(t *testing.T) *testEnv {
 	w := newPopulatedEnv(t)

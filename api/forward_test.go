@@ -14,7 +14,7 @@ import (
 
 // A follower redirects requests for servers to the leader, and forwards those of the console.
 func TestFollowersSendRequestsToTheLeader(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a follower sent a request to the server")
 	})
 	var got *http.Request

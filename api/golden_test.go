@@ -36,7 +36,7 @@ type goldenRequest struct {
 	body         string
 }
 
-// goldenRequests returns requests that are sent in this order to a grown world, at least one
+// goldenRequests returns requests that are sent in this order to a populated env, at least one
 // for each operation.
 func goldenRequests() []goldenRequest {
 	return slices.Concat(peopleRequests(), gridRequests(), serverRequests(), backupRequests(), watchRequests())
@@ -368,7 +368,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// newGoldenEnv returns a grown world with the other objects that the golden requests need.
+// newGoldenEnv returns a populated env with the other objects that the golden requests need.
 func newGoldenEnv(t testing.TB) *testEnv {
 	w := newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})

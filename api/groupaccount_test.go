@@ -13,7 +13,7 @@ import (
 )
 
 func TestProxyUsesAccountOfGroup(t *testing.T) {
-	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	w, c := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	w.Must(t, "system:test", &accesscmd.CreateUser{
 		ID:       "low",
 		Name:     "low",
@@ -41,7 +41,7 @@ func TestProxyUsesAccountOfGroup(t *testing.T) {
 // Groups with the same account must use the same password. Otherwise, each request would end
 // the session of the other group.
 func TestGroupsWithSameAccountSharePassword(t *testing.T) {
-	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	w, c := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	for _, accounts := range []string{
 		`{"group":"Backup users","user":"starter","password":"old"}`,
 		`{"group":"Backup users","user":"starter"},{"group":"Restore users","user":"starter","password":"new"}`,
@@ -72,7 +72,7 @@ func TestGroupsWithSameAccountSharePassword(t *testing.T) {
 // Some old calls of the server change objects by GET. They need the same rights, audit events
 // and cross-origin checks as other changes.
 func TestChangesByGET(t *testing.T) {
-	w, c := sesamWorld(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
+	w, c := newSesamEnv(t, func(rw http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(rw, "[]") })
 	w.Must(t, "system:test", &accesscmd.CreateUser{
 		ID:       "aud",
 		Name:     "aud",

@@ -31,13 +31,13 @@ const (
 	hiddenID = "h-"
 )
 
-// hiddenEnv is a golden world in which only lena and the group Insiders are on the access lists.
+// hiddenEnv is a golden env in which only lena and the group Insiders are on the access lists.
 type hiddenEnv struct {
 	*testEnv
 	outsiders map[string]string // Authorization headers by user name
 }
 
-// newOutsiders returns a hidden world that has its users, but no hidden objects yet. eve has all
+// newOutsiders returns a hidden env that has its users, but no hidden objects yet. eve has all
 // rights, and the others are in one predefined group each.
 func newOutsiders(t *testing.T) *hiddenEnv {
 	t.Helper()
@@ -295,7 +295,7 @@ func (w *hiddenEnv) queueAllAlerts(t *testing.T) {
 	}
 }
 
-// hiddenFiles is a [shelf] that also has snapshots of the hidden task of the visible client.
+// hiddenFiles is a [fakeFiles] that also has snapshots of the hidden task of the visible client.
 type hiddenFiles struct{ fakeFiles }
 
 func (s hiddenFiles) Snapshots(ctx context.Context, in backend.Stored) ([]backend.Snapshot, error) {

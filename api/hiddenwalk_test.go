@@ -180,7 +180,7 @@ func (w *hiddenEnv) walk(t *testing.T) (reads, changes []goldenRequest) {
 	return reads, changes
 }
 
-// hiddenName matches the names in the hidden world, but not the same letters in a random id or key.
+// hiddenName matches the names in the hidden env, but not the same letters in a random id or key.
 var hiddenName = regexp.MustCompile(`.{0,80}\b` + hush + `[-." ].{0,40}`)
 
 // leakIn returns the first hidden name in the headers or the body of a response with its context,

@@ -205,7 +205,7 @@ func (fakeFiles) History(_ context.Context, in []backend.Stored, path string) ([
 	return []backend.FileVersion{v}, nil
 }
 
-// newPopulatedEnv returns a world with objects of every kind, under fixed ids.
+// newPopulatedEnv returns a test environment with objects of every kind, under fixed ids.
 func newPopulatedEnv(t testing.TB) *testEnv {
 	t.Helper()
 	w := newTestEnv(t)

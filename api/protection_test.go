@@ -27,7 +27,7 @@ func (w *testEnv) protected(t testing.TB, query string) (says []string, counts m
 	return says, counts
 }
 
-// The grown world has a client c1 with a nightly task and one good backup, made at noon.
+// The populated env has a client c1 with a nightly task and one good backup, made at noon.
 func TestProtection(t *testing.T) {
 	age := func(d time.Duration) *catalogcmd.UpdateTask {
 		return &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{MaxAge: &d}}

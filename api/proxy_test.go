@@ -38,9 +38,9 @@ func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address str
 // proxied is a proxy path to the server sesam-1.
 const proxied = "/v1/nodes/sesam-1/proxy/ws"
 
-// sesamWorld returns a grown world with the SEP sesam server sesam-1, whose responses come
+// newSesamEnv returns a populated env with the SEP sesam server sesam-1, whose responses come
 // from the handler.
-func sesamWorld(t testing.TB, handler http.HandlerFunc) (*testEnv, *apitest.Servers) {
+func newSesamEnv(t testing.TB, handler http.HandlerFunc) (*testEnv, *apitest.Servers) {
 	t.Helper()
 	w, servers := newPopulatedEnv(t), new(apitest.Servers)
 	w.setServers(t, sesamServers{Servers: servers})
@@ -58,7 +58,7 @@ func (w *testEnv) front(t testing.TB) (*httptest.Server, *http.Client) {
 
 func TestProxyUsesAccountOfServer(t *testing.T) {
 	var got *http.Request
-	w, c := sesamWorld(t, func(rw http.ResponseWriter, r *http.Request) {
+	w, c := newSesamEnv(t, func(rw http.ResponseWriter, r *http.Request) {
 		got = r
 		rw.Header().Set("X-SEP-Session", "of the account")
 		rw.Header().Set("Set-Cookie", "session=of-the-account")
@@ -105,7 +105,7 @@ func TestProxyUsesAccountOfServer(t *testing.T) {
 }
 
 func TestRightsToTheProxy(t *testing.T) {
-	w, _ := sesamWorld(t, func(http.ResponseWriter, *http.Request) {
+	w, _ := newSesamEnv(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a request without the right reached the server")
 	})
 	for group, right := range map[string]string{access.Auditors: "nodes:write", access.Operators: "users:write"} {
@@ -162,7 +162,7 @@ func (w *testEnv) sockets(t *testing.T) func(path, token string) *apitest.Socket
 // Upgraded connections are authenticated only once, so they must end when the user loses the
 // right to them.
 func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
-	w, _ := sesamWorld(t, apitest.Echo)
+	w, _ := newSesamEnv(t, apitest.Echo)
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1",
 		`{"accounts":[{"group":"Backup users","user":"starter","password":"pass"}]}`)
 	open := w.sockets(t)
@@ -210,7 +210,7 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 }
 
 func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
-	w, _ := sesamWorld(t, apitest.Echo)
+	w, _ := newSesamEnv(t, apitest.Echo)
 	s := w.sockets(t)(proxied, w.login(t, "admin", adminPassword))
 	s.Works(t, "at first")
 	w.Tick(access.SessionIdle)
@@ -219,7 +219,7 @@ func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 
 // The base address that the API returns must be a valid URL for any server name.
 func TestBaseAddressIsValidURL(t *testing.T) {
-	w, _ := sesamWorld(t, nil)
+	w, _ := newSesamEnv(t, nil)
 	w.AddSesam(t, w.key, "v9", "Büro 2", func(rw http.ResponseWriter, _ *http.Request) {
 		rw.WriteHeader(http.StatusTeapot)
 	})
@@ -237,7 +237,7 @@ func TestBaseAddressIsValidURL(t *testing.T) {
 
 // A port that a manager could not open is shown by the server and by an alert.
 func TestClosedPortsAreShown(t *testing.T) {
-	w, _ := sesamWorld(t, nil)
+	w, _ := newSesamEnv(t, nil)
 	w.Must(t, "user:admin", &sesamcmd.UpdateServer{
 		ID:        "v1",
 		Entrances: &[]fsm.Entrance{{Listen: 18401}, {Listen: 21000, To: 11000}},
@@ -276,7 +276,7 @@ func TestClosedPortsAreShown(t *testing.T) {
 }
 
 func TestTunnelsAreShown(t *testing.T) {
-	w, _ := sesamWorld(t, nil)
+	w, _ := newSesamEnv(t, nil)
 	w.Admit(t, "n7", "near-1", grid.RoleSesam)
 	w.tunnels = map[string][]string{"n7": {"n1"}}
 	if n := w.want(t, 200, "GET", "/v1/nodes/near-1", ""); fmt.Sprint(n["tunnels"]) != "[backup-1]" {
@@ -297,7 +297,7 @@ func TestTunnelsAreShown(t *testing.T) {
 }
 
 func TestInvalidEntrances(t *testing.T) {
-	w, _ := sesamWorld(t, nil)
+	w, _ := newSesamEnv(t, nil)
 	for name, c := range map[string]struct {
 		body   string
 		status int
@@ -329,7 +329,7 @@ func TestInvalidEntrances(t *testing.T) {
 }
 
 func TestInvalidServersOfClients(t *testing.T) {
-	w, _ := sesamWorld(t, nil)
+	w, _ := newSesamEnv(t, nil)
 	for name, c := range map[string]struct {
 		path, body string
 		status     int

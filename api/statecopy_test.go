@@ -18,7 +18,7 @@ import (
 
 const kitPhrase = "four words make sense"
 
-// upgraded returns a world in which the newest version of the stored formats is active.
+// upgraded returns a test environment in which the newest version of the stored formats is active.
 func upgraded(t *testing.T) *testEnv {
 	t.Helper()
 	w := newTestEnv(t)

@@ -24,7 +24,7 @@ import (
 	"bcm/testenv"
 )
 
-// hugeFiles is a [shelf] whose files are too large to arrive during a test.
+// hugeFiles is a [fakeFiles] whose files are too large to arrive during a test.
 type hugeFiles struct{ fakeFiles }
 
 type zeros struct{}
@@ -104,7 +104,7 @@ func isClosed(done <-chan struct{}) bool {
 	}
 }
 
-// newRevocationEnv returns a grown world with huge files, a log, and a group with all rights to
+// newRevocationEnv returns a populated env with huge files, a log, and a group with all rights to
 // which access lists apply.
 func newRevocationEnv(t *testing.T) *testEnv {
 	t.Helper()
