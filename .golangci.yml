@@ -1,6 +1,6 @@
 # A short list, each for a reason. make check also runs go vet and staticcheck, so their
 # linters (govet, unused) would only repeat the work here. The arrows between packages are
-# checked by a Go test (arrows_test.go).
+# checked by a Go test (arrows_test.go), and so is the layout of lines (lines_test.go).
 version: "2"
 linters:
   default: none
@@ -8,7 +8,9 @@ linters:
     - bodyclose    # a response body left open leaks a connection
     - errcheck     # an error is handled or returned
     - errorlint    # errors are compared by errors.Is and errors.As, never by text or type
+    - funlen       # counts statements, so that blank lines and a field a line cost nothing
     - gocheckcompilerdirectives
+    - gocognit     # nesting and mixed conditions
     - ineffassign
     - misspell
     - nakedret     # a bare return hides what is returned
@@ -17,6 +19,11 @@ linters:
     - revive
     - unconvert
   settings:
+    funlen:
+      lines: -1
+      statements: 40
+    gocognit:
+      min-complexity: 30
     errcheck:
       exclude-functions:
         - (io.Closer).Close
@@ -51,3 +58,9 @@ linters:
     rules:
       - path: (_test\.go|test/[a-z]+\.go)$
         linters: [errcheck, errorlint, noctx, bodyclose]
+      - path: _test\.go$ # a test tells one story from its beginning to its end
+        linters: [funlen, gocognit]
+
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
