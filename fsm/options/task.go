@@ -3,6 +3,7 @@ package options
 import (
 	"time"
 
+	"bcm/backoff"
 	"bcm/fsm/calendar"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
@@ -84,8 +85,7 @@ const (
 
 // Delay returns the time between the end of an attempt and the next one.
 func (r Retry) Delay(attempt int32) time.Duration {
-	wait := max(r.Pause, minPause) << min(max(attempt-1, 0), 16)
-	return min(wait, max(r.Pause, longestPause))
+	return backoff.Delay(max(r.Pause, minPause), max(r.Pause, longestPause), int(attempt))
 }
 
 // Bandwidth limits how many bytes a second a backup may write to storage, always or at some
