@@ -182,6 +182,10 @@ func (e *enrolledMachine) clusterContents() string {
 		}
 
 		for _, item := range items.Items {
+			if noun == "repositories" { // storages report the sizes some time after a backup
+				delete(item, "used")
+				delete(item, "copies")
+			}
 			all = append(all, fmt.Sprint(noun, " ", item))
 		}
 	}
