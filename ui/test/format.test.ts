@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { fraction, progressText, took } from '../src/components/runs/run'
+import { fraction, progressText, runDuration } from '../src/components/runs/run'
 import { apiDuration, durationText, parseDuration, shortDuration } from '../src/text/durations'
 import {
-  ago,
   bytes,
+  capitalise,
   duration,
   gibibyte,
   limitOf,
@@ -11,7 +11,7 @@ import {
   limitText,
   percent,
   plural,
-  sentence,
+  relativeTime,
   shortCount,
   span,
 } from '../src/text/format'
@@ -91,11 +91,11 @@ describe('times', () => {
 
   it('are relative to now', () => {
     const now = Date.parse('2026-11-23T12:00:00Z')
-    expect(ago('2026-11-23T11:00:00Z', now)).toBe('1 hr ago')
-    expect(ago('2026-11-26T12:00:00Z', now)).toBe('in 3 days')
-    expect(ago('2026-11-23T12:00:01Z', now)).toBe('0 sec ago') // clocks differ a little
-    expect(ago(null, now)).toBe('–')
-    expect(ago('nonsense', now)).toBe('–')
+    expect(relativeTime('2026-11-23T11:00:00Z', now)).toBe('1 hr ago')
+    expect(relativeTime('2026-11-26T12:00:00Z', now)).toBe('in 3 days')
+    expect(relativeTime('2026-11-23T12:00:01Z', now)).toBe('0 sec ago') // clocks differ a little
+    expect(relativeTime(null, now)).toBe('–')
+    expect(relativeTime('nonsense', now)).toBe('–')
   })
 
   it.each([
@@ -163,11 +163,11 @@ describe('progress', () => {
   it('measures the duration until the end of a run', () => {
     const run = { started_at: '2026-11-23T12:00:00Z', finished_at: null, status: 'running' }
     const now = Date.parse('2026-11-23T12:01:05Z')
-    expect(took(run, now)).toBe('1 min 05 s')
-    expect(took({ ...run, status: 'failed' }, now)).toBe('–')
-    expect(took({ ...run, status: 'succeeded', finished_at: '2026-11-23T12:00:07Z' }, now)).toBe('7 s')
-    expect(took({ ...run, started_at: null }, now)).toBe('–')
+    expect(runDuration(run, now)).toBe('1 min 05 s')
+    expect(runDuration({ ...run, status: 'failed' }, now)).toBe('–')
+    expect(runDuration({ ...run, status: 'succeeded', finished_at: '2026-11-23T12:00:07Z' }, now)).toBe('7 s')
+    expect(runDuration({ ...run, started_at: null }, now)).toBe('–')
   })
 })
 
-it('sentence', () => expect([sentence('active'), sentence('')]).toEqual(['Active', '–']))
+it('sentence', () => expect([capitalise('active'), capitalise('')]).toEqual(['Active', '–']))

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { type Count, marks } from '../src/components/status/marks'
+import { type Count, distributeMarks } from '../src/components/status/marks'
 
 const counts = (...numbers: number[]): Count[] => numbers.map((count, i) => ({ key: `k${i}`, count }))
-const given = (numbers: number[], room: number) => marks(counts(...numbers), room).map((m) => m.marks)
+const given = (numbers: number[], room: number) => distributeMarks(counts(...numbers), room).map((m) => m.marks)
 
 describe('marks', () => {
   it.each([

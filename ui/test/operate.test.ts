@@ -6,8 +6,8 @@ import { repeatable } from '../src/components/runs/run'
 import { keptText } from '../src/features/backups/Protection'
 import { certificateBody } from '../src/features/certificates/draft'
 import { certificateState } from '../src/features/certificates/state'
-import { behind, formatText, toleranceText, troubleOf } from '../src/features/cluster/words'
-import { allRights, exists, has, rightsText, toggled } from '../src/features/groups/rights'
+import { formatText, lagText, problemText, toleranceText } from '../src/features/cluster/texts'
+import { allRights, exists, hasRight, rightsText, toggleRight } from '../src/features/groups/rights'
 import { changeOf, draftOf } from '../src/features/settings/draft'
 import { tokenState } from '../src/features/tokens/state'
 
@@ -17,17 +17,17 @@ const at = (hours: number) => new Date(now + hours * 3_600_000).toISOString()
 describe('rights', () => {
   it('are all rights for *, or the listed ones', () => {
     expect([
-      has(['*'], 'users', 'write'),
-      has(['users:read'], 'users', 'read'),
-      has(['users:read'], 'users', 'write'),
+      hasRight(['*'], 'users', 'write'),
+      hasRight(['users:read'], 'users', 'read'),
+      hasRight(['users:read'], 'users', 'write'),
     ]).toEqual([true, true, false])
     expect([exists('backups', 'restore'), exists('users', 'run'), allRights.length]).toEqual([true, false, 19])
   })
 
   it('include read, and are removed with it', () => {
-    expect(toggled([], 'backups', 'run', true)).toEqual(['backups:run', 'backups:read'])
-    expect(toggled(['backups:run', 'backups:read', 'users:read'], 'backups', 'read', false)).toEqual(['users:read'])
-    expect(toggled(['backups:run', 'backups:read'], 'backups', 'run', false)).toEqual(['backups:read'])
+    expect(toggleRight([], 'backups', 'run', true)).toEqual(['backups:run', 'backups:read'])
+    expect(toggleRight(['backups:run', 'backups:read', 'users:read'], 'backups', 'read', false)).toEqual(['users:read'])
+    expect(toggleRight(['backups:run', 'backups:read'], 'backups', 'run', false)).toEqual(['backups:read'])
   })
 
   it('are summarised by area', () => {
@@ -85,9 +85,9 @@ describe('managers', () => {
     ] as Member[]
     expect(toleranceText({ leader: 'm1', failure_tolerance: 0, members }).text).toContain('m2 can’t accept changes')
     expect([
-      troubleOf(members[0]!),
-      troubleOf(members[1]!),
-      troubleOf({ damaged: true })?.includes('join again'),
+      problemText(members[0]!),
+      problemText(members[1]!),
+      problemText({ damaged: true })?.includes('join again'),
     ]).toEqual([undefined, 'the disk is full', true])
   })
 
@@ -103,7 +103,7 @@ describe('managers', () => {
   })
 
   it('show how many log entries they are missing', () => {
-    const to = (last_index: number, healthy = true) => behind({ commit_index: 10 }, { last_index, healthy })
+    const to = (last_index: number, healthy = true) => lagText({ commit_index: 10 }, { last_index, healthy })
     expect([to(10), to(9), to(4), to(12), to(0, false)]).toEqual(['none', '1 entry', '6 entries', 'none', 'unknown'])
   })
 })

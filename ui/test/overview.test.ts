@@ -3,9 +3,9 @@ import type { Alert, Backup, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
 import { type AttentionInput, attention } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
-import { ceiling, hours } from '../src/features/overview/results'
+import { hours, scaleMax } from '../src/features/overview/results'
 import { successRate } from '../src/features/overview/Tiles'
-import { arrange } from '../src/features/overview/topology'
+import { buildTable } from '../src/features/overview/topology'
 
 const node = (name: string, status: string) =>
   ({ id: name, name, status, mode: 'active', roles: ['backup-manager'], site: 'fra1', reason: '' }) as Node
@@ -101,7 +101,7 @@ describe('alert targets', () => {
 
 describe('topology', () => {
   it('has a column for each site and a row for each role that has nodes', () => {
-    const table = arrange([
+    const table = buildTable([
       { site: '', role: 'backup-storage', status: 'online', nodes: 1 },
       { site: 'muc1', role: 'backup-manager', status: 'online', nodes: 3 },
       { site: 'muc1', role: 'backup-manager', status: 'offline', nodes: 1 },
@@ -117,16 +117,16 @@ describe('topology', () => {
 
   it('shows nodes by name if there are few and all are known', () => {
     const cells = [{ site: 'fra1', role: 'backup-manager', status: 'online', nodes: 2 }]
-    const named = (nodes: Node[]) => arrange(cells, nodes).rows[0]!.places[0]!.nodes?.map((n) => n.name)
+    const named = (nodes: Node[]) => buildTable(cells, nodes).rows[0]!.places[0]!.nodes?.map((n) => n.name)
     expect(named([node('a', 'online'), node('b', 'online')])).toEqual(['a', 'b'])
     expect(named([node('a', 'online')])).toBeUndefined()
     const many = Array.from({ length: 7 }, (_, i) => node(`n${i}`, 'online'))
-    expect(arrange([{ ...cells[0]!, nodes: 7 }], many).rows[0]!.places[0]!.nodes).toBeUndefined()
+    expect(buildTable([{ ...cells[0]!, nodes: 7 }], many).rows[0]!.places[0]!.nodes).toBeUndefined()
   })
 
   it('counts nodes in unknown states', () => {
     expect(
-      arrange([{ site: 'a', role: 'backup-manager', status: 'dreaming', nodes: 2 }]).rows[0]!.places[0]!.total,
+      buildTable([{ site: 'a', role: 'backup-manager', status: 'dreaming', nodes: 2 }]).rows[0]!.places[0]!.total,
     ).toBe(2)
   })
 })
@@ -141,7 +141,7 @@ describe('results chart', () => {
     [41, 100],
     [360, 400],
     [401, 1000],
-  ])('scales a maximum of %s to %s', (n, end) => expect(ceiling(n)).toBe(end))
+  ])('scales a maximum of %s to %s', (n, end) => expect(scaleMax(n)).toBe(end))
 
   it('labels every third hour', () => {
     const first = new Date(2026, 10, 23, 8, 0).getTime()

@@ -1,9 +1,9 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Job } from '../src/api/types'
-import { changesOf, changeText, kindText, nounOf, outcome, whatOf, whereTo } from '../src/components/runs/jobs'
+import { changesOf, changeText, describePaths, kindText, nounOf, outcome, whereTo } from '../src/components/runs/jobs'
 import { searchedText } from '../src/features/backups/FindPage'
-import { archiveOf, contentOf, folderOf } from '../src/features/backups/paths'
+import { archiveUrl, contentUrl, folderOf } from '../src/features/backups/paths'
 import { defaultOptions, isComplete, restoreBody } from '../src/features/backups/restoreOptions'
 
 const job = (more: Partial<Job>) => ({ kind: 'restore', error: null, stats: { files: 3, bytes: 2000 }, ...more }) as Job
@@ -39,11 +39,11 @@ describe('restore options', () => {
 
 describe('job descriptions', () => {
   it('name the files and the destination of a restore', () => {
-    expect([whatOf({ path: '/' }), whatOf({ path: '/a' }), whatOf({ paths: ['/a', '/b', '/c'] })]).toEqual([
-      'all files',
-      '/a',
-      '/a and 2 more',
-    ])
+    expect([
+      describePaths({ path: '/' }),
+      describePaths({ path: '/a' }),
+      describePaths({ paths: ['/a', '/b', '/c'] }),
+    ]).toEqual(['all files', '/a', '/a and 2 more'])
     expect([whereTo({ origin: true }), whereTo({ target: '/srv' })]).toEqual(['original location', '/srv'])
     expect(kindText({ kind: 'restore', dry_run: true })).toBe('Dry run of a restore')
     expect([nounOf('drill'), nounOf('scrub')]).toEqual(['drills', 'jobs'])
@@ -74,8 +74,8 @@ describe('job descriptions', () => {
 describe('file of a backup', () => {
   it('has a parent folder and download addresses', () => {
     expect([folderOf('/a/b'), folderOf('/a')]).toEqual(['/a', '/'])
-    expect(contentOf('x', '/a b')).toBe('/v1/backups/x/files/content?path=%2Fa%20b')
-    expect(archiveOf('x', '/a&b', 'zip')).toBe('/v1/backups/x/files/archive?path=%2Fa%26b&format=zip')
+    expect(contentUrl('x', '/a b')).toBe('/v1/backups/x/files/content?path=%2Fa%20b')
+    expect(archiveUrl('x', '/a&b', 'zip')).toBe('/v1/backups/x/files/archive?path=%2Fa%26b&format=zip')
   })
 
   it('shows how many backups a search covered', () => {

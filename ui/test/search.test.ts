@@ -1,15 +1,25 @@
 import { describe, expect, it } from 'vitest'
-import { day, formatQuery, many, open, parseQuery, Search, sorting, text, word } from '../src/components/page/search'
+import {
+  choiceField,
+  day,
+  formatQuery,
+  listField,
+  open,
+  parseQuery,
+  Search,
+  sorting,
+  textField,
+} from '../src/components/page/search'
 import { backupSearch } from '../src/features/backups/search'
 import { nodeSearch } from '../src/features/nodes/search'
 
 const search = new Search({
-  q: text(),
-  status: many(['online', 'offline']),
+  q: textField(),
+  status: listField(['online', 'offline']),
   site: open(),
   sort: sorting(['name', 'status'], 'status'),
   from: day(),
-  view: word(['table', 'map'], 'table'),
+  view: choiceField(['table', 'map'], 'table'),
 })
 
 describe('URL parameters', () => {

@@ -1,11 +1,11 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { SesamServer, SyncStep } from '../src/api/types'
-import { compared, diffText, groupSteps } from '../src/components/sesam/sync'
-import { addressOf, bodyOf, spaced } from '../src/features/nodes/certificate'
+import { compareFields, diffText, groupSteps } from '../src/components/sesam/sync'
+import { addressOf, bodyOf, formatFingerprint } from '../src/features/nodes/certificate'
 import { portsOf, portsText } from '../src/features/nodes/entrances'
-import { fullness } from '../src/features/nodes/objectColumns'
-import { changed, draftOf } from '../src/features/nodes/ServerSettings'
+import { usageText } from '../src/features/nodes/objectColumns'
+import { changedSettings, draftOf } from '../src/features/nodes/ServerSettings'
 import { revisionText } from '../src/features/sync/columns'
 import { summary } from '../src/features/sync/SyncPage'
 
@@ -13,8 +13,8 @@ const print = 'ff334eae1d554962b65cb5f1be55c609ecec2f31c5ab63cd367d5f6cb6bc985b'
 
 describe('fingerprint', () => {
   it('is grouped by four digits', () => {
-    expect(spaced('aabbccddee')).toBe('aabb ccdd ee')
-    expect(spaced(print).replaceAll(' ', '')).toBe(print)
+    expect(formatFingerprint('aabbccddee')).toBe('aabb ccdd ee')
+    expect(formatFingerprint(print).replaceAll(' ', '')).toBe(print)
   })
 })
 
@@ -50,16 +50,16 @@ describe('server form', () => {
       user: 'u',
       via: 'x',
     } as unknown as SesamServer)
-    expect(changed(before, before)).toEqual({})
-    expect(changed(before, { ...before, address: 'h:1', via: '', password: 'new' })).toEqual({
+    expect(changedSettings(before, before)).toEqual({})
+    expect(changedSettings(before, { ...before, address: 'h:1', via: '', password: 'new' })).toEqual({
       via: '',
       password: 'new',
     })
-    expect(changed(before, { ...before, sni: ' Sesam-1 ', ports: '18401 11000:11000' })).toEqual({
+    expect(changedSettings(before, { ...before, sni: ' Sesam-1 ', ports: '18401 11000:11000' })).toEqual({
       sni: 'sesam-1',
       entrances: [{ listen: 18401 }, { listen: 11000, to: 11000 }],
     })
-    expect(changed(before, { ...before, ports: '' })).toEqual({ entrances: [] })
+    expect(changedSettings(before, { ...before, ports: '' })).toEqual({ entrances: [] })
   })
 })
 
@@ -94,13 +94,13 @@ describe('sync diff', () => {
   it('compares the server with the cluster, without empty fields', () => {
     const found = { enabled: true, groups: ['ADMIN'], comment: '', rights: [] }
     const wanted = { enabled: true, groups: ['OPERATOR', 'X'], comment: 'Ada', rights: [] }
-    expect(compared({ kind: 'user', fields: ['groups'], found, wanted })).toEqual([
+    expect(compareFields({ kind: 'user', fields: ['groups'], found, wanted })).toEqual([
       { field: 'enabled', found: 'yes', wanted: 'yes', differs: false },
       { field: 'groups', found: 'ADMIN', wanted: 'OPERATOR\nX', differs: true },
       { field: 'comment', found: 'none', wanted: 'Ada', differs: true },
     ])
     expect(
-      compared({ kind: 'acl', fields: [], found: { ...found, groups: [], rights: ['A allow'] }, wanted: null }),
+      compareFields({ kind: 'acl', fields: [], found: { ...found, groups: [], rights: ['A allow'] }, wanted: null }),
     ).toEqual([{ field: 'rights', found: 'A allow', wanted: '–', differs: true }])
   })
 })
@@ -122,7 +122,7 @@ describe('sync state', () => {
 
 describe('datastore', () => {
   it('shows its used space if the server reports it', () => {
-    expect([fullness({}), fullness({ used: 5, total: 0 }), fullness({ used: 5, total: 10 })]).toEqual([
+    expect([usageText({}), usageText({ used: 5, total: 0 }), usageText({ used: 5, total: 10 })]).toEqual([
       '',
       '',
       '5 B of 10 B, 50 %',

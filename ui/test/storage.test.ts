@@ -9,11 +9,11 @@ import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'
 import { consequences } from '../src/features/nodes/impact'
 import { heldText } from '../src/features/repositories/Copies'
-import { fullIn, fullText, scrubbedAt, stateOf, worst } from '../src/features/repositories/health'
+import { fullIn, fullText, scrubbedAt, stateOf, worstCopyState } from '../src/features/repositories/health'
 
 describe('repository', () => {
   it('has the state of its worst copy', () => {
-    const of = (...states: string[]) => worst(states.map((state) => ({ state })))
+    const of = (...states: string[]) => worstCopyState(states.map((state) => ({ state })))
     expect([of('written', 'whole'), of('written', 'behind'), of('behind', 'damaged'), of()]).toEqual([
       'written',
       'behind',

@@ -11,11 +11,11 @@ import {
   nameFor,
   sourceText,
 } from '../src/features/tasks/draft'
-import { newer } from '../src/features/tasks/hooks'
+import { replacesLatest } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'
 import { retentionOf, retentionText, retentionTyped } from '../src/features/tasks/retention'
-import { many, plural } from '../src/text/format'
-import { changed, labelLines, labelsOf, lines } from '../src/text/lines'
+import { plural, pluralOf } from '../src/text/format'
+import { changedFields, labelLines, labelsOf, lines } from '../src/text/lines'
 
 const task = {
   name: 'db',
@@ -125,9 +125,9 @@ describe('retention', () => {
 describe('latest backup of a task', () => {
   const backup = (id: string, created_at: string) => ({ id, created_at }) as Backup
   it('is replaced by newer backups and by its own updates', () => {
-    expect(newer(null, backup('a', '1'))).toBe(true)
-    expect(newer(backup('a', '1'), backup('a', '1'))).toBe(true)
-    expect(newer(backup('b', '2'), backup('a', '1'))).toBe(false)
+    expect(replacesLatest(null, backup('a', '1'))).toBe(true)
+    expect(replacesLatest(backup('a', '1'), backup('a', '1'))).toBe(true)
+    expect(replacesLatest(backup('b', '2'), backup('a', '1'))).toBe(false)
   })
 })
 
@@ -139,14 +139,14 @@ describe('text fields', () => {
   })
 
   it('are compared field by field', () => {
-    expect(changed({ a: 1, b: [1] }, { a: 1, b: [2] })).toEqual({ b: [2] })
-    expect(changed<{ a?: number; b?: number }>({ a: 1 }, { b: 2 })).toEqual({ a: undefined, b: 2 })
+    expect(changedFields({ a: 1, b: [1] }, { a: 1, b: [2] })).toEqual({ b: [2] })
+    expect(changedFields<{ a?: number; b?: number }>({ a: 1 }, { b: 2 })).toEqual({ a: undefined, b: 2 })
   })
 })
 
 describe('plural', () => {
   it('follows English spelling', () => {
-    expect([many('repository'), many('day'), plural(1, 'repository'), plural(2, 'task')]).toEqual([
+    expect([pluralOf('repository'), pluralOf('day'), plural(1, 'repository'), plural(2, 'task')]).toEqual([
       'repositories',
       'days',
       '1 repository',

@@ -82,7 +82,7 @@ function approvalRequired(data: unknown): Partial<ProblemBody> {
 }
 
 /** Returns the data of a successful response, and throws a Problem for any other. */
-export async function must<T>(call: Promise<Result<T>>): Promise<T> {
+export async function unwrap<T>(call: Promise<Result<T>>): Promise<T> {
   const { data, error, response } = await call
   localise(data ?? error)
 

@@ -47,7 +47,7 @@ const refetchDelay = 600
 /** Minimum time in ms between two fetches of the same list. */
 const minRefetchInterval = 2000
 
-const nothing: ReadonlySet<string> = new Set()
+const noIds: ReadonlySet<string> = new Set()
 
 /** Adds the name as a second sort field. */
 export function thenByName(sort: string): string {
@@ -55,7 +55,7 @@ export function thenByName(sort: string): string {
 }
 
 /** Whether the filter contains one of the values. An empty filter matches everything. */
-export function anyOf(filter: string[] | undefined, ...values: string[]): boolean {
+export function matchesFilter(filter: string[] | undefined, ...values: string[]): boolean {
   return !filter || filter.length === 0 || values.some((value) => filter.includes(value))
 }
 
@@ -140,7 +140,7 @@ interface Waiting {
   gone: ReadonlySet<string>
 }
 
-const noWaiting: Waiting = { ids: nothing, gone: nothing }
+const noWaiting: Waiting = { ids: noIds, gone: noIds }
 
 /** Counts changes that move rows, and refetches once the user has left the table. */
 function useChanges(listing: unknown, key: unknown, loadedAt: number, fetching: boolean, refetch: () => void) {

@@ -1,13 +1,13 @@
 import { type QueryClient, useQuery, useSuspenseQuery } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
-import { api, connection, must, type Responder } from './client'
+import { api, connection, type Responder, unwrap } from './client'
 import { keys } from './queries'
 import type { Cluster, Stats } from './types'
 
 /** Query for the logged-in user. */
 export const meQuery = {
   queryKey: keys.me,
-  queryFn: () => must(api.GET('/v1/me')),
+  queryFn: () => unwrap(api.GET('/v1/me')),
   staleTime: 60_000,
 }
 
@@ -30,7 +30,7 @@ export function useRight(right: string): boolean {
 export function useStats() {
   return useQuery<Stats>({
     queryKey: keys.stats,
-    queryFn: () => must(api.GET('/v1/stats')),
+    queryFn: () => unwrap(api.GET('/v1/stats')),
     refetchInterval: 30_000,
     enabled: useRight('cluster:read'),
   })
@@ -38,14 +38,18 @@ export function useStats() {
 
 /** The current alerts. */
 export function useAlerts() {
-  return useQuery({ queryKey: keys.all('alerts'), queryFn: () => must(api.GET('/v1/alerts')), refetchInterval: 15_000 })
+  return useQuery({
+    queryKey: keys.all('alerts'),
+    queryFn: () => unwrap(api.GET('/v1/alerts')),
+    refetchInterval: 15_000,
+  })
 }
 
 /** The state of the manager cluster. */
 export function useCluster() {
   return useQuery<Cluster>({
     queryKey: keys.cluster,
-    queryFn: () => must(api.GET('/v1/cluster')),
+    queryFn: () => unwrap(api.GET('/v1/cluster')),
     refetchInterval: 10_000,
     enabled: useRight('cluster:read'),
   })
@@ -58,7 +62,7 @@ export function useResponder(): Responder {
 
 /** Ends the session on the server and clears the cache. */
 export async function logout(client: QueryClient) {
-  await must(api.POST('/v1/logout'))
+  await unwrap(api.POST('/v1/logout'))
   client.clear()
 }
 
@@ -79,7 +83,7 @@ export function useManagers() {
   const query = { role: ['cluster-manager'], sort: 'name', limit: 50 }
   return useQuery({
     queryKey: keys.top('nodes', query),
-    queryFn: () => must(api.GET('/v1/nodes', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query } })),
     staleTime: 60_000,
     enabled: useRight('nodes:read'),
   })
@@ -93,7 +97,7 @@ export function useFewNodes(total: number | undefined) {
   const query = { sort: 'name', limit: maxNamedNodes }
   return useQuery({
     queryKey: keys.top('nodes', query),
-    queryFn: () => must(api.GET('/v1/nodes', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query } })),
     enabled: total !== undefined && total <= maxNamedNodes,
   })
 }

@@ -5,7 +5,7 @@ import type { Icon } from '@tabler/icons-react'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { type KeyboardEvent, useEffect, useLayoutEffect, useState } from 'react'
-import { api, must } from '../api/client'
+import { api, unwrap } from '../api/client'
 import { hasRight, useMe } from '../api/session'
 import { useEscape } from '../components/dialog/useEscape'
 import {
@@ -46,11 +46,11 @@ interface Group {
 async function search(q: string) {
   const query = { q, limit: 6 }
   const [nodes, tasks, clients, backups, users] = await Promise.allSettled([
-    must(api.GET('/v1/nodes', { params: { query } })),
-    must(api.GET('/v1/tasks', { params: { query } })),
-    must(api.GET('/v1/clients', { params: { query } })),
-    must(api.GET('/v1/backups', { params: { query } })),
-    must(api.GET('/v1/users', { params: { query } })),
+    unwrap(api.GET('/v1/nodes', { params: { query } })),
+    unwrap(api.GET('/v1/tasks', { params: { query } })),
+    unwrap(api.GET('/v1/clients', { params: { query } })),
+    unwrap(api.GET('/v1/backups', { params: { query } })),
+    unwrap(api.GET('/v1/users', { params: { query } })),
   ])
   const items = <T,>(result: PromiseSettledResult<{ items: T[] }>) =>
     result.status === 'fulfilled' ? result.value.items : []

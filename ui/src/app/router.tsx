@@ -15,7 +15,7 @@ import type { Me } from '../api/types'
 import { ErrorPanel } from '../components/page/ErrorPanel'
 import { Missing, WayBack } from '../components/page/Missing'
 import { Page } from '../components/page/Page'
-import { formatQuery, parseQuery, type RawSearch, Search, text } from '../components/page/search'
+import { formatQuery, parseQuery, type RawSearch, Search, textField } from '../components/page/search'
 import { alertSearch } from '../features/alerts/search'
 import { approvalSearch } from '../features/approvals/search'
 import { auditSearch } from '../features/audit/search'
@@ -44,7 +44,7 @@ interface Context {
 
 const root = createRootRouteWithContext<Context>()({ notFoundComponent: NotFound, errorComponent: Failed })
 
-const loginSearch = new Search({ next: text() })
+const loginSearch = new Search({ next: textField() })
 
 const login = createRoute({
   getParentRoute: () => root,
@@ -54,7 +54,7 @@ const login = createRoute({
 })
 
 /** Parent of all pages that require a login. */
-const inside = createRoute({
+const authenticatedRoute = createRoute({
   getParentRoute: () => root,
   id: 'inside',
   component: Shell,
@@ -70,7 +70,7 @@ const inside = createRoute({
 })
 
 const overview = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/',
   beforeLoad: ({ context }) => {
     const { rights } = context.queries.getQueryData<Me>(keys.me)!
@@ -80,173 +80,173 @@ const overview = createRoute({
 })
 
 const protection = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/protection',
   validateSearch: (raw: RawSearch) => protectionSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/protection/ProtectionPage'), 'ProtectionPage'),
 })
 
 const nodes = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/nodes',
   validateSearch: (raw: RawSearch) => nodeSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/nodes/NodesPage'), 'NodesPage'),
 })
 
 const objects = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/nodes/$name/objects',
   validateSearch: (raw: RawSearch) => objectSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/nodes/ObjectsPage'), 'ObjectsPage'),
 })
 
 const sync = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/sync',
   validateSearch: (raw: RawSearch) => syncSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/sync/SyncPage'), 'SyncPage'),
 })
 
 const backups = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/backups',
   validateSearch: (raw: RawSearch) => backupSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/backups/BackupsPage'), 'BackupsPage'),
 })
 
 const backup = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/backups/$id',
   component: lazyRouteComponent(() => import('../features/backups/BackupPage'), 'BackupPage'),
 })
 
 const browse = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/backups/$id/browse',
   validateSearch: (raw: RawSearch) => browseSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/backups/BrowsePage'), 'BrowsePage'),
 })
 
 const users = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/users',
   validateSearch: (raw: RawSearch) => userSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/users/UsersPage'), 'UsersPage'),
 })
 
 const approvals = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/approvals',
   validateSearch: (raw: RawSearch) => approvalSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/approvals/ApprovalsPage'), 'ApprovalsPage'),
 })
 
 const tasks = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/tasks',
   validateSearch: (raw: RawSearch) => taskSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/tasks/TasksPage'), 'TasksPage'),
 })
 
 const schedules = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/schedules',
   validateSearch: (raw: RawSearch) => scheduleSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/schedules/SchedulesPage'), 'SchedulesPage'),
 })
 
 const find = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/find',
   validateSearch: (raw: RawSearch) => findSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/backups/FindPage'), 'FindPage'),
 })
 
 const restores = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/restores',
   validateSearch: (raw: RawSearch) => jobSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/jobs/RestoresPage'), 'RestoresPage'),
 })
 
 const drills = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/drills',
   validateSearch: (raw: RawSearch) => jobSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/jobs/ChecksPage'), 'DrillsPage'),
 })
 
 const verifications = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/verifications',
   validateSearch: (raw: RawSearch) => jobSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/jobs/ChecksPage'), 'VerificationsPage'),
 })
 
 const clients = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/clients',
   validateSearch: (raw: RawSearch) => clientSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/clients/ClientsPage'), 'ClientsPage'),
 })
 
 const repositories = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/repositories',
   validateSearch: (raw: RawSearch) => repositorySearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/repositories/RepositoriesPage'), 'RepositoriesPage'),
 })
 
 const groups = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/groups',
   validateSearch: (raw: RawSearch) => groupSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/groups/GroupsPage'), 'GroupsPage'),
 })
 
 const audit = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/audit',
   validateSearch: (raw: RawSearch) => auditSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/audit/AuditPage'), 'AuditPage'),
 })
 
 const certificates = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/certificates',
   validateSearch: (raw: RawSearch) => certificateSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/certificates/CertificatesPage'), 'CertificatesPage'),
 })
 
 const alerts = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/alerts',
   validateSearch: (raw: RawSearch) => alertSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/alerts/AlertsPage'), 'AlertsPage'),
 })
 
 const notifications = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/notifications',
   validateSearch: (raw: RawSearch) => notificationSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/notifications/NotificationsPage'), 'NotificationsPage'),
 })
 
 const tokens = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/tokens',
   validateSearch: (raw: RawSearch) => tokenSearch.clean(raw),
   component: lazyRouteComponent(() => import('../features/tokens/TokensPage'), 'TokensPage'),
 })
 
 const cluster = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/cluster',
   component: lazyRouteComponent(() => import('../features/cluster/ClusterPage'), 'ClusterPage'),
 })
 
 const settings = createRoute({
-  getParentRoute: () => inside,
+  getParentRoute: () => authenticatedRoute,
   path: '/settings',
   component: lazyRouteComponent(() => import('../features/settings/SettingsPage'), 'SettingsPage'),
 })
@@ -281,9 +281,9 @@ const pages = [
 ]
 
 /** All other addresses. The page keeps the navigation, so that it is no dead end. */
-const missing = createRoute({ getParentRoute: () => inside, path: '$', component: NotFound })
+const notFoundRoute = createRoute({ getParentRoute: () => authenticatedRoute, path: '$', component: NotFound })
 
-const tree = root.addChildren([login, inside.addChildren([...pages, missing])])
+const tree = root.addChildren([login, authenticatedRoute.addChildren([...pages, notFoundRoute])])
 
 export function newRouter(queries: QueryClient) {
   return createRouter({

@@ -13,13 +13,13 @@ export function shortCount(n: number): string {
 }
 
 /** Returns the plural of a noun. */
-export function many(noun: string): string {
+export function pluralOf(noun: string): string {
   return /[^aeiou]y$/.test(noun) ? `${noun.slice(0, -1)}ies` : `${noun}s`
 }
 
 /** Formats a number with its noun: "1 node", "2 nodes". */
 export function plural(n: number, noun: string): string {
-  return `${count(n)} ${n === 1 ? noun : many(noun)}`
+  return `${count(n)} ${n === 1 ? noun : pluralOf(noun)}`
 }
 
 export const mebibyte = 1024 ** 2
@@ -94,7 +94,7 @@ const relative = new Intl.RelativeTimeFormat('en-GB', { style: 'short' })
 const clockTolerance = 1500
 
 /** Formats a time relative to now: "2 hr ago", "in 3 days". */
-export function ago(at: string | null | undefined, now: number): string {
+export function relativeTime(at: string | null | undefined, now: number): string {
   const ms = at ? Date.parse(at) : Number.NaN
   if (Number.isNaN(ms)) return '–'
 
@@ -103,13 +103,13 @@ export function ago(at: string | null | undefined, now: number): string {
   return relative.format(future ? amount : -amount, unit)
 }
 
-const stamp = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
+const timestampFormat = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
 const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
 
 /** Formats a date and time in the user's time zone: "23 Nov 2026, 00:37:44". */
 export function dateTime(at: string | null | undefined): string {
   const ms = at ? Date.parse(at) : Number.NaN
-  return Number.isNaN(ms) ? '–' : stamp.format(ms)
+  return Number.isNaN(ms) ? '–' : timestampFormat.format(ms)
 }
 
 const minuteStamp = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' })
@@ -133,7 +133,7 @@ const offset = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'shortOffset' })
 export function exactTime(at: string | null | undefined): string {
   const ms = at ? Date.parse(at) : Number.NaN
   if (Number.isNaN(ms)) return '–'
-  return `${stamp.format(ms)} (${offset.formatToParts(ms).find(({ type }) => type === 'timeZoneName')!.value})`
+  return `${timestampFormat.format(ms)} (${offset.formatToParts(ms).find(({ type }) => type === 'timeZoneName')!.value})`
 }
 
 /** Formats the time of day: "00:37:44". */
@@ -150,6 +150,6 @@ export function percent(part: number, whole: number): string {
 }
 
 /** Capitalises the first letter. Empty texts become a dash. */
-export function sentence(word: string): string {
+export function capitalise(word: string): string {
   return word === '' ? '–' : word[0]!.toUpperCase() + word.slice(1)
 }

@@ -7,7 +7,7 @@ export function lines(text: string): string[] {
 }
 
 /** Returns the fields of after that differ from before. */
-export function changed<T extends object>(before: T, after: T): Partial<T> {
+export function changedFields<T extends object>(before: T, after: T): Partial<T> {
   const out: Partial<T> = {}
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)]) as Set<keyof T>) {
     if (JSON.stringify(before[key]) !== JSON.stringify(after[key])) out[key] = after[key]

@@ -1,10 +1,10 @@
 /** Returns the path of an entry in a folder. */
-export function below(folder: string, name: string): string {
+export function joinPath(folder: string, name: string): string {
   return folder === '/' ? `/${name}` : `${folder}/${name}`
 }
 
 /** Returns a folder with its parents, from the root down. */
-export function crumbs(path: string): { name: string; path: string }[] {
+export function breadcrumbs(path: string): { name: string; path: string }[] {
   const names = path.split('/').filter(Boolean)
   return [{ name: '/', path: '/' }, ...names.map((name, i) => ({ name, path: `/${names.slice(0, i + 1).join('/')}` }))]
 }

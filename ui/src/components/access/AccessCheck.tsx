@@ -1,7 +1,7 @@
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useDisabledReason, useMe } from '../../api/session'
 import { useUserNames } from '../form/names'
@@ -29,7 +29,7 @@ export function AccessCheck({ object, right: first, rights = dataRights }: Props
   const answer = useQuery({
     queryKey: ['acls', 'explain', user, right, object],
     queryFn: () =>
-      must(api.GET('/v1/access/explain', { params: { query: { user, right, ...(object && { object }) } } })),
+      unwrap(api.GET('/v1/access/explain', { params: { query: { user, right, ...(object && { object }) } } })),
   })
   return (
     <div className="may">

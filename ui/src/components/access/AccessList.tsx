@@ -1,7 +1,7 @@
 import { MultiSelect } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -31,11 +31,11 @@ const maxLists = 1000
 
 /** Returns the access list of an object, or null if access is not restricted, as for most objects. */
 async function accessOf(kind: Guarded, object: Props['object']): Promise<ACL | null> {
-  const lists = await must(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
+  const lists = await unwrap(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
   const found = lists.items.find((acl) => acl.object === object.name)
   if (found || lists.total <= lists.items.length) return found ?? null
   try {
-    return await must(api.GET('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
+    return await unwrap(api.GET('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
   } catch (thrown) {
     if (asProblem(thrown).status === 404) return null
     throw thrown
@@ -119,7 +119,7 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
       await form.save(requestKey, {
         read: () => accessOf(kind, object),
         draftOf,
-        write: ({ after, headers }) => must(api.PUT('/v1/acls/{kind}/{object}', { params, body: after, headers })),
+        write: ({ after, headers }) => unwrap(api.PUT('/v1/acls/{kind}/{object}', { params, body: after, headers })),
       })
 
       await queries.invalidateQueries({ queryKey: keys.all('acls') })
@@ -173,7 +173,7 @@ function OpenDialog({
 }: Pick<Props, 'kind' | 'object'> & { opened: boolean; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
+    await unwrap(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
     await queries.invalidateQueries({ queryKey: keys.all('acls') })
     notifySuccess(`Access to ${object.name} is no longer restricted.`)
   }

@@ -14,7 +14,7 @@ export function actor(by: string): string {
 }
 
 /** Says how an action ended. The name of the action "Login refused" says it already. */
-function ending({ action, result, detail }: Event): string {
+function outcomeText({ action, result, detail }: Event): string {
   if (result === 'ok' || action === 'login.refuse') return detail && `: ${detail}`
   return `, refused: ${detail || result}`
 }
@@ -33,7 +33,7 @@ export function EventList({ events, loading }: { events: Event[]; loading: boole
           <span>
             {actionName(event.action)}
             {actor(event.actor) !== 'cluster' && ` by ${actor(event.actor)}`}
-            {ending(event)}
+            {outcomeText(event)}
           </span>
         </li>
       ))}

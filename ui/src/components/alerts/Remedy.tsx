@@ -2,7 +2,7 @@ import type { ButtonProps } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { type MouseEvent, useState } from 'react'
-import { api, must, requestId } from '../../api/client'
+import { api, requestId, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { AlertAction } from '../../api/types'
@@ -30,7 +30,7 @@ export function Remedy({ action, about, ...rest }: { action: AlertAction; about:
     setBusy(true)
     try {
       const send = api.request as unknown as Send // the server names the request
-      await must(
+      await unwrap(
         send(action.method.toLowerCase(), action.path, {
           body: action.body,
           headers: { 'Bcm-Request-Id': requestId() },

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight, useStats } from '../../api/session'
 import type { ClientProtection } from '../../api/types'
@@ -15,7 +15,7 @@ const query = { limit: 5 }
 export function useProtection() {
   return useQuery({
     queryKey: keys.top('protection', query),
-    queryFn: () => must(api.GET('/v1/protection', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
     refetchInterval: 30_000,
     enabled: useRight('backups:read'),
   })
@@ -39,7 +39,7 @@ export function useProtectionOf(client: string): ClientProtection | undefined {
   const query = { q: client, limit: 50 }
   const found = useQuery({
     queryKey: keys.top('protection', query),
-    queryFn: () => must(api.GET('/v1/protection', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/protection', { params: { query } })),
     enabled: useRight('backups:read'),
   })
   return found.data?.items.find((row) => row.client === client)

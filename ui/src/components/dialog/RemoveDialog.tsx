@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { keys, type Noun } from '../../api/queries'
 import { plural } from '../../text/format'
-import { each } from '../page/notify'
+import { runForEach } from '../page/notify'
 import { ConfirmTyped } from './ConfirmTyped'
 
 interface Props {
@@ -24,7 +24,7 @@ export function RemoveDialog({ noun, one, objects, remove, onClose, onDone, chil
   const queries = useQueryClient()
   const only = objects.length === 1 ? objects[0] : undefined
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       objects.map((object) => object.id),
       (n) => `${plural(n, one)} removed.`,
       remove,

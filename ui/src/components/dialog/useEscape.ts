@@ -5,14 +5,14 @@ interface Closable {
 }
 
 /** Everything that Esc can close, the latest last. */
-const opened: Closable[] = []
+const closables: Closable[] = []
 
 function onKey(event: KeyboardEvent) {
   if (event.key !== 'Escape' || event.isComposing) return
   // The component library marks fields whose list is open. The first Esc closes only the list.
   if (event.target instanceof Element && event.target.getAttribute('data-mantine-stop-propagation') === 'true') return
   event.stopPropagation()
-  opened.at(-1)?.close()
+  closables.at(-1)?.close()
 }
 
 /** Closes something with Esc while it is open, but only if nothing was opened after it. */
@@ -22,10 +22,10 @@ export function useEscape(open: boolean, close: () => void) {
   useEffect(() => {
     if (!open) return
     const entry = { close: () => latest.current() }
-    if (opened.push(entry) === 1) window.addEventListener('keydown', onKey, { capture: true })
+    if (closables.push(entry) === 1) window.addEventListener('keydown', onKey, { capture: true })
     return () => {
-      opened.splice(opened.indexOf(entry), 1)
-      if (opened.length === 0) window.removeEventListener('keydown', onKey, { capture: true })
+      closables.splice(closables.indexOf(entry), 1)
+      if (closables.length === 0) window.removeEventListener('keydown', onKey, { capture: true })
     }
   }, [open])
 }

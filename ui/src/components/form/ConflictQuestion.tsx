@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { useEffect, useRef } from 'react'
-import { sentence } from '../../text/format'
+import { capitalise } from '../../text/format'
 import type { FieldConflict } from './useDraft'
 
 /** Describes a field whose label or values don't follow from its name and type. */
@@ -48,7 +48,7 @@ export function ConflictQuestion({ conflicts, texts = {}, onTakeTheirs }: Props)
         </thead>
         <tbody>
           {conflicts.map(({ path, mine, theirs }) => {
-            const label = texts[path]?.label ?? sentence(path.split('.').at(-1)!.replaceAll('_', ' '))
+            const label = texts[path]?.label ?? capitalise(path.split('.').at(-1)!.replaceAll('_', ' '))
             const show = texts[path]?.show ?? valueText
             return (
               <tr key={path}>

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Choice } from '../list/FilterBar'
 import { clusterOrigin } from '../sesam/origin'
@@ -10,7 +10,7 @@ const maxOptions = 200
 const query = { sort: 'name', limit: maxOptions }
 
 /** Forms offer only objects of the cluster, since it can't use those of SEP sesam servers. */
-const owned = { ...query, origin: [clusterOrigin] }
+const clusterObjectsQuery = { ...query, origin: [clusterOrigin] }
 
 /** Names of the cluster's own objects, or also of those on SEP sesam servers, for filters. */
 type Scope = 'cluster' | 'all'
@@ -22,10 +22,10 @@ function choices(items: { name: string }[] | undefined): Choice[] {
 
 /** Returns the tasks. */
 export function useTasks(scope: Scope = 'all') {
-  const filter = scope === 'all' ? query : owned
+  const filter = scope === 'all' ? query : clusterObjectsQuery
   return useQuery({
     queryKey: keys.top('tasks', filter),
-    queryFn: () => must(api.GET('/v1/tasks', { params: { query: filter } })),
+    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query: filter } })),
     staleTime: 30_000,
   })
 }
@@ -35,10 +35,10 @@ export function useTaskNames(scope: Scope = 'cluster'): Choice[] {
 }
 
 export function useClientNames(scope: Scope = 'cluster'): Choice[] {
-  const filter = scope === 'all' ? query : owned
+  const filter = scope === 'all' ? query : clusterObjectsQuery
   const found = useQuery({
     queryKey: keys.top('clients', filter),
-    queryFn: () => must(api.GET('/v1/clients', { params: { query: filter } })),
+    queryFn: () => unwrap(api.GET('/v1/clients', { params: { query: filter } })),
     staleTime: 30_000,
   })
   return choices(found.data?.items)
@@ -52,7 +52,7 @@ export function useSchedules(origin = clusterOrigin) {
   const filter = { ...query, origin: [origin] }
   return useQuery({
     queryKey: keys.top('schedules', filter),
-    queryFn: () => must(api.GET('/v1/schedules', { params: { query: filter } })),
+    queryFn: () => unwrap(api.GET('/v1/schedules', { params: { query: filter } })),
     refetchInterval: 60_000,
   })
 }
@@ -64,8 +64,8 @@ export function useScheduleNames(): Choice[] {
 /** Returns the names of the cluster's repositories. */
 export function useRepositoryNames(): Choice[] {
   const found = useQuery({
-    queryKey: keys.top('repositories', owned),
-    queryFn: () => must(api.GET('/v1/repositories', { params: { query: owned } })),
+    queryKey: keys.top('repositories', clusterObjectsQuery),
+    queryFn: () => unwrap(api.GET('/v1/repositories', { params: { query: clusterObjectsQuery } })),
     staleTime: 30_000,
   })
   return choices(found.data?.items)
@@ -75,7 +75,7 @@ function useNodesOf(role: string) {
   const filter = { ...query, role: [role] }
   return useQuery({
     queryKey: keys.top('nodes', filter),
-    queryFn: () => must(api.GET('/v1/nodes', { params: { query: filter } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query: filter } })),
     staleTime: 30_000,
   })
 }
@@ -111,8 +111,8 @@ export function useStorageNames(): Choice[] {
 /** Returns the names of the cluster's users. Set enabled only if the user may read them. */
 export function useUserNames(enabled: boolean): Choice[] {
   const users = useQuery({
-    queryKey: keys.top('users', owned),
-    queryFn: () => must(api.GET('/v1/users', { params: { query: owned } })),
+    queryKey: keys.top('users', clusterObjectsQuery),
+    queryFn: () => unwrap(api.GET('/v1/users', { params: { query: clusterObjectsQuery } })),
     staleTime: 60_000,
     enabled,
   })
@@ -122,8 +122,8 @@ export function useUserNames(enabled: boolean): Choice[] {
 /** Returns the names of the cluster's groups. Set enabled only if the user may read them. */
 export function useGroupNames(enabled: boolean): Choice[] {
   const groups = useQuery({
-    queryKey: keys.top('groups', owned),
-    queryFn: () => must(api.GET('/v1/groups', { params: { query: owned } })),
+    queryKey: keys.top('groups', clusterObjectsQuery),
+    queryFn: () => unwrap(api.GET('/v1/groups', { params: { query: clusterObjectsQuery } })),
     staleTime: 60_000,
     enabled,
   })

@@ -56,7 +56,7 @@ export function useDraft<T extends object>(
   // biome-ignore lint/correctness/useExhaustiveDependencies: the secrets of a form never change
   useEffect(() => write(key, changes(before, values, secrets)), [key, before, values])
 
-  const forget = () => write(key, nothing)
+  const forget = () => write(key, emptyDraft)
 
   const rebase = (stored: T, typed: T, paths: string[]) => {
     setLatest(stored)
@@ -114,9 +114,9 @@ interface Stored<T> {
   values: Partial<T>
 }
 
-const nothing = { before: {}, values: {} }
+const emptyDraft = { before: {}, values: {} }
 
-function pick<T>({ before, values }: Stored<T>, names: (keyof T)[]): Stored<T> {
+function pickFields<T>({ before, values }: Stored<T>, names: (keyof T)[]): Stored<T> {
   const only = (all: Partial<T>) => Object.fromEntries(names.map((name) => [name, all[name]])) as Partial<T>
 
   return { before: only(before), values: only(values) }
@@ -129,7 +129,7 @@ function storedNames<T extends object>(values: T, secrets: readonly (keyof T)[])
 function changes<T extends object>(before: T, values: T, secrets: readonly (keyof T)[]): Stored<T> {
   const names = storedNames(values, secrets).filter((name) => !equal(values[name], before[name]))
 
-  return pick<T>({ before, values }, names)
+  return pickFields<T>({ before, values }, names)
 }
 
 function write(key: string, stored: Stored<object>) {
@@ -144,19 +144,20 @@ function write(key: string, stored: Stored<object>) {
 function read<T extends object>(key: string, first: T, secrets: readonly (keyof T)[]): Stored<T> {
   try {
     const stored = JSON.parse(sessionStorage.getItem(key) ?? '') as Stored<T>
-    const usable = (name: keyof T) => fits(stored.values[name], first[name]) && fits(stored.before[name], first[name])
+    const usable = (name: keyof T) =>
+      hasSameShape(stored.values[name], first[name]) && hasSameShape(stored.before[name], first[name])
 
-    return pick(stored, storedNames(first, secrets).filter(usable))
+    return pickFields(stored, storedNames(first, secrets).filter(usable))
   } catch {
-    return nothing
+    return emptyDraft
   }
 }
 
 /** Whether a stored value has the shape that the form expects. Another version of the console may have stored it. */
-function fits(value: unknown, like: unknown): boolean {
+function hasSameShape(value: unknown, like: unknown): boolean {
   if (Array.isArray(like))
-    return Array.isArray(value) && (like.length === 0 || value.every((one) => fits(one, like[0])))
+    return Array.isArray(value) && (like.length === 0 || value.every((one) => hasSameShape(one, like[0])))
   if (typeof like !== 'object' || like === null) return typeof value === typeof like
   if (typeof value !== 'object' || value === null) return false
-  return Object.entries(like).every(([name, part]) => fits((value as Record<string, unknown>)[name], part))
+  return Object.entries(like).every(([name, part]) => hasSameShape((value as Record<string, unknown>)[name], part))
 }

@@ -1,7 +1,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual'
 import { type ReactNode, useEffect, useId, useMemo, useRef, useState } from 'react'
 import type { List } from '../../api/list'
-import { count, many, plural } from '../../text/format'
+import { count, plural, pluralOf } from '../../text/format'
 import { useDelayed, useNarrow } from '../hooks'
 import { Empty } from '../page/Empty'
 import { ErrorPanel } from '../page/ErrorPanel'
@@ -126,7 +126,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         className={list.stale ? 'grid grid-stale' : 'grid'}
         role="grid"
         tabIndex={0}
-        aria-label={many(noun)}
+        aria-label={pluralOf(noun)}
         aria-rowcount={list.total + 1}
         aria-colcount={columns.length + (onSelect ? 1 : 0)}
         aria-multiselectable={onSelect ? 'true' : undefined}
@@ -178,7 +178,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
       {!list.loading && list.total === 0 && !list.problem && (
         <div className="grid-over">
           {props.filtered ? (
-            <Empty title={`No ${many(noun)} match these filters`} action="Clear filters" onAction={props.onClear} />
+            <Empty title={`No ${pluralOf(noun)} match these filters`} action="Clear filters" onAction={props.onClear} />
           ) : (
             props.empty
           )}

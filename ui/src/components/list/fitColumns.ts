@@ -16,7 +16,7 @@ const padding = 24
 export const checkboxWidth = 26
 
 /** The first columns name the row and its state, so they are always essential. */
-const leading = 2
+const essentialColumns = 2
 
 function minimumWidth(columns: Sized[]): number {
   const widths = columns.map(({ width }) => Number(/(\d+)px/.exec(width)?.[1] ?? 0))
@@ -40,7 +40,7 @@ export function fitColumns<C extends Sized>(columns: C[], { width, selectable, s
   const available = width - (selectable ? checkboxWidth + gap : 0)
   const isSorted = (column: C) => Number(column.sort === sort.replace(/^-/, ''))
   const optional = columns
-    .slice(leading)
+    .slice(essentialColumns)
     .filter(({ essential }) => !essential)
     .sort((a, b) => isSorted(b) - isSorted(a))
 

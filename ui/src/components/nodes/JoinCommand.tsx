@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { MadeJoinToken } from '../../api/types'
@@ -14,7 +14,7 @@ function useJoined(token: MadeJoinToken): number | undefined {
   const query = { q: token.id, limit: 1 }
   const found = useQuery({
     queryKey: keys.top('join-tokens', query),
-    queryFn: () => must(api.GET('/v1/join-tokens', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/join-tokens', { params: { query } })),
     refetchInterval: ({ state }) => ((state.data?.items[0]?.used ?? 0) < token.uses ? 3000 : false),
     enabled: useRight('tokens:read'),
   })

@@ -2,7 +2,7 @@ import { Checkbox, NumberInput, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { FormFoot } from '../form/FormFoot'
@@ -35,7 +35,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await must(
+      const made = await unwrap(
         api.POST('/v1/join-tokens', {
           body: { name: name.trim(), roles: chosen, ttl, uses },
           headers: { 'Bcm-Request-Id': requestKey },

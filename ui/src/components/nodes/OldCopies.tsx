@@ -1,6 +1,6 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { OldCopies as Old } from '../../api/types'
@@ -24,7 +24,7 @@ export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: 
   const keeping = new Set(all.filter((old) => old.state === 'kept').map((old) => old.storage))
 
   const reclaim = async () => {
-    await must(api.POST('/v1/nodes/{node}/reclaim', { params: { path: { node: storage } }, body: { repository } }))
+    await unwrap(api.POST('/v1/nodes/{node}/reclaim', { params: { path: { node: storage } }, body: { repository } }))
     notifySuccess(`${storage} will free the space.`)
     await queries.invalidateQueries({ queryKey: keys.all(repository ? 'repositories' : 'nodes') })
   }

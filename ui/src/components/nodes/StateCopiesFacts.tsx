@@ -3,7 +3,7 @@ import { bytes } from '../../text/format'
 import { Ago } from '../page/Ago'
 import { Details } from '../page/Details'
 
-const words = {
+const stateNotices = {
   off: {
     tone: 'blue',
     text:
@@ -17,7 +17,7 @@ const words = {
 
 /** Shows the latest copy of the cluster's state and the result of the last recovery rehearsal. */
 export function StateCopiesFacts({ copies }: { copies: StateCopies }) {
-  const { tone, text } = words[copies.status as keyof typeof words] ?? words.good
+  const { tone, text } = stateNotices[copies.status as keyof typeof stateNotices] ?? stateNotices.good
   const { newest, rehearsal } = copies
   return (
     <>

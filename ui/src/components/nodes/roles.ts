@@ -10,7 +10,7 @@ interface Role {
 }
 
 /** A node with several roles gets the icon of the first one here. */
-const known: Role[] = [
+const knownRoles: Role[] = [
   { id: 'cluster-manager', name: 'Manager', icon: IconManager },
   {
     id: 'backup-manager',
@@ -34,14 +34,14 @@ const known: Role[] = [
 ]
 
 /** The roles of nodes. */
-export const roles = known.map(({ id }) => id)
+export const roles = knownRoles.map(({ id }) => id)
 
 /** The rows of the overview below the managers, from top to bottom. */
-export const tiers = known.flatMap(({ id, tier }) => (tier ? [{ role: id, ...tier }] : []))
+export const tiers = knownRoles.flatMap(({ id, tier }) => (tier ? [{ role: id, ...tier }] : []))
 
 /** Returns the display name of a role. */
 export function roleName(role: string): string {
-  return known.find(({ id }) => id === role)?.name ?? role
+  return knownRoles.find(({ id }) => id === role)?.name ?? role
 }
 
 /** Returns the display names of all roles of a node. */
@@ -51,5 +51,5 @@ export function roleList(of: string[]): string {
 
 /** Returns the icon for a node with these roles. */
 export function roleIcon(of: string[]): Icon {
-  return known.find(({ id }) => of.includes(id))?.icon ?? IconBackups
+  return knownRoles.find(({ id }) => of.includes(id))?.icon ?? IconBackups
 }

@@ -1,4 +1,4 @@
-import { ago, exactTime } from '../../text/format'
+import { exactTime, relativeTime } from '../../text/format'
 import { useNow } from '../hooks'
 
 /** Shows a time as "2 hr ago", with the exact time as its tooltip. */
@@ -7,7 +7,7 @@ export function Ago({ at }: { at: string | null | undefined }) {
   if (!at) return <>–</>
   return (
     <time dateTime={at} title={exactTime(at)}>
-      {ago(at, now)}
+      {relativeTime(at, now)}
     </time>
   )
 }

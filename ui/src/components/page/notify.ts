@@ -17,7 +17,7 @@ export function notifyError(title: string, thrown: unknown) {
  * Runs an action for each id, four at a time, and shows the result. Returns the
  * ids that failed, so that they can stay selected.
  */
-export async function each(
+export async function runForEach(
   ids: string[],
   done: (n: number) => string,
   act: (id: string) => Promise<unknown>,

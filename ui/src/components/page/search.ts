@@ -17,15 +17,15 @@ type ValueOf<F> = F extends Field<infer V> ? V : never
 /** The values of all parameters. */
 export type Values<S extends Fields> = { [name in keyof S]: ValueOf<S[name]> }
 
-const same = (value: string) => (value === '' ? [] : [value])
+const asList = (value: string) => (value === '' ? [] : [value])
 
 /** Any text. */
-export function text(): Field<string> {
-  return { absent: '', read: (texts) => texts.at(-1), write: same }
+export function textField(): Field<string> {
+  return { absent: '', read: (texts) => texts.at(-1), write: asList }
 }
 
 /** Any number of known values. Unknown ones are dropped. */
-export function many<const V extends string>(known: readonly V[]): Field<V[]> {
+export function listField<const V extends string>(known: readonly V[]): Field<V[]> {
   return {
     absent: [],
     read: (texts) => known.filter((value) => texts.includes(value)),
@@ -52,12 +52,12 @@ export function day(): Field<string> {
   return {
     absent: '',
     read: (texts) => texts.find((t) => /^\d{4}-\d{2}-\d{2}$/.test(t) && !Number.isNaN(Date.parse(t))),
-    write: same,
+    write: asList,
   }
 }
 
 /** One of several known values. */
-export function word<const V extends string>(known: readonly V[], absent: V): Field<V> {
+export function choiceField<const V extends string>(known: readonly V[], absent: V): Field<V> {
   return {
     absent,
     read: (texts) => known.find((value) => texts.includes(value)),
@@ -77,7 +77,7 @@ export class Search<S extends Fields> {
   readonly read = (raw: RawSearch): Values<S> => {
     const values: Record<string, unknown> = {}
     for (const [name, field] of Object.entries<Field<unknown>>(this.fields)) {
-      values[name] = (has(raw[name]) ? field.read(texts(raw[name])) : undefined) ?? field.absent
+      values[name] = (isPresent(raw[name]) ? field.read(asStrings(raw[name])) : undefined) ?? field.absent
     }
     return values as Values<S>
   }
@@ -98,11 +98,11 @@ export class Search<S extends Fields> {
   readonly clean = (raw: RawSearch): RawSearch => this.write(this.read(raw))
 }
 
-function has(value: RawSearch[string]): boolean {
+function isPresent(value: RawSearch[string]): boolean {
   return value !== undefined && value.length > 0
 }
 
-function texts(value: RawSearch[string]): string[] {
+function asStrings(value: RawSearch[string]): string[] {
   if (value === undefined) return []
   return typeof value === 'string' ? [value] : value
 }
@@ -112,7 +112,7 @@ export function parseQuery(query: string): RawSearch {
   const raw = new Map<string, string | string[]>() // a plain object would mix up names such as "constructor"
   for (const [name, value] of new URLSearchParams(query)) {
     const before = raw.get(name)
-    raw.set(name, before === undefined ? value : [...texts(before), value])
+    raw.set(name, before === undefined ? value : [...asStrings(before), value])
   }
   return Object.fromEntries(raw)
 }

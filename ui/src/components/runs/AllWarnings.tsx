@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { count, plural } from '../../text/format'
@@ -17,8 +17,8 @@ interface Props {
 function page(noun: Props['noun'], id: string, next: string) {
   const query = { limit: 1000, ...(next && { next }) }
   return noun === 'backups'
-    ? must(api.GET('/v1/backups/{backup}/warnings', { params: { path: { backup: id }, query } }))
-    : must(api.GET('/v1/jobs/{job}/warnings', { params: { path: { job: id }, query } }))
+    ? unwrap(api.GET('/v1/backups/{backup}/warnings', { params: { path: { backup: id }, query } }))
+    : unwrap(api.GET('/v1/jobs/{job}/warnings', { params: { path: { job: id }, query } }))
 }
 
 /** Loads and shows all warnings of a run on request. */

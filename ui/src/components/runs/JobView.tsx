@@ -12,8 +12,8 @@ import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
 import { AllWarnings } from './AllWarnings'
-import { changesOf, changeVerb, kindText, outcome, useCancelJob, whatOf, whereTo } from './jobs'
-import { fraction, isLive, progressText, took, waitText } from './run'
+import { changesOf, changeVerb, describePaths, kindText, outcome, useCancelJob, whereTo } from './jobs'
+import { fraction, isLive, progressText, runDuration, waitText } from './run'
 import './job.css'
 
 const rights: Record<string, string> = { restore: 'backups:restore', verify: 'backups:run', drill: 'backups:run' }
@@ -115,14 +115,14 @@ function Report({ report }: { report: DrillReport }) {
 }
 
 function JobTook({ job }: { job: Job }) {
-  return <>{took(job, useNow())}</>
+  return <>{runDuration(job, useNow())}</>
 }
 
 /** The details of a job. */
 export function JobFacts({ job }: { job: Job }) {
   const rows: [string, ReactNode][] = []
   if (job.kind === 'restore') {
-    rows.push(['Files', whatOf(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job)])
+    rows.push(['Files', describePaths(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job)])
   }
   if (job.client) rows.push(['Client', job.client])
   if (job.backup) {

@@ -1,10 +1,10 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, type UseQueryResult, useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { ScheduleInput, Slots } from '../../api/types'
-import { ago, plural, zone, zoneName } from '../../text/format'
+import { plural, relativeTime, zone, zoneName } from '../../text/format'
 import { useNow } from '../hooks'
 import { ErrorPanel } from '../page/ErrorPanel'
 
@@ -14,7 +14,8 @@ const firstTen = { count: 10 }
 export function NextRuns({ schedule }: { schedule: string }) {
   const slots = useQuery({
     queryKey: [...keys.one('schedules', schedule), 'next'],
-    queryFn: () => must(api.GET('/v1/schedules/{schedule}/next', { params: { path: { schedule }, query: firstTen } })),
+    queryFn: () =>
+      unwrap(api.GET('/v1/schedules/{schedule}/next', { params: { path: { schedule }, query: firstTen } })),
     refetchInterval: 60_000,
   })
   return <SlotList slots={slots} />
@@ -25,7 +26,7 @@ export function PreviewRuns({ input }: { input: ScheduleInput }) {
   const [body] = useDebouncedValue(input, 300)
   const slots = useQuery({
     queryKey: ['schedules', 'preview', body],
-    queryFn: () => must(api.POST('/v1/schedules/preview', { params: { query: firstTen }, body })),
+    queryFn: () => unwrap(api.POST('/v1/schedules/preview', { params: { query: firstTen }, body })),
     placeholderData: keepPreviousData,
     retry: false,
   })
@@ -68,7 +69,7 @@ function SlotList({ slots }: { slots: UseQueryResult<Slots> }) {
         {rows.map((slot) => (
           <li key={slot.at}>
             <time dateTime={slot.at}>{slot.mine}</time>
-            <span className="cell-muted">{ago(slot.at, now)}</span>
+            <span className="cell-muted">{relativeTime(slot.at, now)}</span>
             <span>
               {slot.theirs && <span className="cell-muted">{`${slot.theirs} in ${zoneName(slots.data.zone)} `}</span>}
               {slot.others > 0 && (

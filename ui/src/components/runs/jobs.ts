@@ -1,5 +1,5 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
 import { bytes, count, plural } from '../../text/format'
@@ -18,7 +18,7 @@ export function nounOf(kind: string): JobNoun {
 export function useJob(noun: JobNoun, id: string) {
   return useQuery({
     queryKey: keys.one(noun, id),
-    queryFn: () => must(api.GET('/v1/jobs/{job}', { params: { path: { job: id } } })),
+    queryFn: () => unwrap(api.GET('/v1/jobs/{job}', { params: { path: { job: id } } })),
     enabled: id !== '',
     refetchInterval: ({ state }) => (!state.data || isLive(state.data.status) ? 1500 : false),
   })
@@ -28,7 +28,7 @@ export function useJob(noun: JobNoun, id: string) {
 export function useCancelJob() {
   const queries = useQueryClient()
   return async (job: Job) => {
-    await must(api.POST('/v1/jobs/{job}/cancel', { params: { path: { job: job.id } } }))
+    await unwrap(api.POST('/v1/jobs/{job}/cancel', { params: { path: { job: job.id } } }))
     await queries.invalidateQueries({ queryKey: keys.all(nounOf(job.kind)) })
   }
 }
@@ -48,7 +48,7 @@ export function kindText(job: Pick<Job, 'kind' | 'dry_run'>): string {
 }
 
 /** Describes which files a restore includes. */
-export function whatOf(job: Pick<Job, 'path' | 'paths'>): string {
+export function describePaths(job: Pick<Job, 'path' | 'paths'>): string {
   if (job.paths && job.paths.length > 1) return `${job.paths[0]} and ${job.paths.length - 1} more`
   const path = job.paths?.[0] ?? job.path ?? '/'
   return path === '/' ? 'all files' : path

@@ -50,7 +50,7 @@ export function progressText(progress: Progress | null | undefined): string {
 }
 
 /** Returns how long a run took, or has taken so far. */
-export function took(backup: Pick<Backup, 'started_at' | 'finished_at' | 'status'>, now: number): string {
+export function runDuration(backup: Pick<Backup, 'started_at' | 'finished_at' | 'status'>, now: number): string {
   if (!backup.started_at) return '–'
   const end = backup.finished_at ? Date.parse(backup.finished_at) : isLive(backup.status) ? now : Number.NaN
   return Number.isNaN(end) ? '–' : duration(end - Date.parse(backup.started_at))

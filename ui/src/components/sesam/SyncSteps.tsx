@@ -1,8 +1,8 @@
 import { useState } from 'react'
 import type { SyncDiff } from '../../api/types'
-import { count, sentence } from '../../text/format'
+import { capitalise, count } from '../../text/format'
 import { StateMark } from '../status/StateBadge'
-import { actionText, changedText, compared, groupSteps, kindOf, syncActions } from './sync'
+import { actionText, changedText, compareFields, groupSteps, kindLabel, syncActions } from './sync'
 import './sync.css'
 
 /** Number of steps shown before "Show more". */
@@ -40,15 +40,15 @@ function Steps({
   const [all, setAll] = useState(false)
   const shown = all ? steps : steps.slice(0, firstSteps)
   return (
-    <section className={`steps-kind tone-${syncActions[action].tone}`} aria-label={sentence(title)}>
+    <section className={`steps-kind tone-${syncActions[action].tone}`} aria-label={capitalise(title)}>
       <h3>
-        <StateMark look={syncActions[action]} /> {sentence(title)}
+        <StateMark look={syncActions[action]} /> {capitalise(title)}
       </h3>
       <ul>
         {shown.map((step) => (
           <li key={`${step.kind}/${step.name}`}>
             <p>
-              <b>{step.name}</b> <span className="cell-muted">{kindOf(step.kind)}</span>
+              <b>{step.name}</b> <span className="cell-muted">{kindLabel(step.kind)}</span>
               {brief && action === 'change' && <span className="cell-muted">: {step.fields.join(', ')}</span>}
               {step.refused && <span className="cell-muted">, rejected by the server</span>}
             </p>
@@ -77,9 +77,9 @@ function Fields({ step }: { step: SyncDiff['steps'][number] }) {
         </tr>
       </thead>
       <tbody>
-        {compared(step).map(({ field, found, wanted, differs }) => (
+        {compareFields(step).map(({ field, found, wanted, differs }) => (
           <tr key={field} className={differs ? 'is-different' : undefined}>
-            <th scope="row">{sentence(field)}</th>
+            <th scope="row">{capitalise(field)}</th>
             <td>{found}</td>
             <td>{wanted}</td>
           </tr>

@@ -60,7 +60,7 @@ const kinds: Record<string, string> = {
 }
 
 /** Returns the display name of a kind of object. */
-export function kindOf(kind: string): string {
+export function kindLabel(kind: string): string {
   return kinds[kind] ?? kind
 }
 
@@ -75,7 +75,7 @@ export interface Compared {
 const fields = ['enabled', 'groups', 'rights', 'comment', 'directory'] as const
 
 /** Compares an object on the server with the cluster's. Fields that are empty on both sides are left out. */
-export function compared(
+export function compareFields(
   step: Pick<SyncStep, 'kind' | 'fields'> & { found: SyncFact | null; wanted: SyncFact | null },
 ): Compared[] {
   return fields
@@ -117,7 +117,7 @@ export function changedText(there: Pick<SyncStep, 'changed_at' | 'changed_by'>):
 }
 
 /** Returns the fields of an object at one origin. */
-export function sideOf(kind: string, facts: SyncFact | null): { field: string; value: string }[] {
+export function fieldsAtOrigin(kind: string, facts: SyncFact | null): { field: string; value: string }[] {
   return fields
     .filter((field) => field !== 'enabled' || kind !== 'acl')
     .map((field) => ({ field, value: fieldText(facts, field) }))
@@ -127,7 +127,7 @@ export function sideOf(kind: string, facts: SyncFact | null): { field: string; v
 export function kindsText(paths: string[]): string {
   const found = new Map<string, number>()
   for (const path of paths) {
-    const kind = kindOf(path.replace(/\/.*$/, ''))
+    const kind = kindLabel(path.replace(/\/.*$/, ''))
     found.set(kind, (found.get(kind) ?? 0) + 1)
   }
   return [...found].map(([kind, n]) => plural(n, kind)).join(', ')

@@ -1,4 +1,4 @@
-import { marks } from './marks'
+import { distributeMarks } from './marks'
 import type { Tone } from './states'
 import './meter.css'
 
@@ -26,7 +26,7 @@ interface MeterProps {
 export function Meter({ label, parts, total, segments }: MeterProps) {
   const used = parts.reduce((n, p) => n + p.count, 0)
   const rest = Math.max(0, (total ?? used) - used)
-  const shares = marks(
+  const shares = distributeMarks(
     [...parts.map((p) => ({ key: p.key, count: p.count * 1000 })), { key: '', count: rest * 1000 }],
     100,
   )

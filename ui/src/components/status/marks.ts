@@ -17,14 +17,14 @@ export interface Marks<K extends string = string> {
  * gets one mark. If there are more categories than marks, the last ones get none,
  * so put the important ones first.
  */
-export function marks<K extends string>(counts: Count<K>[], room: number): Marks<K>[] {
+export function distributeMarks<K extends string>(counts: Count<K>[], room: number): Marks<K>[] {
   const total = counts.reduce((sum, c) => sum + Math.max(0, c.count), 0)
   if (total <= room) return counts.map((c) => ({ key: c.key, marks: Math.max(0, c.count) }))
   const shares = counts.map((c) => {
     const exact = (Math.max(0, c.count) / total) * room
     return { key: c.key, exact, marks: c.count > 0 ? Math.max(1, Math.floor(exact)) : 0 }
   })
-  settle(shares, room)
+  adjustToFit(shares, room)
   return shares.map(({ key, marks }) => ({ key, marks }))
 }
 
@@ -34,16 +34,16 @@ interface Share {
 }
 
 /** Adds or removes single marks, where the error is smallest, until exactly `room` are used. */
-function settle(shares: Share[], room: number) {
+function adjustToFit(shares: Share[], room: number) {
   for (let left = room - sum(shares); left > 0; left--) {
-    pick(
+    pickHeaviest(
       shares,
       (s) => s.exact - s.marks,
       (s) => s.exact > 0,
     ).marks++
   }
   while (sum(shares) > room && shares.some((s) => s.marks > 1)) {
-    pick(
+    pickHeaviest(
       shares,
       (s) => s.marks - s.exact,
       (s) => s.marks > 1,
@@ -56,7 +56,7 @@ function sum(shares: Share[]): number {
   return shares.reduce((n, s) => n + s.marks, 0)
 }
 
-function pick<S extends Share>(shares: S[], weight: (s: S) => number, ok: (s: S) => boolean): S {
+function pickHeaviest<S extends Share>(shares: S[], weight: (s: S) => number, ok: (s: S) => boolean): S {
   const able = shares.filter(ok)
   return able.reduce((best, s) => (weight(s) > weight(best) ? s : best), able[0]!)
 }

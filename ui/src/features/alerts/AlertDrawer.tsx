@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Alert } from '../../api/types'
@@ -81,7 +81,7 @@ function Silence({ alert }: { alert: Alert }) {
   const reason = useDisabledReason('backups:run')
   const end = async () => {
     try {
-      await must(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: alert.id } } }))
+      await unwrap(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: alert.id } } }))
       await queries.invalidateQueries({ queryKey: keys.all('alerts') })
       notifySuccess('Notifications about this alert are sent again.')
     } catch (thrown) {

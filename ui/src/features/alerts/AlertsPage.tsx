@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import { anyOf, hasText } from '../../api/list'
+import { hasText, matchesFilter } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import { useAlerts } from '../../api/session'
 import type { Alert } from '../../api/types'
@@ -14,7 +14,7 @@ import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { StateBadge } from '../../components/status/StateBadge'
 import { alertStates, lookOf } from '../../components/status/states'
-import { count, plural, sentence } from '../../text/format'
+import { capitalise, count, plural } from '../../text/format'
 import { AlertDrawer } from './AlertDrawer'
 import { fixedList } from './fixedList'
 import { alertSearch, severities } from './search'
@@ -52,7 +52,7 @@ const columns: Column<Alert>[] = [
     id: 'object',
     title: 'Object',
     width: 'minmax(110px, 1fr)',
-    cell: (alert) => alert.object.name || sentence(alert.object.kind),
+    cell: (alert) => alert.object.name || capitalise(alert.object.kind),
   },
   {
     id: 'since',
@@ -101,7 +101,7 @@ function summary(alerts: Alert[]): string {
   return `${plural(alerts.length, 'alert')}${note}, the most harmful first`
 }
 
-const clean = { q: '', severity: [], kind: [] }
+const emptyFilters = { q: '', severity: [], kind: [] }
 
 /** Lists the current alerts, the most harmful first. */
 export function AlertsPage() {
@@ -112,7 +112,10 @@ export function AlertsPage() {
   const rows = useMemo(
     () =>
       all?.filter(
-        (a) => anyOf(severity, a.severity) && anyOf(kind, a.kind) && hasText(q, a.text, a.object.name, a.kind),
+        (a) =>
+          matchesFilter(severity, a.severity) &&
+          matchesFilter(kind, a.kind) &&
+          hasText(q, a.text, a.object.name, a.kind),
       ),
     [all, q, severity, kind],
   )
@@ -133,14 +136,14 @@ export function AlertsPage() {
           text={q}
           onText={(text) => setSearch({ q: text })}
           filtered={filtered}
-          onClear={() => setSearch(clean)}
+          onClear={() => setSearch(emptyFilters)}
         >
           <Filter
             name="Severity"
             values={severity}
             choices={severities.map((value) => ({
               value,
-              label: sentence(value),
+              label: capitalise(value),
               count: countOf((a) => a.severity === value),
             }))}
             onChange={(values) => setSearch({ severity: severities.filter((s) => values.includes(s)) })}
@@ -167,7 +170,7 @@ export function AlertsPage() {
           onOpen={(alert) => setSearch({ alert: alert.id }, { push: true })}
           opened={opened?.id}
           filtered={filtered}
-          onClear={() => setSearch(clean)}
+          onClear={() => setSearch(emptyFilters)}
           empty={<Empty title="No alerts">Problems that need attention appear here.</Empty>}
         />
       </div>

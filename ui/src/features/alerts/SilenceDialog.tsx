@@ -1,7 +1,7 @@
 import { TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Alert } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
@@ -35,7 +35,7 @@ function Body({ alert, onClose }: Omit<Props, 'opened'>) {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { reason, ...(until && { until: new Date(until).toISOString() }) }
-      await must(
+      await unwrap(
         api.PUT('/v1/alerts/{alert}/silence', {
           params: { path: { alert: alert.id } },
           body,

@@ -1,8 +1,8 @@
 import type { List } from '../../api/list'
 import type { Problem } from '../../api/problem'
 
-const none: ReadonlySet<string> = new Set()
-const nothing = () => {}
+const noIds: ReadonlySet<string> = new Set()
+const noop = () => {}
 
 interface Source<T> {
   rows: T[] | undefined
@@ -18,10 +18,10 @@ export function fixedList<T>({ rows, problem, refresh }: Source<T>): List<T> {
     loading: rows === undefined && !problem,
     stale: false,
     problem,
-    reach: nothing,
-    hold: nothing,
+    reach: noop,
+    hold: noop,
     moved: 0,
-    gone: none,
+    gone: noIds,
     refresh,
   }
 }

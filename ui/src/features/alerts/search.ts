@@ -1,12 +1,12 @@
-import { many, open, Search, text } from '../../components/page/search'
+import { listField, open, Search, textField } from '../../components/page/search'
 
 export const severities = ['critical', 'warning', 'notice'] as const
 
 /** URL parameters of the list of alerts. */
 export const alertSearch = new Search({
-  q: text(),
-  severity: many(severities),
+  q: textField(),
+  severity: listField(severities),
   kind: open(),
   /** Id of the alert whose drawer is open. */
-  alert: text(),
+  alert: textField(),
 })

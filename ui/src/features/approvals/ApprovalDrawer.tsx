@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useMe } from '../../api/session'
 import type { Approval } from '../../api/types'
@@ -9,8 +9,8 @@ import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
-import { dateTime, sentence } from '../../text/format'
-import { ApprovalBadge, person, subject } from './columns'
+import { capitalise, dateTime } from '../../text/format'
+import { ApprovalBadge, actorName, subject } from './columns'
 import type { Verb } from './DecideDialog'
 
 interface Props {
@@ -24,7 +24,7 @@ interface Props {
 export function ApprovalDrawer({ approval, onClose, onDecide }: Props) {
   const query = useQuery({
     queryKey: keys.one('approvals', approval),
-    queryFn: () => must(api.GET('/v1/approvals/{approval}', { params: { path: { approval } } })),
+    queryFn: () => unwrap(api.GET('/v1/approvals/{approval}', { params: { path: { approval } } })),
     enabled: approval !== '',
   })
   return (
@@ -72,7 +72,7 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
           </Action>
         </div>
       )}
-      <p className="drawer-reason">{sentence(approval.reason)}.</p>
+      <p className="drawer-reason">{capitalise(approval.reason)}.</p>
       <Details rows={facts(approval)} />
     </div>
   )
@@ -80,14 +80,14 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
 
 function facts(approval: Approval): [string, ReactNode][] {
   const rows: [string, ReactNode][] = [
-    ['Requested by', person(approval.by)],
+    ['Requested by', actorName(approval.by)],
     ['Requested', dateTime(approval.created_at)],
     ['Action', <code key="action">{approval.action}</code>],
     ['Object', <About key="about" approval={approval} />],
   ]
   if (approval.status === 'pending') rows.push(['Expires', <Ago key="until" at={approval.expires_at} />])
   if (approval.decided_by)
-    rows.push(['Decided by', person(approval.decided_by)], ['Decided', dateTime(approval.decided_at)])
+    rows.push(['Decided by', actorName(approval.decided_by)], ['Decided', dateTime(approval.decided_at)])
   rows.push(['Approval ID', <Code key="id">{approval.id}</Code>])
   return rows
 }

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import type { Approval } from '../../api/types'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
@@ -9,7 +9,7 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { sentence } from '../../text/format'
+import { capitalise } from '../../text/format'
 import { ApprovalDrawer } from './ApprovalDrawer'
 import { ApprovalCard, approvalColumns, subject } from './columns'
 import { DecideDialog, type Verb } from './DecideDialog'
@@ -23,13 +23,13 @@ interface Params {
 
 const listing: Listing<Approval, Params> = {
   noun: 'approvals',
-  fetch: (query) => must(api.GET('/v1/approvals', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/approvals', { params: { query } })),
   matches: (approval, p) =>
-    anyOf(p.status, approval.status) && hasText(p.q, approval.object.name, approval.by, approval.reason),
+    matchesFilter(p.status, approval.status) && hasText(p.q, approval.object.name, approval.by, approval.reason),
   moves: (a, b) => a.status !== b.status,
 }
 
-const none: ReadonlySet<string> = new Set()
+const noIds: ReadonlySet<string> = new Set()
 
 /** Lists changes that need a second person to grant them. */
 export function ApprovalsPage() {
@@ -37,7 +37,7 @@ export function ApprovalsPage() {
   const { q, status, sort } = search
   const params = useMemo(() => ({ q: q || undefined, status, sort }), [q, status, sort])
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(none)
+  const [selected, setSelected] = useState(noIds)
   const [verb, setVerb] = useState<Verb>('grant')
   const [deciding, setDeciding] = useState<Approval[]>([])
   const live = useLiveText()
@@ -63,7 +63,7 @@ export function ApprovalsPage() {
           <Filter
             name="Status"
             values={status}
-            choices={decisions.map((value) => ({ value, label: sentence(value) }))}
+            choices={decisions.map((value) => ({ value, label: capitalise(value) }))}
             onChange={(values) => setSearch({ status: values as (typeof decisions)[number][] })}
           />
         </FilterBar>
@@ -87,7 +87,7 @@ export function ApprovalsPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(none)}>
+        <BulkBar selected={selected.size} onClear={() => setSelected(noIds)}>
           <BulkAction onClick={() => decide('grant', chosen)} disabledReason={disabledReason}>
             Grant
           </BulkAction>

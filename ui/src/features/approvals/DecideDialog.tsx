@@ -1,11 +1,11 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Approval } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
-import { person } from './columns'
+import { actorName } from './columns'
 
 export type Verb = 'grant' | 'deny'
 
@@ -18,19 +18,19 @@ interface Props {
   onDone: (failed: string[]) => void
 }
 
-const words = { grant: { title: 'Grant', past: 'granted' }, deny: { title: 'Deny', past: 'denied' } }
+const decisionLabels = { grant: { title: 'Grant', past: 'granted' }, deny: { title: 'Deny', past: 'denied' } }
 
 /** Grants or denies approval requests. Granting makes the changes immediately. */
 export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
   const queries = useQueryClient()
-  const { title, past } = words[verb]
+  const { title, past } = decisionLabels[verb]
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       approvals.map((approval) => approval.id),
       (n) => `${plural(n, 'request')} ${past}.`,
       (approval) => {
         const params = { params: { path: { approval } } }
-        return must(
+        return unwrap(
           verb === 'grant'
             ? api.POST('/v1/approvals/{approval}/grant', params)
             : api.POST('/v1/approvals/{approval}/deny', params),
@@ -51,7 +51,7 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       <ul>
         {approvals.map((approval) => (
           <li key={approval.id}>
-            {person(approval.by)}: {approval.reason}
+            {actorName(approval.by)}: {approval.reason}
           </li>
         ))}
       </ul>

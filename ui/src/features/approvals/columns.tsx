@@ -9,7 +9,7 @@ export function ApprovalBadge({ approval }: { approval: Approval }) {
 }
 
 /** Returns the name in an actor such as "user:ada". */
-export function person(by: string): string {
+export function actorName(by: string): string {
   return by.replace(/^user:/, '')
 }
 
@@ -27,14 +27,20 @@ export const approvalColumns: Column<Approval>[] = [
     sort: 'status',
     cell: (approval) => <ApprovalBadge approval={approval} />,
   },
-  { id: 'by', title: 'Requested by', width: 'minmax(100px, 1fr)', sort: 'by', cell: (approval) => person(approval.by) },
+  {
+    id: 'by',
+    title: 'Requested by',
+    width: 'minmax(100px, 1fr)',
+    sort: 'by',
+    cell: (approval) => actorName(approval.by),
+  },
   { id: 'object', title: 'Object', width: 'minmax(120px, 1fr)', cell: (approval) => subject(approval) },
   { id: 'reason', title: 'Reason', essential: true, width: 'minmax(220px, 3fr)', cell: (approval) => approval.reason },
   {
     id: 'decided',
     title: 'Decided by',
     width: 'minmax(100px, 1fr)',
-    cell: (approval) => (approval.decided_by ? person(approval.decided_by) : <span className="cell-muted">–</span>),
+    cell: (approval) => (approval.decided_by ? actorName(approval.decided_by) : <span className="cell-muted">–</span>),
   },
   {
     id: 'created',

@@ -1,12 +1,12 @@
-import { many, Search, sorting, text } from '../../components/page/search'
+import { listField, Search, sorting, textField } from '../../components/page/search'
 
 export const decisions = ['pending', 'granted', 'denied', 'expired'] as const
 
 /** URL parameters of the list of approvals. */
 export const approvalSearch = new Search({
-  q: text(),
-  status: many(decisions),
+  q: textField(),
+  status: listField(decisions),
   /** The approval whose drawer is open. */
-  approval: text(),
+  approval: textField(),
   sort: sorting(['created_at', 'by', 'action', 'status', 'expires_at'], '-created_at'),
 })

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
@@ -21,7 +21,7 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dayRange } from '../../text/days'
-import { count, dateTime, sentence } from '../../text/format'
+import { capitalise, count, dateTime } from '../../text/format'
 import { auditColumns, EventCard, objectText, ResultBadge, resultLook, resultWord } from './columns'
 import { auditSearch, kinds, results } from './search'
 
@@ -39,18 +39,18 @@ interface Params {
 
 const listing: Listing<Event, Params> = {
   noun: 'events',
-  fetch: (query) => must(api.GET('/v1/events', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/events', { params: { query } })),
   matches: (e, p) =>
-    anyOf(p.by, e.by) &&
-    anyOf(p.kind, e.object.kind) &&
-    anyOf(p.action, e.action) &&
-    anyOf(p.result, e.result) &&
-    anyOf(p.object, e.object.id) &&
+    matchesFilter(p.by, e.by) &&
+    matchesFilter(p.kind, e.object.kind) &&
+    matchesFilter(p.action, e.action) &&
+    matchesFilter(p.result, e.result) &&
+    matchesFilter(p.object, e.object.id) &&
     hasText(p.q, e.actor, e.action, e.object.name, e.object.id, e.detail),
   moves: () => false,
 }
 
-const clean = { q: '', by: [], kind: [], action: [], result: [], object: [], from: '', to: '' }
+const emptyFilters = { q: '', by: [], kind: [], action: [], result: [], object: [], from: '', to: '' }
 
 /** Lists all audited actions, including refused ones. */
 export function AuditPage() {
@@ -73,7 +73,7 @@ export function AuditPage() {
           text={q}
           onText={(text) => setSearch({ q: text })}
           filtered={filtered}
-          onClear={() => setSearch(clean)}
+          onClear={() => setSearch(emptyFilters)}
         >
           <Filter
             name="Actor"
@@ -92,7 +92,7 @@ export function AuditPage() {
           <Filter
             name="Object type"
             values={kind}
-            choices={kinds.map((value) => ({ value, label: sentence(value) }))}
+            choices={kinds.map((value) => ({ value, label: capitalise(value) }))}
             onChange={(values) => setSearch({ kind: values })}
           />
           <Filter
@@ -117,14 +117,14 @@ export function AuditPage() {
           onOpen={(event) => setSearch({ event: event.id }, { push: true })}
           opened={search.event || undefined}
           filtered={filtered}
-          onClear={() => setSearch(clean)}
+          onClear={() => setSearch(emptyFilters)}
           empty={<Empty title="No events yet" />}
         />
       </div>
       <EventDrawer
         event={search.event}
         onClose={() => setSearch({ event: '' }, { push: true })}
-        onFilter={(change) => setSearch({ ...clean, ...change, event: '' }, { push: true })}
+        onFilter={(change) => setSearch({ ...emptyFilters, ...change, event: '' }, { push: true })}
       />
     </Page>
   )
@@ -140,7 +140,7 @@ function Verify() {
     setBusy(true)
     setProblem(undefined)
     try {
-      setAnswer(await must(api.GET('/v1/events/verify')))
+      setAnswer(await unwrap(api.GET('/v1/events/verify')))
     } catch (thrown) {
       setProblem(asProblem(thrown))
     } finally {
@@ -176,7 +176,7 @@ interface DrawerProps {
 function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
   const query = useQuery({
     queryKey: keys.one('events', id),
-    queryFn: () => must(api.GET('/v1/events/{event}', { params: { path: { event: id } } })),
+    queryFn: () => unwrap(api.GET('/v1/events/{event}', { params: { path: { event: id } } })),
     enabled: id !== '',
   })
   const event = id === '' ? undefined : query.data
@@ -206,7 +206,7 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
             <Action onClick={() => onFilter({ action: [event.action] })}>Events of this type</Action>
           </div>
           {event.detail && (
-            <p className={event.result !== 'ok' ? 'drawer-reason' : undefined}>{sentence(event.detail)}</p>
+            <p className={event.result !== 'ok' ? 'drawer-reason' : undefined}>{capitalise(event.detail)}</p>
           )}
           <Details
             rows={[

@@ -4,7 +4,7 @@ import { actor } from '../../components/access/EventList'
 import type { Column } from '../../components/list/DataGrid'
 import { StateBadge } from '../../components/status/StateBadge'
 import { resultStates, type StateLook } from '../../components/status/states'
-import { dateTime, sentence } from '../../text/format'
+import { capitalise, dateTime } from '../../text/format'
 
 export function ResultBadge({ event }: { event: Event }) {
   return <StateBadge look={resultLook(event)} />
@@ -18,7 +18,7 @@ export function resultLook({ result }: Pick<Event, 'result'>): StateLook {
 /** Returns the readable name of a result: "Not found" for "not_found". Only logins are unauthorized. */
 export function resultWord(result: string): string {
   if (result === 'ok') return resultStates.ok.word
-  return result === 'unauthorized' ? resultStates.refused.word : sentence(result.replaceAll('_', ' '))
+  return result === 'unauthorized' ? resultStates.refused.word : capitalise(result.replaceAll('_', ' '))
 }
 
 /** Returns the name of an event's object, or its id or type. */

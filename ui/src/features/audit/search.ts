@@ -1,4 +1,4 @@
-import { day, open, Search, sorting, text } from '../../components/page/search'
+import { day, open, Search, sorting, textField } from '../../components/page/search'
 
 /** Types of objects in the audit trail. */
 export const kinds = [
@@ -35,7 +35,7 @@ export const results = [
 
 /** URL parameters of the audit trail. */
 export const auditSearch = new Search({
-  q: text(),
+  q: textField(),
   by: open(),
   kind: open(),
   action: open(),
@@ -45,5 +45,5 @@ export const auditSearch = new Search({
   to: day(),
   sort: sorting(['created_at', 'by', 'action'], '-created_at'),
   /** The event whose drawer is open. */
-  event: text(),
+  event: textField(),
 })

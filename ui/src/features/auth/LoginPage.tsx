@@ -3,7 +3,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRouter, useSearch } from '@tanstack/react-router'
 import { type FormEvent, useEffect, useState } from 'react'
 import { publicPath } from '../../api/base'
-import { api, connection, must } from '../../api/client'
+import { api, connection, unwrap } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { meQuery, useResponder } from '../../api/session'
 import { startPage } from '../../app/access'
@@ -49,7 +49,7 @@ export function LoginPage() {
     setBusy(true)
     setProblem(undefined)
     try {
-      await must(api.POST('/v1/login', { body: { name: name.trim(), password } }))
+      await unwrap(api.POST('/v1/login', { body: { name: name.trim(), password } }))
       queries.removeQueries()
       router.history.replace(
         publicPath(next ? safeNext(next) : startPage((await queries.ensureQueryData(meQuery)).rights)),

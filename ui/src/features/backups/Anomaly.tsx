@@ -1,5 +1,5 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
@@ -12,7 +12,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
   const disabledReason = useDisabledReason('data:write')
   if (!backup.anomaly) return null
   const accept = () => {
-    must(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
+    unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
       async () => {
         await queries.invalidateQueries({ queryKey: keys.all('backups') })
         notifySuccess('Backup accepted. Later backups are compared with it.')

@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -14,12 +14,21 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Missing } from '../../components/page/Missing'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
-import { fraction, isLive, isStored, lostText, repeatable, titleOf, took, waitText } from '../../components/runs/run'
+import {
+  fraction,
+  isLive,
+  isStored,
+  lostText,
+  repeatable,
+  runDuration,
+  titleOf,
+  waitText,
+} from '../../components/runs/run'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
 import { parseDuration } from '../../text/durations'
-import { bytes, count, dateTime, duration, sentence } from '../../text/format'
+import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
 import { Checks } from './Checks'
 import { RunBadge } from './columns'
@@ -99,7 +108,7 @@ function Actions({ backup }: { backup: Backup }) {
   const rerun = async () => {
     setAgain(true)
     try {
-      const next = await must(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup: backup.id } } }))
+      const next = await unwrap(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup: backup.id } } }))
       await queries.invalidateQueries({ queryKey: keys.all('backups') })
       notifySuccess('New backup started.')
       await navigate({ to: '/backups/$id', params: { id: next.id } })
@@ -128,7 +137,7 @@ function Actions({ backup }: { backup: Backup }) {
               variant="subtle"
               color="danger"
               onClick={() => setOpen('delete')}
-              disabledReason={cannotDelete ?? (kept ? `${sentence(kept)}.` : undefined)}
+              disabledReason={cannotDelete ?? (kept ? `${capitalise(kept)}.` : undefined)}
             >
               Delete…
             </Action>
@@ -164,7 +173,7 @@ function Running({ backup }: { backup: Backup }) {
       <p className="cell-muted">
         {isRemote(backup)
           ? 'Waiting for the server to start.'
-          : (waitText(backup) ?? waiting[backup.status] ?? 'Waiting.')}
+          : (waitText(backup) ?? waitingTexts[backup.status] ?? 'Waiting.')}
       </p>
     )
   return (
@@ -182,7 +191,7 @@ function Running({ backup }: { backup: Backup }) {
           of={progress?.total_files ? count(progress.total_files) : undefined}
         />
         <Figure name="Speed" value={progress?.rate ? `${bytes(progress.rate)}/s` : '–'} />
-        <Figure name="Elapsed" value={took(backup, now)} />
+        <Figure name="Elapsed" value={runDuration(backup, now)} />
         <Figure name="Remaining" value={left ? duration(left) : '–'} />
       </dl>
       <p className="cell-muted">{progress?.phase ? `Phase: ${progress.phase}` : 'Starting'}</p>
@@ -190,7 +199,7 @@ function Running({ backup }: { backup: Backup }) {
   )
 }
 
-const waiting: Record<string, string> = {
+const waitingTexts: Record<string, string> = {
   queued: 'It will be assigned to a backup manager in a moment.',
   assigned: 'Assigned to a backup manager. It will start in a moment.',
   interrupted: 'The connection to the node was lost. The backup will be retried automatically.',
@@ -216,7 +225,7 @@ function Ended({ backup }: { backup: Backup }) {
       {backup.lost && <p className="backup-error">{lostText}</p>}
       {backup.error && <p className={backup.status === 'warning' ? 'drawer-reason' : 'backup-error'}>{backup.error}</p>}
       <Anomaly backup={backup} />
-      {kept && <p className="drawer-note">{sentence(kept)}.</p>}
+      {kept && <p className="drawer-note">{capitalise(kept)}.</p>}
       <dl className="figures">
         <Figure name="Data" value={bytes(stats.bytes)} />
         {!isRemote(backup) && (
@@ -226,7 +235,7 @@ function Ended({ backup }: { backup: Backup }) {
             <Figure name="Warnings" value={count(stats.warnings ?? 0)} />
           </>
         )}
-        <Figure name="Duration" value={took(backup, now)} />
+        <Figure name="Duration" value={runDuration(backup, now)} />
       </dl>
     </div>
   )
@@ -297,7 +306,7 @@ function History({ backup }: { backup: Backup }) {
   const query = { object: [backup.id], sort: '-created_at', limit: 50 }
   const events = useQuery({
     queryKey: keys.top('events', query),
-    queryFn: () => must(api.GET('/v1/events', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/events', { params: { query } })),
     enabled: cannotReadEvents === undefined,
   })
   return (

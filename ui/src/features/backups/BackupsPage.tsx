@@ -1,7 +1,7 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useStats } from '../../api/session'
 import type { Backup } from '../../api/types'
@@ -20,7 +20,7 @@ import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { lookOf, runStates } from '../../components/status/states'
 import { dayRange } from '../../text/days'
-import { count, plural, sentence } from '../../text/format'
+import { capitalise, count, plural } from '../../text/format'
 import { BackupCard, backupColumns } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { RunDialog } from './RunDialog'
@@ -42,13 +42,13 @@ interface Params {
 
 const listing: Listing<Backup, Params> = {
   noun: 'backups',
-  fetch: (query) => must(api.GET('/v1/backups', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/backups', { params: { query } })),
   matches: (backup, p) =>
-    anyOf(p.status, backup.status) &&
-    anyOf(p.client, backup.client) &&
-    anyOf(p.task, backup.task) &&
-    anyOf(p.node, backup.node) &&
-    anyOf(p.origin, backup.origin) &&
+    matchesFilter(p.status, backup.status) &&
+    matchesFilter(p.client, backup.client) &&
+    matchesFilter(p.task, backup.task) &&
+    matchesFilter(p.node, backup.node) &&
+    matchesFilter(p.origin, backup.origin) &&
     hasText(p.q, backup.id, backup.task, backup.client, backup.node),
   moves: (a, b) => a.status !== b.status || a.node !== b.node,
   // The event stream does not report the end of runs that a SEP sesam server started itself.
@@ -86,7 +86,7 @@ export function BackupsPage() {
   return (
     <Page
       title="Backups"
-      note={running > 0 ? `${count(running)} running · ${liveText}` : sentence(liveText)}
+      note={running > 0 ? `${count(running)} running · ${liveText}` : capitalise(liveText)}
       actions={
         <Action
           variant="filled"

@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -17,10 +17,10 @@ import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { titleOf } from '../../components/runs/run'
 import { bytes, dateTime } from '../../text/format'
-import { below, crumbs } from '../../text/paths'
+import { breadcrumbs, joinPath } from '../../text/paths'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
-import { archiveOf, contentOf } from './paths'
+import { archiveUrl, contentUrl } from './paths'
 import { RestoreDialog } from './RestoreDialog'
 import { browseSearch } from './search'
 import './backups.css'
@@ -36,11 +36,11 @@ interface Folder {
  */
 async function open(backup: string, path: string): Promise<Folder> {
   const list = (at: string) =>
-    must(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
+    unwrap(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
   let at = path || '/'
   let { items } = await list(at)
   for (let depth = 0; path === '' && items.length === 1 && items[0]!.type === 'directory' && depth < 32; depth++) {
-    at = below(at, items[0]!.name)
+    at = joinPath(at, items[0]!.name)
     items = (await list(at)).items
   }
   return { at, items }
@@ -87,7 +87,7 @@ export function BrowsePage() {
           <Button
             variant="default"
             component="a"
-            href={archiveOf(id, at, 'tar.gz')}
+            href={archiveUrl(id, at, 'tar.gz')}
             download
             leftSection={<IconDownload size={15} />}
           >
@@ -101,7 +101,7 @@ export function BrowsePage() {
     >
       <section className="card files" aria-label="Files">
         <nav className="crumbs" aria-label="Path">
-          {crumbs(at).map(({ name, path: to }, i) => (
+          {breadcrumbs(at).map(({ name, path: to }, i) => (
             <button key={to} type="button" onClick={() => setSearch({ path: to }, { push: true })} disabled={to === at}>
               {i === 0 ? 'All' : name}
             </button>
@@ -129,12 +129,12 @@ export function BrowsePage() {
                   : new Set(folder.data.items.map((entry) => entry.name)),
               )
             }
-            onOpen={(name) => setSearch({ path: below(at, name) }, { push: true })}
+            onOpen={(name) => setSearch({ path: joinPath(at, name) }, { push: true })}
           />
         )}
         <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
           <BulkAction
-            onClick={() => setRestoring([...selected].map((name) => below(at, name)))}
+            onClick={() => setRestoring([...selected].map((name) => joinPath(at, name)))}
             disabledReason={cannotRestore}
           >
             Restore
@@ -186,8 +186,8 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
       <tbody>
         {sorted.map((entry) => {
           const Icon = icons[entry.type] ?? IconFile
-          const path = below(at, entry.name)
-          const content = entry.type === 'directory' ? archiveOf(backup, path, 'zip') : contentOf(backup, path)
+          const path = joinPath(at, entry.name)
+          const content = entry.type === 'directory' ? archiveUrl(backup, path, 'zip') : contentUrl(backup, path)
           const file = entry.type === 'directory' ? `${entry.name}.zip` : entry.name
           return (
             <tr key={entry.name} className={selected.has(entry.name) ? 'is-selected' : undefined}>

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
@@ -18,11 +18,11 @@ export function Checks({ backup }: { backup: Backup }) {
   const query = { backup: [backup.id], sort: '-created_at', limit: 5 }
   const drills = useQuery({
     queryKey: keys.top('drills', query),
-    queryFn: () => must(api.GET('/v1/drills', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/drills', { params: { query } })),
   })
   const verifications = useQuery({
     queryKey: keys.top('verifications', query),
-    queryFn: () => must(api.GET('/v1/verifications', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/verifications', { params: { query } })),
   })
   if (!isStored(backup.status)) return null
   const jobs = [...(drills.data?.items ?? []), ...(verifications.data?.items ?? [])].sort((a, b) =>
@@ -32,8 +32,8 @@ export function Checks({ backup }: { backup: Backup }) {
   const begin = async (kind: 'drills' | 'verifications') => {
     try {
       await (kind === 'drills'
-        ? must(api.POST('/v1/backups/{backup}/drill', params))
-        : must(api.POST('/v1/backups/{backup}/verify', params)))
+        ? unwrap(api.POST('/v1/backups/{backup}/drill', params))
+        : unwrap(api.POST('/v1/backups/{backup}/verify', params)))
       notifySuccess(kind === 'drills' ? 'Restore drill started.' : 'Verification started.')
       await queries.invalidateQueries({ queryKey: keys.all(kind) })
     } catch (thrown) {

@@ -1,7 +1,7 @@
 import { Button, Select, TextInput } from '@mantine/core'
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
 import { type FormEvent, useEffect, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useRight } from '../../api/session'
 import type { FoundFile } from '../../api/types'
@@ -36,7 +36,7 @@ function useFound({ client, task, name, from, to }: Asked) {
         ...(to && { to: dayLimit(to, true)[0] }),
         ...(pageParam && { next: pageParam }),
       }
-      return must(api.GET('/v1/clients/{client}/files', { params: { path: { client }, query } }))
+      return unwrap(api.GET('/v1/clients/{client}/files', { params: { path: { client }, query } }))
     },
     initialPageParam: '',
     getNextPageParam: (page) => page.next || undefined,

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -38,7 +38,7 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
         ...(to && { to: dayLimit(to, true)[0] }),
         ...(pageParam && { next: pageParam }),
       }
-      return must(api.GET('/v1/files', { params: { query }, signal }))
+      return unwrap(api.GET('/v1/files', { params: { query }, signal }))
     },
     initialPageParam: '',
     getNextPageParam: (part) => part.next || undefined,

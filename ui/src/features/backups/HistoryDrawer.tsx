@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useDisabledReason } from '../../api/session'
 import type { FileVersion } from '../../api/types'
@@ -10,7 +10,7 @@ import { Drawer } from '../../components/dialog/Dialog'
 import { IconDownload } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, dateTime, plural } from '../../text/format'
-import { contentOf } from './paths'
+import { contentUrl } from './paths'
 import { RestoreDialog } from './RestoreDialog'
 
 interface Props {
@@ -28,7 +28,7 @@ export function HistoryDrawer({ client, task, path, onClose }: Props) {
   const history = useQuery({
     queryKey: ['backups', 'history', client, task, path],
     queryFn: () =>
-      must(
+      unwrap(
         api.GET('/v1/clients/{client}/history', {
           params: { path: { client }, query: { path, ...(task && { task }) } },
         }),
@@ -91,7 +91,7 @@ function Version({ version, showPath, onRestore }: VersionProps) {
         variant="default"
         size="compact-xs"
         component="a"
-        href={contentOf(newest, version.path)}
+        href={contentUrl(newest, version.path)}
         download={version.name}
         leftSection={<IconDownload size={14} />}
       >

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Backup, Line } from '../../api/types'
@@ -17,7 +17,7 @@ export function LogCard({ backup }: { backup: Backup }) {
   const log = useQuery({
     // The status is part of the key, so that the log is fetched once more after the end.
     queryKey: [...keys.one('backups', backup.id), 'log', live],
-    queryFn: () => must(api.GET('/v1/backups/{backup}/log', { params: { path: { backup: backup.id } } })),
+    queryFn: () => unwrap(api.GET('/v1/backups/{backup}/log', { params: { path: { backup: backup.id } } })),
     refetchInterval: live ? 2000 : false,
     retry: false,
   })

@@ -1,7 +1,7 @@
 import { TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
@@ -21,7 +21,7 @@ function useProtect(backup: Backup) {
   const queries = useQueryClient()
   return async (body: Change, requestKey?: string) => {
     const params = { path: { backup: backup.id } }
-    await must(
+    await unwrap(
       api.PATCH('/v1/backups/{backup}', {
         params,
         body,

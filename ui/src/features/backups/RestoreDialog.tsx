@@ -1,7 +1,7 @@
 import { Button, Checkbox, Radio, Select, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { type FormEvent, useRef, useState } from 'react'
-import { api, must, requestId } from '../../api/client'
+import { api, requestId, unwrap } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
@@ -60,7 +60,7 @@ function useDestinations(backup: string) {
   const { node, client = '' } = useBackup(backup).data ?? {}
   const own = useQuery({
     queryKey: keys.one('clients', client),
-    queryFn: () => must(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '',
   }).data?.node
   const home = own || node
@@ -114,7 +114,9 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
     try {
       const headers = { 'Bcm-Request-Id': `${request.current}-${dry ? 'try' : 'do'}` }
       const body = restoreBody(paths, options, dry)
-      const job = await must(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
+      const job = await unwrap(
+        api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }),
+      )
       if (!dry) form.forget() // after a dry run, the user comes back to this form
       onStarted(job.id, dry)
     } catch (thrown) {
@@ -221,7 +223,7 @@ interface WatchProps extends Pick<FormProps, 'onStarted' | 'onClose'> {
 function confirmExact({ id, backup, path, paths, node, origin, target, owners }: Job) {
   const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, exact: true }
   const headers = { 'Bcm-Request-Id': `${id}-do` }
-  return must(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
+  return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
 }
 
 function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
@@ -234,7 +236,7 @@ function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
       {job && (
         <>
           <p className="restore-head">
-            {headOf(job)} <JobBadge job={job} />
+            {restoreHeadline(job)} <JobBadge job={job} />
           </p>
           <JobState job={job} />
           {isLive(job.status) && (
@@ -261,7 +263,7 @@ function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
   )
 }
 
-function headOf(job: Job): string {
+function restoreHeadline(job: Job): string {
   const where = job.origin ? 'to the original location' : `to ${job.target}`
   const node = job.node ? ` on ${job.node}` : ''
   if (!job.dry_run) return `Restore ${where}${node}`

@@ -2,7 +2,7 @@ import { Button, Select } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { type FormEvent, useRef, useState } from 'react'
-import { api, must, requestId } from '../../api/client'
+import { api, requestId, unwrap } from '../../api/client'
 import { asProblem, type Problem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Task } from '../../api/types'
@@ -51,7 +51,7 @@ function Body({ task, onClose }: Props) {
     setProblem(undefined)
     try {
       const headers = { 'Bcm-Request-Id': requestKey.current }
-      const backup = await must(api.POST('/v1/backups', { body: { task: picked?.id ?? chosen }, headers }))
+      const backup = await unwrap(api.POST('/v1/backups', { body: { task: picked?.id ?? chosen }, headers }))
       await queries.invalidateQueries({ queryKey: keys.all('backups') })
       await navigate({ to: '/backups/$id', params: { id: backup.id } })
     } catch (thrown) {

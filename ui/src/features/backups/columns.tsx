@@ -2,7 +2,7 @@ import type { Backup } from '../../api/types'
 import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
-import { fraction, isLive, lostText, progressText, titleOf, took, waitText } from '../../components/runs/run'
+import { fraction, isLive, lostText, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
@@ -20,7 +20,7 @@ export function RunBadge({ backup }: { backup: Backup }) {
 }
 
 function Took({ backup }: { backup: Backup }) {
-  return <>{took(backup, useNow())}</>
+  return <>{runDuration(backup, useNow())}</>
 }
 
 /** The progress of a running backup, or the size of a completed one. */

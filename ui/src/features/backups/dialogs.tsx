@@ -1,9 +1,9 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Backup } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { isStored, titleOf } from '../../components/runs/run'
 import { bytes, plural } from '../../text/format'
 
@@ -22,10 +22,10 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
   const size = stored.reduce((sum, backup) => sum + (backup.stats.bytes ?? 0), 0)
   const one = backups.length === 1 ? backups[0] : undefined
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       backups.map((backup) => backup.id),
       (n) => `${plural(n, 'backup')} deleted.`,
-      (backup) => must(api.DELETE('/v1/backups/{backup}', { params: { path: { backup } } })),
+      (backup) => unwrap(api.DELETE('/v1/backups/{backup}', { params: { path: { backup } } })),
     )
     await queries.invalidateQueries({ queryKey: keys.all('backups') })
     onDone(failed)
@@ -55,10 +55,10 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
 export function CancelDialog({ backups, onClose, onDone }: Props) {
   const queries = useQueryClient()
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       backups.map((backup) => backup.id),
       (n) => `Cancelling ${plural(n, 'run')}.`,
-      (backup) => must(api.POST('/v1/backups/{backup}/cancel', { params: { path: { backup } } })),
+      (backup) => unwrap(api.POST('/v1/backups/{backup}/cancel', { params: { path: { backup } } })),
     )
     await queries.invalidateQueries({ queryKey: keys.all('backups') })
     onDone(failed)

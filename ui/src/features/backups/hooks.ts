@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { isLive } from '../../components/runs/run'
 
@@ -7,7 +7,7 @@ import { isLive } from '../../components/runs/run'
 export function useBackup(id: string) {
   return useQuery({
     queryKey: keys.one('backups', id),
-    queryFn: () => must(api.GET('/v1/backups/{backup}', { params: { path: { backup: id } } })),
+    queryFn: () => unwrap(api.GET('/v1/backups/{backup}', { params: { path: { backup: id } } })),
     refetchInterval: ({ state }) => (state.data && isLive(state.data.status) ? 5000 : false),
   })
 }

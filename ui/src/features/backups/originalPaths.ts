@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { FileEntry } from '../../api/types'
 
@@ -27,7 +27,7 @@ export function originalPaths(paths: string[], root: RootEntry[]): string[] {
 export function useOriginalPaths(backup: string, paths: string[]): string[] | undefined {
   const root = useQuery({
     queryKey: [...keys.one('backups', backup), 'root'],
-    queryFn: () => must(api.GET('/v1/backups/{backup}/files', { params: { path: { backup } } })),
+    queryFn: () => unwrap(api.GET('/v1/backups/{backup}/files', { params: { path: { backup } } })),
     enabled: paths.length > 0,
     staleTime: Number.POSITIVE_INFINITY, // a stored backup never changes
   })

@@ -6,11 +6,11 @@ export function folderOf(path: string): string {
 }
 
 /** Returns the download address of a file in a backup. */
-export function contentOf(backup: string, path: string): string {
+export function contentUrl(backup: string, path: string): string {
   return publicPath(`/v1/backups/${backup}/files/content?path=${encodeURIComponent(path)}`)
 }
 
 /** Returns the download address of a file or folder as an archive. */
-export function archiveOf(backup: string, path: string, format: 'tar.gz' | 'zip'): string {
+export function archiveUrl(backup: string, path: string, format: 'tar.gz' | 'zip'): string {
   return publicPath(`/v1/backups/${backup}/files/archive?path=${encodeURIComponent(path)}&format=${format}`)
 }

@@ -1,8 +1,8 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Backup } from '../../api/types'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { repeatable } from '../../components/runs/run'
 import { plural } from '../../text/format'
 
@@ -18,10 +18,10 @@ export function useRunAgain() {
   const queries = useQueryClient()
 
   return async (backups: Backup[]): Promise<string[]> => {
-    const failed = await each(
+    const failed = await runForEach(
       backups.map(({ id }) => id),
       (n) => `${plural(n, 'backup')} started.`,
-      (backup) => must(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup } } })),
+      (backup) => unwrap(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup } } })),
     )
 
     await queries.invalidateQueries({ queryKey: keys.all('backups') })

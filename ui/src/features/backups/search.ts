@@ -1,4 +1,4 @@
-import { day, many, open, Search, sorting, text } from '../../components/page/search'
+import { day, listField, open, Search, sorting, textField } from '../../components/page/search'
 
 export const statuses = [
   'failed',
@@ -14,8 +14,8 @@ export const statuses = [
 
 /** URL parameters of the list of backups. */
 export const backupSearch = new Search({
-  q: text(),
-  status: many(statuses),
+  q: textField(),
+  status: listField(statuses),
   client: open(),
   task: open(),
   node: open(),
@@ -24,20 +24,20 @@ export const backupSearch = new Search({
   to: day(),
   sort: sorting(['task', 'client', 'node', 'status', 'bytes', 'created_at'], '-created_at'),
   /** The task to run, which opens the dialog; "?" without a selected task. */
-  run: text(),
+  run: textField(),
 })
 
 /** URL parameters of the files of a backup. */
-export const browseSearch = new Search({ path: text() })
+export const browseSearch = new Search({ path: textField() })
 
 /** URL parameters of the search for a file. */
 export const findSearch = new Search({
-  client: text(),
-  task: text(),
-  name: text(),
+  client: textField(),
+  task: textField(),
+  name: textField(),
   from: day(),
   to: day(),
   /** The file whose history is open, and its client if the search is not limited to one. */
-  path: text(),
-  of: text(),
+  path: textField(),
+  of: textField(),
 })

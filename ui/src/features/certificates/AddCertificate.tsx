@@ -1,7 +1,7 @@
 import { SegmentedControl, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
@@ -26,15 +26,15 @@ export function AddCertificate({ opened, onClose, onAdded }: Props) {
   )
 }
 
-const holders = { role: ['cluster-manager', 'sesam-server'], sort: 'name', limit: 1000 }
+const targetNodesQuery = { role: ['cluster-manager', 'sesam-server'], sort: 'name', limit: 1000 }
 const empty: CertificateDraft = { node: '', from: 'issue', hosts: '', certificate: '', key: '' }
 const fields = ['node', 'hosts', 'certificate', 'key'] as const
 
 /** Returns the managers and SEP sesam servers. Other nodes create their own keys. */
 function useHolders(): string[] {
   const nodes = useQuery({
-    queryKey: keys.top('nodes', holders),
-    queryFn: () => must(api.GET('/v1/nodes', { params: { query: holders } })),
+    queryKey: keys.top('nodes', targetNodesQuery),
+    queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query: targetNodesQuery } })),
     staleTime: 30_000,
   })
   return nodes.data?.items.filter((n) => n.server || n.roles.includes('cluster-manager')).map((n) => n.name) ?? []
@@ -51,7 +51,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await must(
+      const made = await unwrap(
         api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }),
       )
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })

@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
@@ -71,7 +71,7 @@ function facts(data: Certificate): [string, ReactNode][] {
 export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }: DrawerProps) {
   const query = useQuery({
     queryKey: keys.one('certificates', certificate),
-    queryFn: () => must(api.GET('/v1/certificates/{certificate}', { params: { path: { certificate } } })),
+    queryFn: () => unwrap(api.GET('/v1/certificates/{certificate}', { params: { path: { certificate } } })),
     enabled: certificate !== '',
   })
   const cannotWrite = useDisabledReason('certificates:write')
@@ -134,7 +134,7 @@ function Rotate({
   const rotate = () =>
     send(async (requestKey) => {
       const path = { certificate: certificate.id }
-      const made = await must(
+      const made = await unwrap(
         api.POST('/v1/certificates/{certificate}/rotate', {
           params: { path },
           headers: { 'Bcm-Request-Id': requestKey },

@@ -1,8 +1,8 @@
 import { Button, SegmentedControl } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
@@ -36,11 +36,11 @@ interface Params {
 
 const listing: Listing<Certificate, Params> = {
   noun: 'certificates',
-  fetch: (query) => must(api.GET('/v1/certificates', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/certificates', { params: { query } })),
   matches: (c, p) =>
-    anyOf(p.node, c.node) &&
-    anyOf(p.kind, c.kind) &&
-    anyOf(p.revoked, String(c.revoked_at !== null)) &&
+    matchesFilter(p.node, c.node) &&
+    matchesFilter(p.kind, c.kind) &&
+    matchesFilter(p.revoked, String(c.revoked_at !== null)) &&
     hasText(p.q, c.node, c.id),
   moves: (a, b) => a.revoked_at !== b.revoked_at || a.current !== b.current || a.status !== b.status,
 }
@@ -199,7 +199,7 @@ export function CertificatesPage() {
 function RevokeDialog({ certificate, onClose }: { certificate: Certificate | undefined; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(
+    await unwrap(
       api.POST('/v1/certificates/{certificate}/revoke', { params: { path: { certificate: certificate!.id } } }),
     )
     notifySuccess(`Certificate of ${certificate!.node} revoked.`)
@@ -224,7 +224,7 @@ function RevokeDialog({ certificate, onClose }: { certificate: Certificate | und
 }
 
 function Authority() {
-  const ca = useQuery({ queryKey: ['ca'], queryFn: () => must(api.GET('/v1/ca')) })
+  const ca = useQuery({ queryKey: ['ca'], queryFn: () => unwrap(api.GET('/v1/ca')) })
   if (ca.error) return <ErrorPanel problem={asProblem(ca.error)} onRetry={() => void ca.refetch()} />
   if (!ca.data) return <p className="cell-muted">Loading…</p>
   return (

@@ -1,14 +1,14 @@
-import { open, Search, sorting, text, word } from '../../components/page/search'
+import { choiceField, open, Search, sorting, textField } from '../../components/page/search'
 
 /** URL parameters of the list of certificates. */
 export const certificateSearch = new Search({
-  q: text(),
+  q: textField(),
   node: open(),
-  kind: word(['any', 'member', 'https'], 'any'),
-  show: word(['valid', 'revoked', 'all'], 'valid'),
+  kind: choiceField(['any', 'member', 'https'], 'any'),
+  show: choiceField(['valid', 'revoked', 'all'], 'valid'),
   sort: sorting(['not_after', 'node', 'created_at'], 'not_after'),
   /** The certificate whose drawer is open. */
-  certificate: text(),
+  certificate: textField(),
   /** "?" while the form for a new one is open. */
-  edit: text(),
+  edit: textField(),
 })

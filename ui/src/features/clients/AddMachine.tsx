@@ -1,7 +1,7 @@
 import { Radio, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
@@ -43,7 +43,7 @@ function useExists(name: string): boolean {
   const query = { q: name, limit: 20, origin: [clusterOrigin] }
   const found = useQuery({
     queryKey: keys.top('clients', query),
-    queryFn: () => must(api.GET('/v1/clients', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/clients', { params: { query } })),
     enabled: name !== '',
   })
   return found.data?.items.some((client) => client.name === name) ?? false
@@ -66,7 +66,7 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
     void send(async (requestKey) => {
       const params = { path: { client } }
       const body = { ...(!exists && enrolmentOf(draft)), zone }
-      const made = await must(
+      const made = await unwrap(
         api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }),
       )
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })

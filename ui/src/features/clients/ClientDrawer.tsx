@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
@@ -33,7 +33,7 @@ interface Props {
 export function useClient(client: string) {
   return useQuery({
     queryKey: keys.one('clients', client),
-    queryFn: () => must(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '' && client !== '?',
   })
 }
@@ -169,7 +169,7 @@ function Tasks({ of, name }: { of: { client: string[]; origin?: string[] }; name
   const query = { ...of, sort: 'name', limit: 50 }
   const { data, error, refetch } = useQuery({
     queryKey: keys.top('tasks', query),
-    queryFn: () => must(api.GET('/v1/tasks', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
   })
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
   if (!data) return <p className="cell-muted">Loading…</p>

@@ -1,7 +1,7 @@
 import { Select, Textarea, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
@@ -47,10 +47,10 @@ function clientEdit(id: string): Edit<Draft, Client, Client> {
   const params = { path: { client: id } }
 
   return {
-    read: () => must(api.GET('/v1/clients/{client}', { params })),
+    read: () => unwrap(api.GET('/v1/clients/{client}', { params })),
     draftOf,
     write: ({ before, after, headers }) =>
-      must(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
+      unwrap(api.PATCH('/v1/clients/{client}', { params, body: changeOf(before, after), headers })),
   }
 }
 
@@ -70,7 +70,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = await (client
         ? form.save(requestKey, clientEdit(client.id))
-        : must(api.POST('/v1/clients', { body: inputOf(draft), headers })))
+        : unwrap(api.POST('/v1/clients', { body: inputOf(draft), headers })))
       await Promise.all([
         queries.invalidateQueries({ queryKey: keys.all('clients') }),
         queries.invalidateQueries({ queryKey: keys.all('assignments') }),

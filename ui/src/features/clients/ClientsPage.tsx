@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Client } from '../../api/types'
@@ -32,10 +32,10 @@ interface Params {
 
 const listing: Listing<Client, Params> = {
   noun: 'clients',
-  fetch: (query) => must(api.GET('/v1/clients', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/clients', { params: { query } })),
   matches: (client, p) =>
-    anyOf(p.repository, client.repository) &&
-    anyOf(p.origin, client.origin) &&
+    matchesFilter(p.repository, client.repository) &&
+    matchesFilter(p.origin, client.origin) &&
     hasText(p.q, client.name, client.id, client.address),
   moves: (a, b) => a.name !== b.name || a.address !== b.address,
 }
@@ -146,7 +146,7 @@ export function ClientsPage() {
         noun="clients"
         one="client"
         objects={removing}
-        remove={(client) => must(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}
+        remove={(client) => unwrap(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}
         onClose={() => setRemoving([])}
         onDone={(failed) => setSelected(new Set(failed))}
       >

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
@@ -17,7 +17,7 @@ export function FirstBackup({ client, since }: { client: string; since: string }
   const query = { client: [client], from: [since], sort: '-created_at', limit: 5 }
   const backups = useQuery({
     queryKey: keys.top('backups', query),
-    queryFn: () => must(api.GET('/v1/backups', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
     enabled: useRight('backups:read'),
   }).data?.items
 
@@ -62,7 +62,7 @@ function Start({ client }: { client: string }) {
   const query = { client: [client], enabled: ['true'], sort: 'name', limit: 50 }
   const tasks = useQuery({
     queryKey: keys.top('tasks', query),
-    queryFn: () => must(api.GET('/v1/tasks', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
   }).data?.items
 
   if (!tasks) return null
@@ -79,7 +79,9 @@ function Start({ client }: { client: string }) {
 
   const run = async (requestKey: string) => {
     for (const { id } of tasks) {
-      await must(api.POST('/v1/backups', { body: { task: id }, headers: { 'Bcm-Request-Id': `${requestKey}-${id}` } }))
+      await unwrap(
+        api.POST('/v1/backups', { body: { task: id }, headers: { 'Bcm-Request-Id': `${requestKey}-${id}` } }),
+      )
     }
     await queries.invalidateQueries({ queryKey: keys.all('backups') })
   }

@@ -2,7 +2,7 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import type { Assignment, Client, Verdict } from '../../api/types'
 import { roleName } from '../../components/nodes/roles'
@@ -39,7 +39,7 @@ export function Responsible({ client }: { client: Client }) {
   )
 }
 
-const meanings: Record<string, string> = {
+const explanations: Record<string, string> = {
   preferred: 'runs the backups',
   'stand-in': 'runs the backups if the preferred node can’t',
   primary: 'primary storage',
@@ -58,7 +58,7 @@ function Nodes({ nodes }: { nodes: Assignment['nodes'] }) {
             look={lookOf(nodeStates, node.status === 'online' && node.mode === 'draining' ? 'draining' : node.status)}
           />
           <span className="cell-muted">
-            {meanings[node.as] ?? node.as}
+            {explanations[node.as] ?? node.as}
             {node.complete === true && ', complete'}
             {node.complete === false && <span className="cell-warn">, incomplete</span>}
           </span>
@@ -78,7 +78,7 @@ export function sortVerdicts(verdicts: Verdict[]): Verdict[] {
 function Why({ client }: { client: Client }) {
   const { data, error, refetch } = useQuery({
     queryKey: ['assignments', 'why', client.id],
-    queryFn: () => must(api.POST('/v1/assignments/explain', { body: { client: client.id } })),
+    queryFn: () => unwrap(api.POST('/v1/assignments/explain', { body: { client: client.id } })),
     staleTime: 0,
   })
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />

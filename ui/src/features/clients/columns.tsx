@@ -6,7 +6,7 @@ import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { copiesText, useAssignments } from './hooks'
 
-const none = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 /** Number of complete copies of a client's data, highlighted if there are too few. */
 export function Copies({ assignment }: { assignment: Assignment | undefined }) {
@@ -17,12 +17,12 @@ export function Copies({ assignment }: { assignment: Assignment | undefined }) {
 function AssignedCell({ client, part }: { client: Client; part: 'managers' | 'storages' }) {
   const names = useAssignments().get(client.name)?.[part] ?? []
   if (isRemote(client)) return <>{client.origin}</> // the server runs the backups and stores them
-  return names.length > 0 ? <>{names.join(', ')}</> : none
+  return names.length > 0 ? <>{names.join(', ')}</> : emptyCell
 }
 
 function CopiesCell({ client }: { client: Client }) {
   const assignment = useAssignments().get(client.name)
-  return isRemote(client) ? none : <Copies assignment={assignment} />
+  return isRemote(client) ? emptyCell : <Copies assignment={assignment} />
 }
 
 /** The columns of the list of clients. */
@@ -53,7 +53,12 @@ export const clientColumns: Column<Client>[] = [
     width: 'minmax(120px, 1.2fr)',
     cell: (client) => <AssignedCell client={client} part="storages" />,
   },
-  { id: 'repository', title: 'Repository', width: 'minmax(110px, 1fr)', cell: (client) => client.repository || none },
+  {
+    id: 'repository',
+    title: 'Repository',
+    width: 'minmax(110px, 1fr)',
+    cell: (client) => client.repository || emptyCell,
+  },
   {
     id: 'address',
     title: 'Address',
@@ -68,7 +73,7 @@ export const clientColumns: Column<Client>[] = [
     sort: 'created_at',
     cell: (client) =>
       isRemote(client) ? (
-        none
+        emptyCell
       ) : (
         <span className="cell-muted cell-number">
           <Ago at={client.created_at} />

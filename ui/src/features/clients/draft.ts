@@ -1,6 +1,6 @@
 import type { Client } from '../../api/types'
 import { gibibyte, limitOf } from '../../text/format'
-import { changed, labelLines, labelsOf, lines } from '../../text/lines'
+import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
 
 /** Form fields that restrict the nodes for a client. */
 export interface PlaceDraft {
@@ -24,7 +24,7 @@ export interface Draft {
   quota: string
 }
 
-const anywhere: PlaceDraft = { sites: '', labels: '' }
+const emptyPlacement: PlaceDraft = { sites: '', labels: '' }
 
 export const emptyDraft: Draft = {
   name: '',
@@ -33,8 +33,8 @@ export const emptyDraft: Draft = {
   copies: '1',
   parallel: '',
   spread: '',
-  managers: anywhere,
-  storages: anywhere,
+  managers: emptyPlacement,
+  storages: emptyPlacement,
   repository: '',
   quota: '',
 }
@@ -58,16 +58,20 @@ export function draftOf(client: Client): Draft {
   }
 }
 
-const placeOf = (draft: PlaceDraft) => ({ sites: lines(draft.sites), labels: labelsOf(draft.labels) })
+const placementOf = (draft: PlaceDraft) => ({ sites: lines(draft.sites), labels: labelsOf(draft.labels) })
 
-function common(draft: Draft) {
+function commonFields(draft: Draft) {
   return {
     name: draft.name.trim(),
     address: draft.address.trim(),
     labels: labelsOf(draft.labels),
     copies: Number(draft.copies) || 1,
     parallel: Number(draft.parallel) || 0,
-    placement: { spread: draft.spread.trim(), managers: placeOf(draft.managers), storages: placeOf(draft.storages) },
+    placement: {
+      spread: draft.spread.trim(),
+      managers: placementOf(draft.managers),
+      storages: placementOf(draft.storages),
+    },
   }
 }
 
@@ -75,10 +79,10 @@ function common(draft: Draft) {
 export function inputOf(draft: Draft) {
   const quota = limitOf(draft.quota, gibibyte)
   const own = draft.repository === ''
-  return { ...common(draft), ...(own ? quota > 0 && { quota } : { repository: draft.repository }) }
+  return { ...commonFields(draft), ...(own ? quota > 0 && { quota } : { repository: draft.repository }) }
 }
 
 /** Returns the changed fields for an update request. */
 export function changeOf(before: Draft, after: Draft) {
-  return changed(common(before), common(after))
+  return changedFields(commonFields(before), commonFields(after))
 }

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Assignment } from '../../api/types'
 
@@ -10,7 +10,7 @@ const query = { limit: 1000 }
 export function useAssignments(): ReadonlyMap<string, Assignment> {
   const { data } = useQuery({
     queryKey: keys.top('assignments', query),
-    queryFn: () => must(api.GET('/v1/assignments', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/assignments', { params: { query } })),
     staleTime: 30_000,
   })
   return useMemo(() => new Map(data?.items.map((assignment) => [assignment.client, assignment])), [data])
@@ -21,7 +21,7 @@ export function useAssignment(client: string) {
   const of = { client: [client], limit: 1 }
   return useQuery({
     queryKey: keys.top('assignments', of),
-    queryFn: () => must(api.GET('/v1/assignments', { params: { query: of } })),
+    queryFn: () => unwrap(api.GET('/v1/assignments', { params: { query: of } })),
   })
 }
 

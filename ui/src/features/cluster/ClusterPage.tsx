@@ -2,7 +2,7 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { publicPath } from '../../api/base'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useCluster, useDisabledReason } from '../../api/session'
@@ -19,7 +19,7 @@ import { saveFile } from '../../components/page/saveFile'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, memberStates } from '../../components/status/states'
 import { count, plural } from '../../text/format'
-import { behind, formatText, toleranceText, troubleOf } from './words'
+import { formatText, lagText, problemText, toleranceText } from './texts'
 import './cluster.css'
 
 /** Shows the managers and their state, with actions to change the leader and the members. */
@@ -94,7 +94,7 @@ export function ClusterPage() {
 function Recovery() {
   const copies = useQuery({
     queryKey: keys.stateCopies,
-    queryFn: () => must(api.GET('/v1/cluster/state-copies')),
+    queryFn: () => unwrap(api.GET('/v1/cluster/state-copies')),
     refetchInterval: 60_000,
   })
   return (
@@ -176,10 +176,10 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                   </th>
                   <td>
                     <StateBadge look={lookOf(memberStates, leads ? 'leader' : member.healthy ? 'follower' : 'away')} />
-                    {troubleOf(member) && <span className="card-note">{troubleOf(member)}</span>}
+                    {problemText(member) && <span className="card-note">{problemText(member)}</span>}
                   </td>
                   <td>{member.voter ? 'yes' : 'no'}</td>
-                  <td className="cell-number">{behind(cluster, member)}</td>
+                  <td className="cell-number">{lagText(cluster, member)}</td>
                   <td className="cell-mono">{member.address}</td>
                   <td>{member.version}</td>
                   <td className="members-actions">
@@ -216,7 +216,7 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
   const queries = useQueryClient()
   const name = to && to !== 'any' ? to.name : undefined
   const confirm = async () => {
-    await must(api.POST('/v1/cluster/transfer-leadership', { body: name ? { to: name } : {} }))
+    await unwrap(api.POST('/v1/cluster/transfer-leadership', { body: name ? { to: name } : {} }))
     notifySuccess(name ? `${name} is now the leader.` : 'Leadership transferred.')
     await queries.invalidateQueries({ queryKey: keys.cluster })
   }
@@ -236,7 +236,7 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
 function Remove({ member, onClose }: { member: Member | undefined; onClose: () => void }) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(api.DELETE('/v1/cluster/members/{member}', { params: { path: { member: member!.id } } }))
+    await unwrap(api.DELETE('/v1/cluster/members/{member}', { params: { path: { member: member!.id } } }))
     notifySuccess(`${member!.name} removed from the cluster.`)
     await queries.invalidateQueries({ queryKey: keys.cluster })
     void queries.invalidateQueries({ queryKey: keys.all('nodes') })

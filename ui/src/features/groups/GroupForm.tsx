@@ -1,7 +1,7 @@
 import { Checkbox, NumberInput, Textarea, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
@@ -10,7 +10,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
-import { changed, lines } from '../../text/lines'
+import { changedFields, lines } from '../../text/lines'
 import { Matrix } from './Matrix'
 
 interface Props {
@@ -47,10 +47,12 @@ function groupEdit(id: string): Edit<Draft, Group, Group> {
   const params = { path: { group: id } }
 
   return {
-    read: () => must(api.GET('/v1/groups/{group}', { params })),
+    read: () => unwrap(api.GET('/v1/groups/{group}', { params })),
     draftOf,
     write: ({ before, after, headers }) =>
-      must(api.PATCH('/v1/groups/{group}', { params, body: changed(inputOf(before), inputOf(after)), headers })),
+      unwrap(
+        api.PATCH('/v1/groups/{group}', { params, body: changedFields(inputOf(before), inputOf(after)), headers }),
+      ),
   }
 }
 
@@ -68,7 +70,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = await (group
         ? form.save(requestKey, groupEdit(group.id))
-        : must(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
+        : unwrap(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
       await queries.invalidateQueries({ queryKey: keys.all('groups') })
       notifySuccess(`Group ${saved.name} ${group ? 'updated' : 'created'}.`)
       form.forget()

@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -42,12 +42,13 @@ interface Params {
 
 const listing: Listing<Group, Params> = {
   noun: 'groups',
-  fetch: (query) => must(api.GET('/v1/groups', { params: { query } })),
-  matches: (group, p) => anyOf(p.origin, ...originsOf(group)) && hasText(p.q, group.name, group.id, group.description),
+  fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
+  matches: (group, p) =>
+    matchesFilter(p.origin, ...originsOf(group)) && hasText(p.q, group.name, group.id, group.description),
   moves: (a, b) => a.name !== b.name || a.rank !== b.rank,
 }
 
-const none = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 const columns: Column<Group>[] = [
   {
@@ -72,26 +73,26 @@ const columns: Column<Group>[] = [
     title: 'Rank',
     width: '72px',
     sort: 'rank',
-    cell: (group) => (isRemote(group) ? none : <span className="cell-number">{group.rank}</span>),
+    cell: (group) => (isRemote(group) ? emptyCell : <span className="cell-number">{group.rank}</span>),
   },
   {
     id: 'members',
     title: 'Members',
     width: '88px',
     sort: 'members',
-    cell: (group) => (isRemote(group) ? none : <span className="cell-number">{count(group.members)}</span>),
+    cell: (group) => (isRemote(group) ? emptyCell : <span className="cell-number">{count(group.members)}</span>),
   },
   {
     id: 'description',
     title: 'Description',
     width: 'minmax(180px, 1.6fr)',
-    cell: (group) => group.description || none,
+    cell: (group) => group.description || emptyCell,
   },
   {
     id: 'rights',
     title: 'Rights',
     width: 'minmax(160px, 3fr)',
-    cell: (group) => (isRemote(group) ? none : <span className="cell-muted">{rightsText(group.rights)}</span>),
+    cell: (group) => (isRemote(group) ? emptyCell : <span className="cell-muted">{rightsText(group.rights)}</span>),
   },
   {
     id: 'kind',
@@ -186,7 +187,7 @@ export function GroupsPage() {
         noun="groups"
         one="group"
         objects={removing}
-        remove={(group) => must(api.DELETE('/v1/groups/{group}', { params: { path: { group } } }))}
+        remove={(group) => unwrap(api.DELETE('/v1/groups/{group}', { params: { path: { group } } }))}
         onClose={() => setRemoving([])}
         onDone={() => setRemoving([])}
       >
@@ -206,7 +207,7 @@ interface DrawerProps {
 function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
   const query = useQuery({
     queryKey: keys.one('groups', group),
-    queryFn: () => must(api.GET('/v1/groups/{group}', { params: { path: { group } } })),
+    queryFn: () => unwrap(api.GET('/v1/groups/{group}', { params: { path: { group } } })),
     enabled: group !== '',
   })
   return (

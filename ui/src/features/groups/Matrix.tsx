@@ -1,6 +1,6 @@
 import { IconCheck } from '../../components/icons'
-import { sentence } from '../../text/format'
-import { areas, exists, has, toggled, verbs } from './rights'
+import { capitalise } from '../../text/format'
+import { areas, exists, hasRight, toggleRight, verbs } from './rights'
 
 interface Props {
   rights: string[]
@@ -18,7 +18,7 @@ export function Matrix({ rights, onChange }: Props) {
             <th scope="col">Area</th>
             {verbs.map((verb) => (
               <th key={verb} scope="col">
-                {sentence(verb)}
+                {capitalise(verb)}
               </th>
             ))}
           </tr>
@@ -27,7 +27,7 @@ export function Matrix({ rights, onChange }: Props) {
           {areas.map(({ area, description }) => (
             <tr key={area}>
               <th scope="row" title={description}>
-                {sentence(area)}
+                {capitalise(area)}
                 <small>{description}</small>
               </th>
               {verbs.map((verb) => (
@@ -44,7 +44,7 @@ export function Matrix({ rights, onChange }: Props) {
 }
 
 function Cell({ area, verb, rights, onChange }: Props & { area: string; verb: string }) {
-  const given = has(rights, area, verb)
+  const given = hasRight(rights, area, verb)
   if (!onChange) {
     return given ? (
       <IconCheck size={15} role="img" aria-label={`${area} ${verb}: yes`} />
@@ -61,7 +61,7 @@ function Cell({ area, verb, rights, onChange }: Props & { area: string; verb: st
         aria-label={`${area} ${verb}`}
         checked={given}
         disabled={rights.includes('*')}
-        onChange={(event) => onChange(toggled(rights, area, verb, event.currentTarget.checked))}
+        onChange={(event) => onChange(toggleRight(rights, area, verb, event.currentTarget.checked))}
       />
     </span>
   )

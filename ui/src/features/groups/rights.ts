@@ -23,7 +23,7 @@ export function exists(area: string, verb: string): boolean {
 }
 
 /** Whether the rights include one. * stands for all. */
-export function has(rights: string[], area: string, verb: string): boolean {
+export function hasRight(rights: string[], area: string, verb: string): boolean {
   return rights.includes('*') || rights.includes(`${area}:${verb}`)
 }
 
@@ -31,7 +31,7 @@ export function has(rights: string[], area: string, verb: string): boolean {
  * Returns the rights after one was added or removed. All other actions require
  * read, so adding one adds read, and removing read removes the others.
  */
-export function toggled(rights: string[], area: string, verb: string, on: boolean): string[] {
+export function toggleRight(rights: string[], area: string, verb: string, on: boolean): string[] {
   const set = new Set(rights)
   if (on) {
     set.add(`${area}:${verb}`)

@@ -1,12 +1,12 @@
-import { open, Search, sorting, text } from '../../components/page/search'
+import { open, Search, sorting, textField } from '../../components/page/search'
 
 /** URL parameters of the list of groups. */
 export const groupSearch = new Search({
-  q: text(),
+  q: textField(),
   origin: open(),
   sort: sorting(['name', 'rank', 'members', 'created_at'], '-rank'),
   /** The group whose drawer is open. */
-  group: text(),
+  group: textField(),
   /** "?" while the form for a new one is open. */
-  edit: text(),
+  edit: textField(),
 })

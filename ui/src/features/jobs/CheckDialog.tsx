@@ -2,7 +2,7 @@ import { Select, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
@@ -10,7 +10,7 @@ import { useNodeNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { useNow } from '../../components/hooks'
-import { ago, bytes } from '../../text/format'
+import { bytes, relativeTime } from '../../text/format'
 
 interface Props {
   kind: 'drills' | 'verifications'
@@ -37,7 +37,7 @@ function useNewest(task: string) {
   const query = { task: [task], status: ['succeeded', 'warning'], sort: '-created_at', limit: 1 }
   return useQuery({
     queryKey: keys.top('backups', query),
-    queryFn: () => must(api.GET('/v1/backups', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
     enabled: task !== '',
   }).data?.items
 }
@@ -63,8 +63,10 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
       const where = node === '' ? {} : { node }
       const n = Number(size) || undefined
       const job = drill
-        ? await must(api.POST('/v1/backups/{backup}/drill', { ...rest, body: { ...where, ...(n && { files: n }) } }))
-        : await must(api.POST('/v1/backups/{backup}/verify', { ...rest, body: { ...where, ...(n && { percent: n }) } }))
+        ? await unwrap(api.POST('/v1/backups/{backup}/drill', { ...rest, body: { ...where, ...(n && { files: n }) } }))
+        : await unwrap(
+            api.POST('/v1/backups/{backup}/verify', { ...rest, body: { ...where, ...(n && { percent: n }) } }),
+          )
       await queries.invalidateQueries({ queryKey: keys.all(kind) })
       form.forget()
       onClose()
@@ -78,7 +80,7 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         label="Task"
         description={
           backup
-            ? `Latest backup: ${ago(backup.finished_at, now)}, ${bytes(backup.stats.bytes)}`
+            ? `Latest backup: ${relativeTime(backup.finished_at, now)}, ${bytes(backup.stats.bytes)}`
             : newest
               ? 'This task has no stored backup yet.'
               : 'The latest backup of the task is used.'

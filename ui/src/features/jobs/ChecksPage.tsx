@@ -12,7 +12,7 @@ import { JobList } from './JobList'
 
 type Kind = 'drills' | 'verifications'
 
-const about: Record<Kind, string> = {
+const descriptions: Record<Kind, string> = {
   drills: 'A restore drill restores a sample of a backup and compares it. The node signs the report.',
   verifications: 'A verification reads the stored data of a backup and checks it.',
 }
@@ -36,7 +36,7 @@ function ChecksPage({ kind }: { kind: Kind }) {
   return (
     <Page
       title={drill ? 'Restore drills' : 'Verifications'}
-      note={about[kind]}
+      note={descriptions[kind]}
       actions={
         <>
           <SegmentedControl

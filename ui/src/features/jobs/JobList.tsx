@@ -1,6 +1,6 @@
 import { type ReactNode, useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useDisabledReason } from '../../api/session'
 import type { Job } from '../../api/types'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
@@ -8,7 +8,7 @@ import { useNodeNames } from '../../components/form/names'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { type Column, DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
 import { JobBadge, JobFacts, JobState } from '../../components/runs/JobView'
 import { kindText, useCancelJob, useJob } from '../../components/runs/jobs'
@@ -33,11 +33,11 @@ const paths = { restores: '/v1/restores', verifications: '/v1/verifications', dr
 function listingOf(noun: Noun): Listing<Job, Params> {
   return {
     noun,
-    fetch: (query) => must(api.GET(paths[noun], { params: { query } })),
+    fetch: (query) => unwrap(api.GET(paths[noun], { params: { query } })),
     matches: (job, p) =>
-      anyOf(p.status, job.status) &&
-      anyOf(p.node, job.node) &&
-      anyOf(p.backup, job.backup) &&
+      matchesFilter(p.status, job.status) &&
+      matchesFilter(p.node, job.node) &&
+      matchesFilter(p.backup, job.backup) &&
       hasText(p.q, job.id, job.node),
     moves: (a, b) => a.status !== b.status || a.node !== b.node,
   }
@@ -71,7 +71,7 @@ export function JobList({ noun, one, columns, empty }: Props) {
   const clear = () => setSearch({ q: '', status: [], node: [], backup: [] })
   const live = list.rows.filter((job) => selected.has(job.id) && isLive(job.status))
   const stop = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       live.map((job) => job.id),
       (n) => `Cancelling ${plural(n, one)}.`,
       (id) => cancel(live.find((job) => job.id === id)!),

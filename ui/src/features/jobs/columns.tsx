@@ -2,7 +2,7 @@ import type { Job } from '../../api/types'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
 import { JobBadge } from '../../components/runs/JobView'
-import { kindText, outcome, whatOf, whereTo } from '../../components/runs/jobs'
+import { describePaths, kindText, outcome, whereTo } from '../../components/runs/jobs'
 import { fraction, isLive, progressText } from '../../components/runs/run'
 import { Progress } from '../../components/status/Meter'
 
@@ -40,7 +40,7 @@ const result: Column<Job> = {
   width: 'minmax(220px, 2fr)',
   cell: (job) => <Result job={job} />,
 }
-const tail: Column<Job>[] = [
+const trailingColumns: Column<Job>[] = [
   {
     id: 'node',
     title: 'Node',
@@ -76,7 +76,7 @@ export const restoreColumns: Column<Job>[] = [
     id: 'what',
     title: 'Files',
     width: 'minmax(130px, 1.2fr)',
-    cell: (job) => <span className="cell-mono">{whatOf(job)}</span>,
+    cell: (job) => <span className="cell-mono">{describePaths(job)}</span>,
   },
   {
     id: 'to',
@@ -85,18 +85,18 @@ export const restoreColumns: Column<Job>[] = [
     cell: (job) => (job.dry_run ? 'none (dry run)' : <span className="cell-mono">{whereTo(job)}</span>),
   },
   result,
-  ...tail,
+  ...trailingColumns,
 ]
 
 /** The columns of a list of drills or verifications. */
-export const checkColumns: Column<Job>[] = [client, status, result, ...tail]
+export const checkColumns: Column<Job>[] = [client, status, result, ...trailingColumns]
 
 /** Card layout for narrow screens. */
 export function JobCard({ job }: { job: Job }) {
   return (
     <>
       <span className="card-name">
-        {job.kind === 'restore' ? `${job.client}: ${whatOf(job)}` : job.client || job.repository}
+        {job.kind === 'restore' ? `${job.client}: ${describePaths(job)}` : job.client || job.repository}
       </span>
       <span>
         <JobBadge job={job} />

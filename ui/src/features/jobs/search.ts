@@ -1,4 +1,4 @@
-import { many, open, Search, sorting, text } from '../../components/page/search'
+import { listField, open, Search, sorting, textField } from '../../components/page/search'
 
 export const statuses = [
   'failed',
@@ -13,11 +13,11 @@ export const statuses = [
 
 /** URL parameters of a list of jobs. */
 export const jobSearch = new Search({
-  q: text(),
-  status: many(statuses),
+  q: textField(),
+  status: listField(statuses),
   node: open(),
   backup: open(),
   sort: sorting(['created_at', 'finished_at', 'status', 'node'], '-created_at'),
   /** The job whose drawer is open. */
-  job: text(),
+  job: textField(),
 })

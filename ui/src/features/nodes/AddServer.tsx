@@ -1,7 +1,7 @@
 import { Checkbox, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
@@ -10,7 +10,7 @@ import { useSesamAgents } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
-import { bodyOf, certificateOf, type ServerDraft, type Shown } from './certificate'
+import { bodyOf, fetchCertificate, type ServerDraft, type Shown } from './certificate'
 import { Trust } from './Trust'
 import './servers.css'
 
@@ -45,12 +45,12 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const { busy, problem, send } = useSend()
   const complete = [draft.name, draft.address, draft.user, draft.password].every((value) => value.trim() !== '')
 
-  const ask = () => send(async () => setShown(await certificateOf(draft.address)))
+  const ask = () => send(async () => setShown(await fetchCertificate(draft.address)))
   const add = (trusted: Shown) =>
     send(async (requestKey) => {
       try {
         const body = { ...bodyOf(draft), fingerprint: trusted.fingerprint }
-        await must(api.POST('/v1/nodes', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+        await unwrap(api.POST('/v1/nodes', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       } catch (thrown) {
         // Show the first step again, where the wrong field is.
         if (fields.some((field) => field in asProblem(thrown).fields)) setShown(undefined)

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
@@ -9,7 +9,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { certificateOf, type Shown } from './certificate'
+import { fetchCertificate, type Shown } from './certificate'
 import { Trust } from './Trust'
 
 /** Compares a server's current certificate with the trusted one, and can trust a new one. */
@@ -33,7 +33,7 @@ interface BodyProps {
 function Body({ node, address, trusted, onClose }: BodyProps) {
   const shown = useQuery({
     queryKey: [...keys.one('nodes', node.id), 'certificate', address],
-    queryFn: () => certificateOf(address),
+    queryFn: () => fetchCertificate(address),
     staleTime: 0,
     gcTime: 0,
     retry: false,
@@ -61,7 +61,7 @@ function Compare({
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { fingerprint: shown.fingerprint }
-      await must(
+      await unwrap(
         api.PATCH('/v1/nodes/{node}', {
           params: { path: { node: node.id } },
           body,

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -11,14 +11,14 @@ import { consequences } from './impact'
 
 const icons = { bad: IconError, warn: IconAlert, info: IconInfo }
 const tones = { bad: 'red', warn: 'amber', info: 'blue' }
-const shown = 12
+const maxShown = 12
 
 /** Shows which backups would stop and which data would be lost if a node failed. */
 export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id' | 'server'> }) {
   const cannotReadData = useDisabledReason('data:read')
   const impact = useQuery({
     queryKey: [...keys.one('nodes', node), 'impact'],
-    queryFn: () => must(api.GET('/v1/nodes/{node}/impact', { params: { path: { node } } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes/{node}/impact', { params: { path: { node } } })),
     enabled: cannotReadData === undefined,
     staleTime: 0,
   })
@@ -45,8 +45,8 @@ export function ImpactOf({ node: { id: node, server } }: { node: Pick<Node, 'id'
           <div key={text} className={`may-answer tone-${tones[severity]}`}>
             <Icon size={16} aria-hidden="true" />
             <div>
-              <b>{text}.</b> {names.slice(0, shown).join(', ')}
-              {names.length > shown && ` and ${names.length - shown} more`}
+              <b>{text}.</b> {names.slice(0, maxShown).join(', ')}
+              {names.length > maxShown && ` and ${names.length - maxShown} more`}
             </div>
           </div>
         )

@@ -1,7 +1,7 @@
 import { Radio } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -34,7 +34,7 @@ function Body({ node, onClose }: { node: Node; onClose: () => void }) {
   const cannotRead = useDisabledReason('users:read')
   const diff = useQuery({
     queryKey: [...keys.one('sync', node.id), 'diff'],
-    queryFn: () => must(api.GET('/v1/sync/{node}/diff', { params: { path: { node: node.id } } })),
+    queryFn: () => unwrap(api.GET('/v1/sync/{node}/diff', { params: { path: { node: node.id } } })),
     staleTime: 0,
     enabled: cannotRead === undefined,
   })
@@ -53,7 +53,7 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { cluster_mode: 'managed', take_over: takeOver }
-      await must(
+      await unwrap(
         api.PATCH('/v1/nodes/{node}', {
           params: { path: { node: node.id } },
           body,
@@ -107,7 +107,7 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
 export function StandaloneDialog({ node, onClose }: Props) {
   const queries = useQueryClient()
   const confirm = async () => {
-    await must(
+    await unwrap(
       api.PATCH('/v1/nodes/{node}', { params: { path: { node: node!.id } }, body: { cluster_mode: 'standalone' } }),
     )
     await Promise.all([

@@ -1,15 +1,15 @@
 import { Button, Radio } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useEffect, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
-import { each } from '../../components/page/notify'
-import { plural, sentence } from '../../text/format'
+import { runForEach } from '../../components/page/notify'
+import { capitalise, plural } from '../../text/format'
 import { modes } from './search'
 
-const meanings: Record<(typeof modes)[number], string> = {
+const modeDescriptions: Record<(typeof modes)[number], string> = {
   active: 'Normal operation.',
   draining: 'Finishes running jobs and gets no new ones. Its data stays.',
   maintenance: 'Runs no jobs and raises no alerts. Its data stays.',
@@ -49,10 +49,10 @@ function Body({
   const submit = async (event: FormEvent) => {
     event.preventDefault()
     setBusy(true)
-    const failed = await each(
+    const failed = await runForEach(
       ids,
       (n) => `Mode of ${plural(n, 'node')} set to ${mode}.`,
-      (node) => must(api.PATCH('/v1/nodes/{node}', { params: { path: { node } }, body: { mode: mode as 'active' } })),
+      (node) => unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node } }, body: { mode: mode as 'active' } })),
     )
     await queries.invalidateQueries({ queryKey: keys.all('nodes') })
     onDone(failed)
@@ -64,7 +64,7 @@ function Body({
       <Radio.Group value={mode} onChange={setMode} aria-label="Mode">
         <div className="choices">
           {modes.map((value) => (
-            <Radio key={value} value={value} label={sentence(value)} description={meanings[value]} />
+            <Radio key={value} value={value} label={capitalise(value)} description={modeDescriptions[value]} />
           ))}
         </div>
       </Radio.Group>

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -13,7 +13,7 @@ import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Meter } from '../../components/status/Meter'
-import { bytes, dateTime, percent, plural, sentence } from '../../text/format'
+import { bytes, capitalise, dateTime, percent, plural } from '../../text/format'
 import { LastSeen, NodeBadge } from './columns'
 import { Entrances } from './Entrances'
 import { ImpactOf } from './Impact'
@@ -32,7 +32,7 @@ interface Props {
 export function NodeDrawer({ node, onClose, ...does }: Props) {
   const query = useQuery({
     queryKey: keys.one('nodes', node),
-    queryFn: () => must(api.GET('/v1/nodes/{node}', { params: { path: { node } } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes/{node}', { params: { path: { node } } })),
     enabled: node !== '',
     refetchInterval: 10_000, // the stream does not announce changes of old copies
   })
@@ -98,7 +98,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
 function facts(node: Node): [string, React.ReactNode][] {
   const rows: [string, React.ReactNode][] = [
     ['Role', roleList(node.roles)],
-    ['Mode', sentence(node.mode)],
+    ['Mode', capitalise(node.mode)],
     ['Site', node.site || '–'],
     ['Address', node.address ? <Code key="address">{node.address}</Code> : '–'],
     ['Node ID', <Code key="id">{node.id}</Code>],
@@ -141,7 +141,7 @@ function Events({ node }: { node: Node }) {
   const query = { limit: 20, sort: '-created_at' }
   const events = useQuery({
     queryKey: keys.top('events', { node: node.id }),
-    queryFn: () => must(api.GET('/v1/nodes/{node}/events', { params: { path: { node: node.id }, query } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes/{node}/events', { params: { path: { node: node.id }, query } })),
   })
   if (events.error) return <ErrorPanel problem={asProblem(events.error)} onRetry={() => void events.refetch()} />
   return <EventList events={events.data?.items ?? []} loading={events.isPending} />

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useStats } from '../../api/session'
 import type { Node } from '../../api/types'
@@ -14,7 +14,7 @@ import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { lookOf, nodeStates } from '../../components/status/states'
-import { plural, sentence } from '../../text/format'
+import { capitalise, plural } from '../../text/format'
 import { AddNode } from './AddNode'
 import { AddServer } from './AddServer'
 import { NodeCard, nodeColumns } from './columns'
@@ -34,12 +34,12 @@ interface Params {
 
 const listing: Listing<Node, Params> = {
   noun: 'nodes',
-  fetch: (query) => must(api.GET('/v1/nodes', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/nodes', { params: { query } })),
   matches: (node, p) =>
-    anyOf(p.status, node.status) &&
-    anyOf(p.role, ...node.roles) &&
-    anyOf(p.mode, node.mode) &&
-    anyOf(p.site, node.site) &&
+    matchesFilter(p.status, node.status) &&
+    matchesFilter(p.role, ...node.roles) &&
+    matchesFilter(p.mode, node.mode) &&
+    matchesFilter(p.site, node.site) &&
     hasText(p.q, node.name, node.id, node.address),
   moves: (a, b) => a.status !== b.status || a.mode !== b.mode || a.name !== b.name || a.site !== b.site,
 }
@@ -120,7 +120,7 @@ export function NodesPage() {
           <Filter
             name="Mode"
             values={mode}
-            choices={modes.map((value) => ({ value, label: sentence(value) }))}
+            choices={modes.map((value) => ({ value, label: capitalise(value) }))}
             onChange={(values) => setSearch({ mode: modes.filter((m) => values.includes(m)) })}
           />
           <Filter name="Site" values={site} choices={sites} onChange={(values) => setSearch({ site: values })} />

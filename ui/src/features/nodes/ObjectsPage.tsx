@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, useParams } from '@tanstack/react-router'
 import { useMemo } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Node, ServerObject } from '../../api/types'
@@ -15,8 +15,8 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
-import { kindOf } from '../../components/sesam/sync'
-import { dateTime, many, sentence } from '../../text/format'
+import { kindLabel } from '../../components/sesam/sync'
+import { capitalise, dateTime, pluralOf } from '../../text/format'
 import { NodeBadge } from './columns'
 import { ObjectCard, objectColumns } from './objectColumns'
 import { objectKinds, objectSearch } from './search'
@@ -32,8 +32,8 @@ interface Params {
 const listing: Listing<ServerObject, Params> = {
   noun: 'objects',
   every: 10_000,
-  fetch: ({ node, ...query }) => must(api.GET('/v1/nodes/{node}/objects', { params: { path: { node }, query } })),
-  matches: (object, p) => anyOf(p.kind, object.kind) && hasText(p.q, object.name),
+  fetch: ({ node, ...query }) => unwrap(api.GET('/v1/nodes/{node}/objects', { params: { path: { node }, query } })),
+  matches: (object, p) => matchesFilter(p.kind, object.kind) && hasText(p.q, object.name),
   moves: (a, b) => a.name !== b.name || a.status !== b.status,
 }
 
@@ -42,7 +42,7 @@ export function ObjectsPage() {
   const { name } = useParams({ strict: false }) as { name: string }
   const node = useQuery({
     queryKey: keys.one('nodes', name),
-    queryFn: () => must(api.GET('/v1/nodes/{node}', { params: { path: { node: name } } })),
+    queryFn: () => unwrap(api.GET('/v1/nodes/{node}', { params: { path: { node: name } } })),
     refetchInterval: 10_000,
   })
   const note = (
@@ -64,13 +64,13 @@ export function ObjectsPage() {
   )
 }
 
-function reached(node: Node): boolean {
+function isReachable(node: Node): boolean {
   return node.server !== undefined && node.server.error === '' && node.server.carrier !== ''
 }
 
 function Seen({ node }: { node: Node | undefined }) {
   if (!node) return <>objects on the server</>
-  if (reached(node)) return <>objects on the server, updated continuously</>
+  if (isReachable(node)) return <>objects on the server, updated continuously</>
   return (
     <>
       last known state, from <Ago at={node.last_seen} />
@@ -84,7 +84,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
   const sort = search.sort || (kind === 'result' ? '-at' : 'name')
   const params = useMemo(() => ({ node: name, kind: [kind], q: q || undefined, sort }), [name, kind, q, sort])
   const list = useList(listing, params)
-  const away = node && !reached(node)
+  const away = node && !isReachable(node)
   return (
     <div className="card card-fills">
       <div className="tabs" role="tablist" aria-label="Types of objects">
@@ -96,7 +96,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
             aria-selected={value === kind}
             onClick={() => setSearch({ kind: value, q: '', sort: '', object: '' })}
           >
-            {sentence(many(kindOf(value)))}
+            {capitalise(pluralOf(kindLabel(value)))}
           </button>
         ))}
       </div>
@@ -115,7 +115,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
         )}
       </FilterBar>
       <DataGrid
-        noun={kindOf(kind)}
+        noun={kindLabel(kind)}
         list={list}
         columns={objectColumns[kind]}
         card={(object) => <ObjectCard object={object} />}
@@ -126,7 +126,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
         opened={search.object || undefined}
         filtered={q !== ''}
         onClear={() => setSearch({ q: '' })}
-        empty={<Empty title={`The server has no ${many(kindOf(kind))}`} />}
+        empty={<Empty title={`The server has no ${pluralOf(kindLabel(kind))}`} />}
       />
       <ObjectDrawer
         object={list.rows.find((object) => object.id === search.object)}
@@ -149,7 +149,7 @@ function ObjectDrawer({ object, onClose }: { object: ServerObject | undefined; o
           {object.stale && <p className="drawer-reason">The server is unreachable. This is its last known state.</p>}
           <Details
             rows={[
-              ['Type', sentence(kindOf(object.kind))],
+              ['Type', capitalise(kindLabel(object.kind))],
               ['Enabled', object.enabled ? 'yes' : 'no'],
               ...(object.status ? [['Status', object.status] as [string, string]] : []),
               ...(object.groups.length > 0 ? [['Groups', object.groups.join(', ')] as [string, string]] : []),

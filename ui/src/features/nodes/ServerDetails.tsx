@@ -4,9 +4,9 @@ import { useDisabledReason } from '../../api/session'
 import type { Node, SesamServer } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { Code } from '../../components/page/Details'
-import { sentence } from '../../text/format'
+import { capitalise } from '../../text/format'
 import { CertificateDialog } from './CertificateDialog'
-import { spaced } from './certificate'
+import { formatFingerprint } from './certificate'
 import { ManageDialog, StandaloneDialog } from './ManageDialog'
 import { policyText, ServerSettings } from './ServerSettings'
 import { SyncStatus } from './SyncStatus'
@@ -88,7 +88,7 @@ export function serverFacts(node: Node, server: SesamServer): [string, ReactNode
     [
       'Trusted certificate',
       <span key="print" className="fingerprint">
-        <Code>{spaced(server.fingerprint)}</Code>
+        <Code>{formatFingerprint(server.fingerprint)}</Code>
       </span>,
     ],
   ]
@@ -105,8 +105,8 @@ export function UnsupportedFeatures({ server }: { server: SesamServer }) {
       <ul className="lacks">
         {lacks.map(([capability, why]) => (
           <li key={capability}>
-            <b>{sentence(capabilityText(capability))}</b>
-            <span className="cell-muted">{sentence(why)}</span>
+            <b>{capitalise(capabilityText(capability))}</b>
+            <span className="cell-muted">{capitalise(why)}</span>
           </li>
         ))}
       </ul>

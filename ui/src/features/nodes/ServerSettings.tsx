@@ -1,7 +1,7 @@
 import { Checkbox, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Entrance, Node, SesamServer } from '../../api/types'
 import { useEscape } from '../../components/dialog/useEscape'
@@ -43,7 +43,7 @@ export function draftOf(server: SesamServer): SettingsDraft {
 }
 
 /** Returns only the changed settings. */
-export function changed(
+export function changedSettings(
   before: SettingsDraft,
   typed: SettingsDraft,
 ): Partial<Omit<SettingsDraft, 'ports'>> & { entrances?: Entrance[] } {
@@ -72,10 +72,10 @@ function serverEdit(id: string): Edit<SettingsDraft, Node, unknown> {
   const params = { path: { node: id } }
 
   return {
-    read: () => must(api.GET('/v1/nodes/{node}', { params })),
+    read: () => unwrap(api.GET('/v1/nodes/{node}', { params })),
     draftOf: ({ server }) => draftOf(server!),
     write: ({ before, after, headers }) =>
-      must(api.PATCH('/v1/nodes/{node}', { params, body: changed(before, after), headers })),
+      unwrap(api.PATCH('/v1/nodes/{node}', { params, body: changedSettings(before, after), headers })),
   }
 }
 
@@ -87,7 +87,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
   const { values: typed, before, set } = form
   useEscape(true, onDone)
   const { busy, problem, send } = useSend()
-  const body = changed(before, typed)
+  const body = changedSettings(before, typed)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -10,7 +10,7 @@ import { lookOf, syncStates } from '../../components/status/states'
 export function SyncStatus({ node }: { node: string }) {
   const states = useQuery({
     queryKey: keys.top('sync', { node }),
-    queryFn: () => must(api.GET('/v1/sync', { params: { query: { q: node } } })),
+    queryFn: () => unwrap(api.GET('/v1/sync', { params: { query: { q: node } } })),
     refetchInterval: 5000, // the event stream does not report sync states
   })
   const state = states.data?.items.find((one) => one.node === node)

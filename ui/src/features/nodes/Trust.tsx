@@ -1,6 +1,6 @@
 import { Code, Details } from '../../components/page/Details'
 import { dateTime } from '../../text/format'
-import { type Shown, spaced } from './certificate'
+import { formatFingerprint, type Shown } from './certificate'
 
 /** Shows a certificate that the user is asked to trust. */
 export function Trust({ shown, children }: { shown: Shown; children?: React.ReactNode }) {
@@ -22,7 +22,7 @@ export function Trust({ shown, children }: { shown: Shown; children?: React.Reac
           [
             'Fingerprint',
             <span key="print" className="fingerprint">
-              <Code>{spaced(shown.fingerprint)}</Code>
+              <Code>{formatFingerprint(shown.fingerprint)}</Code>
             </span>,
           ],
         ]}

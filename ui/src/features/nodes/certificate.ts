@@ -1,4 +1,4 @@
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 
 /** The certificate of a server that is not trusted yet. */
 export interface Shown {
@@ -11,7 +11,7 @@ export interface Shown {
 }
 
 /** Groups a fingerprint by four digits, so that it is easier to compare. */
-export function spaced(fingerprint: string): string {
+export function formatFingerprint(fingerprint: string): string {
   return fingerprint.replace(/(.{4})(?=.)/g, '$1 ')
 }
 
@@ -50,8 +50,8 @@ export function bodyOf(draft: ServerDraft) {
 }
 
 /** Fetches the certificate and release of a server without sending any credentials. */
-export async function certificateOf(address: string): Promise<Shown> {
-  const shown = await must(api.POST('/v1/nodes/probe', { body: { address: addressOf(address) } }))
+export async function fetchCertificate(address: string): Promise<Shown> {
+  const shown = await unwrap(api.POST('/v1/nodes/probe', { body: { address: addressOf(address) } }))
   return {
     subject: shown.subject,
     issuer: shown.issuer,

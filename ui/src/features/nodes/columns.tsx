@@ -5,7 +5,7 @@ import { Ago } from '../../components/page/Ago'
 import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
-import { bytes, percent, sentence } from '../../text/format'
+import { bytes, capitalise, percent } from '../../text/format'
 
 /** Share of used storage from which it is highlighted. */
 const nearlyFull = 0.9
@@ -68,7 +68,7 @@ export const nodeColumns: Column<Node>[] = [
     title: 'Mode',
     width: '92px',
     sort: 'mode',
-    cell: (node) => <span className={node.mode === 'active' ? undefined : 'cell-muted'}>{sentence(node.mode)}</span>,
+    cell: (node) => <span className={node.mode === 'active' ? undefined : 'cell-muted'}>{capitalise(node.mode)}</span>,
   },
   {
     id: 'site',

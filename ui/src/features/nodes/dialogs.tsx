@@ -1,11 +1,11 @@
 import { Checkbox } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { each, notifySuccess } from '../../components/page/notify'
+import { notifySuccess, runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
 import { ImpactOf } from './Impact'
 
@@ -23,8 +23,8 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
   const one = nodes.length === 1 ? nodes[0] : undefined
   const running = nodes.reduce((sum, node) => sum + node.running, 0)
   const confirm = async () => {
-    const drain = (node: string) => must(api.POST('/v1/nodes/{node}/drain', { params: { path: { node } } }))
-    const failed = await each(
+    const drain = (node: string) => unwrap(api.POST('/v1/nodes/{node}/drain', { params: { path: { node } } }))
+    const failed = await runForEach(
       nodes.map((node) => node.id),
       (n) => `Draining ${plural(n, 'node')}.`,
       drain,
@@ -60,7 +60,9 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
     onClose()
   }
   const confirm = async () => {
-    await must(api.DELETE('/v1/nodes/{node}', { params: { path: { node: node!.id }, query: force ? { force } : {} } }))
+    await unwrap(
+      api.DELETE('/v1/nodes/{node}', { params: { path: { node: node!.id }, query: force ? { force } : {} } }),
+    )
     notifySuccess(`${node!.name} removed.`)
     await queries.invalidateQueries({ queryKey: keys.all('nodes') })
     void queries.invalidateQueries({ queryKey: keys.stats })

@@ -21,7 +21,7 @@ function Enabled({ object }: { object: ServerObject }) {
 }
 
 /** Describes the used space of a datastore, or returns "" if the server does not report it. */
-export function fullness(shown: ServerObject['shown']): string {
+export function usageText(shown: ServerObject['shown']): string {
   const { used, total } = shown as { used?: unknown; total?: unknown }
   if (typeof used !== 'number' || typeof total !== 'number' || total <= 0) return ''
   return `${bytes(used)} of ${bytes(total)}, ${percent(used, total)}`
@@ -60,7 +60,7 @@ const parent = (title: string): Col => ({
   sort: 'parent',
   cell: (o) => muted(o.parent),
 })
-const seen: Col = {
+const seenColumn: Col = {
   id: 'seen',
   title: 'Changed',
   width: '104px',
@@ -78,35 +78,35 @@ export const objectColumns: Record<ObjectKind, Col[]> = {
     enabled,
     { id: 'groups', title: 'Groups', width: 'minmax(160px, 1.5fr)', cell: (o) => muted(o.groups.join(', ')) },
     comment,
-    seen,
+    seenColumn,
   ],
-  group: [name, enabled, comment, seen],
+  group: [name, enabled, comment, seenColumn],
   'external-group': [
     name,
     enabled,
     { id: 'groups', title: 'Groups', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.groups.join(', ')) },
-    seen,
+    seenColumn,
   ],
   credential: [
     name,
     enabled,
     { id: 'url', title: 'Directory', width: 'minmax(200px, 2fr)', cell: (o) => muted(shownText(o.shown, 'path')) },
-    seen,
+    seenColumn,
   ],
   acl: [
     name,
     { id: 'rights', title: 'Permissions', width: 'minmax(240px, 3fr)', cell: (o) => muted(o.rights.join(', ')) },
-    seen,
+    seenColumn,
   ],
-  client: [name, enabled, parent('Location'), comment, seen],
-  task: [name, state, enabled, parent('Client'), comment, seen],
-  schedule: [name, enabled, comment, seen],
+  client: [name, enabled, parent('Location'), comment, seenColumn],
+  task: [name, state, enabled, parent('Client'), comment, seenColumn],
+  schedule: [name, enabled, comment, seenColumn],
   datastore: [
     name,
     state,
-    { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => muted(fullness(o.shown)) },
+    { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => muted(usageText(o.shown)) },
     comment,
-    seen,
+    seenColumn,
   ],
   result: [
     name,

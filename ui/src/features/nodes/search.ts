@@ -1,20 +1,20 @@
 import { roles } from '../../components/nodes/roles'
-import { many, open, Search, sorting, text, word } from '../../components/page/search'
+import { choiceField, listField, open, Search, sorting, textField } from '../../components/page/search'
 
 export const statuses = ['offline', 'degraded', 'joining', 'left', 'online'] as const
 export const modes = ['active', 'draining', 'maintenance'] as const
 
 /** URL parameters of the list of nodes. */
 export const nodeSearch = new Search({
-  q: text(),
-  status: many(statuses),
-  role: many(roles),
-  mode: many(modes),
+  q: textField(),
+  status: listField(statuses),
+  role: listField(roles),
+  mode: listField(modes),
   site: open(),
   sort: sorting(['name', 'status', 'mode', 'site', 'used', 'version', 'last_seen', 'address'], 'status'),
-  node: text(),
+  node: textField(),
   /** What is being added. */
-  add: word(['', 'node', 'server'], ''),
+  add: choiceField(['', 'node', 'server'], ''),
 })
 
 /** Types of objects on a SEP sesam server, in the order of the tabs. */
@@ -34,10 +34,10 @@ export type ObjectKind = (typeof objectKinds)[number]
 
 /** URL parameters of the objects of a server. */
 export const objectSearch = new Search({
-  kind: word(objectKinds, 'user'),
-  q: text(),
+  kind: choiceField(objectKinds, 'user'),
+  q: textField(),
   /** By default, results are sorted by time and all other objects by name. */
   sort: sorting(['name', 'status', 'parent', 'at'], ''),
   /** The object whose drawer is open. */
-  object: text(),
+  object: textField(),
 })

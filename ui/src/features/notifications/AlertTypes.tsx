@@ -1,6 +1,6 @@
 import { MultiSelect } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 
 interface Props {
@@ -13,7 +13,7 @@ interface Props {
 export function AlertTypes({ value, onChange, error }: Props) {
   const types = useQuery({
     queryKey: keys.all('alert-types'),
-    queryFn: () => must(api.GET('/v1/alert-types')),
+    queryFn: () => unwrap(api.GET('/v1/alert-types')),
     staleTime: Infinity,
   })
   const meanings = new Map(types.data?.items.map((type) => [type.name, type.meaning]))

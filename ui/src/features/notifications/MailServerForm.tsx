@@ -1,7 +1,7 @@
 import { PasswordInput, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MailServer } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
@@ -13,7 +13,7 @@ import { showWarnings } from './warnings'
 
 /** Returns the mail server of the cluster. */
 export function useMailServer() {
-  return useQuery({ queryKey: keys.all('mail-server'), queryFn: () => must(api.GET('/v1/mail-server')) })
+  return useQuery({ queryKey: keys.all('mail-server'), queryFn: () => unwrap(api.GET('/v1/mail-server')) })
 }
 
 /** Dialog to set the mail server. */
@@ -54,10 +54,10 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
     event.preventDefault()
     void send(async (requestKey) => {
       const saved = await form.save(requestKey, {
-        read: () => must(api.GET('/v1/mail-server')),
+        read: () => unwrap(api.GET('/v1/mail-server')),
         draftOf,
         write: ({ after, headers }) =>
-          must(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
+          unwrap(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
       })
 
       queries.setQueryData(keys.all('mail-server'), saved)

@@ -1,7 +1,7 @@
 import { SegmentedControl } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { type Listing, useList } from '../../api/list'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -34,12 +34,12 @@ const rules = { every: 10_000, matches: () => true, moves: () => false } // the 
 const receivers: Listing<Receiver, Params> = {
   ...rules,
   noun: 'receivers',
-  fetch: (query) => must(api.GET('/v1/receivers', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/receivers', { params: { query } })),
 }
 const notifications: Listing<Notification, Params> = {
   ...rules,
   noun: 'notifications',
-  fetch: (query) => must(api.GET('/v1/notifications', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/notifications', { params: { query } })),
 }
 
 /** Says who is told about alerts, and shows what was sent. */
@@ -161,11 +161,11 @@ function ReceiverDrawer({
   const { busy, problem, send } = useSend()
   const test = (r: Receiver) =>
     void send(async () => {
-      await must(api.POST('/v1/receivers/{receiver}/test', { params: { path: { receiver: r.id } } }))
+      await unwrap(api.POST('/v1/receivers/{receiver}/test', { params: { path: { receiver: r.id } } }))
       notifySuccess(`Test message sent to ${r.name}.`)
     })
   const remove = async () => {
-    await must(api.DELETE('/v1/receivers/{receiver}', { params: { path: { receiver: removing!.id } } }))
+    await unwrap(api.DELETE('/v1/receivers/{receiver}', { params: { path: { receiver: removing!.id } } }))
     await queries.invalidateQueries({ queryKey: keys.all('receivers') })
     notifySuccess(`Receiver ${removing!.name} removed.`)
   }

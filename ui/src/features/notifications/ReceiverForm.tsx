@@ -1,7 +1,7 @@
 import { Checkbox, Radio, Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Receiver } from '../../api/types'
 import { Drawer } from '../../components/dialog/Dialog'
@@ -62,11 +62,11 @@ function receiverEdit(id: string): Edit<Draft, Receiver, Receiver> {
   const params = { path: { receiver: id } }
 
   return {
-    read: () => must(api.GET('/v1/receivers/{receiver}', { params })),
+    read: () => unwrap(api.GET('/v1/receivers/{receiver}', { params })),
     draftOf,
     write: ({ after, headers }) => {
       const { type: _, ...body } = inputOf(after) // the type of a receiver can't be changed
-      return must(api.PATCH('/v1/receivers/{receiver}', { params, body, headers }))
+      return unwrap(api.PATCH('/v1/receivers/{receiver}', { params, body, headers }))
     },
   }
 }
@@ -86,7 +86,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = receiver
         ? await form.save(requestKey, receiverEdit(receiver.id))
-        : await must(api.POST('/v1/receivers', { body: inputOf(draft), headers }))
+        : await unwrap(api.POST('/v1/receivers', { body: inputOf(draft), headers }))
       await queries.invalidateQueries({ queryKey: keys.all('receivers') })
       notifySuccess(`Receiver ${saved.name} saved.`)
       showWarnings(saved.warnings)

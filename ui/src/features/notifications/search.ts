@@ -1,8 +1,8 @@
-import { Search, sorting, text, word } from '../../components/page/search'
+import { choiceField, Search, sorting, textField } from '../../components/page/search'
 
 /** URL parameters of the page of notifications. */
 export const notificationSearch = new Search({
-  kind: word(['receivers', 'sent'], 'receivers'),
-  q: text(),
+  kind: choiceField(['receivers', 'sent'], 'receivers'),
+  q: textField(),
   sort: sorting(['name', 'created_at'], 'name'),
 })

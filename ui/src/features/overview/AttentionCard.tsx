@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useAlerts } from '../../api/session'
 import { TargetLink } from '../../components/alerts/TargetLink'
@@ -20,7 +20,7 @@ export function useAttention(): AttentionItem[] {
     queryKey: keys.top('backups', failedQuery),
     queryFn: () => {
       const query = { ...failedQuery, from: [new Date(Date.now() - day).toISOString()] }
-      return must(api.GET('/v1/backups', { params: { query } }))
+      return unwrap(api.GET('/v1/backups', { params: { query } }))
     },
     refetchInterval: 300_000,
   }).data

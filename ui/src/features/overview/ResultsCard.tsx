@@ -2,7 +2,7 @@ import type { Stats } from '../../api/types'
 import { StateMark } from '../../components/status/StateBadge'
 import { runStates } from '../../components/status/states'
 import { count, dateTime } from '../../text/format'
-import { type Bucket, ceiling, hours } from './results'
+import { type Bucket, hours, scaleMax } from './results'
 
 const legend = ['succeeded', 'warning', 'failed'] as const
 
@@ -28,7 +28,7 @@ export function ResultsCard({ stats }: { stats: Stats | undefined }) {
 
 function Chart({ buckets }: { buckets: Bucket[] }) {
   const most = Math.max(...buckets.map((b) => b.succeeded + b.warning + b.failed))
-  const top = ceiling(most)
+  const top = scaleMax(most)
   const sum = (state: (typeof legend)[number]) => buckets.reduce((n, b) => n + b[state], 0)
   const summary =
     `Last 24 hours: ${sum('succeeded')} backups succeeded, ` +

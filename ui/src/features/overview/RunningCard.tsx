@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { fraction, progressText, titleOf } from '../../components/runs/run'
 import { Progress } from '../../components/status/Meter'
@@ -12,7 +12,7 @@ const query = { status: ['running'], sort: '-created_at', limit: 5 }
 export function RunningCard({ running }: { running: number }) {
   const items = useQuery({
     queryKey: keys.top('backups', query),
-    queryFn: () => must(api.GET('/v1/backups', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/backups', { params: { query } })),
   }).data?.items.filter((backup) => backup.status === 'running')
   return (
     <section className="card card-pad">

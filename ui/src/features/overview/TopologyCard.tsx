@@ -3,11 +3,11 @@ import { useFewNodes, useManagers } from '../../api/session'
 import type { Cluster, Node, Stats } from '../../api/types'
 import { useNarrow } from '../../components/hooks'
 import { IconCrown } from '../../components/icons'
-import { marks } from '../../components/status/marks'
+import { distributeMarks } from '../../components/status/marks'
 import { StateMark } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { count } from '../../text/format'
-import { arrange, hasSites, order, type Place, type Table } from './topology'
+import { buildTable, hasSites, order, type Place, type Table } from './topology'
 
 const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const
 
@@ -16,7 +16,7 @@ export function TopologyCard({ stats, cluster }: { stats: Stats | undefined; clu
   const managers = useManagers().data?.items ?? []
   const narrow = useNarrow()
   const few = useFewNodes(stats?.nodes.total).data?.items
-  const picture = { table: arrange(stats?.nodes.cells ?? [], few), managers, cluster }
+  const picture = { table: buildTable(stats?.nodes.cells ?? [], few), managers, cluster }
   return (
     <section className="card card-pad">
       <div className="card-head">
@@ -198,7 +198,7 @@ const dotColumns = 25
 
 /** One dot for each node, or for several if there are many. Every state that occurs gets at least one. */
 function Dots({ place }: { place: Place }) {
-  const shares = marks(
+  const shares = distributeMarks(
     order.map((key) => ({ key, count: place.by[key] })),
     dotRows * dotColumns,
   )

@@ -7,7 +7,7 @@ export interface Bucket {
 }
 
 /** Returns the top of a scale for values up to n: 1, 2 or 4 times a power of ten. */
-export function ceiling(n: number): number {
+export function scaleMax(n: number): number {
   if (n <= 4) return 4
   const power = 10 ** Math.floor(Math.log10(n))
   return [1, 2, 4, 10].map((step) => step * power).find((end) => end >= n) ?? n

@@ -25,7 +25,7 @@ export interface Table {
 const maxNamed = 6
 
 /** Builds the table from the server's counts, with the nodes if they are known. Nodes without a site come last. */
-export function arrange(cells: Cell[], nodes: Node[] = []): Table {
+export function buildTable(cells: Cell[], nodes: Node[] = []): Table {
   const sites = [...new Set(cells.map((cell) => cell.site))].sort(
     (a, b) => Number(a === '') - Number(b === '') || a.localeCompare(b),
   )

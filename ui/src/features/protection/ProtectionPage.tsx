@@ -1,7 +1,7 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useMemo } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import type { ClientProtection } from '../../api/types'
 import {
   LastBackup,
@@ -29,8 +29,8 @@ interface Params {
 const listing: Listing<ClientProtection, Params> = {
   noun: 'protection',
   every: 30_000, // time alone can change it
-  fetch: (query) => must(api.GET('/v1/protection', { params: { query } })),
-  matches: (row, p) => anyOf(p.status, row.status) && hasText(p.q, row.client),
+  fetch: (query) => unwrap(api.GET('/v1/protection', { params: { query } })),
+  matches: (row, p) => matchesFilter(p.status, row.status) && hasText(p.q, row.client),
   moves: (a, b) => a.status !== b.status,
 }
 

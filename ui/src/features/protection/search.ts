@@ -1,10 +1,10 @@
-import { many, Search, sorting, text } from '../../components/page/search'
+import { listField, Search, sorting, textField } from '../../components/page/search'
 
 export const statuses = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'new', 'protected'] as const
 
 /** URL parameters of the protection page. */
 export const protectionSearch = new Search({
-  q: text(),
-  status: many(statuses),
+  q: textField(),
+  status: listField(statuses),
   sort: sorting(['status', 'client', 'backed_up_at', 'newest_backup_at'], 'status'),
 })

@@ -1,6 +1,6 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Copy, Repository } from '../../api/types'
@@ -34,12 +34,12 @@ export function Copies({ repository }: { repository: Repository }) {
   const params = { path: { repository: repository.id } }
   const scrub = (storage: string) =>
     begin(
-      () => must(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage } })),
+      () => unwrap(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage } })),
       `Scrub on ${storage} started.`,
     )
   const copy = (to: string) =>
     begin(
-      () => must(api.POST('/v1/repositories/{repository}/copy', { params, body: { to } })),
+      () => unwrap(api.POST('/v1/repositories/{repository}/copy', { params, body: { to } })),
       `Copy to ${to} started.`,
     )
   if (repository.copies.length === 0) return <p className="cell-muted">No data yet.</p>

@@ -1,7 +1,7 @@
 import { TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Repository } from '../../api/types'
 import { useEscape } from '../../components/dialog/useEscape'
@@ -30,12 +30,12 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
     void send(async (requestKey) => {
       const params = { path: { repository: repository.id } }
       await form.save(requestKey, {
-        read: () => must(api.GET('/v1/repositories/{repository}', { params })),
+        read: () => unwrap(api.GET('/v1/repositories/{repository}', { params })),
         draftOf,
         write: ({ current, before, after, headers }) => {
           // The text is rounded.
           const quota = after.quota === before.quota ? current.quota : limitOf(after.quota, gibibyte)
-          return must(api.PATCH('/v1/repositories/{repository}', { params, body: { quota }, headers }))
+          return unwrap(api.PATCH('/v1/repositories/{repository}', { params, body: { quota }, headers }))
         },
       })
 

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
@@ -9,7 +9,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Empty } from '../../components/page/Empty'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
@@ -29,10 +29,10 @@ interface Params {
 
 const listing: Listing<Repository, Params> = {
   noun: 'repositories',
-  fetch: (query) => must(api.GET('/v1/repositories', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/repositories', { params: { query } })),
   matches: (repository, p) =>
-    anyOf(p.node, ...repository.storages) &&
-    anyOf(p.origin, repository.origin) &&
+    matchesFilter(p.node, ...repository.storages) &&
+    matchesFilter(p.origin, repository.origin) &&
     hasText(p.q, repository.name, repository.id, ...repository.clients),
   moves: (a, b) => a.name !== b.name || a.quota !== b.quota,
   every: 15_000, // the stream does not announce new sizes
@@ -53,8 +53,8 @@ export function RepositoriesPage() {
   const clear = () => setSearch({ q: '', node: [], origin: [] })
   const scrub = async () => {
     const begin = (repository: string) =>
-      must(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
-    setSelected(new Set(await each([...selected], (n) => `${plural(n, 'scrub')} started.`, begin)))
+      unwrap(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
+    setSelected(new Set(await runForEach([...selected], (n) => `${plural(n, 'scrub')} started.`, begin)))
   }
 
   return (

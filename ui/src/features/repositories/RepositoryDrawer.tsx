@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
@@ -25,7 +25,7 @@ import { Work } from './Work'
 export function RepositoryDrawer({ repository, onClose }: { repository: string; onClose: () => void }) {
   const query = useQuery({
     queryKey: keys.one('repositories', repository),
-    queryFn: () => must(api.GET('/v1/repositories/{repository}', { params: { path: { repository } } })),
+    queryFn: () => unwrap(api.GET('/v1/repositories/{repository}', { params: { path: { repository } } })),
     enabled: repository !== '',
     refetchInterval: 10_000,
   })
@@ -55,7 +55,9 @@ function Body({ repository }: { repository: Repository }) {
   const setEditing = (on: boolean) => setSearch({ edit: on ? 'quota' : '' })
   const verify = async () => {
     try {
-      await must(api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }))
+      await unwrap(
+        api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }),
+      )
       notifySuccess('Verification started. Its result lists all damaged backups.')
       await Promise.all([
         queries.invalidateQueries({ queryKey: keys.all('jobs') }),

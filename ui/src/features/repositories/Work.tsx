@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -16,7 +16,7 @@ export function Work({ repository }: { repository: Repository }) {
   const query = { repository: [repository.id], sort: '-created_at', limit: 6 }
   const { data, error, refetch } = useQuery({
     queryKey: keys.top('jobs', query),
-    queryFn: () => must(api.GET('/v1/jobs', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/jobs', { params: { query } })),
     enabled: cannotReadBackups === undefined,
     // The event stream does not report copies and scrubs.
     refetchInterval: ({ state }) => (state.data?.items.some((job) => isLive(job.status)) ? 1500 : 15_000),

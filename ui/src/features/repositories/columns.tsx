@@ -11,20 +11,20 @@ import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, percent } from '../../text/format'
 import { fullIn, fullText, scrubbedAt, stateOf } from './health'
 
-const none = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 /** The state of a repository. Unknown for datastores of SEP sesam servers. */
 export function RepositoryBadge({ repository }: { repository: Repository }) {
   const storages = useStorages().data?.items ?? []
-  if (isRemote(repository)) return none
+  if (isRemote(repository)) return emptyCell
   return <StateBadge look={lookOf(copyStates, stateOf(repository, storages))} />
 }
 
 /** The used space of a repository, relative to its quota if it has one. */
 export function Used({ repository }: { repository: Repository }) {
-  if (isRemote(repository)) return none
+  if (isRemote(repository)) return emptyCell
   const { quota, used: size } = repository
-  if (!repository.filled) return none
+  if (!repository.filled) return emptyCell
   if (quota <= 0)
     return <span className={size > 0 ? 'cell-number' : 'cell-muted'}>{size > 0 ? bytes(size) : 'not known yet'}</span>
   return (
@@ -42,7 +42,7 @@ export function Used({ repository }: { repository: Repository }) {
 /** Forecast of when the quota or the first storage of a repository will be full. */
 export function FullIn({ repository }: { repository: Repository }) {
   const { text, soon } = fullText(fullIn(repository, useStorages().data?.items ?? []))
-  if (isRemote(repository)) return none
+  if (isRemote(repository)) return emptyCell
   return <span className={soon ? 'cell-warn' : 'cell-muted'}>{text}</span>
 }
 
@@ -81,7 +81,7 @@ export const repositoryColumns: Column<Repository>[] = [
     sort: 'quota',
     cell: (repository) =>
       isRemote(repository) ? (
-        none
+        emptyCell
       ) : (
         <span className="cell-muted cell-number">{repository.quota > 0 ? bytes(repository.quota) : 'none'}</span>
       ),
@@ -109,7 +109,7 @@ export const repositoryColumns: Column<Repository>[] = [
     id: 'scrubbed',
     title: 'Last scrub',
     width: '100px',
-    cell: (repository) => (isRemote(repository) ? none : <Scrubbed at={scrubbedAt(repository.copies)} />),
+    cell: (repository) => (isRemote(repository) ? emptyCell : <Scrubbed at={scrubbedAt(repository.copies)} />),
   },
 ]
 

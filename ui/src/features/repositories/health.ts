@@ -5,7 +5,7 @@ import { plural } from '../../text/format'
 const order = ['damaged', 'gone', 'behind', 'empty', 'copying', 'written', 'whole']
 
 /** Returns the state of the worst copy. */
-export function worst(copies: Pick<Copy, 'state'>[]): string {
+export function worstCopyState(copies: Pick<Copy, 'state'>[]): string {
   const states = copies.map((copy) => copy.state)
   return order.find((state) => states.includes(state)) ?? states[0] ?? ''
 }
@@ -16,7 +16,7 @@ export function stateOf(
   storages: Pick<Node, 'name' | 'status'>[],
 ): string {
   if (!filled) return 'unused'
-  const state = worst(copies)
+  const state = worstCopyState(copies)
   const offline = copies.filter(({ storage }) =>
     storages.some(({ name, status }) => name === storage && status === 'offline'),
   ).length

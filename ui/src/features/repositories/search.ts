@@ -1,13 +1,13 @@
-import { open, Search, sorting, text } from '../../components/page/search'
+import { open, Search, sorting, textField } from '../../components/page/search'
 
 /** URL parameters of the list of repositories. */
 export const repositorySearch = new Search({
-  q: text(),
+  q: textField(),
   node: open(),
   origin: open(),
   sort: sorting(['name', 'used', 'quota', 'created_at'], 'name'),
   /** The repository whose drawer is open. */
-  repository: text(),
+  repository: textField(),
   /** "quota" while the drawer shows that form. */
-  edit: text(),
+  edit: textField(),
 })

@@ -1,7 +1,7 @@
 import { TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
 import { Modal } from '../../components/dialog/Dialog'
@@ -37,7 +37,7 @@ function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { paused: true, ...(until && { paused_until: new Date(until).toISOString() }) }
-      await must(
+      await unwrap(
         api.PATCH('/v1/schedules/{schedule}', {
           params: { path: { schedule: schedule.id } },
           body,

@@ -14,7 +14,7 @@ const days = [
   { value: 'month', label: 'Day of the month' },
 ]
 
-const nths = [
+const ordinalOptions = [
   { value: '', label: 'Every' },
   { value: '1', label: '1st' },
   { value: '2', label: '2nd' },
@@ -79,7 +79,7 @@ function RuleFields({
           <Weekdays label="Weekdays" values={rule.weekdays} onChange={(weekdays) => set({ weekdays })} />
           <Select
             label="Occurrence in the month"
-            data={nths}
+            data={ordinalOptions}
             value={rule.nth}
             onChange={(nth) => set({ nth: nth ?? '' })}
           />

@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -13,7 +13,7 @@ import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
@@ -36,7 +36,7 @@ interface Props {
 export function useSchedule(schedule: string) {
   return useQuery({
     queryKey: keys.one('schedules', schedule),
-    queryFn: () => must(api.GET('/v1/schedules/{schedule}', { params: { path: { schedule } } })),
+    queryFn: () => unwrap(api.GET('/v1/schedules/{schedule}', { params: { path: { schedule } } })),
     enabled: schedule !== '' && schedule !== '?',
   })
 }
@@ -87,17 +87,17 @@ function RemoteDetails({ schedule }: { schedule: Schedule }) {
   )
 }
 
-const few = 50
+const listLimit = 50
 
 /** Returns the tasks of a schedule, on the same SEP sesam server if it belongs to one. */
 function useBound(schedule: Schedule) {
   const which = isRemote(schedule)
     ? { schedule: [schedule.name], origin: [schedule.origin] }
     : { schedule: [schedule.id] }
-  const query = { ...which, sort: 'name', limit: few }
+  const query = { ...which, sort: 'name', limit: listLimit }
   return useQuery({
     queryKey: keys.top('tasks', query),
-    queryFn: () => must(api.GET('/v1/tasks', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
   })
 }
 
@@ -196,8 +196,8 @@ function RunAll({
 }) {
   const queries = useQueryClient()
   const confirm = async () => {
-    const run = (task: string) => must(api.POST('/v1/backups', { body: { task } }))
-    await each(
+    const run = (task: string) => unwrap(api.POST('/v1/backups', { body: { task } }))
+    await runForEach(
       tasks.map((task) => task.id),
       (n) => `${plural(n, 'backup')} started.`,
       run,

@@ -1,7 +1,7 @@
 import { Radio, SegmentedControl, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
@@ -47,11 +47,11 @@ function scheduleEdit(id: string): Edit<Draft, Schedule, Schedule> {
   const params = { path: { schedule: id } }
 
   return {
-    read: () => must(api.GET('/v1/schedules/{schedule}', { params })),
+    read: () => unwrap(api.GET('/v1/schedules/{schedule}', { params })),
     draftOf,
     selectors: { kind: ['cron', 'rules'] },
     write: ({ before, after, headers }) =>
-      must(api.PATCH('/v1/schedules/{schedule}', { params, body: changeOf(before, after), headers })),
+      unwrap(api.PATCH('/v1/schedules/{schedule}', { params, body: changeOf(before, after), headers })),
   }
 }
 
@@ -73,7 +73,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
       const headers = { 'Bcm-Request-Id': requestKey }
       const saved = schedule
         ? await form.save(requestKey, scheduleEdit(schedule.id))
-        : await must(api.POST('/v1/schedules', { body: inputOf(draft), headers }))
+        : await unwrap(api.POST('/v1/schedules', { body: inputOf(draft), headers }))
       await queries.invalidateQueries({ queryKey: keys.all('schedules') })
       notifySuccess(schedule ? `Schedule ${saved.name} updated.` : `Schedule ${saved.name} created.`)
       form.forget()

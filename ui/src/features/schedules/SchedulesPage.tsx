@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Schedule } from '../../api/types'
@@ -31,10 +31,10 @@ interface Params {
 
 const listing: Listing<Schedule, Params> = {
   noun: 'schedules',
-  fetch: (query) => must(api.GET('/v1/schedules', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/schedules', { params: { query } })),
   matches: (schedule, p) =>
-    anyOf(p.enabled, String(schedule.enabled)) &&
-    anyOf(p.origin, schedule.origin) &&
+    matchesFilter(p.enabled, String(schedule.enabled)) &&
+    matchesFilter(p.origin, schedule.origin) &&
     hasText(p.q, schedule.name, schedule.id, schedule.cron, schedule.zone),
   moves: (a, b) => a.name !== b.name || a.enabled !== b.enabled || a.cron !== b.cron || a.zone !== b.zone,
 }
@@ -150,7 +150,7 @@ export function SchedulesPage() {
         noun="schedules"
         one="schedule"
         objects={removing}
-        remove={(schedule) => must(api.DELETE('/v1/schedules/{schedule}', { params: { path: { schedule } } }))}
+        remove={(schedule) => unwrap(api.DELETE('/v1/schedules/{schedule}', { params: { path: { schedule } } }))}
         onClose={() => setRemoving([])}
         onDone={keep}
       >

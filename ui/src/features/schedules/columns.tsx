@@ -21,7 +21,7 @@ export function ScheduleBadge({ schedule }: { schedule: Schedule }) {
   return <StateBadge look={switchStates[shownState(schedule)]} title={until} />
 }
 
-const none = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 /** Describes what happens to missed runs. */
 export function missedText(missed: string): string {
@@ -54,33 +54,34 @@ export const scheduleColumns: Column<Schedule>[] = [
     id: 'next',
     title: 'Next run',
     width: '92px',
-    cell: (schedule) => (schedule.next_at ? <Ago at={schedule.next_at} /> : none),
+    cell: (schedule) => (schedule.next_at ? <Ago at={schedule.next_at} /> : emptyCell),
   },
   {
     id: 'when',
     title: 'When',
     width: 'minmax(150px, 1.6fr)',
     sort: 'cron',
-    cell: (schedule) => whenText(schedule) || none,
+    cell: (schedule) => whenText(schedule) || emptyCell,
   },
   {
     id: 'zone',
     title: 'Time zone',
     width: 'minmax(90px, 0.9fr)',
     sort: 'zone',
-    cell: (schedule) => schedule.zone || none,
+    cell: (schedule) => schedule.zone || emptyCell,
   },
   {
     id: 'window',
     title: 'Window',
     width: 'minmax(86px, 0.9fr)',
-    cell: (schedule) => durationText(schedule.window) || none,
+    cell: (schedule) => durationText(schedule.window) || emptyCell,
   },
   {
     id: 'missed',
     title: 'Missed runs',
     width: 'minmax(110px, 0.8fr)',
-    cell: (schedule) => (isRemote(schedule) ? none : <span className="cell-muted">{missedText(schedule.missed)}</span>),
+    cell: (schedule) =>
+      isRemote(schedule) ? emptyCell : <span className="cell-muted">{missedText(schedule.missed)}</span>,
   },
   {
     id: 'tasks',

@@ -1,7 +1,7 @@
 import type { Rule, Schedule, ScheduleInput } from '../../api/types'
 import { dayName, weekdays } from '../../text/days'
 import { apiDuration, shortDuration } from '../../text/durations'
-import { changed } from '../../text/lines'
+import { changedFields } from '../../text/lines'
 import { minuteOfCron, ruleOfCron } from './cron'
 
 /** The form fields of one calendar rule. */
@@ -90,7 +90,7 @@ export function inputOf(draft: Draft): ScheduleInput {
 
 /** Returns the changed fields for an update request. */
 export function changeOf(before: Draft, after: Draft): Partial<ScheduleInput> {
-  const change = changed(inputOf(before), inputOf(after))
+  const change = changedFields(inputOf(before), inputOf(after))
   // The server clears cron when a calendar is set, and the other way round.
   for (const key of Object.keys(change) as (keyof ScheduleInput)[]) if (change[key] === undefined) delete change[key]
   return change

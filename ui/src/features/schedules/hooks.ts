@@ -1,7 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
 
 interface Change {
@@ -14,10 +14,10 @@ interface Change {
 export function useChangeSchedules() {
   const client = useQueryClient()
   return async (ids: string[], body: Change, done: string): Promise<string[]> => {
-    const failed = await each(
+    const failed = await runForEach(
       ids,
       (n) => `${plural(n, 'schedule')} ${done}.`,
-      (schedule) => must(api.PATCH('/v1/schedules/{schedule}', { params: { path: { schedule } }, body })),
+      (schedule) => unwrap(api.PATCH('/v1/schedules/{schedule}', { params: { path: { schedule } }, body })),
     )
     await client.invalidateQueries({ queryKey: keys.all('schedules') })
     return failed

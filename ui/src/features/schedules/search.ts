@@ -1,15 +1,15 @@
-import { many, open, Search, sorting, text } from '../../components/page/search'
+import { listField, open, Search, sorting, textField } from '../../components/page/search'
 
 export const switches = ['true', 'false'] as const
 
 /** URL parameters of the list of schedules. */
 export const scheduleSearch = new Search({
-  q: text(),
-  enabled: many(switches),
+  q: textField(),
+  enabled: listField(switches),
   origin: open(),
   sort: sorting(['name', 'cron', 'zone', 'enabled', 'created_at'], 'name'),
   /** The schedule whose drawer is open. */
-  schedule: text(),
+  schedule: textField(),
   /** The schedule that is being changed; "?" for a new one. */
-  edit: text(),
+  edit: textField(),
 })

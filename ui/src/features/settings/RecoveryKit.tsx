@@ -1,6 +1,6 @@
 import { TextInput } from '@mantine/core'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { useDisabledReason } from '../../api/session'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
@@ -26,7 +26,7 @@ export function RecoveryKit() {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = await kitBody(await makeKey(first))
-      const kit = await must(
+      const kit = await unwrap(
         api.POST('/v1/cluster/recovery-kit', { body, headers: { 'Bcm-Request-Id': requestKey }, parseAs: 'blob' }),
       )
       const address = URL.createObjectURL(kit as unknown as Blob)

@@ -1,7 +1,7 @@
 import { Checkbox, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useMe, useRight } from '../../api/session'
@@ -23,7 +23,7 @@ export function SettingsPage() {
   const ofCluster = useRight('cluster:read')
   const settings = useQuery({
     queryKey: keys.all('settings'),
-    queryFn: () => must(api.GET('/v1/settings')),
+    queryFn: () => unwrap(api.GET('/v1/settings')),
     enabled: ofCluster,
   })
   return (
@@ -43,7 +43,7 @@ export function SettingsPage() {
   )
 }
 
-const every = [
+const intervalFields = [
   ['verify_every', 'Verify each repository', 'Reads stored data and checks it.'],
   ['drill_every', 'Run a restore drill for each task', 'Restores a sample of the latest backup and compares it.'],
   ['scrub_every', 'Scrub each storage', 'Reads all stored data of a repository on the storage.'],
@@ -51,7 +51,7 @@ const every = [
 ] as const
 
 const fieldTexts = {
-  ...Object.fromEntries(every.map(([field, label]) => [field, { label: `${label} every` }])),
+  ...Object.fromEntries(intervalFields.map(([field, label]) => [field, { label: `${label} every` }])),
   verify_percent: { label: 'Data read per verification (%)' },
   drill_files: { label: 'Files per restore drill' },
   audit_keep: { label: 'Keep entries for' },
@@ -68,10 +68,10 @@ function Form({ settings }: { settings: Settings }) {
     event.preventDefault()
     void send(async (requestKey) => {
       const now = await form.save(requestKey, {
-        read: () => must(api.GET('/v1/settings')),
+        read: () => unwrap(api.GET('/v1/settings')),
         draftOf,
         write: ({ before, after, headers }) =>
-          must(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })) as Promise<Settings>,
+          unwrap(api.PATCH('/v1/settings', { body: changeOf(before, after), headers })) as Promise<Settings>,
       })
 
       notifySuccess('Settings saved.')
@@ -83,7 +83,7 @@ function Form({ settings }: { settings: Settings }) {
     <form className="card card-pad dialog" onSubmit={submit} aria-label="Cluster settings">
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Maintenance</legend>
-        {every.map(([field, label, description]) => (
+        {intervalFields.map(([field, label, description]) => (
           <TextInput
             key={field}
             label={`${label} every`}
@@ -176,7 +176,7 @@ function Password() {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      await must(
+      await unwrap(
         api.POST('/v1/me/password', {
           body: { old_password: now, new_password: next },
           headers: { 'Bcm-Request-Id': requestKey },

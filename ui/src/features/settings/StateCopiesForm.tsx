@@ -2,7 +2,7 @@ import { TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useLocation } from '@tanstack/react-router'
 import { type FormEvent, useEffect, useRef } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -18,7 +18,7 @@ import { makeKey, minPassphrase, passphraseProblem } from './passphrase'
 
 /** Settings for the encrypted copies of the cluster's state. */
 export function StateCopiesSettings() {
-  const copies = useQuery({ queryKey: keys.stateCopies, queryFn: () => must(api.GET('/v1/cluster/state-copies')) })
+  const copies = useQuery({ queryKey: keys.stateCopies, queryFn: () => unwrap(api.GET('/v1/cluster/state-copies')) })
   const { hash } = useLocation()
   const section = useRef<HTMLElement>(null)
   const loaded = copies.data !== undefined
@@ -98,10 +98,10 @@ function Form({ copies }: { copies: StateCopies }) {
     void send(async (requestKey) => {
       const key = typed ? { key: await makeKey(draft.first) } : {}
       const now = await form.save(requestKey, {
-        read: () => must(api.GET('/v1/cluster/state-copies')),
+        read: () => unwrap(api.GET('/v1/cluster/state-copies')),
         draftOf,
         write: ({ before, after, headers }) =>
-          must(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
+          unwrap(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
       })
 
       notifySuccess(typed ? 'Passphrase set. The first copy is being created.' : 'Settings saved.')

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useLayoutEffect, useRef } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -9,8 +9,8 @@ import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { changedText, kindOf, sideOf } from '../../components/sesam/sync'
-import { plural, sentence } from '../../text/format'
+import { changedText, fieldsAtOrigin, kindLabel } from '../../components/sesam/sync'
+import { capitalise, plural } from '../../text/format'
 
 /**
  * Time in ms after the list has moved during which clicks are ignored, because they were meant for the
@@ -23,7 +23,7 @@ export function Conflicts() {
   const cannotRead = useDisabledReason('users:read')
   const query = useQuery({
     queryKey: [...keys.all('sync'), 'conflicts'],
-    queryFn: () => must(api.GET('/v1/sync/conflicts')),
+    queryFn: () => unwrap(api.GET('/v1/sync/conflicts')),
     refetchInterval: 5000,
     enabled: cannotRead === undefined,
   })
@@ -36,7 +36,7 @@ export function Conflicts() {
   if (!query.data || query.data.total === 0) return null
   return (
     <section className="card conflicts" aria-label="Conflicts">
-      <h2>{sentence(plural(query.data.total, 'conflict'))} to resolve</h2>
+      <h2>{capitalise(plural(query.data.total, 'conflict'))} to resolve</h2>
       {query.data.items.map((conflict) => (
         <ConflictDetails
           key={keyOf(conflict)}
@@ -67,7 +67,7 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
   const { kind, name, index, sides } = conflict
   const resolve = (take: string) =>
     void send(async (requestKey) => {
-      await must(
+      await unwrap(
         api.POST('/v1/sync/conflicts/resolve', {
           body: { kind, name, take, index },
           headers: { 'Bcm-Request-Id': requestKey },
@@ -75,18 +75,18 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
       )
       await queries.invalidateQueries({ queryKey: keys.all('sync') })
       notifySuccess(
-        `Conflict resolved: ${kindOf(kind)} ${name} uses the version of ${take === 'cluster' ? 'the cluster' : take}.`,
+        `Conflict resolved: ${kindLabel(kind)} ${name} uses the version of ${take === 'cluster' ? 'the cluster' : take}.`,
       )
     })
-  const columns = sides.map((side) => sideOf(kind, side.facts))
+  const columns = sides.map((side) => fieldsAtOrigin(kind, side.facts))
   const rows = (columns[0] ?? []).map(({ field }, row) => ({
     field,
     values: columns.map((column) => column[row]?.value ?? '–'),
   }))
   return (
-    <section className="conflicts-one" aria-label={`${kindOf(kind)} ${name}`}>
+    <section className="conflicts-one" aria-label={`${kindLabel(kind)} ${name}`}>
       <p>
-        <b>{name}</b> <span className="cell-muted">{kindOf(kind)}</span>
+        <b>{name}</b> <span className="cell-muted">{kindLabel(kind)}</span>
       </p>
       <table className="beside" style={{ minWidth: widthFor(sides.length) }}>
         <thead>
@@ -104,7 +104,7 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
             .filter(({ values }) => values.some((value) => value !== '–' && value !== 'none'))
             .map(({ field, values }) => (
               <tr key={field} className={new Set(values).size > 1 ? 'is-different' : undefined}>
-                <th scope="row">{sentence(field)}</th>
+                <th scope="row">{capitalise(field)}</th>
                 {values.map((value, at) => (
                   <td key={sides[at]?.origin}>{value}</td>
                 ))}

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
@@ -37,7 +37,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
   const which = servers.length > 0 ? { nodes: servers } : {}
   const dry = useQuery({
     queryKey: ['sync', 'dry', ...servers],
-    queryFn: () => must(api.POST('/v1/sync', { body: { ...which, dry_run: true } })),
+    queryFn: () => unwrap(api.POST('/v1/sync', { body: { ...which, dry_run: true } })),
     staleTime: 0,
     gcTime: 0,
   })
@@ -45,7 +45,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const { diffs } = await must(api.POST('/v1/sync', { body: which, headers: { 'Bcm-Request-Id': requestKey } }))
+      const { diffs } = await unwrap(api.POST('/v1/sync', { body: which, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('sync') })
       notifySuccess(`Sync of ${plural(diffs.length, 'server')} started.`)
       onClose()

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -12,7 +12,7 @@ import { Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { SyncSteps } from '../../components/sesam/SyncSteps'
 import { diffText } from '../../components/sesam/sync'
-import { dateTime, plural, sentence } from '../../text/format'
+import { capitalise, dateTime, plural } from '../../text/format'
 import { revisionText, SyncBadge } from './columns'
 
 interface Props {
@@ -65,7 +65,7 @@ function Body({ server, state, onRun }: Omit<Props, 'onClose'>) {
       {state && (
         <Details
           rows={[
-            ['Mode', sentence(state.cluster_mode)],
+            ['Mode', capitalise(state.cluster_mode)],
             [
               'Revision',
               managed
@@ -94,7 +94,7 @@ function Diff({ server, index }: { server: string; index: number | undefined }) 
   const cannotRead = useDisabledReason('users:read')
   const diff = useQuery({
     queryKey: [...keys.one('sync', server), 'diff', index],
-    queryFn: () => must(api.GET('/v1/sync/{node}/diff', { params: { path: { node: server } } })),
+    queryFn: () => unwrap(api.GET('/v1/sync/{node}/diff', { params: { path: { node: server } } })),
     placeholderData: (before) => before,
     refetchInterval: 5000,
     enabled: cannotRead === undefined,
@@ -108,7 +108,7 @@ function Diff({ server, index }: { server: string; index: number | undefined }) 
       {diff.data.steps.length === 0 ? (
         <p className="drawer-note">No differences.</p>
       ) : (
-        <p className="cell-muted">{sentence(diffText(diff.data))}.</p>
+        <p className="cell-muted">{capitalise(diffText(diff.data))}.</p>
       )}
       <SyncSteps diff={diff.data} />
     </>

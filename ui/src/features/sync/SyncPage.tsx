@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useDisabledReason } from '../../api/session'
 import type { SyncState } from '../../api/types'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
@@ -11,7 +11,7 @@ import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { lookOf, syncStates } from '../../components/status/states'
-import { plural, sentence } from '../../text/format'
+import { capitalise, plural } from '../../text/format'
 import { Conflicts } from './Conflicts'
 import { SyncCard, syncColumns } from './columns'
 import { RunDialog } from './RunDialog'
@@ -28,8 +28,8 @@ interface Params {
 const listing: Listing<SyncState, Params> = {
   noun: 'sync',
   every: 3000, // the event stream does not report sync states
-  fetch: (query) => must(api.GET('/v1/sync', { params: { query } })),
-  matches: (state, p) => anyOf(p.cluster_mode, state.cluster_mode) && hasText(p.q, state.node),
+  fetch: (query) => unwrap(api.GET('/v1/sync', { params: { query } })),
+  matches: (state, p) => matchesFilter(p.cluster_mode, state.cluster_mode) && hasText(p.q, state.node),
   moves: (a, b) => a.status !== b.status || a.node !== b.node,
 }
 
@@ -65,7 +65,7 @@ export function SyncPage() {
   return (
     <Page
       title="Sync"
-      note={list.loading ? '' : sentence(summary(list.rows))}
+      note={list.loading ? '' : capitalise(summary(list.rows))}
       actions={
         <Action variant="filled" onClick={() => setRunning([])} disabledReason={cannotRun}>
           Sync all…
@@ -79,7 +79,7 @@ export function SyncPage() {
           <Filter
             name="Mode"
             values={mode}
-            choices={clusterModes.map((value) => ({ value, label: sentence(value) }))}
+            choices={clusterModes.map((value) => ({ value, label: capitalise(value) }))}
             onChange={(values) => setSearch({ mode: clusterModes.filter((m) => values.includes(m)) })}
           />
         </FilterBar>

@@ -5,7 +5,7 @@ import { Ago } from '../../components/page/Ago'
 import { driftText } from '../../components/sesam/sync'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, syncStates } from '../../components/status/states'
-import { count, sentence } from '../../text/format'
+import { capitalise, count } from '../../text/format'
 
 export function SyncBadge({ state }: { state: SyncState }) {
   return <StateBadge look={lookOf(syncStates, state.status)} title={state.error || undefined} />
@@ -18,7 +18,7 @@ export function revisionText(state: Pick<SyncState, 'cluster_mode' | 'wanted_rev
   return wanted === reached ? count(wanted) : `${count(reached)} of ${count(wanted)}`
 }
 
-const quiet = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 /** The columns of the list of servers. */
 export const syncColumns: Column<SyncState>[] = [
@@ -35,7 +35,7 @@ export const syncColumns: Column<SyncState>[] = [
     ),
   },
   { id: 'status', title: 'Status', width: '124px', sort: 'status', cell: (state) => <SyncBadge state={state} /> },
-  { id: 'mode', title: 'Mode', width: '100px', cell: (state) => sentence(state.cluster_mode) },
+  { id: 'mode', title: 'Mode', width: '100px', cell: (state) => capitalise(state.cluster_mode) },
   {
     id: 'revision',
     title: 'Revision',
@@ -48,7 +48,7 @@ export const syncColumns: Column<SyncState>[] = [
     width: '96px',
     cell: (state) =>
       state.cluster_mode !== 'managed' ? (
-        quiet
+        emptyCell
       ) : (
         <span className={state.drift > 0 ? 'cell-warn' : 'cell-muted'}>{driftText(state.drift)}</span>
       ),
@@ -58,7 +58,7 @@ export const syncColumns: Column<SyncState>[] = [
     title: 'Pending passwords',
     width: '128px',
     cell: (state) =>
-      state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : quiet,
+      state.waiting_passwords > 0 ? <span className="cell-warn">{count(state.waiting_passwords)}</span> : emptyCell,
   },
   {
     id: 'at',
@@ -75,7 +75,7 @@ export const syncColumns: Column<SyncState>[] = [
     title: 'Last error',
     essential: true,
     width: 'minmax(160px, 2fr)',
-    cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : quiet),
+    cell: (state) => (state.error ? <span title={state.error}>{state.error}</span> : emptyCell),
   },
 ]
 

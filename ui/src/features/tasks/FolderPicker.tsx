@@ -5,7 +5,7 @@ import { useDelayed } from '../../components/hooks'
 import { IconFile, IconFolder, IconLink } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, count } from '../../text/format'
-import { crumbs } from '../../text/paths'
+import { breadcrumbs } from '../../text/paths'
 import { type Reader, useFolder } from './folders'
 
 interface Props {
@@ -21,7 +21,7 @@ interface Props {
 
 /** Browses the folders of a node live, to choose what to back up. */
 export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props) {
-  const [at, setAt] = useState(crumbs(start).at(-2)?.path ?? '/')
+  const [at, setAt] = useState(breadcrumbs(start).at(-2)?.path ?? '/')
   const query = useFolder(reader, at, true)
   const folder = query.error ? undefined : query.data
   const slow = useDelayed(query.isFetching, 300)
@@ -40,7 +40,7 @@ export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props)
     <section className="picker" aria-label="Folders">
       <p className="picker-title">{query.data ? `Folders of ${query.data.node}` : 'Folders'}</p>
       <nav className="crumbs" aria-label="Path">
-        {crumbs(at).map(({ name, path }) => (
+        {breadcrumbs(at).map(({ name, path }) => (
           <button key={path} type="button" onClick={() => open(path)} disabled={path === at}>
             {name}
           </button>

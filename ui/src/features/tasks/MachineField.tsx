@@ -2,7 +2,7 @@ import { Select } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useBackupManagers } from '../../components/form/names'
 import { clusterOrigin } from '../../components/sesam/origin'
@@ -13,7 +13,7 @@ function useClientsLike(text: string) {
   const query = { q: text || undefined, sort: 'name', limit: 50, origin: [clusterOrigin] }
   return useQuery({
     queryKey: keys.top('clients', query),
-    queryFn: () => must(api.GET('/v1/clients', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/clients', { params: { query } })),
     placeholderData: keepPreviousData,
     staleTime: 30_000,
   })

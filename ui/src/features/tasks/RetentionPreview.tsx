@@ -1,13 +1,13 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Retention, RetentionPreview } from '../../api/types'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, dateTime, plural } from '../../text/format'
 
-const shown = 30
+const maxShown = 30
 
 /** Previews which backups of a task a retention would keep, and why. */
 export function KeptList({ task, retention }: { task: string; retention: Retention }) {
@@ -15,7 +15,9 @@ export function KeptList({ task, retention }: { task: string; retention: Retenti
   const preview = useQuery({
     queryKey: keys.top('backups', { task, retention: tried }), // every backup can change it
     queryFn: () =>
-      must(api.POST('/v1/tasks/{task}/retention/preview', { params: { path: { task } }, body: { retention: tried } })),
+      unwrap(
+        api.POST('/v1/tasks/{task}/retention/preview', { params: { path: { task } }, body: { retention: tried } }),
+      ),
     placeholderData: keepPreviousData,
     retry: false,
   })
@@ -40,7 +42,7 @@ function Kept({ preview }: { preview: RetentionPreview }) {
       <p>{keptText(preview)}</p>
       {preview.items.length > 0 && (
         <ul>
-          {preview.items.slice(0, shown).map((item) => (
+          {preview.items.slice(0, maxShown).map((item) => (
             <li key={item.backup} className={item.keep ? undefined : 'is-gone'}>
               <time dateTime={item.started_at}>{dateTime(item.started_at)}</time>
               <span className="cell-muted">{item.keep ? item.reasons.join(', ') : 'deleted, no rule applies'}</span>
@@ -48,8 +50,8 @@ function Kept({ preview }: { preview: RetentionPreview }) {
           ))}
         </ul>
       )}
-      {preview.items.length > shown && (
-        <p className="cell-muted">and {plural(preview.items.length - shown, 'older backup')}</p>
+      {preview.items.length > maxShown && (
+        <p className="cell-muted">and {plural(preview.items.length - maxShown, 'older backup')}</p>
       )}
     </div>
   )

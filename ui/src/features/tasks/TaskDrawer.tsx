@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
@@ -58,7 +58,7 @@ export function TaskDrawer({ task, onClose, onEdit, onRemove }: Props) {
 export function useTask(task: string) {
   return useQuery({
     queryKey: keys.one('tasks', task),
-    queryFn: () => must(api.GET('/v1/tasks/{task}', { params: { path: { task } } })),
+    queryFn: () => unwrap(api.GET('/v1/tasks/{task}', { params: { path: { task } } })),
     enabled: task !== '' && task !== '?',
   })
 }

@@ -40,7 +40,7 @@ export function TaskFormDrawer({ task, client, onClose }: Props) {
 }
 
 /** Fields that are always visible, and those among the options. */
-const shown = ['client', 'source'] as const
+const visibleFields = ['client', 'source'] as const
 const options = ['name', 'as', 'schedule', 'retention', ...advancedFields]
 
 /** Properties of a section of the form. */
@@ -100,7 +100,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
           >
             <summary>
               Name, schedule and other options
-              {!open && <span className="plan">{planOf(draft, name)}</span>}
+              {!open && <span className="plan">{optionsSummary(draft, name)}</span>}
             </summary>
             <div className="dialog">
               <TaskOptions {...part} defaultName={defaultName} />
@@ -121,7 +121,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
         verb={task ? 'Save' : 'Create task'}
         busy={busy}
         problem={problem}
-        fields={[...shown, ...options]}
+        fields={[...visibleFields, ...options]}
         draft={form}
         texts={fieldTexts}
         onCancel={() => onClose()}
@@ -131,7 +131,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
 }
 
 /** Describes the options of a task in one line. */
-function planOf(draft: Draft, name: string): string {
+function optionsSummary(draft: Draft, name: string): string {
   const runs = draft.schedule ? `runs on the schedule ${draft.schedule}` : 'runs only when it is started'
   const kept = retentionText(retentionOf(draft.retention))
   return `${name} ${runs} and keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`

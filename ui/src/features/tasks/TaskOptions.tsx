@@ -2,7 +2,7 @@ import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/cor
 import { type ReactNode, useState } from 'react'
 import { useNodeNames, useScheduleNames } from '../../components/form/names'
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
-import { sentence } from '../../text/format'
+import { capitalise } from '../../text/format'
 import { hasTimedLimits, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
 import { retentionOf, rules } from './retention'
@@ -124,7 +124,7 @@ function RetentionSection({ draft, set, errors, task }: PartProps) {
         {rules.map((rule) => (
           <TextInput
             key={rule}
-            label={rule === 'last' ? 'Latest' : sentence(rule)}
+            label={rule === 'last' ? 'Latest' : capitalise(rule)}
             inputMode="numeric"
             value={draft.retention[rule]}
             onChange={(e) =>

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
@@ -34,12 +34,12 @@ interface Params {
 
 const listing: Listing<Task, Params> = {
   noun: 'tasks',
-  fetch: (query) => must(api.GET('/v1/tasks', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/tasks', { params: { query } })),
   matches: (task, p) =>
-    anyOf(p.enabled, String(task.enabled)) &&
-    anyOf(p.client, task.client) &&
-    anyOf(p.schedule, task.schedule ?? '') &&
-    anyOf(p.origin, task.origin) &&
+    matchesFilter(p.enabled, String(task.enabled)) &&
+    matchesFilter(p.client, task.client) &&
+    matchesFilter(p.schedule, task.schedule ?? '') &&
+    matchesFilter(p.origin, task.origin) &&
     hasText(p.q, task.name, task.id, task.client),
   moves: (a, b) =>
     a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
@@ -170,7 +170,7 @@ export function TasksPage() {
         noun="tasks"
         one="task"
         objects={removing}
-        remove={(task) => must(api.DELETE('/v1/tasks/{task}', { params: { path: { task } } }))}
+        remove={(task) => unwrap(api.DELETE('/v1/tasks/{task}', { params: { path: { task } } }))}
         onClose={() => setRemoving([])}
         onDone={keep}
       >

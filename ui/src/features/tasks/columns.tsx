@@ -11,7 +11,7 @@ import { sourceText } from './draft'
 import { useLastBackup, useNextRun } from './hooks'
 import { retentionText } from './retention'
 
-const none = <span className="cell-muted">–</span>
+const emptyCell = <span className="cell-muted">–</span>
 
 export function SwitchBadge({ task }: { task: Task }) {
   return <StateBadge look={task.enabled ? switchStates.enabled : switchStates.disabled} />
@@ -40,8 +40,8 @@ export function LastResult({ task, link }: { task: Task; link?: boolean }) {
 
 export function NextRun({ task }: { task: Task }) {
   const at = useNextRun(task)
-  if (!task.schedule) return isRemote(task) ? none : <span className="cell-muted">manual</span>
-  return at ? <Ago at={at} /> : none
+  if (!task.schedule) return isRemote(task) ? emptyCell : <span className="cell-muted">manual</span>
+  return at ? <Ago at={at} /> : emptyCell
 }
 
 /** The columns of the list of tasks. */
@@ -74,13 +74,13 @@ export const taskColumns: Column<Task>[] = [
     title: 'Schedule',
     width: 'minmax(90px, 0.8fr)',
     sort: 'schedule',
-    cell: (task) => task.schedule ?? none,
+    cell: (task) => task.schedule ?? emptyCell,
   },
   {
     id: 'retention',
     title: 'Retention',
     width: 'minmax(110px, 1.1fr)',
-    cell: (task) => (isRemote(task) ? none : <span className="cell-muted">{retentionText(task.retention)}</span>),
+    cell: (task) => (isRemote(task) ? emptyCell : <span className="cell-muted">{retentionText(task.retention)}</span>),
   },
 ]
 

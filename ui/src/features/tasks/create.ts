@@ -1,4 +1,4 @@
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem, Problem } from '../../api/problem'
 import type { Task } from '../../api/types'
 import { notifyError } from '../../components/page/notify'
@@ -8,7 +8,7 @@ import { type Draft, inputOf, nightly } from './draft'
  * Creates an object that the task needs. Others may have created it in the meantime. If its
  * name is invalid, the error belongs to the field of the form that has the name.
  */
-async function need(field: string, create: Promise<unknown>) {
+async function createIfMissing(field: string, create: Promise<unknown>) {
   try {
     await create
   } catch (thrown) {
@@ -31,12 +31,18 @@ async function need(field: string, create: Promise<unknown>) {
 export async function createTask(draft: Draft, schedules: readonly string[], key: string): Promise<Task> {
   const headers = (step: string) => ({ 'Bcm-Request-Id': `${key}-${step}` })
   if (draft.new_client)
-    await need('client', must(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })))
+    await createIfMissing(
+      'client',
+      unwrap(api.POST('/v1/clients', { body: { name: draft.client }, headers: headers('client') })),
+    )
   if (draft.schedule === nightly.name && !schedules.includes(nightly.name))
-    await need('schedule', must(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })))
-  const task = await must(api.POST('/v1/tasks', { body: inputOf(draft), headers: headers('task') }))
+    await createIfMissing(
+      'schedule',
+      unwrap(api.POST('/v1/schedules', { body: nightly, headers: headers('schedule') })),
+    )
+  const task = await unwrap(api.POST('/v1/tasks', { body: inputOf(draft), headers: headers('task') }))
   if (draft.run) {
-    await must(api.POST('/v1/backups', { body: { task: task.id }, headers: headers('backup') })).catch(
+    await unwrap(api.POST('/v1/backups', { body: { task: task.id }, headers: headers('backup') })).catch(
       (thrown: unknown) => notifyError(`Task ${task.name} was created, but its backup did not start`, thrown),
     )
   }

@@ -1,7 +1,7 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
-import { changed, lines } from '../../text/lines'
+import { changedFields, lines } from '../../text/lines'
 import { type RuleName, retentionOf, retentionTyped } from './retention'
 
 /** The form fields of a task. */
@@ -153,7 +153,7 @@ export function inputOf(draft: Draft): TaskInput {
 
 /** Returns the changed fields for an update request. The client of a task can't be changed. */
 export function changeOf(before: Draft, after: Draft): Partial<Omit<TaskInput, 'client'>> {
-  const { client: _, ...change } = changed(inputOf(before), inputOf(after))
+  const { client: _, ...change } = changedFields(inputOf(before), inputOf(after))
   return change
 }
 

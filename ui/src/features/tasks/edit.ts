@@ -1,4 +1,4 @@
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import type { Task } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
@@ -9,7 +9,7 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
   const params = { path: { task: id } }
 
   return {
-    read: () => must(api.GET('/v1/tasks/{task}', { params })),
+    read: () => unwrap(api.GET('/v1/tasks/{task}', { params })),
     draftOf,
     selectors: { kind: ['paths', 'exclude', 'one_file_system', 'exclude_snapshots', 'as', 'command', 'shell', 'file'] },
     write: ({ current, before, after, headers }) => {
@@ -17,7 +17,7 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
       if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
 
       // Must throws if it needs an approval.
-      return must(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task>
+      return unwrap(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task>
     },
   }
 }

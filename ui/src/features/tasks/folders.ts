@@ -1,5 +1,5 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useBackupManagers } from '../../components/form/names'
 import type { Draft } from './draft'
@@ -25,7 +25,7 @@ export function useHasNoAgent(draft: Draft): boolean | undefined {
   const { client, new_client: isNew } = draft
   const { data, isError } = useQuery({
     queryKey: keys.one('clients', client),
-    queryFn: () => must(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '' && !isNew,
   })
 
@@ -40,8 +40,8 @@ export function useFolder(reader: Reader, path: string, keep = false) {
     queryFn: () => {
       const query = { path }
       return 'node' in reader
-        ? must(api.GET('/v1/nodes/{node}/files', { params: { path: reader, query } }))
-        : must(api.GET('/v1/clients/{client}/folder', { params: { path: reader, query } }))
+        ? unwrap(api.GET('/v1/nodes/{node}/files', { params: { path: reader, query } }))
+        : unwrap(api.GET('/v1/clients/{client}/folder', { params: { path: reader, query } }))
     },
     retry: false, // the server has waited already
     staleTime: 20_000,

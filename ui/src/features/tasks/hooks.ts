@@ -1,11 +1,11 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { live } from '../../api/live'
 import { keys } from '../../api/queries'
 import type { Backup, Task } from '../../api/types'
 import { useSchedules } from '../../components/form/names'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { isLive } from '../../components/runs/run'
 import { isRemote } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
@@ -17,7 +17,7 @@ export function useLastBackup({ name, origin }: Pick<Task, 'name' | 'origin'>): 
   const query = { task: [name], origin: [origin], sort: '-created_at', limit: 1 }
   return useQuery({
     queryKey: lastKey({ task: name, origin }),
-    queryFn: async () => (await must(api.GET('/v1/backups', { params: { query } }))).items[0] ?? null,
+    queryFn: async () => (await unwrap(api.GET('/v1/backups', { params: { query } }))).items[0] ?? null,
     staleTime: 300_000,
     // The event stream does not report the end of runs that a SEP sesam server started itself.
     refetchInterval: ({ state }) => (state.data && isRemote(state.data) && isLive(state.data.status) ? 5000 : false),
@@ -25,7 +25,7 @@ export function useLastBackup({ name, origin }: Pick<Task, 'name' | 'origin'>): 
 }
 
 /** Whether after replaces before as the latest backup of a task. */
-export function newer(before: Backup | null | undefined, after: Backup): boolean {
+export function replacesLatest(before: Backup | null | undefined, after: Backup): boolean {
   return !before || after.id === before.id || after.created_at > before.created_at
 }
 
@@ -39,7 +39,7 @@ export function useFollowLast() {
           if (change.topic !== 'backups' || change.kind !== 'changed') continue
           const backup = change.object as Backup
           client.setQueryData<Backup | null>(lastKey(backup), (was) =>
-            was !== undefined && newer(was, backup) ? backup : was,
+            was !== undefined && replacesLatest(was, backup) ? backup : was,
           )
         }
       }),
@@ -59,10 +59,10 @@ export function useSetEnabled() {
   const client = useQueryClient()
   return async (tasks: Task[], enabled: boolean): Promise<string[]> => {
     const ids = tasks.filter((task) => task.enabled !== enabled).map((task) => task.id)
-    const failed = await each(
+    const failed = await runForEach(
       ids,
       (n) => `${plural(n, 'task')} ${enabled ? 'enabled' : 'disabled'}.`,
-      (task) => must(api.PATCH('/v1/tasks/{task}', { params: { path: { task } }, body: { enabled } })),
+      (task) => unwrap(api.PATCH('/v1/tasks/{task}', { params: { path: { task } }, body: { enabled } })),
     )
     await client.invalidateQueries({ queryKey: keys.all('tasks') })
     return failed
@@ -73,10 +73,10 @@ export function useSetEnabled() {
 export function useRun() {
   const client = useQueryClient()
   return async (tasks: string[]): Promise<string[]> => {
-    const failed = await each(
+    const failed = await runForEach(
       tasks,
       (n) => `${plural(n, 'backup')} started.`,
-      (task) => must(api.POST('/v1/backups', { body: { task } })),
+      (task) => unwrap(api.POST('/v1/backups', { body: { task } })),
     )
     await client.invalidateQueries({ queryKey: keys.all('backups') })
     return failed

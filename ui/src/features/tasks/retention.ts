@@ -4,7 +4,7 @@ import type { Retention } from '../../api/types'
 export const rules = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const
 export type RuleName = (typeof rules)[number]
 
-const words: Record<RuleName, string> = {
+const ruleLabels: Record<RuleName, string> = {
   last: 'latest',
   hourly: 'hourly',
   daily: 'daily',
@@ -15,7 +15,9 @@ const words: Record<RuleName, string> = {
 
 /** Describes a retention: "7 daily, 4 weekly". Without rules, everything is kept. */
 export function retentionText(retention: Retention | undefined): string {
-  const kept = rules.filter((rule) => (retention?.[rule] ?? 0) > 0).map((rule) => `${retention![rule]} ${words[rule]}`)
+  const kept = rules
+    .filter((rule) => (retention?.[rule] ?? 0) > 0)
+    .map((rule) => `${retention![rule]} ${ruleLabels[rule]}`)
   return kept.length > 0 ? kept.join(', ') : 'all backups'
 }
 

@@ -1,7 +1,7 @@
 import { Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useMe } from '../../api/session'
 import { Modal } from '../../components/dialog/Dialog'
@@ -53,7 +53,7 @@ function Api({ onClose }: { onClose: () => void }) {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { name: name.trim(), ...(ttl && { ttl }), ...(user !== me && { user }) }
-      const made = await must(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const made = await unwrap(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('api-tokens') })
       form.forget()
       setToken(made.token)

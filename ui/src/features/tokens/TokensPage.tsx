@@ -1,7 +1,7 @@
 import { SegmentedControl } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { type Listing, useList } from '../../api/list'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -16,7 +16,7 @@ import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dateTime, plural } from '../../text/format'
@@ -33,14 +33,14 @@ interface Params {
   sort: string
 }
 
-const every = 10_000 // the event stream does not report tokens
-const rules = { every, matches: () => true, moves: () => false }
+const refreshInterval = 10_000 // the event stream does not report tokens
+const rules = { every: refreshInterval, matches: () => true, moves: () => false }
 const listings: Record<Kind, Listing<Token, Params>> = {
-  join: { ...rules, noun: 'join-tokens', fetch: (query) => must(api.GET('/v1/join-tokens', { params: { query } })) },
-  api: { ...rules, noun: 'api-tokens', fetch: (query) => must(api.GET('/v1/api-tokens', { params: { query } })) },
+  join: { ...rules, noun: 'join-tokens', fetch: (query) => unwrap(api.GET('/v1/join-tokens', { params: { query } })) },
+  api: { ...rules, noun: 'api-tokens', fetch: (query) => unwrap(api.GET('/v1/api-tokens', { params: { query } })) },
 }
 const columns = { join: joinColumns as Column<Token>[], api: apiColumns as Column<Token>[] }
-const about = {
+const descriptions = {
   join: 'Join tokens let new nodes join the grid',
   api: 'API tokens let programs act on behalf of a user',
 }
@@ -56,7 +56,7 @@ export function TokensPage() {
   return (
     <Page
       title="Tokens"
-      note={about[kind]}
+      note={descriptions[kind]}
       actions={
         <>
           <SegmentedControl
@@ -136,7 +136,7 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
         onClear={clear}
         empty={
           <Empty title="No tokens yet" action={verb} onAction={onMake} disabledReason={cannotWrite}>
-            {about[kind]}.
+            {descriptions[kind]}.
           </Empty>
         }
       />
@@ -234,12 +234,12 @@ interface RevokeProps {
 function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
   const queries = useQueryClient()
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       tokens.map((token) => token.id),
       (n) => `${plural(n, 'token')} revoked.`,
       (token) => {
         const params = { params: { path: { token } } }
-        return must(
+        return unwrap(
           kind === 'join'
             ? api.DELETE('/v1/join-tokens/{token}', params)
             : api.DELETE('/v1/api-tokens/{token}', params),

@@ -1,7 +1,7 @@
 import { MultiSelect, PasswordInput, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { Modal } from '../../components/dialog/Dialog'
 import { FormFoot } from '../../components/form/FormFoot'
@@ -46,7 +46,7 @@ function Form({ onClose }: { onClose: () => void }) {
     if (name.trim() === '' || password === '') return
     void send(async (requestKey) => {
       const body = { name: name.trim(), password, groups, ...(full_name.trim() && { full_name: full_name.trim() }) }
-      const user = await must(api.POST('/v1/users', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const user = await unwrap(api.POST('/v1/users', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('users') })
       notifySuccess(`User ${user.name} created.`)
       form.forget()

@@ -1,9 +1,9 @@
 import { useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { User } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
 
 interface Props {
@@ -18,10 +18,10 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
   const queries = useQueryClient()
   const one = users.length === 1 ? users[0] : undefined
   const confirm = async () => {
-    const failed = await each(
+    const failed = await runForEach(
       users.map((user) => user.id),
       (n) => `${plural(n, 'user')} removed.`,
-      (user) => must(api.DELETE('/v1/users/{user}', { params: { path: { user } } })),
+      (user) => unwrap(api.DELETE('/v1/users/{user}', { params: { path: { user } } })),
     )
     onDone(failed)
     await queries.invalidateQueries({ queryKey: ['users', 'list'] })

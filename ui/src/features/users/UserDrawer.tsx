@@ -1,7 +1,7 @@
 import { MultiSelect, PasswordInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -34,7 +34,7 @@ interface Props {
 export function UserDrawer({ user, onClose, onRemove }: Props) {
   const query = useQuery({
     queryKey: keys.one('users', user),
-    queryFn: () => must(api.GET('/v1/users/{user}', { params: { path: { user } } })),
+    queryFn: () => unwrap(api.GET('/v1/users/{user}', { params: { path: { user } } })),
     enabled: user !== '',
   })
   return (
@@ -148,9 +148,9 @@ function Groups({ user, onDone }: EditProps) {
     void send(async (requestKey) => {
       const params = { path: { user: user.id } }
       await form.save(requestKey, {
-        read: () => must(api.GET('/v1/users/{user}', { params })),
+        read: () => unwrap(api.GET('/v1/users/{user}', { params })),
         draftOf: ({ groups }) => ({ groups }),
-        write: ({ after, headers }) => must(api.PATCH('/v1/users/{user}', { params, body: after, headers })),
+        write: ({ after, headers }) => unwrap(api.PATCH('/v1/users/{user}', { params, body: after, headers })),
       })
 
       await queries.invalidateQueries({ queryKey: keys.all('users') })
@@ -184,7 +184,7 @@ function Password({ user, onDone }: EditProps) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async () => {
-      await must(api.PATCH('/v1/users/{user}', { params: { path: { user: user.id } }, body: { password } }))
+      await unwrap(api.PATCH('/v1/users/{user}', { params: { path: { user: user.id } }, body: { password } }))
 
       await queries.invalidateQueries({ queryKey: keys.all('users') })
       notifySuccess(`Password of ${user.name} set.`)
@@ -221,7 +221,7 @@ function Events({ user }: { user: User }) {
   const query = { object: [user.id], sort: '-created_at', limit: 20 }
   const events = useQuery({
     queryKey: keys.top('events', query),
-    queryFn: () => must(api.GET('/v1/events', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/events', { params: { query } })),
     enabled: cannotReadEvents === undefined,
   })
   if (cannotReadEvents !== undefined) return <p className="cell-muted">{cannotReadEvents}</p>

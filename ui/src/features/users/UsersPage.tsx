@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react'
-import { api, must } from '../../api/client'
-import { anyOf, hasText, type Listing, thenByName, useList } from '../../api/list'
+import { api, unwrap } from '../../api/client'
+import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
@@ -33,12 +33,12 @@ interface Params {
 
 const listing: Listing<User, Params> = {
   noun: 'users',
-  fetch: (query) => must(api.GET('/v1/users', { params: { query } })),
+  fetch: (query) => unwrap(api.GET('/v1/users', { params: { query } })),
   matches: (user, p) =>
-    anyOf(p.enabled, String(user.enabled)) &&
-    anyOf(p.group, ...user.groups) &&
-    anyOf(p.origin, ...originsOf(user)) &&
-    anyOf(p.sync, user.sync) &&
+    matchesFilter(p.enabled, String(user.enabled)) &&
+    matchesFilter(p.group, ...user.groups) &&
+    matchesFilter(p.origin, ...originsOf(user)) &&
+    matchesFilter(p.sync, user.sync) &&
     hasText(p.q, user.name, user.id),
   moves: (a, b) => a.enabled !== b.enabled || a.name !== b.name || a.groups.join() !== b.groups.join(),
 }

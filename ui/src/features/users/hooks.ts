@@ -1,22 +1,22 @@
 import { type InfiniteData, useQuery, useQueryClient } from '@tanstack/react-query'
-import { api, must } from '../../api/client'
+import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Group, Page, User } from '../../api/types'
-import { each } from '../../components/page/notify'
+import { runForEach } from '../../components/page/notify'
 import { clusterOrigin } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
 
 const query = { sort: 'name', limit: 200, origin: [clusterOrigin] }
-const none: Group[] = []
+const noGroups: Group[] = []
 
 /** Returns the groups that users can belong to. */
 export function useGroups(): Group[] {
   const groups = useQuery({
     queryKey: keys.top('groups', query),
-    queryFn: () => must(api.GET('/v1/groups', { params: { query } })),
+    queryFn: () => unwrap(api.GET('/v1/groups', { params: { query } })),
     staleTime: 60_000,
   })
-  return groups.data?.items ?? none
+  return groups.data?.items ?? noGroups
 }
 
 /**
@@ -37,10 +37,10 @@ export function useSetEnabled() {
     }
     show(enabled, ids)
     const verb = enabled ? 'enabled' : 'disabled'
-    const failed = await each(
+    const failed = await runForEach(
       ids,
       (n) => `${plural(n, 'user')} ${verb}.`,
-      (user) => must(api.PATCH('/v1/users/{user}', { params: { path: { user } }, body: { enabled } })),
+      (user) => unwrap(api.PATCH('/v1/users/{user}', { params: { path: { user } }, body: { enabled } })),
     )
     show(!enabled, failed)
     void client.invalidateQueries({ queryKey: keys.all('users') })

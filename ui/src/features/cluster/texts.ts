@@ -2,14 +2,17 @@ import type { Cluster, Member } from '../../api/types'
 import { count, plural } from '../../text/format'
 
 /** Describes how many log entries a manager is missing. */
-export function behind(cluster: Pick<Cluster, 'commit_index'>, member: Pick<Member, 'last_index' | 'healthy'>): string {
+export function lagText(
+  cluster: Pick<Cluster, 'commit_index'>,
+  member: Pick<Member, 'last_index' | 'healthy'>,
+): string {
   if (!member.healthy && member.last_index === 0) return 'unknown'
   const missing = Math.max(0, cluster.commit_index - member.last_index)
   return missing === 0 ? 'none' : `${count(missing)} ${missing === 1 ? 'entry' : 'entries'}`
 }
 
 /** Returns why a manager can't accept changes, or soon won't. Returns undefined if there is no problem. */
-export function troubleOf(member: Pick<Member, 'damaged' | 'full' | 'low'>): string | undefined {
+export function problemText(member: Pick<Member, 'damaged' | 'full' | 'low'>): string | undefined {
   if (member.damaged)
     return 'Its state differs from the other managers. Remove it and let it join again with an empty directory.'
   return member.full || member.low || undefined
