@@ -239,7 +239,7 @@ func TestKeepFresh(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)
 		var renewals atomic.Int64
-		go func() { ended <- i.KeepFresh(ctx, a, func() { renewals.Add(1) }, quiet()) }()
+		go func() { ended <- i.RunRenewal(ctx, a, func() { renewals.Add(1) }, quiet()) }()
 		advance(11 * time.Hour)
 
 		if a.given.Load() != 1 {
@@ -280,7 +280,7 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		a.fails.Store(8)
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)
-		go func() { ended <- i.KeepFresh(ctx, a, nil, quiet()) }()
+		go func() { ended <- i.RunRenewal(ctx, a, nil, quiet()) }()
 		advance(2 * time.Minute)
 
 		err = i.Usable(time.Now())

@@ -30,10 +30,10 @@ const (
 	renewMaxExpired = 10 * time.Second
 )
 
-// KeepFresh renews the certificate until ctx ends: at a random time in the second half of its
+// RunRenewal renews the certificate until ctx ends: at a random time in the second half of its
 // life, or at once if it isn't valid. Open connections stay; new ones use the new certificate.
 // renewed, if set, is called after each renewal.
-func (i *Identity) KeepFresh(ctx context.Context, renewer Renewer, renewed func(), log hclog.Logger) error {
+func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func(), log hclog.Logger) error {
 	at, wait := i.renewAt(), minRenewPause
 	for {
 		left := time.Until(at)

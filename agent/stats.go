@@ -8,12 +8,12 @@ import (
 
 // Stats holds figures for monitoring.
 type Stats struct {
-	Working    map[fsm.OrderKind]int // running attempts; 0 for other kinds that the node's roles support
-	Unreported int                   // results and starts that no manager has answered
-	Remembered int                   // attempts in the journal
-	Journal    int64                 // size of the journal in bytes
-	Heard      time.Time             // when an answer was last accepted; zero if never
-	Begun      time.Time             // when the agent was created
+	Running         map[fsm.OrderKind]int // running attempts; 0 for other kinds that the node's roles support
+	Unreported      int                   // results and starts that no manager has answered
+	JournalAttempts int                   // attempts in the journal
+	Journal         int64                 // size of the journal in bytes
+	LastAnswerAt    time.Time             // when an answer was last accepted; zero if never
+	StartedAt       time.Time             // when the agent was created
 }
 
 // Stats returns the agent's current figures.
@@ -22,25 +22,25 @@ func (a *Agent) Stats() Stats {
 	defer a.mu.Unlock()
 
 	s := Stats{
-		Working:    make(map[fsm.OrderKind]int),
-		Unreported: a.outbox.count(),
-		Journal:    a.journal.size,
-		Heard:      a.newestAt,
-		Begun:      a.startedAt,
+		Running:      make(map[fsm.OrderKind]int),
+		Unreported:   a.outbox.count(),
+		Journal:      a.journal.size,
+		LastAnswerAt: a.newestAt,
+		StartedAt:    a.startedAt,
 	}
 
 	for role := range a.roles {
 		for _, kind := range fsm.OrderKinds(role) {
-			s.Working[kind] = 0
+			s.Running[kind] = 0
 		}
 	}
 
 	for _, j := range a.jobs {
-		s.Working[j.order.Kind]++
+		s.Running[j.order.Kind]++
 	}
 
 	for _, attempts := range a.journal.runs {
-		s.Remembered += len(attempts)
+		s.JournalAttempts += len(attempts)
 	}
 
 	return s

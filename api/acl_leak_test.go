@@ -80,7 +80,7 @@ func newACLEnv(t *testing.T) (w *testEnv, eve string) {
 		&accesscmd.CreateGroup{
 			ID:     "g-eve",
 			Name:   "Nearly all",
-			Rank:   access.Unbarred - 1,
+			Rank:   access.ACLExemptRank - 1,
 			Rights: []access.Right{access.All},
 		},
 		&accesscmd.CreateUser{

@@ -53,7 +53,7 @@ func newOutsiders(t *testing.T) *hiddenEnv {
 		&accesscmd.CreateGroup{
 			ID:     "g-eve",
 			Name:   "Nearly all",
-			Rank:   access.Unbarred - 1,
+			Rank:   access.ACLExemptRank - 1,
 			Rights: []access.Right{access.All},
 		},
 		&accesscmd.CreateGroup{

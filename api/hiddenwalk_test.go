@@ -64,7 +64,7 @@ func (w *hiddenEnv) pathValues(t *testing.T) map[string][]string {
 		"{event}":       idsIn(v.Events),
 		"{group}":       {"g1", "g-insiders"},
 		"{job}":         idsIn(v.Jobs),
-		"{kind}":        access.Listable(),
+		"{kind}":        access.ACLNouns(),
 		"{node}":        idsIn(v.Nodes),
 		"{object}":      slices.Concat(idsIn(v.Clients), idsIn(v.Tasks), idsIn(v.Schedules), idsIn(v.Repositories)),
 		"{receiver}":    idsIn(v.Receivers),

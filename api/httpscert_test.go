@@ -168,7 +168,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		return clusterapi.RenewPair(w.api, v, &certcmd.InstallKeyPair{
+		return clusterapi.RenewHTTPSCertificate(w.api, v, &certcmd.InstallKeyPair{
 			Job:         "job",
 			Renews:      "pair-1",
 			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"},
@@ -411,7 +411,7 @@ func TestACMEIsTheOnlyAuthority(t *testing.T) {
 		Job:         "job",
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "mine"}, Node: "m1", Directory: "https://ca.example/dir"},
 	}
-	if got := clusterapi.RenewPair(w.api, v, cmd); got != fsm.Command(cmd) {
+	if got := clusterapi.RenewHTTPSCertificate(w.api, v, cmd); got != fsm.Command(cmd) {
 		t.Fatalf("%+v", got)
 	}
 

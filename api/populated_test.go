@@ -156,8 +156,8 @@ func (e endless) Read(p []byte) (int, error) { return len(p), e.ctx.Err() }
 
 func (fakeFiles) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
-	out := backend.FileFindings{Searched: len(q.In)}
-	for _, s := range q.In {
+	out := backend.FileFindings{Searched: len(q.Backups)}
+	for _, s := range q.Backups {
 		for _, name := range []string{"a.txt", "b.txt", "c.txt"} {
 			if strings.Contains(name, q.Name) {
 				out.Found = append(out.Found, backend.FoundFile{

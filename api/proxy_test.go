@@ -196,25 +196,25 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		}
 
 		ended[who] = open(proxied, secret)
-		ended[who].Works(t, who)
+		ended[who].AssertEchoes(t, who)
 		w.Must(t, by, end(token.ID))
 	}
 
 	for who, s := range ended {
-		s.Ends(t, who)
+		s.AssertClosed(t, who)
 	}
 
-	mine.Works(t, "a user who keeps the right")
+	mine.AssertEchoes(t, "a user who keeps the right")
 	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
-	mine.Ends(t, "the server is removed")
+	mine.AssertClosed(t, "the server is removed")
 }
 
 func TestUpgradedConnectionsEndWithTheSession(t *testing.T) {
 	w, _ := newSesamEnv(t, apitest.Echo)
 	s := w.sockets(t)(proxied, w.login(t, "admin", adminPassword))
-	s.Works(t, "at first")
+	s.AssertEchoes(t, "at first")
 	w.Tick(access.SessionIdle)
-	s.Ends(t, "half an hour later")
+	s.AssertClosed(t, "half an hour later")
 }
 
 // The base address that the API returns must be a valid URL for any server name.

@@ -232,7 +232,7 @@ func TestIdleSessionsEnd(t *testing.T) {
 		return n
 	}
 
-	w.Tick(access.SeeEvery - time.Minute)
+	w.Tick(access.SessionTouchInterval - time.Minute)
 	me(used, 200)
 	if seen() != 0 {
 		t.Error("every request is stored as the last use")

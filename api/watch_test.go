@@ -116,7 +116,7 @@ func newRevocationEnv(t *testing.T) *testEnv {
 		&accesscmd.CreateGroup{
 			ID:     "all",
 			Name:   "all",
-			Rank:   access.Unbarred - 1,
+			Rank:   access.ACLExemptRank - 1,
 			Rights: []access.Right{access.All},
 		})
 

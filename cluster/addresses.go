@@ -25,7 +25,7 @@ const (
 // then those from itself, the state and gossip. The caller must verify the identity of the
 // peer.
 func (n *Node) addresses(id string) []string {
-	all := n.addressBook.Of(id)
+	all := n.addressBook.Candidates(id)
 	if m, ok := n.state.Now().Nodes.Get(id); ok {
 		all = append(all, m.Addresses.Member)
 	}

@@ -39,7 +39,7 @@ type membership struct {
 
 // serveMembership answers managers that ask about their membership.
 func (n *Node) serveMembership(ctx context.Context) error {
-	listener := n.port.Listener(transport.ALPNStanding)
+	listener := n.port.Listener(transport.ALPNMembership)
 	for {
 		conn, err := listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -139,7 +139,7 @@ func (n *Node) askMembership(ctx context.Context, id string) (membership, error)
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
 
-	conn, err := n.port.Dial(ctx, id, transport.ALPNStanding)
+	conn, err := n.port.Dial(ctx, id, transport.ALPNMembership)
 	if err != nil {
 		return membership{}, err
 	}

@@ -108,12 +108,12 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 
 	n.replayed = &replay.FSM{FSM: state}
 	n.heartbeats = heartbeat.New(heartbeat.Config{
-		ID:   cfg.ID,
-		Now:  state.Now,
-		Send: n.sendHeartbeat,
-		News: n.wakeReconciler,
-		Log:  log,
-		Disk: func() raftstore.DiskState { return n.store.DiskState() },
+		ID:           cfg.ID,
+		Now:          state.Now,
+		Send:         n.sendHeartbeat,
+		NodeAppeared: n.wakeReconciler,
+		Log:          log,
+		Disk:         func() raftstore.DiskState { return n.store.DiskState() },
 	})
 
 	n.orders = orders.NewWatcher(state.Now)

@@ -235,7 +235,7 @@ func (n *Node) replaceState(ctx context.Context, from io.Reader) error {
 
 	// Reading a snapshot takes long. All managers do it before the last entry, so that they do
 	// not block the log.
-	if err := n.state.Staged(ctx, upload); err != nil {
+	if err := n.state.WaitStaged(ctx, upload); err != nil {
 		n.dropPieces(ctx, upload)
 		return fsm.Errorf(fsm.Invalid, "%v", err)
 	}

@@ -154,7 +154,7 @@ func (n *Node) cancelWithoutMajority(leaving context.Context, cancel context.Can
 			cancel()
 		}
 
-		_ = backoff.Sleep(leaving, heartbeat.Every/4)
+		_ = backoff.Sleep(leaving, heartbeat.Interval/4)
 	}
 }
 

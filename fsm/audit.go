@@ -168,9 +168,9 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 	}
 }
 
-// Reach returns how far back the audit trail goes for the actions of people, and for those
+// AuditReach returns how far back the audit trail goes for the actions of people, and for those
 // of nodes and plans.
-func (v *View) Reach() (people, grid audit.Reach) {
+func (v *View) AuditReach() (people, grid audit.Reach) {
 	if v.Version() < trailsSince {
 		all := v.reachOf(v.oldestEvent(audit.MixedTrail), v.Events.Len() >= audit.MaxGridEvents)
 		return all, all

@@ -8,9 +8,9 @@ import (
 	"bcm/fsm/usage"
 )
 
-// AllDeleted returns when the last good backup of a client was deleted, 0 when the client
+// LastBackupDeletedAt returns when the last good backup of a client was deleted, 0 when the client
 // has one or never had one.
-func (v *View) AllDeleted(client string) (at Time) {
+func (v *View) LastBackupDeletedAt(client string) (at Time) {
 	for range v.Backups.By("restorable", client) {
 		return 0
 	}
@@ -37,9 +37,9 @@ func (t *Tables) SuccessorStorage(r *catalog.Repository) string {
 	return ""
 }
 
-// Complete reports whether a storage has all data of a repository: the primary always does,
+// HasCompleteCopy reports whether a storage has all data of a repository: the primary always does,
 // another one if its last copy began after the last change.
-func (t *Tables) Complete(r *catalog.Repository, storage string) bool {
+func (t *Tables) HasCompleteCopy(r *catalog.Repository, storage string) bool {
 	_, exists := t.Nodes.Get(storage)
 	if !exists || len(r.Storages) == 0 {
 		return false
@@ -79,9 +79,9 @@ func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 	return nil
 }
 
-// WhyNeeded returns why the old copies of a repository must not be deleted now, "" when all wanted
+// WhyOldCopiesNeeded returns why the old copies of a repository must not be deleted now, "" when all wanted
 // copies are complete and undamaged.
-func (t *Tables) WhyNeeded(repository string) string {
+func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	r, ok := t.Repositories.Get(repository)
 	if !ok || len(r.Storages) < t.WantedCopies(repository) {
 		return "the repository has fewer copies than it should"
@@ -95,11 +95,11 @@ func (t *Tables) WhyNeeded(repository string) string {
 		switch {
 		case !known || !n.Up():
 			return t.NodeName(id) + " is not online"
-		case !copied || !t.Complete(r, id) || c.Heal != "":
+		case !copied || !t.HasCompleteCopy(r, id) || c.Heal != "":
 			return "the copy on " + n.Name + " is not complete"
 		case c.Lost > 0 || c.Differ > 0 || c.Suspect || u.Lost > 0:
 			return "the copy on " + n.Name + " is damaged"
-		case u.Blobs == 0 || u.Reported <= t.Replaced():
+		case u.Blobs == 0 || u.Reported <= t.ReplacedAtIndex():
 			return n.Name + " has not reported data of the repository yet"
 		}
 	}
@@ -109,15 +109,15 @@ func (t *Tables) WhyNeeded(repository string) string {
 
 // GoodBackups returns the backups of a task that can be restored, the newest first.
 func (v *View) GoodBackups(task string) []*catalog.Backup {
-	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), v.Lost)
+	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), v.IsBackupLost)
 	slices.SortFunc(good, func(a, b *catalog.Backup) int {
 		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
 	})
 	return good
 }
 
-// Zone returns the name of the time zone in which the days of a task begin and end.
-func (t *Tables) Zone(task *catalog.Task) string {
+// TaskZone returns the name of the time zone in which the days of a task begin and end.
+func (t *Tables) TaskZone(task *catalog.Task) string {
 	if s, ok := t.Schedules.Get(task.Schedule); ok {
 		return s.Zone
 	}
@@ -143,15 +143,15 @@ func (t *Tables) HasCopy(r *catalog.Repository, storage string) bool {
 	return ok && replica.AsOf != 0
 }
 
-// Changing reports whether an active run changes the data of a repository, or may do so. No
+// IsBeingChanged reports whether an active run changes the data of a repository, or may do so. No
 // other storage can become the primary until it has ended.
-func (v *View) Changing(r *catalog.Repository) bool {
+func (v *View) IsBeingChanged(r *catalog.Repository) bool {
 	return v.Jobs.Count("lease", r.ID) > 0 || v.HasWriter(r)
 }
 
-// Lost reports whether the data of a backup was lost when the primary storage of its
+// IsBackupLost reports whether the data of a backup was lost when the primary storage of its
 // repository was rolled back to an older image, and no copy had it.
-func (v *View) Lost(b *catalog.Backup) bool {
+func (v *View) IsBackupLost(b *catalog.Backup) bool {
 	if b.Status == Deleted || b.Snapshot == "" {
 		return false
 	}

@@ -11,8 +11,8 @@ import (
 // rejoinHint says how a rejected node can join again.
 const rejoinHint = "start it with --join and a new token: bcm token create"
 
-// Admits returns why the holder of a certificate may not act as a node, nil when it may.
-func (v *View) Admits(node, serial string) error {
+// CheckNodeCertificate returns why the holder of a certificate may not act as a node, nil when it may.
+func (v *View) CheckNodeCertificate(node, serial string) error {
 	if _, ok := v.Nodes.Get(node); !ok {
 		return Errorf(Denied, "node %s does not belong to the grid, or was removed from it; %s", node, rejoinHint)
 	}
@@ -25,12 +25,12 @@ func (v *View) Admits(node, serial string) error {
 	return nil
 }
 
-// MayRenewLate returns why a node may not renew an expired certificate, nil when it may.
+// CheckLateRenewal returns why a node may not renew an expired certificate, nil when it may.
 // The node must still belong to the grid, and neither that certificate nor its newest one may be
 // revoked. key is the digest of the node's public key, which must be the one of its newest
 // certificate.
-func (v *View) MayRenewLate(node, serial string, key []byte) error {
-	if err := v.Admits(node, serial); err != nil {
+func (v *View) CheckLateRenewal(node, serial string, key []byte) error {
+	if err := v.CheckNodeCertificate(node, serial); err != nil {
 		return err
 	}
 
@@ -95,8 +95,8 @@ func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.Certificate
 	}
 }
 
-// RenewRoom returns how many certificates of a wave may be renewed at the same time.
-func (t *Tables) RenewRoom(wave string) int {
+// RenewalLimit returns how many certificates of a wave may be renewed at the same time.
+func (t *Tables) RenewalLimit(wave string) int {
 	n := t.Servers.Len()
 	if wave == grid.RoleManager {
 		n = t.Nodes.Count("role", grid.RoleManager)
@@ -104,9 +104,9 @@ func (t *Tables) RenewRoom(wave string) int {
 	return max(1, n*t.RenewalRule().Percent/100)
 }
 
-// Certifying returns how many certificates of a wave are being installed. Those that still
+// CountInstallations returns how many certificates of a wave are being installed. Those that still
 // wait for their node do not count.
-func (t *Tables) Certifying(wave string) (n int) {
+func (t *Tables) CountInstallations(wave string) (n int) {
 	for _, j := range t.Jobs.Walk("certify", false, nil) {
 		h, err := t.CertificateTarget(j.Server)
 		if j.Status.Live() && err == nil && h.InstallerRole() == wave {

@@ -13,8 +13,8 @@ import (
 
 // NamedObject finds an object that may have an access list by its id or name.
 func (t *Tables) NamedObject(noun, ref string) (audit.Object, error) {
-	if !slices.Contains(access.Listable(), noun) {
-		return audit.Object{Noun: noun}, errcode.NotOneOf("kind", noun, access.Listable())
+	if !slices.Contains(access.ACLNouns(), noun) {
+		return audit.Object{Noun: noun}, errcode.NotOneOf("kind", noun, access.ACLNouns())
 	}
 	if o, ok := audit.ObjectIn(t.TableNamed(noun), ref); ok {
 		return o, nil
@@ -29,7 +29,7 @@ func (t *Tables) ACL(o audit.Object) (*access.ACL, bool) { return t.ACLs.Get(o.N
 // BlockingACL returns the first access list of the objects that doesn't include the user, nil when
 // there is none.
 func (t *Tables) BlockingACL(u *access.User, objects ...audit.Object) *access.ACL {
-	if t.ACLs.Len() == 0 || t.Access(u).Rank >= access.Unbarred {
+	if t.ACLs.Len() == 0 || t.Access(u).Rank >= access.ACLExemptRank {
 		return nil
 	}
 
@@ -140,7 +140,7 @@ func (t *Tables) remoteObjectOf(row any) (*sesamstate.RemoteObject, bool) {
 // both are the same to people.
 func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 	named := func(name string) []audit.Object {
-		if o, err := t.Listed(name); err == nil {
+		if o, err := t.ObjectOfServerACL(name); err == nil {
 			return t.Guards(o)
 		}
 		return nil

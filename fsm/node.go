@@ -18,13 +18,13 @@ func (t *Tables) OnlyCopies(n *grid.Node) (only []*catalog.Repository) {
 		if !r.Filled {
 			continue
 		}
-		if !t.Complete(r, n.ID) && !t.HasCopy(r, n.ID) {
+		if !t.HasCompleteCopy(r, n.ID) && !t.HasCopy(r, n.ID) {
 			continue
 		}
 
 		elsewhere := slices.ContainsFunc(r.Storages, func(id string) bool {
 			other, ok := t.Nodes.Get(id)
-			return ok && id != n.ID && other.Up() && t.Complete(r, id)
+			return ok && id != n.ID && other.Up() && t.HasCompleteCopy(r, id)
 		})
 		if !elsewhere {
 			only = append(only, r)
@@ -57,8 +57,8 @@ func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
 	return n, nil
 }
 
-// Runs reports whether a backup or a job was assigned to a node last.
-func (v *View) Runs(node, id string) bool {
+// IsAssignedTo reports whether a backup or a job was assigned to a node last.
+func (v *View) IsAssignedTo(node, id string) bool {
 	b, j := v.BackupRun(id), v.JobRun(id)
 	return (b != nil && b.Node == node) || (j != nil && j.Node == node)
 }

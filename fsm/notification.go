@@ -5,8 +5,8 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// Current returns the alerts of a notification whose problems have not been solved.
-func (t *Tables) Current(n *alerting.Notification) (current []alerting.NotifiedAlert) {
+// UnresolvedAlerts returns the alerts of a notification whose problems have not been solved.
+func (t *Tables) UnresolvedAlerts(n *alerting.Notification) (current []alerting.NotifiedAlert) {
 	for _, a := range n.Alerts {
 		if _, ok := t.KnownAlerts.Get(a.ID); ok {
 			current = append(current, a)

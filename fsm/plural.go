@@ -2,8 +2,8 @@ package fsm
 
 import "strconv"
 
-// Count formats a number for people, with its digits in groups of three.
-func Count(n int64) string {
+// FormatCount formats a number for people, with its digits in groups of three.
+func FormatCount(n int64) string {
 	s := strconv.FormatInt(n, 10)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
 		s = s[:i] + "," + s[i:]
@@ -16,5 +16,5 @@ func Plural[N int | int64](n N, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}
-	return Count(int64(n)) + " " + noun
+	return FormatCount(int64(n)) + " " + noun
 }

@@ -40,10 +40,10 @@ func (p *Piece) Upload() string {
 	return upload
 }
 
-// Replaced returns the index at which the state was last replaced as a whole, such as by a
+// ReplacedAtIndex returns the index at which the state was last replaced as a whole, such as by a
 // restored snapshot; 0 when it never was. Caches that are older than this index may be
 // wrong, even for rows that have not changed since.
-func (t *Tables) Replaced() uint64 {
+func (t *Tables) ReplacedAtIndex() uint64 {
 	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
 		return s.Index
 	}
@@ -95,8 +95,8 @@ func (tx *Tx) takePrefetch(upload string) *prefetch {
 	return r
 }
 
-// Staged waits until a staged snapshot is decoded and can replace the state at once.
-func (s *State) Staged(ctx context.Context, upload string) error {
+// WaitStaged waits until a staged snapshot is decoded and can replace the state at once.
+func (s *State) WaitStaged(ctx context.Context, upload string) error {
 	r := s.prefetch.Load()
 	if r == nil || r.upload != upload {
 		return nil

@@ -12,8 +12,8 @@ func (t *Tables) RemoteObject(server string, kind RemoteKind, name string) (*ses
 	return t.RemoteObjects.Get(sesamstate.RemoteObjectID(server, kind, name))
 }
 
-// Listed finds the object of an access list by the name of the list on servers.
-func (t *Tables) Listed(name string) (audit.Object, error) {
+// ObjectOfServerACL finds the object of an access list by the name of the list on servers.
+func (t *Tables) ObjectOfServerACL(name string) (audit.Object, error) {
 	noun, object, _ := strings.Cut(name, "/")
 	return t.NamedObject(noun, object)
 }

@@ -118,8 +118,8 @@ const StateCopiesSetting = "state.copies"
 // repositories, which are namespaces as well, have no hyphen.
 const StateNamespace = "cluster-state"
 
-// StateKeyPlace is the context that the private key is sealed for with the cluster key.
-const StateKeyPlace = "state/key"
+// StateKeyContext is the context that the private key is sealed for with the cluster key.
+const StateKeyContext = "state/key"
 
 // StateCopies returns how the cluster keeps copies of its own state.
 func (t *Tables) StateCopies() StateCopies {

@@ -87,7 +87,7 @@ func (s *State) Publish(index, term uint64, at Time) {
 		next:   make(chan struct{}),
 		caches: old.caches,
 	}
-	if v.Replaced() > old.Index {
+	if v.ReplacedAtIndex() > old.Index {
 		v.caches = new(sync.Map)
 	}
 

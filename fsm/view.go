@@ -80,8 +80,8 @@ func (t *Tables) TableNamed(noun string) table.Any {
 	return nil
 }
 
-// Stored returns the tables that the active version of the formats has.
-func (t *Tables) Stored() []table.Any {
+// StoredTables returns the tables that the active version of the formats has.
+func (t *Tables) StoredTables() []table.Any {
 	active := t.Version()
 	return slices.DeleteFunc(t.List(), func(t table.Any) bool { return t.IntroducedIn() > active })
 }
@@ -142,7 +142,7 @@ func (v *View) Stale() <-chan struct{} { return v.next }
 // managers with different programs may word them differently.
 func (v *View) Digest() string {
 	var b []byte
-	for _, t := range v.Stored() {
+	for _, t := range v.StoredTables() {
 		s := t.Sum()
 		for _, n := range s {
 			b = binary.BigEndian.AppendUint64(b, n)
@@ -159,7 +159,7 @@ func (v *View) WriteSnapshot(w io.Writer) error {
 		Version: v.Version(),
 		Index:   v.Index,
 		At:      v.At,
-	}, v.Stored())
+	}, v.StoredTables())
 }
 
 // ReadSnapshot reads and verifies a snapshot. The view serves inspection and restoring; no

@@ -132,11 +132,11 @@ func (l Lock) Open(passphrase string) (*Key, error) {
 		return nil, fmt.Errorf("%w: %w", ErrKey, err)
 	}
 
-	return l.With(string(secret))
+	return l.WithSecret(string(secret))
 }
 
-// With returns the key pair for the lock's private key. The error wraps [ErrKey].
-func (l Lock) With(secret string) (*Key, error) {
+// WithSecret returns the key pair for the lock's private key. The error wraps [ErrKey].
+func (l Lock) WithSecret(secret string) (*Key, error) {
 	identity, err := age.ParseX25519Identity(secret)
 	if err != nil {
 		return nil, fmt.Errorf("%w: the private key cannot be read", ErrKey) // the cause may contain the key

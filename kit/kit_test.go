@@ -178,7 +178,7 @@ func TestLockIsChecked(t *testing.T) {
 	if _, err := (Lock{k.Recipient, other.Identity}).Open(phrase); !errors.Is(err, ErrKey) {
 		t.Errorf("a public and a private key that do not match: %v", err)
 	}
-	_, err = k.With("AGE-SECRET-KEY-1NONSENSE")
+	_, err = k.WithSecret("AGE-SECRET-KEY-1NONSENSE")
 	if !errors.Is(err, ErrKey) || strings.Contains(err.Error(), "NONSENSE") {
 		t.Errorf("no error, or one that contains the key: %v", err)
 	}

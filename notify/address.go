@@ -41,9 +41,9 @@ func CheckChatURL(address string) error {
 	return nil
 }
 
-// Place checks the addresses of a receiver. It returns its URL without secrets, which can be
+// RedactedURL checks the addresses of a receiver. It returns its URL without secrets, which can be
 // anywhere except in the scheme and the host.
-func (t Target) Place() (string, error) {
+func (t Target) RedactedURL() (string, error) {
 	for _, address := range t.To {
 		a, err := mail.ParseAddress(address)
 		if err != nil || a.Address != address {

@@ -40,7 +40,7 @@ func TestMessage(id, cluster string, now time.Time) Message {
 func messageOf(v *fsm.View, r *alerting.Receiver, n *alerting.Notification) (Message, bool) {
 	current := *n
 	if n.Type == alerting.AlertNotification {
-		if current.Alerts = v.Current(n); len(current.Alerts) == 0 {
+		if current.Alerts = v.UnresolvedAlerts(n); len(current.Alerts) == 0 {
 			return Message{}, false
 		}
 	}

@@ -155,8 +155,8 @@ func CertHosts(certPEM []byte) ([]string, error) {
 	return hostsIn(chain[0]), nil
 }
 
-// NamesHost reports whether the first certificate of a chain is valid for at least one DNS name.
-func NamesHost(certPEM []byte) bool {
+// HasDNSName reports whether the first certificate of a chain is valid for at least one DNS name.
+func HasDNSName(certPEM []byte) bool {
 	chain, err := parseChain(certPEM)
 	return err == nil && len(chain[0].DNSNames) > 0
 }

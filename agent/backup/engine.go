@@ -218,7 +218,7 @@ type VerifyReport struct {
 	ReadBytes    int64
 	ProblemCount int64
 	Problems     []Warning    // limited in number
-	Hit          []SnapshotID // all snapshots with damaged or missing data, sorted
+	Damaged      []SnapshotID // all snapshots with damaged or missing data, sorted
 }
 
 // Lease is the exclusive right of one node to maintain a repository.

@@ -8,10 +8,10 @@ type Query struct {
 	Snapshots []SnapshotID
 	// Name is the text or pattern to find; see [MatchName].
 	Name string
-	// Within limits the duration of the search; zero means no limit.
-	Within time.Duration
-	// Most is the maximum number of results; zero means no limit.
-	Most int
+	// Timeout limits the duration of the search; zero means no limit.
+	Timeout time.Duration
+	// Limit is the maximum number of results; zero means no limit.
+	Limit int
 }
 
 // Findings are the results of a search.
@@ -23,10 +23,10 @@ type Findings struct {
 
 // Found is a file, directory or link with a matching name.
 type Found struct {
-	Path  string
-	Entry Entry      // without the target of a link
-	In    SnapshotID // the first of the searched snapshots that contains it in this version
-	Same  int        // number of further snapshots with the same version; for a directory, of those that have it at all
+	Path           string
+	Entry          Entry      // without the target of a link
+	Snapshot       SnapshotID // the first of the searched snapshots that contains it in this version
+	OtherSnapshots int        // number of further snapshots with the same version; for a directory, of those that have it at all
 }
 
 // Version is one version of a file and the snapshots that contain it.

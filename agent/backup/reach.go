@@ -12,22 +12,22 @@ import (
 // errNoStorageAddress is returned for a repository without a storage address.
 var errNoStorageAddress = errors.New("no storage has the repository")
 
-// Reach opens access to repositories on the storage nodes. Create it with [NewReach]; it may be
+// Connector opens access to repositories on the storage nodes. Create it with [NewReach]; it may be
 // copied.
-type Reach struct {
+type Connector struct {
 	peers    *agent.Peers
 	cacheDir string
 }
 
-// NewReach returns a Reach that authenticates with the node's identity. Repository data is
+// NewConnector returns a Reach that authenticates with the node's identity. Repository data is
 // cached in cacheDir, or not at all if cacheDir is empty.
-func NewReach(identity *pki.Holder, cacheDir string) Reach {
-	return Reach{peers: agent.NewPeers(identity), cacheDir: cacheDir}
+func NewConnector(identity *pki.Holder, cacheDir string) Connector {
+	return Connector{peers: agent.NewPeers(identity), cacheDir: cacheDir}
 }
 
 // Repo returns the repository that an order or a manager names. Its password must be decrypted.
 // If several storages are listed, the first is used.
-func (r Reach) Repo(a fsm.RepositoryAccess) (Repo, error) {
+func (r Connector) Repo(a fsm.RepositoryAccess) (Repo, error) {
 	if a.Password == "" {
 		return Repo{}, fmt.Errorf("repository %s: %w: its password is missing", a.Namespace, ErrWrongKey)
 	}

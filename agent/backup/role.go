@@ -43,7 +43,7 @@ type Role struct {
 	node     string
 	engine   Engine
 	identity *pki.Holder
-	reach    Reach
+	reach    Connector
 	scratch  string
 	recheck  float64
 	log      hclog.Logger
@@ -60,7 +60,7 @@ func New(cfg Config) *Role {
 		node:     cfg.Node,
 		engine:   cfg.Engine,
 		identity: cfg.Identity,
-		reach:    NewReach(cfg.Identity, cfg.CacheDir),
+		reach:    NewConnector(cfg.Identity, cfg.CacheDir),
 		scratch:  cfg.Scratch,
 		recheck:  cfg.Recheck,
 		log:      cfg.Log,
@@ -248,11 +248,11 @@ func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (f
 	opt.Expected = expectedSnapshots(o)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
-		report.Hit = opt.Expected
+		report.Damaged = opt.Expected
 	}
 
 	var hit []string
-	for _, id := range report.Hit {
+	for _, id := range report.Damaged {
 		hit = append(hit, string(id))
 	}
 

@@ -185,7 +185,7 @@ func testAuthority(t *testing.T, challenge string) (*managers, *acmeServer, func
 			MinVersion: tls.VersionTLS12,
 			NextProtos: []string{"http/1.1", httpscert.ACMEProtocol},
 			GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-				if cert := answers.Load().Answer(hello); cert != nil {
+				if cert := answers.Load().ChallengeCertificate(hello); cert != nil {
 					return cert, nil
 				}
 				return nil, fmt.Errorf("nothing for %s", hello.ServerName)
@@ -351,7 +351,7 @@ func TestAuthorityGetsNoAnswer(t *testing.T) {
 		{ServerName: domains[0]},
 		{ServerName: domains[0], SupportedProtos: []string{"h2", httpscert.ACMEProtocol}},
 	} {
-		if a.Answer(hello) != nil {
+		if a.ChallengeCertificate(hello) != nil {
 			t.Errorf("the response to %+v is a certificate", hello)
 		}
 	}

@@ -19,9 +19,9 @@ import (
 	"bcm/pki"
 )
 
-// Front selects the certificate for connections to a manager's HTTPS port. It is safe for
+// Selector selects the certificate for connections to a manager's HTTPS port. It is safe for
 // concurrent use.
-type Front struct {
+type Selector struct {
 	cfg        Config
 	current    atomic.Pointer[keyPair]
 	installing chan struct{} // semaphore for installations
@@ -29,10 +29,10 @@ type Front struct {
 
 // Config configures a [Front].
 type Config struct {
-	Dir       string        // directory for the certificates, used only by the Front
-	Dial      string        // host:port under which the manager reaches its own HTTPS port
-	Advertise string        // host under which clients are told to reach the manager
-	Patience  time.Duration // how long the port may take to present a new certificate; 0 means 10 seconds
+	Dir            string        // directory for the certificates, used only by the Front
+	Dial           string        // host:port under which the manager reaches its own HTTPS port
+	Advertise      string        // host under which clients are told to reach the manager
+	PresentTimeout time.Duration // how long the port may take to present a new certificate; 0 means 10 seconds
 }
 
 // Files in the directory, each with a certificate chain and its key.
@@ -55,8 +55,8 @@ type keyPair struct {
 
 // Open loads the installed certificate, if there is one. After an error the returned Front
 // still works, without an additional certificate until one is installed.
-func Open(cfg Config) (*Front, error) {
-	f := &Front{cfg: cfg, installing: make(chan struct{}, 1)}
+func Open(cfg Config) (*Selector, error) {
+	f := &Selector{cfg: cfg, installing: make(chan struct{}, 1)}
 	pemData, err := os.ReadFile(f.path(currentFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
@@ -74,7 +74,7 @@ func Open(cfg Config) (*Front, error) {
 	return f, nil
 }
 
-func (f *Front) path(name string) string { return filepath.Join(f.cfg.Dir, name) }
+func (f *Selector) path(name string) string { return filepath.Join(f.cfg.Dir, name) }
 
 func parseKeyPair(pemData []byte) (*keyPair, error) {
 	if len(pemData) > maxKeyPairSize {
@@ -92,7 +92,7 @@ func parseKeyPair(pemData []byte) (*keyPair, error) {
 
 // Certificate returns the additional certificate if it is valid for the name or address that
 // the client has connected to, otherwise nil; see [pki.Holder.HTTPSTLS].
-func (f *Front) Certificate(hello *tls.ClientHelloInfo) *tls.Certificate {
+func (f *Selector) Certificate(hello *tls.ClientHelloInfo) *tls.Certificate {
 	p := f.current.Load()
 	if p == nil || time.Now().After(p.leaf.NotAfter) || !f.validFor(p.leaf, hello) {
 		return nil
@@ -103,7 +103,7 @@ func (f *Front) Certificate(hello *tls.ClientHelloInfo) *tls.Certificate {
 // validFor reports whether the certificate is valid for the client's request. Clients that
 // connect to an IP address send no server name. They have used the local address of the
 // connection or, behind NAT, the advertised one.
-func (f *Front) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) bool {
+func (f *Selector) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	if hello.ServerName != "" {
 		return leaf.VerifyHostname(hello.ServerName) == nil
 	}
@@ -117,7 +117,7 @@ func (f *Front) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) boo
 
 // Install makes the port present another certificate, checks that it does, and stores the
 // certificate. After an error the port uses the previous one.
-func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.Progress)) error {
+func (f *Selector) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.Progress)) error {
 	next, err := parseKeyPair(append([]byte(strings.TrimSpace(string(p.Certificate))+"\n"), p.Key...))
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (f *Front) Install(ctx context.Context, p *fsm.KeyPair, progress func(fsm.P
 }
 
 // save writes the certificate to disk after backing up the previous one.
-func (f *Front) save(next *keyPair) error {
+func (f *Selector) save(next *keyPair) error {
 	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {
 		return err
 	}
@@ -174,8 +174,8 @@ func (f *Front) save(next *keyPair) error {
 }
 
 // checkPort connects to the port like a client and checks the certificate that it presents.
-func (f *Front) checkPort(ctx context.Context, want *x509.Certificate) error {
-	timeout := f.cfg.Patience
+func (f *Selector) checkPort(ctx context.Context, want *x509.Certificate) error {
+	timeout := f.cfg.PresentTimeout
 	if timeout == 0 {
 		timeout = presentTimeout
 	}

@@ -34,7 +34,7 @@ type port struct {
 	holder *pki.Holder
 	dir    string
 	addr   string
-	front  *httpscert.Front
+	front  *httpscert.Selector
 	hang   chan struct{} // handshakes for hang.example block until it is closed
 }
 
@@ -307,7 +307,7 @@ func TestRole(t *testing.T) {
 		}
 	})
 
-	_, err := httpscert.NewRole(new(httpscert.Front)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
+	_, err := httpscert.NewRole(new(httpscert.Selector)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
 	if err == nil {
 		t.Error("an order without a certificate was accepted")
 	}

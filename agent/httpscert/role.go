@@ -10,12 +10,12 @@ import (
 )
 
 // Role installs HTTPS certificates on a manager.
-type Role struct{ front *Front }
+type Role struct{ front *Selector }
 
 var _ agent.Role = (*Role)(nil)
 
 // NewRole returns the role for a Front.
-func NewRole(f *Front) *Role { return &Role{f} }
+func NewRole(f *Selector) *Role { return &Role{f} }
 
 // Name returns the role's name.
 func (r *Role) Name() string { return grid.RoleManager }

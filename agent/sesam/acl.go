@@ -68,11 +68,11 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 		switch {
 		case noun == "" || len(noun) > maxNoun:
 		case names[noun] == nil && len(s.lacks) < maxLacks:
-			s.lacks[sesamstate.CanList(noun)] = fmt.Sprintf(
+			s.lacks[sesamstate.ACLCapability(noun)] = fmt.Sprintf(
 				"the cluster does not manage access lists of %s: those on the server stay unchanged",
 				strings.ReplaceAll(noun, "-", " "))
 		case o.Text("object") == allObjects:
-			s.lacks[sesamstate.CanList("defaults")] = "the cluster does not manage default access " +
+			s.lacks[sesamstate.ACLCapability("defaults")] = "the cluster does not manage default access " +
 				"lists: those on the server stay unchanged"
 		case name != "":
 			all = append(all, withDocument(o, fsm.Observed{
@@ -109,7 +109,7 @@ func (s *serverState) noteUnsupportedACLs() {
 	}
 
 	for _, noun := range []string{"tasks", "schedules"} {
-		s.lacks[sesamstate.CanList(noun)] = "release " + s.release + " has access lists of clients and locations only"
+		s.lacks[sesamstate.ACLCapability(noun)] = "release " + s.release + " has access lists of clients and locations only"
 	}
 }
 

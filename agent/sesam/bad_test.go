@@ -256,8 +256,8 @@ func TestOldServersAndAuthors(t *testing.T) {
 	for _, what := range []string{
 		sesamstate.CanExternalGroups,
 		sesamstate.CanCredentials,
-		sesamstate.CanList("tasks"),
-		sesamstate.CanList("schedules"),
+		sesamstate.ACLCapability("tasks"),
+		sesamstate.ACLCapability("schedules"),
 	} {
 		if sv.Lacks[what] == "" {
 			t.Errorf("the missing capability %s is not reported: %v", what, sv.Lacks)

@@ -22,9 +22,9 @@ import (
 // Host describes the server on the role's own host, for installing HTTPS certificates. The zero
 // value means that there is none.
 type Host struct {
-	IniDir   string        // the server's directory "ini"
-	Reload   []string      // command that makes the server load its certificate again
-	Patience time.Duration // how long it may take to present the certificate; 0 means 30 seconds
+	IniDir         string        // the server's directory "ini"
+	Reload         []string      // command that makes the server load its certificate again
+	PresentTimeout time.Duration // how long it may take to present the certificate; 0 means 30 seconds
 }
 
 const (
@@ -235,7 +235,7 @@ func (h *Host) reload(ctx context.Context) error {
 
 // awaitCertificate waits until the server presents a certificate.
 func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string) error {
-	timeout := h.Patience
+	timeout := h.PresentTimeout
 	if timeout == 0 {
 		timeout = presentTimeout
 	}

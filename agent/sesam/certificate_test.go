@@ -30,9 +30,9 @@ func startOnHost(t *testing.T, change func(*sesam.Host)) (*cluster, *server, ses
 	at := slices.Index(s.args, "--data-dir")
 
 	host := sesam.Host{
-		IniDir:   ini,
-		Reload:   []string{s.args[0], "reload", "--data-dir", s.args[at+1]},
-		Patience: 10 * time.Second,
+		IniDir:         ini,
+		Reload:         []string{s.args[0], "reload", "--data-dir", s.args[at+1]},
+		PresentTimeout: 10 * time.Second,
 	}
 	if change != nil {
 		change(&host)
@@ -186,7 +186,7 @@ func TestCertificateRollback(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		h.Reload, h.Patience = []string{switchable}, time.Second
+		h.Reload, h.PresentTimeout = []string{switchable}, time.Second
 	})
 
 	toggle := func() {
@@ -346,7 +346,7 @@ func TestCertificateInstallationErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cl, _, _ := startOnHost(t, c.change)
 			s, _ := cl.view().Servers.Get("v1")
-			if why := s.Uncertifiable(); !strings.Contains(why, c.says) {
+			if why := s.WhyUncertifiable(); !strings.Contains(why, c.says) {
 				t.Errorf("the reason is %q", why)
 			}
 		})
@@ -358,7 +358,7 @@ func TestCertificateInstallationErrors(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cl, s, host := startOnHost(t, func(h *sesam.Host) {
-				h.Reload, h.Patience = []string{c.reload}, time.Second
+				h.Reload, h.PresentTimeout = []string{c.reload}, time.Second
 			})
 			self := cl.fingerprint(s)
 

@@ -259,7 +259,7 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 
 			c.add("v1", s)
 			sv, _ := c.view().Servers.Get("v1")
-			if !strings.Contains(sv.Lacks[sesamstate.CanList("locations")], "stay unchanged") {
+			if !strings.Contains(sv.Lacks[sesamstate.ACLCapability("locations")], "stay unchanged") {
 				t.Errorf("the missing capability is not reported: %v", sv.Lacks)
 			}
 

@@ -64,8 +64,8 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 	way.at = s.Listener.Addr().String()
 	sum := sha256.Sum256(s.Certificate().Raw)
 	c := &forwardTest{
-		server:  &server{t: t},
-		Carrier: forward.NewCarrier("m1", way),
+		server:    &server{t: t},
+		Forwarder: forward.NewForwarder("m1", way),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -75,7 +75,7 @@ func TestResponseBeforeEndOfRequest(t *testing.T) {
 	}
 
 	body := io.MultiReader(strings.NewReader(strings.Repeat("x", 16*firstPart)))
-	status, answer, err := c.ask(c.To(c.access), "POST", "/x", body)
+	status, answer, err := c.ask(c.Transport(c.access), "POST", "/x", body)
 	if err != nil || status != http.StatusRequestEntityTooLarge || answer != "too large" {
 		t.Errorf("%d %q %v", status, answer, err)
 	}

@@ -59,9 +59,9 @@ func newClusterOn(t *testing.T, host sesam.Host) *cluster {
 	}
 
 	c.role = sesam.New(sesam.Config{
-		Log:  hclog.NewNullLogger(),
-		Pace: 50 * time.Millisecond,
-		Host: host,
+		Log:          hclog.NewNullLogger(),
+		ReadInterval: 50 * time.Millisecond,
+		Host:         host,
 		Report: func(_ context.Context, cmd fsm.Command) error {
 			_, err := c.try("node:m1", cmd)
 			return err

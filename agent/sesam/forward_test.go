@@ -21,7 +21,7 @@ import (
 // forwardTest is a server with a Carrier and access settings.
 type forwardTest struct {
 	*server
-	*forward.Carrier
+	*forward.Forwarder
 	access fsm.ServerAccess
 }
 
@@ -34,8 +34,8 @@ func newForwardTest(t *testing.T, args ...string) *forwardTest {
 	}
 
 	c := &forwardTest{
-		server:  s,
-		Carrier: forward.NewCarrier("m1", nil),
+		server:    s,
+		Forwarder: forward.NewForwarder("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Name:        "v1",
@@ -79,18 +79,18 @@ func TestForwardWithAccount(t *testing.T) {
 	for _, release := range []string{"5.1", "5.2"} {
 		t.Run(release, func(t *testing.T) {
 			c := newForwardTest(t, "--release", release)
-			status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
+			status, _, err := c.ask(c.Transport(c.access), "GET", "/sep/api/v2/clients", nil)
 			if err != nil || status != http.StatusUnauthorized {
 				t.Errorf("without a session: %d %v", status, err)
 			}
 
-			status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+			status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 			if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
 				t.Fatalf("%d %s %v", status, body, err)
 			}
 
 			for range 5 {
-				_, _, _ = c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+				_, _, _ = c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 			}
 
 			if n := c.control("GET", "status", nil)["sessions"]; n != 1.0 {
@@ -98,14 +98,14 @@ func TestForwardWithAccount(t *testing.T) {
 			}
 
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
-			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create",
+			status, body, err = c.ask(c.SessionTransport(c.access), "POST", "/sep/api/v2/clients/create",
 				strings.NewReader(`{"name":"after-the-end"}`))
 			if err != nil || status >= 300 || !strings.Contains(body, "after-the-end") {
 				t.Errorf("after the session expired: %d %s %v", status, body, err)
 			}
 
 			c.control("POST", "sessions/expire", map[string]any{"user": "Administrator"})
-			status, body, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/clients/create",
+			status, body, err = c.ask(c.SessionTransport(c.access), "POST", "/sep/api/v2/clients/create",
 				io.MultiReader(strings.NewReader(`{"name":"of-no-known-length"}`)))
 			if err != nil || status >= 300 || !strings.Contains(body, "of-no-known-length") {
 				t.Errorf("a body that can't be repeated, after the session expired: %d %s %v", status, body, err)
@@ -140,11 +140,11 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	wrong := c.access
 	wrong.Password = "wrong"
 	for range 3 {
-		if _, _, err := c.ask(c.As(wrong), "GET", "/sep/api/v2/clients", nil); !errors.Is(err, rest.ErrLogin) {
+		if _, _, err := c.ask(c.SessionTransport(wrong), "GET", "/sep/api/v2/clients", nil); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password: %v", err)
 		}
 		once := io.MultiReader(strings.NewReader("{}")) // without a length, so it can't be repeated
-		if _, _, err := c.ask(c.As(wrong), "POST", "/sep/api/v2/clients/find", once); !errors.Is(err, rest.ErrLogin) {
+		if _, _, err := c.ask(c.SessionTransport(wrong), "POST", "/sep/api/v2/clients/find", once); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password and a body that can't be repeated: %v", err)
 		}
 	}
@@ -152,7 +152,7 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	if n := c.logins(); n != 1 {
 		t.Errorf("%d logins", n)
 	}
-	status, _, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+	status, _, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != 200 {
 		t.Errorf("with the right password: %d %v", status, err)
 	}
@@ -184,8 +184,8 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 	})
 
 	c := &forwardTest{
-		server:  &server{t: t},
-		Carrier: forward.NewCarrier("m1", nil),
+		server:    &server{t: t},
+		Forwarder: forward.NewForwarder("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -197,7 +197,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 
 	var slow sync.WaitGroup
 	slow.Go(func() {
-		status, _, err := c.ask(c.As(c.access), "GET", "/slow", nil)
+		status, _, err := c.ask(c.SessionTransport(c.access), "GET", "/slow", nil)
 		if err != nil || status != 200 {
 			t.Errorf("the earlier request: %d %v", status, err)
 		}
@@ -206,7 +206,7 @@ func TestReplacedSessionIsClosed(t *testing.T) {
 	<-waits
 	other := c.access
 	other.Password, other.Said = "new", 1
-	status, _, err := c.ask(c.As(other), "GET", "/x", nil)
+	status, _, err := c.ask(c.SessionTransport(other), "GET", "/x", nil)
 	if err != nil || status != 200 {
 		t.Errorf("in the new session: %d %v", status, err)
 	}
@@ -242,8 +242,8 @@ func TestRejectedSession(t *testing.T) {
 
 	asked = 0 // don't count the request of Probe
 	c := &forwardTest{
-		server:  &server{t: t},
-		Carrier: forward.NewCarrier("m1", nil),
+		server:    &server{t: t},
+		Forwarder: forward.NewForwarder("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -253,7 +253,7 @@ func TestRejectedSession(t *testing.T) {
 		},
 	}
 
-	_, _, err = c.ask(c.As(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}")))
+	_, _, err = c.ask(c.SessionTransport(c.access), "POST", "/sep/api/v2/x", bytes.NewReader([]byte("{}")))
 	if !errors.Is(err, rest.ErrLogin) || asked != 4 {
 		t.Errorf("%v after %d requests", err, asked)
 	}
@@ -268,8 +268,8 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 	defer s.Close()
 
 	c := &forwardTest{
-		server:  &server{t: t},
-		Carrier: forward.NewCarrier("m1", nil),
+		server:    &server{t: t},
+		Forwarder: forward.NewForwarder("m1", nil),
 		access: fsm.ServerAccess{
 			ID:          "v1",
 			Address:     s.URL,
@@ -280,8 +280,8 @@ func TestForwardOnlyToTrustedServer(t *testing.T) {
 	}
 
 	for name, by := range map[string]http.RoundTripper{
-		"unchanged":         c.To(c.access),
-		"under the account": c.As(c.access),
+		"unchanged":         c.Transport(c.access),
+		"under the account": c.SessionTransport(c.access),
 	} {
 		_, _, err := c.ask(by, "GET", "/x", nil)
 		if !errors.Is(err, rest.ErrFingerprint) || asked {

@@ -35,7 +35,7 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 		return fsm.Outcome{}, err
 	}
 
-	result, err := awaitBackup(ctx, w.Client, started, r.cfg.Pace, progress)
+	result, err := awaitBackup(ctx, w.Client, started, r.cfg.ReadInterval, progress)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}

@@ -43,21 +43,21 @@ var _ agent.Keeper = (*Role)(nil)
 type Config struct {
 	// Report reports a server's state to the cluster. After an error the cluster may not have
 	// received it.
-	Report func(ctx context.Context, cmd fsm.Command) error
-	Pace   time.Duration // interval between reads of a server; 0 means 5 seconds
-	Host   Host          // the server on this host, if there is one
-	Log    hclog.Logger
+	Report       func(ctx context.Context, cmd fsm.Command) error
+	ReadInterval time.Duration // interval between reads of a server; 0 means 5 seconds
+	Host         Host          // the server on this host, if there is one
+	Log          hclog.Logger
 
 	// Call connects to a manager that needs a tunnel to the servers that only this node, Node,
 	// can reach. Without it no tunnels are opened.
-	Node string
-	Call func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
+	Node        string
+	DialManager func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
 }
 
 // New returns the role.
 func New(cfg Config) *Role {
-	if cfg.Pace == 0 {
-		cfg.Pace = readInterval
+	if cfg.ReadInterval == 0 {
+		cfg.ReadInterval = readInterval
 	}
 
 	r := &Role{
@@ -66,11 +66,11 @@ func New(cfg Config) *Role {
 		revisions: make(map[string]uint64),
 	}
 
-	if cfg.Call != nil {
+	if cfg.DialManager != nil {
 		r.tunnels = tunnel.NewOpener(tunnel.OpenerConfig{
-			Call:  cfg.Call,
-			Reach: r.dialForManager,
-			Log:   cfg.Log.Named("tunnel"),
+			DialManager: cfg.DialManager,
+			DialServer:  r.dialForManager,
+			Log:         cfg.Log.Named("tunnel"),
 		})
 	}
 

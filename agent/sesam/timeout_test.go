@@ -91,10 +91,10 @@ func TestResponseTimeouts(t *testing.T) {
 		go func() { _ = s.Serve(tls.NewListener(p, config)) }()
 		defer s.Close()
 
-		c := forward.NewCarrier("m1", p)
+		c := forward.NewForwarder("m1", p)
 		defer c.Close(t.Context())
 
-		by := c.To(fsm.ServerAccess{
+		by := c.Transport(fsm.ServerAccess{
 			ID:          "v1",
 			Address:     "https://v1:443",
 			Via:         "n1",
@@ -160,10 +160,10 @@ func (unreachableHost) Dial(ctx context.Context, _, _ string, _ uint16) (net.Con
 func TestConcurrentLogins(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := forward.NewCarrier("m1", unreachableHost{})
+		c := forward.NewForwarder("m1", unreachableHost{})
 		defer c.Close(t.Context())
 
-		by := c.As(fsm.ServerAccess{ID: "v1", Address: "https://v1:443", Via: "n1"})
+		by := c.SessionTransport(fsm.ServerAccess{ID: "v1", Address: "https://v1:443", Via: "n1"})
 		begin := time.Now()
 		var all sync.WaitGroup
 		for i := range 20 {

@@ -36,9 +36,9 @@ func startCountingServer(t *testing.T, handler http.HandlerFunc) *countingServer
 
 	s.StartTLS()
 	t.Cleanup(s.Close)
-	c := forward.NewCarrier("m1", nil)
+	c := forward.NewForwarder("m1", nil)
 	t.Cleanup(func() { c.Close(context.Background()) })
-	s.by = c.To(fsm.ServerAccess{ID: "v1", Address: s.URL, Fingerprint: pki.Fingerprint(s.Certificate())})
+	s.by = c.Transport(fsm.ServerAccess{ID: "v1", Address: s.URL, Fingerprint: pki.Fingerprint(s.Certificate())})
 
 	return s
 }

@@ -52,19 +52,19 @@ func throughNode(t *testing.T, servers ...fsm.ServerAccess) *tunnel.Hub {
 	}
 
 	hub := tunnel.NewHub(tunnel.HubConfig{
-		Peer: func(tls.ConnectionState) (string, error) { return "n1", nil },
-		Tell: func(map[string]bool) {},
-		Log:  hclog.NewNullLogger(),
+		Peer:     func(tls.ConnectionState) (string, error) { return "n1", nil },
+		OnChange: func(map[string]bool) {},
+		Log:      hclog.NewNullLogger(),
 	})
 
 	served := make(chan error, 1)
 	go func() { served <- hub.Serve(handshakeListener{ln}) }()
 	role := sesam.New(sesam.Config{
-		Report: func(context.Context, fsm.Command) error { return nil },
-		Log:    hclog.NewNullLogger(),
-		Pace:   time.Hour,
-		Node:   "n1",
-		Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
+		Report:       func(context.Context, fsm.Command) error { return nil },
+		Log:          hclog.NewNullLogger(),
+		ReadInterval: time.Hour,
+		Node:         "n1",
+		DialManager: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
 			d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's own manager
 			return d.DialContext(ctx, "tcp", m.Address)
 		},
@@ -96,13 +96,13 @@ func TestForwardThroughNode(t *testing.T) {
 	c := newForwardTest(t)
 	c.access.Via = "n1"
 	hub := throughNode(t, c.access)
-	c.Carrier = forward.NewCarrier("m1", hub)
+	c.Forwarder = forward.NewForwarder("m1", hub)
 
-	status, _, err := c.ask(c.To(c.access), "GET", "/sep/api/v2/clients", nil)
+	status, _, err := c.ask(c.Transport(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("unchanged: %d %v", status, err)
 	}
-	status, body, err := c.ask(c.As(c.access), "GET", "/sep/api/v2/clients", nil)
+	status, body, err := c.ask(c.SessionTransport(c.access), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != 200 || !strings.HasPrefix(body, "[") {
 		t.Errorf("under the account: %d %s %v", status, body, err)
 	}
@@ -116,13 +116,13 @@ func TestForwardThroughNode(t *testing.T) {
 
 	wrong := c.access
 	wrong.Fingerprint = strings.Repeat("0", 64)
-	if _, _, err := c.ask(c.To(wrong), "GET", "/x", nil); !errors.Is(err, rest.ErrFingerprint) {
+	if _, _, err := c.ask(c.Transport(wrong), "GET", "/x", nil); !errors.Is(err, rest.ErrFingerprint) {
 		t.Errorf("another certificate: %v", err)
 	}
 
 	here := c.access
 	here.Via = "m1" // the manager itself reaches the server
-	status, _, err = c.ask(c.To(here), "GET", "/sep/api/v2/clients", nil)
+	status, _, err = c.ask(c.Transport(here), "GET", "/sep/api/v2/clients", nil)
 	if err != nil || status != http.StatusUnauthorized {
 		t.Errorf("without a tunnel: %d %v", status, err)
 	}
@@ -141,7 +141,7 @@ func TestNodeConnectsOnlyToItsServers(t *testing.T) {
 
 	others := c.access
 	others.ID, others.Via = "v2", "n2"
-	c.Carrier = forward.NewCarrier("m1", throughNode(t, c.access, others))
+	c.Forwarder = forward.NewForwarder("m1", throughNode(t, c.access, others))
 	others.Via = "n1" // as a faulty manager might claim
 	unknown := others
 
@@ -203,7 +203,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 		Via:         "n1",
 	}
 
-	carrier := forward.NewCarrier("m1", throughNode(t, access))
+	carrier := forward.NewForwarder("m1", throughNode(t, access))
 	defer carrier.Close(t.Context())
 
 	send := func(body io.Reader, headers ...string) *http.Response {
@@ -216,7 +216,7 @@ func TestForwardStreamsThroughNode(t *testing.T) {
 			req.Header.Set(headers[i], headers[i+1])
 		}
 
-		resp, err := carrier.To(access).RoundTrip(req)
+		resp, err := carrier.Transport(access).RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}

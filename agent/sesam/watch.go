@@ -67,7 +67,7 @@ func (w *watch) run(ctx context.Context) {
 			close(asked)
 		}
 
-		pause := w.cfg.Pace
+		pause := w.cfg.ReadInterval
 		switch {
 		case errors.Is(err, rest.ErrLogin):
 			pause = rest.LoginRetryAfter

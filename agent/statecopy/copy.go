@@ -90,11 +90,11 @@ func (k *Keeper) writeCopy(v *fsm.View, s fsm.StateCopies) (file fileBody, state
 
 // openKey returns the key pair of the copies.
 func (k *Keeper) openKey(s fsm.StateCopies) (*kit.Key, error) {
-	secret, err := pki.Open(k.cfg.Key, fsm.StateKeyPlace, s.Key.Secret)
+	secret, err := pki.Open(k.cfg.Key, fsm.StateKeyContext, s.Key.Secret)
 	if err != nil {
 		return nil, fmt.Errorf("the private key of the copies: %w; set the passphrase again", err)
 	}
-	return kit.Lock{Recipient: s.Key.Recipient, Identity: s.Key.Identity}.With(string(secret))
+	return kit.Lock{Recipient: s.Key.Recipient, Identity: s.Key.Identity}.WithSecret(string(secret))
 }
 
 // send stores a copy on copiesWanted storages. It returns those that have it, and an error if

@@ -191,7 +191,7 @@ func (w *testEnv) setPassphrase() {
 	w.do("user:root", &clustercmd.ChangeStateCopies{Key: &fsm.StateKey{
 		Recipient: w.kit.Recipient,
 		Identity:  w.kit.Identity,
-		Secret:    pki.Seal(pki.Key{1}, fsm.StateKeyPlace, []byte(w.kit.Secret())),
+		Secret:    pki.Seal(pki.Key{1}, fsm.StateKeyContext, []byte(w.kit.Secret())),
 	}})
 }
 

@@ -54,9 +54,9 @@ func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 
 	w.peer.Address = ln.Addr().String()
 	w.hub = NewHub(HubConfig{
-		Idle: idle,
-		Tell: w.tell,
-		Log:  hclog.NewNullLogger(),
+		Idle:     idle,
+		OnChange: w.tell,
+		Log:      hclog.NewNullLogger(),
 		Peer: func(s tls.ConnectionState) (string, error) {
 			id, err := pki.PeerOf(s)
 			return id.ID, err
@@ -123,7 +123,7 @@ func (w *testEnv) node(id string, servers map[string]string) *Opener {
 	identity := w.holder(pki.Agent, id, grid.RoleSesam)
 	o := NewOpener(OpenerConfig{
 		Log: hclog.NewNullLogger(),
-		Call: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
+		DialManager: func(ctx context.Context, m fsm.Peer) (net.Conn, error) {
 			raw, err := w.dial(ctx, m.Address)
 			if err != nil {
 				return nil, err
@@ -137,7 +137,7 @@ func (w *testEnv) node(id string, servers map[string]string) *Opener {
 
 			return conn, nil
 		},
-		Reach: func(ctx context.Context, server string, port uint16) (net.Conn, error) {
+		DialServer: func(ctx context.Context, server string, port uint16) (net.Conn, error) {
 			host, ok := servers[server]
 			if !ok {
 				return nil, fmt.Errorf("server %s is not reached through this node", server)

@@ -23,12 +23,12 @@ const (
 type HubConfig struct {
 	// Peer returns the node at the other end of a connection.
 	Peer func(tls.ConnectionState) (string, error)
-	// Tell is called when the set of wanted or open tunnels changes. The map has the nodes from
+	// OnChange is called when the set of wanted or open tunnels changes. The map has the nodes from
 	// which a tunnel is wanted, and whether it is open. Tell must return quickly and must not
 	// call the Hub.
-	Tell func(map[string]bool)
-	Idle time.Duration // how long an unused tunnel stays open; 0 means 2 minutes
-	Log  hclog.Logger
+	OnChange func(map[string]bool)
+	Idle     time.Duration // how long an unused tunnel stays open; 0 means 2 minutes
+	Log      hclog.Logger
 }
 
 // Hub opens streams through the tunnels of nodes. It requests a tunnel when the first stream is
@@ -318,7 +318,7 @@ func (h *Hub) notifyChange() {
 		}
 	}
 
-	h.cfg.Tell(all)
+	h.cfg.OnChange(all)
 }
 
 // Stats returns the state of all tunnels, including former ones.

@@ -25,13 +25,13 @@ const (
 
 // OpenerConfig configures an [Opener].
 type OpenerConfig struct {
-	// Call connects to a manager. The returned connection is authenticated and used only by the
+	// DialManager connects to a manager. The returned connection is authenticated and used only by the
 	// tunnel.
-	Call func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
-	// Reach connects to a port of a server. It refuses servers that aren't in the node's
+	DialManager func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
+	// DialServer connects to a port of a server. It refuses servers that aren't in the node's
 	// orders.
-	Reach func(ctx context.Context, server string, port uint16) (net.Conn, error)
-	Log   hclog.Logger
+	DialServer func(ctx context.Context, server string, port uint16) (net.Conn, error)
+	Log        hclog.Logger
 }
 
 // Opener keeps tunnels open to the managers that need one. Its methods are safe for concurrent
@@ -142,7 +142,7 @@ func (o *Opener) serveTunnel(m fsm.Peer) error {
 	ctx, cancel := context.WithTimeout(o.ctx, callTimeout)
 	defer cancel()
 
-	raw, err := o.cfg.Call(ctx, m)
+	raw, err := o.cfg.DialManager(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func (o *Opener) dialRequested(s *yamux.Stream) (halfCloser, error) {
 	ctx, cancel := context.WithTimeout(o.ctx, requestTimeout)
 	defer cancel()
 
-	to, err := o.cfg.Reach(ctx, want.Server, want.Port)
+	to, err := o.cfg.DialServer(ctx, want.Server, want.Port)
 	if err != nil {
 		return nil, err
 	}

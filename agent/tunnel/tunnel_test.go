@@ -234,7 +234,7 @@ func TestRefusals(t *testing.T) {
 func TestUnrequestedTunnel(t *testing.T) {
 	w, _, dial := oneServer(t, echo)
 	dial()
-	conn, err := w.node("n2", nil).cfg.Call(t.Context(), w.peer)
+	conn, err := w.node("n2", nil).cfg.DialManager(t.Context(), w.peer)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +256,7 @@ func TestIdleTunnelIsClosed(t *testing.T) {
 		w := newTestEnv(t, time.Minute, p)
 		near, far := net.Pipe()
 		o := w.node("n1", nil)
-		o.cfg.Reach = func(context.Context, string, uint16) (net.Conn, error) { return wholePipe{near}, nil }
+		o.cfg.DialServer = func(context.Context, string, uint16) (net.Conn, error) { return wholePipe{near}, nil }
 		go echo(far)
 		o.Keep([]fsm.Peer{w.peer}) // outdated request, so the Hub refuses the tunnel
 		time.Sleep(10 * time.Second)
@@ -349,7 +349,7 @@ func TestSilentNode(t *testing.T) {
 		p := newPipes()
 		w := newTestEnv(t, time.Minute, p)
 		o := w.node("n1", nil)
-		o.cfg.Reach = func(ctx context.Context, _ string, _ uint16) (net.Conn, error) {
+		o.cfg.DialServer = func(ctx context.Context, _ string, _ uint16) (net.Conn, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}

@@ -79,10 +79,10 @@ func ACLNoun() rest.Noun[access.ACL, ACL] {
 		Sort:        "object",
 		Filters: []listing.Filter[access.ACL]{
 			{
-				Name:    "kind",
-				Summary: "Kind of object",
-				Known:   access.Listable(),
-				Has:     func(a *access.ACL, key string) bool { return a.Noun == key },
+				Name:          "kind",
+				Summary:       "Kind of object",
+				AllowedValues: access.ACLNouns(),
+				Has:           func(a *access.ACL, key string) bool { return a.Noun == key },
 			},
 		},
 		Orders: []listing.Order[access.ACL]{

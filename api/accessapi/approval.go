@@ -32,10 +32,10 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 		Sort:        "-created_at",
 		Filters: []listing.Filter[access.Approval]{
 			{
-				Name:    "status",
-				Summary: "Status of the request",
-				Known:   rest.Strings(approvalStatuses()),
-				Has:     func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key },
+				Name:          "status",
+				Summary:       "Status of the request",
+				AllowedValues: rest.Strings(approvalStatuses()),
+				Has:           func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key },
 			},
 			{
 				Name:    "by",

@@ -104,7 +104,7 @@ func GroupNoun() rest.Noun[access.Group, Group] {
 		Foreign:     foreign.All(fsm.ServerGroup, foreign.Group),
 		Sort:        "-rank,name",
 		Filters: []listing.Filter[access.Group]{
-			listing.YesNo("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {
+			listing.Bool("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {
 				return g.Predefined
 			}),
 			rest.ByOrigins(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),

@@ -223,7 +223,7 @@ func getMe(c *rest.Call) (Me, error) {
 		Groups:    naming.Groups(c.View, c.Access.Groups),
 		Rights:    rest.Strings(c.Access.Rights),
 		Rank:      c.Access.Rank,
-		ExpiresAt: model.Moment(c.Token.ExpiresAt),
+		ExpiresAt: model.TimeOrNil(c.Token.ExpiresAt),
 		ServedBy:  c.Name,
 		Version:   c.Version,
 	}, nil

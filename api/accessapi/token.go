@@ -137,7 +137,7 @@ func showAPIToken(_ *rest.API, v *fsm.View, t *access.Token) APIToken {
 		Meta:      rest.MetaOf(&t.Meta),
 		Name:      t.Name,
 		User:      naming.User(v, t.User),
-		ExpiresAt: model.Moment(t.ExpiresAt),
+		ExpiresAt: model.TimeOrNil(t.ExpiresAt),
 		Revoked:   t.Revoked,
 	}
 }
@@ -165,7 +165,7 @@ func tokenOrders() []listing.Order[access.Token] {
 func tokenTable(v *fsm.View) fsm.Table[access.Token] { return v.Tokens }
 
 func revokedFilter() listing.Filter[access.Token] {
-	return listing.YesNo("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool {
+	return listing.Bool("revoked", "Only revoked tokens, or only the others", func(t *access.Token) bool {
 		return t.Revoked
 	})
 }
@@ -183,10 +183,10 @@ func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 		Sort:        "-created_at",
 		Filters: []listing.Filter[access.Token]{
 			{
-				Name:    "role",
-				Summary: "Only tokens that admit nodes with this role",
-				Known:   grid.Roles(),
-				Has:     func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) },
+				Name:          "role",
+				Summary:       "Only tokens that admit nodes with this role",
+				AllowedValues: grid.Roles(),
+				Has:           func(t *access.Token, key string) bool { return slices.Contains(t.Roles, key) },
 			},
 			revokedFilter(),
 		},

@@ -92,9 +92,9 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 		Origin:   userOrigin(v, u),
 	}
 
-	if servers, until := sesamsync.Outdated(v.Tables, u.ID); len(servers) > 0 {
+	if servers, until := sesamsync.ServersLackingPassword(v.Tables, u.ID); len(servers) > 0 {
 		out.Waiting = naming.Nodes(v, servers)
-		out.Until = model.Moment(until)
+		out.Until = model.TimeOrNil(until)
 	}
 
 	return out
@@ -105,7 +105,7 @@ const syncWaiting = "waiting"
 
 // userSyncStatus returns the synchronisation status of a user on managed servers.
 func userSyncStatus(v *fsm.View, u *access.User) string {
-	outdated, _ := sesamsync.Outdated(v.Tables, u.ID)
+	outdated, _ := sesamsync.ServersLackingPassword(v.Tables, u.ID)
 	switch {
 	case len(outdated) > 0:
 		return syncWaiting
@@ -139,7 +139,7 @@ func UserNoun() rest.Noun[access.User, User] {
 		Foreign:     foreign.All(fsm.ServerUser, foreign.User),
 		Sort:        "name",
 		Filters: []listing.Filter[access.User]{
-			listing.YesNo("enabled", "Only enabled or only disabled users", func(u *access.User) bool {
+			listing.Bool("enabled", "Only enabled or only disabled users", func(u *access.User) bool {
 				return u.Enabled
 			}),
 			{
@@ -161,10 +161,10 @@ func UserNoun() rest.Noun[access.User, User] {
 			},
 			rest.ByOrigins(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
 			{
-				Name:    "sync",
-				Summary: "Sync status of the user on managed SEP sesam servers",
-				Known:   []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
-				HasIn:   func(v *fsm.View, u *access.User, key string) bool { return userSyncStatus(v, u) == key },
+				Name:          "sync",
+				Summary:       "Sync status of the user on managed SEP sesam servers",
+				AllowedValues: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
+				HasIn:         func(v *fsm.View, u *access.User, key string) bool { return userSyncStatus(v, u) == key },
 			},
 		},
 		Orders: []listing.Order[access.User]{

@@ -17,10 +17,10 @@ import (
 
 // Config is what the API needs from the manager.
 type Config struct {
-	Cluster Cluster
-	Issuer  Issuer
-	Late    time.Duration // how long a certificate can still be renewed after it has expired; 0 for no limit
-	Log     hclog.Logger
+	Cluster          Cluster
+	Issuer           Issuer
+	LateRenewalLimit time.Duration // how long a certificate can still be renewed after it has expired; 0 for no limit
+	Log              hclog.Logger
 
 	// Applied is called with each change that an agent has reported, for the metrics.
 	Applied func(cmd fsm.Command, err error, took time.Duration)
@@ -136,7 +136,7 @@ func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*no
 		return nil, err
 	}
 
-	in = slices.DeleteFunc(in, func(p fsm.Progress) bool { return !view.Runs(node, p.Run) })
+	in = slices.DeleteFunc(in, func(p fsm.Progress) bool { return !view.IsAssignedTo(node, p.Run) })
 	for i := range in {
 		in[i].Node = node
 	}

@@ -76,7 +76,7 @@ func handleWithin[I, O any](
 func (a *API) writeResponse(w http.ResponseWriter, out any, err error) {
 	status := http.StatusOK
 	if err != nil {
-		e := problem.Known(a.Log, "of a node", err)
+		e := problem.PublicError(a.Log, "of a node", err)
 		out, status = e, problem.Status(e.Code)
 	}
 
@@ -145,7 +145,7 @@ func checkAdmitted(v *fsm.View, id pki.Identity, serial string) error {
 	if id.Cluster != string(v.Setting(fsm.ClusterID)) {
 		return fsm.Errorf(fsm.Unauthorized, "the certificate is of cluster %s", id.Cluster)
 	}
-	return v.Admits(id.ID, serial)
+	return v.CheckNodeCertificate(id.ID, serial)
 }
 
 // checkInstance refuses a second process with the identity of a node: it runs with a copy of the
@@ -166,7 +166,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 		return nil
 	}
 
-	if gridcmd.Claim(n, claim, fsm.At(a.Issuer.Now())) {
+	if gridcmd.ClaimChangesState(n, claim, fsm.At(a.Issuer.Now())) {
 		result, err := a.Cluster.Apply(ctx, "node:"+node, claim)
 		if err != nil {
 			return err
@@ -179,7 +179,7 @@ func (a *API) checkInstance(ctx context.Context, node string, r *http.Request) e
 		}
 	}
 
-	err = n.Refuses(claim.Instance)
+	err = n.CheckInstance(claim.Instance)
 	if fsm.CodeOf(err) == fsm.Denied && !strings.HasSuffix(r.URL.Path, "/orders") {
 		return fsm.Errorf(fsm.Unavailable, "%v", err) // the node keeps its report and sends it again
 	}

@@ -93,14 +93,14 @@ func (a *API) renewLate(ctx context.Context, node string, old *x509.Certificate,
 		return renewResponse{}, fsm.Errorf(fsm.Denied, "an expired certificate is only renewed for its own key")
 	}
 
-	if a.Late > 0 && a.Issuer.Now().Sub(old.NotAfter) > a.Late {
+	if a.LateRenewalLimit > 0 && a.Issuer.Now().Sub(old.NotAfter) > a.LateRenewalLimit {
 		return renewResponse{}, fsm.Errorf(fsm.Denied,
 			"the certificate expired at %s, and can only be renewed until %v after its end; "+
 				"start the node with --join and a new token: bcm token create",
-			old.NotAfter.UTC().Format(time.RFC3339), a.Late)
+			old.NotAfter.UTC().Format(time.RFC3339), a.LateRenewalLimit)
 	}
 
-	if err := v.MayRenewLate(node, old.SerialNumber.Text(16), key); err != nil {
+	if err := v.CheckLateRenewal(node, old.SerialNumber.Text(16), key); err != nil {
 		return renewResponse{}, err
 	}
 

@@ -56,9 +56,9 @@ func TestLateRenewal(t *testing.T) {
 
 	_, other := pkitest.Request(t)
 	denied("for another key", other, "its own key")
-	w.api.Late = 7 * 24 * time.Hour
+	w.api.LateRenewalLimit = 7 * 24 * time.Hour
 	denied("after the configured time", n.csr, "168h0m0s after its end")
-	w.api.Late = 0
+	w.api.LateRenewalLimit = 0
 	row, _ := w.State.Now().Nodes.Get("n9")
 	w.Must(t, "user:admin", &certcmd.RevokeCertificate{ID: row.Certificate})
 	denied("after its newest certificate was revoked", n.csr, "bcm token create")

@@ -70,7 +70,7 @@ func (a *collector) checkMissingCopies(r *catalog.Repository, repository naming.
 	for _, storage := range r.Storages[1:] {
 		since := protection.LacksSince(v, r, storage)
 		name := naming.Node(v, storage)
-		if since == 0 || since.Add(protection.Lag) >= fsm.At(a.Now) {
+		if since == 0 || since.Add(protection.MaxCopyLag) >= fsm.At(a.Now) {
 			continue
 		}
 

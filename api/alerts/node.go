@@ -224,7 +224,7 @@ func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
 
 // checkClonedNode reports processes that run with a copy of the node's directory.
 func (a *collector) checkClonedNode(n *grid.Node, node naming.Object) {
-	for _, c := range n.Beside(fsm.At(a.Now)) {
+	for _, c := range n.RefusedCopies(fsm.At(a.Now)) {
 		a.add(problem{
 			severity: critical,
 			kind:     "node_copied",

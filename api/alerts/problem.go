@@ -75,7 +75,7 @@ func sentence(text string) string {
 }
 
 // formatTime formats a time for the text of an alert.
-func (a *collector) formatTime(t fsm.Time) string { return protection.Moment(t) }
+func (a *collector) formatTime(t fsm.Time) string { return protection.FormatTime(t) }
 
 // maxNamed is the number of objects that a text names.
 const maxNamed = 3

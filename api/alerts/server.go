@@ -104,7 +104,7 @@ func describeDifferences(fields []string) string {
 
 // checkEntrances reports ports that are closed to the clients of a server.
 func (a *collector) checkEntrances(s *sesamstate.SesamServer, node naming.Object) {
-	for _, w := range proxy.Ways(a.View, s) {
+	for _, w := range proxy.Routes(a.View, s) {
 		for _, manager := range slices.Sorted(maps.Keys(w.Closed)) {
 			what := "The name " + s.SNI
 			if w.Listen != 0 {

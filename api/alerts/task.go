@@ -41,7 +41,7 @@ func (a *collector) checkClient(c *protection.Client) {
 		p.action = runTaskAction(c.Tasks[0].Task)
 	}
 
-	if deleted := a.View.AllDeleted(c.Client.ID); deleted != 0 {
+	if deleted := a.View.LastBackupDeletedAt(c.Client.ID); deleted != 0 {
 		p.severity = critical
 		p.kind = "client_without_backup"
 		p.impact = Lost

@@ -24,15 +24,15 @@ const Fingerprint = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789a
 // Servers connects to SEP sesam servers of tests, and accepts all certificates. It implements
 // proxy.Servers.
 type Servers struct {
-	Patience time.Duration      // until an answer must begin; 0 for ever
-	Accounts []fsm.ServerAccess // with which [Servers.Account] was called
-	Moved    map[string]string  // addresses to dial instead of others
+	ResponseTimeout time.Duration      // until an answer must begin; 0 for ever
+	Accounts        []fsm.ServerAccess // with which [Servers.Account] was called
+	Moved           map[string]string  // addresses to dial instead of others
 }
 
 func (s *Servers) transport() *http.Transport {
 	return &http.Transport{
 		TLSClientConfig:       &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // a test's own servers
-		ResponseHeaderTimeout: s.Patience,
+		ResponseHeaderTimeout: s.ResponseTimeout,
 		DisableCompression:    true,
 		DisableKeepAlives:     true,
 	}
@@ -142,8 +142,8 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 	return s
 }
 
-// Works fails the test unless the socket echoes what.
-func (s *Socket) Works(t testing.TB, what string) {
+// AssertEchoes fails the test unless the socket echoes what.
+func (s *Socket) AssertEchoes(t testing.TB, what string) {
 	t.Helper()
 	fmt.Fprintln(s, what)
 	line, err := s.in.ReadString('\n')
@@ -152,8 +152,8 @@ func (s *Socket) Works(t testing.TB, what string) {
 	}
 }
 
-// Ends waits until the other side closes the socket.
-func (s *Socket) Ends(t testing.TB, what string) {
+// AssertClosed waits until the other side closes the socket.
+func (s *Socket) AssertClosed(t testing.TB, what string) {
 	t.Helper()
 	_, err := s.in.ReadByte()
 	timeout, ok := err.(net.Error)

@@ -74,10 +74,10 @@ type File struct {
 
 // FileQuery searches backups for files, in the order of In.
 type FileQuery struct {
-	In     []Stored // all from one repository
-	Name   string   // part of a name, or a pattern with * ? [a-z]
-	Within time.Duration
-	Most   int
+	Backups []Stored // all from one repository
+	Name    string   // part of a name, or a pattern with * ? [a-z]
+	Timeout time.Duration
+	Limit   int
 }
 
 // FileFindings is the result of a search.

@@ -102,17 +102,17 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		Storages:   naming.Nodes(v, b.Storages),
 		Level:      string(b.Level),
 		Snapshot:   b.Snapshot,
-		Until:      model.Moment(b.Until),
+		Until:      model.TimeOrNil(b.Until),
 		Priority:   b.Priority,
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),
 		TestedAt:   lastSuccessfulDrill(v, b),
-		Lost:       v.Lost(b),
+		Lost:       v.IsBackupLost(b),
 		Anomaly:    b.Anomaly,
 		Origin:     rest.Origin{Origin: access.OriginCluster},
 	}
 
-	if foreign.MadeOn(b) != "" {
+	if foreign.ServerOfBackup(b) != "" {
 		showForeignBackup(v, b, &out)
 	} else if b.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.BackupWait(v, b))
@@ -144,7 +144,7 @@ func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
 
 	ms, ok := shown["stopTime"].(float64)
 	if ok && ms > 0 && out.FinishedAt == nil {
-		out.FinishedAt = model.Moment(fsm.At(time.UnixMilli(int64(ms))))
+		out.FinishedAt = model.TimeOrNil(fsm.At(time.UnixMilli(int64(ms))))
 	}
 }
 
@@ -163,25 +163,25 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 		Foreign:     foreign.Backups,
 		Filters: []listing.Filter[catalog.Backup]{
 			{
-				Name:    "status",
-				Summary: "Status of the backup",
-				Known:   append(runStatuses(), string(foreign.Unknown)),
-				Index:   "status",
-				Has:     func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+				Name:          "status",
+				Summary:       "Status of the backup",
+				AllowedValues: append(runStatuses(), string(foreign.Unknown)),
+				Index:         "status",
+				Has:           func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
 			},
 			rest.ByClient("client", func(b *catalog.Backup, key string) bool { return b.Client == key }),
 			rest.ByTask("task", func(b *catalog.Backup, key string) bool { return b.Task == key }),
 			rest.ByNode("node", func(b *catalog.Backup, key string) bool { return b.Node == key }),
-			rest.ByServer(foreign.MadeOn),
-			listing.YesNo("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool {
+			rest.ByServer(foreign.ServerOfBackup),
+			listing.Bool("pinned", "Only pinned or only unpinned backups", func(b *catalog.Backup) bool {
 				return b.Pinned
 			}),
 			{
-				Name:    "lost",
-				Summary: "Only backups missing from every storage, or only the others",
-				Known:   []string{"true", "false"},
+				Name:          "lost",
+				Summary:       "Only backups missing from every storage, or only the others",
+				AllowedValues: []string{"true", "false"},
 				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool {
-					return strconv.FormatBool(v.Lost(b)) == key
+					return strconv.FormatBool(v.IsBackupLost(b)) == key
 				},
 			},
 			listing.Since("from", "Only backups created at or after this time", func(b *catalog.Backup) fsm.Time {
@@ -215,7 +215,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 					return true
 				}
 
-				return foreign.MadeOn(b) != "" && naming.Contains(q, b.Task, b.Client)
+				return foreign.ServerOfBackup(b) != "" && naming.Contains(q, b.Task, b.Client)
 			}
 		},
 		Matches: func(v *fsm.View, q string) map[string]map[string]bool {

@@ -120,5 +120,5 @@ func lastSuccessfulDrill(v *fsm.View, b *catalog.Backup) *time.Time {
 		}
 	}
 
-	return model.Moment(last)
+	return model.TimeOrNil(last)
 }

@@ -206,14 +206,14 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 		return FoundFiles{}, err
 	}
 
-	q.Within, q.Most = clientSearchTimeout, maxFound
+	q.Timeout, q.Limit = clientSearchTimeout, maxFound
 	backups, err := backupsToSearch(c)
 	if err != nil {
 		return FoundFiles{}, err
 	}
 
-	q.In, err = openBackups(c, backups)
-	if err != nil || len(q.In) == 0 {
+	q.Backups, err = openBackups(c, backups)
+	if err != nil || len(q.Backups) == 0 {
 		return FoundFiles{Items: []backend.FoundFile{}}, err
 	}
 

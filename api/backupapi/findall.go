@@ -43,7 +43,7 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 		return FoundAnywhere{}, err
 	}
 
-	q.Within, q.Most = searchTimeout, limit
+	q.Timeout, q.Limit = searchTimeout, limit
 	from, to, err := timeRange(c)
 	if err != nil {
 		return FoundAnywhere{}, err
@@ -74,10 +74,10 @@ func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
 	slices.SortFunc(remaining, func(a, b storedfiles.Client) int { return a.Compare(b.Backups[0].StartedAt, b.ID) })
 	open := func(backups []*catalog.Backup) ([]backend.Stored, error) { return openBackups(c, backups) }
 	search := storedfiles.Search{
-		Files:  c.Files,
-		View:   c.View,
-		Open:   open,
-		Within: searchTimeout,
+		Files:       c.Files,
+		View:        c.View,
+		Open:        open,
+		PartTimeout: searchTimeout,
 	}
 
 	done, err := search.Part(c.Context(), remaining, q)

@@ -126,7 +126,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 		Files:      j.Files,
 		Report:     showReport(v, j.Report),
 		Snapshot:   j.Snapshot,
-		AsOf:       model.Moment(j.AsOf),
+		AsOf:       model.TimeOrNil(j.AsOf),
 		Trim:       string(j.Trim),
 		Repair:     j.Repair,
 		GiveUp:     j.GiveUp,
@@ -217,11 +217,11 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	n.Filters = append(
 		n.Filters,
 		listing.Filter[catalog.Job]{
-			Name:    "kind",
-			Summary: "Kind of job",
-			Known:   jobKinds(),
-			Index:   "kind",
-			Has:     jobHasKind,
+			Name:          "kind",
+			Summary:       "Kind of job",
+			AllowedValues: jobKinds(),
+			Index:         "kind",
+			Has:           jobHasKind,
 		},
 		listing.Filter[catalog.Job]{
 			Name:    "repository",
@@ -261,11 +261,11 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 		Sort:    "-created_at",
 		Filters: []listing.Filter[catalog.Job]{
 			{
-				Name:    "status",
-				Summary: "Status of the job",
-				Known:   runStatuses(),
-				Index:   "status",
-				Has:     func(j *catalog.Job, key string) bool { return string(j.Status) == key },
+				Name:          "status",
+				Summary:       "Status of the job",
+				AllowedValues: runStatuses(),
+				Index:         "status",
+				Has:           func(j *catalog.Job, key string) bool { return string(j.Status) == key },
 			},
 			{
 				Name:    "backup",

@@ -108,7 +108,7 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 		Orders: []listing.Order[catalog.Repository]{
 			listing.ByLabel("name", func(r *catalog.Repository) string { return r.Name }),
 			listing.ByNumber("quota", func(r *catalog.Repository) int64 { return r.Quota }),
-			listing.ByFigure("used", copies.Used),
+			listing.ByComputedNumber("used", copies.Used),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},

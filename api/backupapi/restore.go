@@ -101,6 +101,6 @@ func splitRestorePaths(paths []string) (folder string, only []string, err error)
 		}
 	}
 
-	folder, only = options.Choose(paths)
+	folder, only = options.CommonFolder(paths)
 	return folder, only, nil
 }

@@ -57,7 +57,7 @@ func showWait(v *fsm.View, w placement.Wait) *Wait {
 		return nil
 	}
 
-	out := &Wait{Text: w.Text, Since: model.Moment(w.Since)}
+	out := &Wait{Text: w.Text, Since: model.TimeOrNil(w.Since)}
 	if w.Node != "" {
 		out.Node = naming.Node(v, w.Node)
 	}
@@ -140,9 +140,9 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		Status:     string(r.Status),
 		Attempt:    r.Attempt,
 		Cancelling: r.Cancel && r.Status.Live(),
-		StartedAt:  model.Moment(r.StartedAt),
-		FinishedAt: model.Moment(r.FinishedAt),
-		RetryAt:    model.Moment(r.RetryAt),
+		StartedAt:  model.TimeOrNil(r.StartedAt),
+		FinishedAt: model.TimeOrNil(r.FinishedAt),
+		RetryAt:    model.TimeOrNil(r.RetryAt),
 		Error:      rest.NullIfEmpty(r.Error),
 		Stats:      Stats(stats),
 	}

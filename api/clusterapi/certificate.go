@@ -104,14 +104,14 @@ func showCertificate(a *rest.API, v *fsm.View, c *grid.Certificate) Certificate 
 		Roles:       model.List(c.Roles),
 		NotBefore:   c.NotBefore.Time(),
 		NotAfter:    c.NotAfter.Time(),
-		RevokedAt:   model.Moment(c.RevokedAt),
+		RevokedAt:   model.TimeOrNil(c.RevokedAt),
 		Current:     isCurrent(v, c),
 		PEM:         string(c.PEM),
 		Fingerprint: c.Fingerprint,
 		Imported:    c.Imported,
 		Directory:   c.Directory,
-		RenewAt:     model.Moment(c.RenewAt()),
-		InstalledAt: model.Moment(c.InstalledAt),
+		RenewAt:     model.TimeOrNil(c.RenewAt()),
+		InstalledAt: model.TimeOrNil(c.InstalledAt),
 		Error:       c.Error,
 	}
 
@@ -168,12 +168,12 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 		Filters: []listing.Filter[grid.Certificate]{
 			rest.ByNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
 			{
-				Name:    "kind",
-				Summary: "Purpose of the certificate",
-				Known:   []string{"member", "https"},
-				Has:     func(c *grid.Certificate, key string) bool { return certificateKind(c) == key },
+				Name:          "kind",
+				Summary:       "Purpose of the certificate",
+				AllowedValues: []string{"member", "https"},
+				Has:           func(c *grid.Certificate, key string) bool { return certificateKind(c) == key },
 			},
-			listing.YesNo("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool {
+			listing.Bool("revoked", "Only revoked certificates, or only the others", func(c *grid.Certificate) bool {
 				return c.RevokedAt != 0
 			}),
 		},
@@ -337,7 +337,7 @@ func getCA(c *rest.Call) (CA, error) {
 	}, nil
 }
 
-// RenewPair completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].
-func RenewPair(a *rest.API, v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
+// RenewHTTPSCertificate completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].
+func RenewHTTPSCertificate(a *rest.API, v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	return a.HTTPSIssuer.Renew(v, cmd)
 }

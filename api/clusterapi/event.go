@@ -134,10 +134,10 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 				Has:     func(e *audit.Event, key string) bool { return e.Object.ID == key },
 			},
 			{
-				Name:    "result",
-				Summary: "ok or an error code",
-				Known:   resultCodes(),
-				Has:     func(e *audit.Event, key string) bool { return resultOf(e) == key },
+				Name:          "result",
+				Summary:       "ok or an error code",
+				AllowedValues: resultCodes(),
+				Has:           func(e *audit.Event, key string) bool { return resultOf(e) == key },
 			},
 			listing.Since("from", "Only events at or after this time", func(e *audit.Event) fsm.Time {
 				return e.CreatedAt
@@ -218,7 +218,7 @@ func verifyEvents(c *rest.Call) (Verified, error) {
 }
 
 func auditReach(c *rest.Call) (AuditReach, error) {
-	people, grid := c.View.Reach()
-	show := func(r audit.Reach) TrailReach { return TrailReach{model.Moment(r.Since), r.Full} }
+	people, grid := c.View.AuditReach()
+	show := func(r audit.Reach) TrailReach { return TrailReach{model.TimeOrNil(r.Since), r.Full} }
 	return AuditReach{show(people), show(grid)}, nil
 }

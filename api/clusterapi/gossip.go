@@ -39,7 +39,7 @@ func getGossip(c *rest.Call) (GossipState, error) {
 
 // rotateGossip starts the change to a new key.
 func rotateGossip(c *rest.Call) (GossipState, error) {
-	if _, err := c.Apply(NextGossip(c.API, c.View)); err != nil {
+	if _, err := c.Apply(NewGossipRotation(c.API, c.View)); err != nil {
 		return GossipState{}, err
 	}
 	return getGossip(c)
@@ -51,16 +51,16 @@ func gossipKey(a *rest.API, v *fsm.View) ([]byte, error) {
 	if len(ring.Keys) == 0 {
 		return a.Cluster.GossipKey(), nil
 	}
-	return OpenGossip(a.Key, ring.Keys[0])
+	return OpenGossipKey(a.Key, ring.Keys[0])
 }
 
-// OpenGossip decrypts a gossip key with the cluster key.
-func OpenGossip(key pki.Key, k fsm.GossipKey) ([]byte, error) {
+// OpenGossipKey decrypts a gossip key with the cluster key.
+func OpenGossipKey(key pki.Key, k fsm.GossipKey) ([]byte, error) {
 	return pki.Open(key, "gossip/"+k.ID, k.Sealed)
 }
 
-// NextGossip returns the command that starts the change to a new gossip key.
-func NextGossip(a *rest.API, v *fsm.View) *clustercmd.RotateGossip {
+// NewGossipRotation returns the command that starts the change to a new gossip key.
+func NewGossipRotation(a *rest.API, v *fsm.View) *clustercmd.RotateGossip {
 	seal := func(key []byte) fsm.GossipKey {
 		id := pki.NewID()
 		return fsm.GossipKey{ID: id, Sealed: pki.Seal(a.Key, "gossip/"+id, key)}

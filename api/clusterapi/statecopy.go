@@ -173,7 +173,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 		KeepLast:        s.KeepLast,
 		KeepDaily:       s.KeepDaily,
 		RehearseEvery:   s.RehearseEvery.String(),
-		RehearsedAt:     model.Moment(s.Rehearsed),
+		RehearsedAt:     model.TimeOrNil(s.Rehearsed),
 		CopyError:       s.Copying.Error,
 		CopyWanted:      s.Copying.Wanted && s.Copying.Failures == 0,
 		RehearsalWanted: s.Trying.Wanted && s.Trying.Failures == 0,
@@ -211,12 +211,12 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 		return out
 	}
 
-	out.PassphraseAt = model.Moment(s.Key.Since)
+	out.PassphraseAt = model.TimeOrNil(s.Key.Since)
 	if at, ok := s.CopyDueAt(); ok {
-		out.NextAt = model.Moment(max(at, s.Key.Since))
+		out.NextAt = model.TimeOrNil(max(at, s.Key.Since))
 	}
 	if at, ok := s.RehearsalDueAt(); ok {
-		out.NextRehearsal = model.Moment(max(at, s.Key.Since))
+		out.NextRehearsal = model.TimeOrNil(max(at, s.Key.Since))
 	}
 
 	awaitsRehearsal := s.Rehearsed == 0 && s.RehearseEvery != 0
@@ -253,14 +253,14 @@ func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error)
 		if err := lock.Check(); err != nil {
 			return StateCopies{}, rest.Invalid("key", "%v", err)
 		}
-		if _, err := lock.With(in.Key.Secret); err != nil {
+		if _, err := lock.WithSecret(in.Key.Secret); err != nil {
 			return StateCopies{}, rest.Invalid("key.secret", "%v", err)
 		}
 
 		cmd.Key = &fsm.StateKey{
 			Recipient: lock.Recipient,
 			Identity:  lock.Identity,
-			Secret:    pki.Seal(c.Key, fsm.StateKeyPlace, []byte(in.Key.Secret)),
+			Secret:    pki.Seal(c.Key, fsm.StateKeyContext, []byte(in.Key.Secret)),
 		}
 	}
 

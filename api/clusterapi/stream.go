@@ -152,10 +152,10 @@ func (es *eventStream) begin(since uint64, resumes bool) {
 
 // hasEventsSince reports whether the audit trail still has all events after index.
 func (es *eventStream) hasEventsSince(index uint64) bool {
-	if index < es.View.Replaced() {
+	if index < es.View.ReplacedAtIndex() {
 		return false
 	}
-	people, grid := es.View.Reach()
+	people, grid := es.View.AuditReach()
 	return people.Index <= index && grid.Index <= index
 }
 
@@ -224,7 +224,7 @@ func (es *eventStream) sendUpdates() bool {
 
 	before := es.View
 	es.View = v
-	if v.Index < es.sentIndex || es.sentIndex < v.Replaced() { // a snapshot was restored
+	if v.Index < es.sentIndex || es.sentIndex < v.ReplacedAtIndex() { // a snapshot was restored
 		es.sentIndex = v.Index
 		es.addEvent("reset", es.sentIndex, Position{es.sentIndex})
 	}

@@ -51,8 +51,8 @@ type Copy struct {
 func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 	out := Copy{Storage: naming.Node(v, storage), State: copyState(v, r, storage)}
 	if replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
-		out.AsOf = model.Moment(replica.AsOf)
-		out.ScrubbedAt = model.Moment(replica.ScrubbedAt)
+		out.AsOf = model.TimeOrNil(replica.AsOf)
+		out.ScrubbedAt = model.TimeOrNil(replica.ScrubbedAt)
 		out.Lost = replica.Lost
 		out.Differ = replica.Differ
 
@@ -82,7 +82,7 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 		return "damaged"
 	case storage == r.Storages[0]:
 		return "written"
-	case v.Complete(r, storage):
+	case v.HasCompleteCopy(r, storage):
 		return "whole"
 	}
 

@@ -16,7 +16,7 @@ func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
 
 	for c := range v.Clients.By("repository", r.ID) {
 		for b := range v.Backups.By("client", c.ID) {
-			if b.Repository == r.ID && v.Lost(b) {
+			if b.Repository == r.ID && v.IsBackupLost(b) {
 				lost = append(lost, b)
 			}
 		}

@@ -107,7 +107,7 @@ func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 		out.State, out.Reason = Waiting, why
 	} else {
 		out.State = Scheduled
-		out.FreedAt = model.Moment(u.Countdown.Until)
+		out.FreedAt = model.TimeOrNil(u.Countdown.Until)
 	}
 
 	return out
@@ -128,5 +128,5 @@ func whyWaiting(v *fsm.View, u *catalog.Usage) string {
 		return n.Name + " has not confirmed the deletion yet"
 	}
 
-	return v.WhyNeeded(u.Repository)
+	return v.WhyOldCopiesNeeded(u.Repository)
 }

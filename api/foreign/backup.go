@@ -119,9 +119,9 @@ func clientOfTask(v *fsm.View, server, task string) string {
 	return m.Parent
 }
 
-// MadeOn returns the server that made a backup, or an empty string for the cluster's own
+// ServerOfBackup returns the server that made a backup, or an empty string for the cluster's own
 // backups. Only those have a repository.
-func MadeOn(b *catalog.Backup) string {
+func ServerOfBackup(b *catalog.Backup) string {
 	if b.Repository == "" {
 		return b.Node
 	}

@@ -27,7 +27,7 @@ func For(v *fsm.View, u *access.User) *Filter {
 	return &Filter{
 		view:   v,
 		user:   u,
-		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.Unbarred,
+		exempt: v.ACLs.Len() == 0 || v.Access(u).Rank >= access.ACLExemptRank,
 	}
 }
 
@@ -114,7 +114,7 @@ func (f *Filter) SeesObject(noun, id string) bool {
 
 	others := []string{v.ACLs.Name(), v.Assignments.Name(), v.Backups.Name(), v.Jobs.Name(), v.Approvals.Name()}
 
-	return !slices.Contains(access.Listable(), noun) && !slices.Contains(others, noun)
+	return !slices.Contains(access.ACLNouns(), noun) && !slices.Contains(others, noun)
 }
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see [fsm.AlertID].
@@ -209,7 +209,7 @@ func Find(v *fsm.View, noun, ref string) any {
 	case v.Tokens.Name():
 		return find(v.Tokens, ref)
 	case v.ACLs.Name():
-		if o, err := v.Listed(ref); err == nil {
+		if o, err := v.ObjectOfServerACL(ref); err == nil {
 			return Find(v, o.Noun, o.ID)
 		}
 	}

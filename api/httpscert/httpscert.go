@@ -121,7 +121,7 @@ func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error 
 // Therefore, the manager's address matters only if the imported certificate has no host name.
 func (i Issuer) Import(row *grid.Certificate, certificate, key string, target sesamstate.CertificateTarget) error {
 	host := Host(target)
-	if target.Server == nil && pki.NamesHost([]byte(certificate)) {
+	if target.Server == nil && pki.HasDNSName([]byte(certificate)) {
 		host = ""
 	}
 

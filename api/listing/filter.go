@@ -17,10 +17,10 @@ const OriginFilter = "origin"
 // Filter is a query parameter that selects rows. If it is given several times, a row must match one
 // of the values.
 type Filter[T any] struct {
-	Name    string
-	Summary string   // what it does, for the documentation
-	Known   []string // all valid values; nil if there is no fixed set
-	Index   string   // an index of the table with the same keys; "" if there is none
+	Name          string
+	Summary       string   // what it does, for the documentation
+	AllowedValues []string // all valid values; nil if there is no fixed set
+	Index         string   // an index of the table with the same keys; "" if there is none
 
 	// Named is set if rows of SEP sesam servers have the name of the object as their key. A name
 	// stands for the cluster's object, and together with a filter for the origin also for those of
@@ -59,8 +59,8 @@ func (f *Filter[T]) keys(v *fsm.View, value string) ([]string, error) {
 
 // read returns the key for a value of the query.
 func (f *Filter[T]) read(v *fsm.View, value string) (string, error) {
-	if f.Known != nil && !slices.Contains(f.Known, value) {
-		return "", problem.Invalid(f.Name, "%q is not one of %s", value, strings.Join(f.Known, ", "))
+	if f.AllowedValues != nil && !slices.Contains(f.AllowedValues, value) {
+		return "", problem.Invalid(f.Name, "%q is not one of %s", value, strings.Join(f.AllowedValues, ", "))
 	}
 	if f.Key == nil {
 		return value, nil
@@ -99,12 +99,12 @@ func timeKey(name string) func(*fsm.View, string) (string, error) {
 	}
 }
 
-// YesNo returns a filter with the values true and false.
-func YesNo[T any](name, summary string, predicate func(*T) bool) Filter[T] {
+// Bool returns a filter with the values true and false.
+func Bool[T any](name, summary string, predicate func(*T) bool) Filter[T] {
 	return Filter[T]{
-		Name:    name,
-		Summary: summary,
-		Known:   []string{"true", "false"},
-		Has:     func(row *T, key string) bool { return strconv.FormatBool(predicate(row)) == key },
+		Name:          name,
+		Summary:       summary,
+		AllowedValues: []string{"true", "false"},
+		Has:           func(row *T, key string) bool { return strconv.FormatBool(predicate(row)) == key },
 	}
 }

@@ -59,8 +59,8 @@ func (l *Listing[T]) Params() []Param {
 
 	for _, f := range l.Filters {
 		summary := f.Summary
-		if len(f.Known) > 0 {
-			summary += ": " + strings.Join(f.Known, ", ")
+		if len(f.AllowedValues) > 0 {
+			summary += ": " + strings.Join(f.AllowedValues, ", ")
 		}
 		params = append(params, Param{f.Name, "array", summary})
 	}

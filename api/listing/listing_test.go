@@ -38,15 +38,15 @@ func backups() *Listing[catalog.Backup] {
 		Sort:  "-created_at",
 		Filters: []Filter[catalog.Backup]{
 			{
-				Name:  "status",
-				Known: []string{"queued", "cancelled"},
-				Index: "status",
-				Has:   func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
+				Name:          "status",
+				AllowedValues: []string{"queued", "cancelled"},
+				Index:         "status",
+				Has:           func(b *catalog.Backup, key string) bool { return string(b.Status) == key },
 			},
 			{Name: "client", Index: "client", Has: func(b *catalog.Backup, key string) bool { return b.Client == key }},
 			Since("from", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
 			Before("to", "", func(b *catalog.Backup) fsm.Time { return b.CreatedAt }),
-			YesNo("pinned", "", func(b *catalog.Backup) bool { return b.Pinned }),
+			Bool("pinned", "", func(b *catalog.Backup) bool { return b.Pinned }),
 		},
 		Orders: []Order[catalog.Backup]{
 			ByCreation(table.CreatedIndex, meta),

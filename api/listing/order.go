@@ -38,8 +38,8 @@ func ByNumber[T any](field string, n func(*T) int64) Order[T] {
 	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(row))) }}
 }
 
-// ByFigure sorts by a number that depends on other rows.
-func ByFigure[T any](field string, n func(v *fsm.View, row *T) int64) Order[T] {
+// ByComputedNumber sorts by a number that depends on other rows.
+func ByComputedNumber[T any](field string, n func(v *fsm.View, row *T) int64) Order[T] {
 	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(v, row))) }}
 }
 

@@ -22,7 +22,7 @@ const recentScrubAge = 14 * 24 * time.Hour
 func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.RepositoryCopy) bool {
 	return replica.Lost == 0 &&
 		replica.Failures == 0 &&
-		v.Complete(r, replica.Storage) &&
+		v.HasCompleteCopy(r, replica.Storage) &&
 		(replica.ScrubbedAt == 0 || v.At.Sub(replica.ScrubbedAt) < recentScrubAge)
 }
 
@@ -51,7 +51,7 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 
 		labels := []string{"repository", r.Name, "node", naming.Node(v, replica.Storage)}
 		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.",
-			boolValue(v.Complete(r, replica.Storage)), labels...)
+			boolValue(v.HasCompleteCopy(r, replica.Storage)), labels...)
 		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(replica.Lost), labels...)
 		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(replica.Failures), labels...)
 
@@ -71,7 +71,7 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 // completeCopies returns the number of storages with a complete copy of a repository.
 func completeCopies(v *fsm.View, r *catalog.Repository) (n int) {
 	for _, storage := range r.Storages {
-		n += int(boolValue(v.Complete(r, storage)))
+		n += int(boolValue(v.HasCompleteCopy(r, storage)))
 	}
 	return n
 }

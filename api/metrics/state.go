@@ -271,7 +271,7 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 		}
 	}
 
-	for k, at := range last.Proved {
+	for k, at := range last.DrillSucceeded {
 		put("bcm_backup_last_restore_test_timestamp_seconds",
 			"When a restore drill of a task last succeeded.", seconds(at), labels(k)...)
 	}

@@ -57,7 +57,7 @@ func ShowFolderEntry(e fsm.FolderEntry, at string) FolderEntry {
 		Path:       at,
 		Type:       e.Type,
 		Size:       e.Size,
-		ModifiedAt: Moment(e.Modified),
+		ModifiedAt: TimeOrNil(e.Modified),
 		Target:     e.Target,
 		Readable:   e.Problem == "",
 		Problem:    e.Problem,

@@ -61,20 +61,20 @@ type Bandwidth struct {
 	Zone string `json:"zone,omitempty"`
 }
 
-// ShowConduct returns the options of a task's backups.
-func ShowConduct(c *fsm.TaskOptions) Conduct {
+// ShowTaskOptions returns the options of a task's backups.
+func ShowTaskOptions(c *fsm.TaskOptions) Conduct {
 	out := Conduct{
 		Labels:         Labels(c.Labels),
 		Priority:       c.Priority,
-		MaxRuntime:     Span(c.MaxRuntime),
-		Retry:          Retry{c.Retry.Attempts, Span(c.Retry.Pause)},
+		MaxRuntime:     FormatDuration(c.MaxRuntime),
+		Retry:          Retry{c.Retry.Attempts, FormatDuration(c.Retry.Pause)},
 		Bandwidth:      []Bandwidth{},
 		Pre:            List(c.Pre),
 		Post:           List(c.Post),
-		CommandTimeout: Span(c.HookLimit),
+		CommandTimeout: FormatDuration(c.HookLimit),
 		CommandUser:    c.Commands.User,
 		Secrets:        []string{},
-		MaxAge:         Span(c.MaxAge),
+		MaxAge:         FormatDuration(c.MaxAge),
 	}
 
 	for _, s := range c.Commands.Secrets {

@@ -6,8 +6,8 @@ import (
 	"bcm/fsm"
 )
 
-// Moment converts a time for JSON; the zero time becomes null.
-func Moment(t fsm.Time) *time.Time {
+// TimeOrNil converts a time for JSON; the zero time becomes null.
+func TimeOrNil(t fsm.Time) *time.Time {
 	if t.IsZero() {
 		return nil
 	}
@@ -15,8 +15,8 @@ func Moment(t fsm.Time) *time.Time {
 	return &at
 }
 
-// Span formats a duration; 0 becomes "".
-func Span(d time.Duration) string {
+// FormatDuration formats a duration; 0 becomes "".
+func FormatDuration(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}

@@ -131,7 +131,7 @@ const senderNamesSince = 7
 func parseSender(v *fsm.View, text string) (string, error) {
 	sender, err := mail.ParseAddress(text)
 	if err == nil {
-		_, err = notify.Target{To: []string{sender.Address}}.Place()
+		_, err = notify.Target{To: []string{sender.Address}}.RedactedURL()
 	}
 
 	switch {

@@ -55,10 +55,10 @@ func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
 		Sort:        "-created_at",
 		Filters: []listing.Filter[alerting.Notification]{
 			{
-				Name:    "status",
-				Summary: "Status of the delivery",
-				Known:   rest.Strings(alerting.NotificationStatuses()),
-				Has:     func(n *alerting.Notification, key string) bool { return string(n.Status) == key },
+				Name:          "status",
+				Summary:       "Status of the delivery",
+				AllowedValues: rest.Strings(alerting.NotificationStatuses()),
+				Has:           func(n *alerting.Notification, key string) bool { return string(n.Status) == key },
 			},
 			{
 				Name:    "receiver",
@@ -93,9 +93,9 @@ func showNotification(_ *rest.API, v *fsm.View, n *alerting.Notification) Notifi
 
 	switch n.Status {
 	case alerting.NotificationQueued:
-		out.RetryAt = model.Moment(n.RetryAt)
+		out.RetryAt = model.TimeOrNil(n.RetryAt)
 	case alerting.NotificationDelivered:
-		out.ArrivedAt = model.Moment(n.EndedAt)
+		out.ArrivedAt = model.TimeOrNil(n.EndedAt)
 	case alerting.NotificationFailed, alerting.NotificationWithdrawn:
 	}
 

@@ -123,12 +123,12 @@ func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
 		Sort:        "name",
 		Filters: []listing.Filter[alerting.Receiver]{
 			{
-				Name:    "type",
-				Summary: "Type of receiver",
-				Known:   rest.Strings(receiver.Types()),
-				Has:     func(r *alerting.Receiver, key string) bool { return string(r.Type) == key },
+				Name:          "type",
+				Summary:       "Type of receiver",
+				AllowedValues: rest.Strings(receiver.Types()),
+				Has:           func(r *alerting.Receiver, key string) bool { return string(r.Type) == key },
 			},
-			listing.YesNo("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool {
+			listing.Bool("enabled", "Only enabled or only disabled receivers", func(r *alerting.Receiver) bool {
 				return r.Enabled
 			}),
 		},
@@ -284,7 +284,7 @@ func putReceiver(
 	if cmd.Rule, err = rule.toStored(); err != nil {
 		return Receiver{}, err
 	}
-	if cmd.Place, err = to.Place(); err != nil {
+	if cmd.Place, err = to.RedactedURL(); err != nil {
 		return Receiver{}, err
 	}
 

@@ -58,7 +58,7 @@ const (
 // Of returns the problem for an error. An error that is not an [fsm.Error] is a fault of
 // the manager: its text is logged, and the client does not see it.
 func Of(log hclog.Logger, requestID string, err error) *Problem {
-	e := Known(log, requestID, err)
+	e := PublicError(log, requestID, err)
 	status := Status(e.Code)
 	return &Problem{
 		Type:      "urn:bcm:problem:" + string(e.Code),
@@ -71,9 +71,9 @@ func Of(log hclog.Logger, requestID string, err error) *Problem {
 	}
 }
 
-// Known returns err if it is an [fsm.Error]. Otherwise it logs err, unless it is a timeout,
+// PublicError returns err if it is an [fsm.Error]. Otherwise it logs err, unless it is a timeout,
 // and returns an error that clients may see.
-func Known(log hclog.Logger, requestID string, err error) *fsm.Error {
+func PublicError(log hclog.Logger, requestID string, err error) *fsm.Error {
 	if e, ok := errors.AsType[*fsm.Error](err); ok {
 		return e
 	}

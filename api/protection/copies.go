@@ -9,12 +9,12 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// Lag is how long a storage may lack data of a repository before its copy counts as missing.
-const Lag = 24 * time.Hour
+// MaxCopyLag is how long a storage may lack data of a repository before its copy counts as missing.
+const MaxCopyLag = 24 * time.Hour
 
 // LacksSince returns since when a storage lacks data of a repository, or 0 if its copy is complete.
 func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
-	if v.Complete(r, storage) {
+	if v.HasCompleteCopy(r, storage) {
 		return 0
 	}
 
@@ -47,7 +47,7 @@ func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
 		n, ok := v.Nodes.Get(storage)
 		since := LacksSince(v, r, storage)
 		replica, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-		outdated := since != 0 && since.Add(Lag) < fsm.At(e.Now)
+		outdated := since != 0 && since.Add(MaxCopyLag) < fsm.At(e.Now)
 
 		switch {
 		case !ok || outdated:

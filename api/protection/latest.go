@@ -41,7 +41,7 @@ func (p *Client) newestBackupAt(in Input) fsm.Time {
 
 	for b := range in.View.Backups.By("restorable", p.Client.ID) {
 		hidden := in.Sees != nil && !in.Sees(b)
-		if hidden || in.View.Lost(b) || slices.Contains(damaged, b.Snapshot) {
+		if hidden || in.View.IsBackupLost(b) || slices.Contains(damaged, b.Snapshot) {
 			continue
 		}
 

@@ -80,13 +80,13 @@ func (p *Client) Show(in Input) ClientProtection {
 		Client:       p.Client.Name,
 		Status:       string(p.Status),
 		Reason:       p.Reason,
-		BackedUpAt:   model.Moment(p.BackedUpAt),
+		BackedUpAt:   model.TimeOrNil(p.BackedUpAt),
 		Copies:       p.Copies,
 		CopiesWanted: p.Wanted,
 		Tasks:        []TaskProtection{},
 	}
 
-	out.NewestBackupAt = model.Moment(p.newestBackupAt(in))
+	out.NewestBackupAt = model.TimeOrNil(p.newestBackupAt(in))
 	out.Failure = p.lastFailure(in.Last)
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository
@@ -97,9 +97,9 @@ func (p *Client) Show(in Input) ClientProtection {
 		one := TaskProtection{
 			Task:       t.Task.Name,
 			Status:     string(t.Status),
-			BackedUpAt: model.Moment(t.BackedUpAt()),
-			TooOldAt:   model.Moment(t.TooOldAt),
-			DrilledAt:  model.Moment(t.ProvedAt),
+			BackedUpAt: model.TimeOrNil(t.BackedUpAt()),
+			TooOldAt:   model.TimeOrNil(t.TooOldAt),
+			DrilledAt:  model.TimeOrNil(t.DrilledAt),
 		}
 		if i == 0 {
 			out.DrilledAt = one.DrilledAt
@@ -142,10 +142,10 @@ func Listing(in Input, byID map[string]*Client) *listing.Listing[catalog.Client]
 		Sort:  "status,backed_up_at",
 		Filters: []listing.Filter[catalog.Client]{
 			{
-				Name:    "status",
-				Summary: "Status of the protection",
-				Known:   known,
-				Has:     func(c *catalog.Client, key string) bool { return string(byID[c.ID].Status) == key },
+				Name:          "status",
+				Summary:       "Status of the protection",
+				AllowedValues: known,
+				Has:           func(c *catalog.Client, key string) bool { return string(byID[c.ID].Status) == key },
 			},
 		},
 		Orders: []listing.Order[catalog.Client]{

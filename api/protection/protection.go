@@ -59,8 +59,8 @@ type Task struct {
 	Newest *catalog.Backup // newest backup that can be restored; nil if there is none
 	// TooOldAt is the time at which the newest backup becomes too old, or the first one overdue.
 	// It is 0 if neither the task nor its schedule sets a limit.
-	TooOldAt fsm.Time
-	ProvedAt fsm.Time // end of the last successful restore drill
+	TooOldAt  fsm.Time
+	DrilledAt fsm.Time // end of the last successful restore drill
 }
 
 // BackedUpAt returns the end of the newest good backup, or 0 if there is none.
@@ -121,7 +121,7 @@ func (e *evaluator) evaluateClient(c *catalog.Client) Client {
 	if r, ok := e.View.Repositories.Get(c.Repository); ok {
 		out.QuotaFull = copies.QuotaFull(e.View, r)
 	}
-	if e.View.AllDeleted(c.ID) != 0 {
+	if e.View.LastBackupDeletedAt(c.ID) != 0 {
 		out.worsen(Unprotected, "All its backups were deleted.")
 	}
 
@@ -173,7 +173,7 @@ func (e *evaluator) evaluateWithoutTask(c *Client, disabled string) {
 	}
 
 	for b := range e.View.Backups.By("restorable", c.Client.ID) {
-		if !e.damaged[b.ID] && !e.View.Lost(b) {
+		if !e.damaged[b.ID] && !e.View.IsBackupLost(b) {
 			c.BackedUpAt = max(c.BackedUpAt, b.FinishedAt)
 		}
 	}
@@ -183,7 +183,7 @@ func (e *evaluator) evaluateWithoutTask(c *Client, disabled string) {
 		return
 	}
 
-	c.worsen(Unscheduled, reason+". Its newest backup is from "+Moment(c.BackedUpAt)+".")
+	c.worsen(Unscheduled, reason+". Its newest backup is from "+FormatTime(c.BackedUpAt)+".")
 }
 
 // evaluateTask judges an enabled task.
@@ -195,7 +195,7 @@ func (e *evaluator) evaluateTask(t *catalog.Task) Task {
 	}
 
 	key := stats.Task{Client: t.Client, ID: t.ID}
-	out.ProvedAt = e.Last.Proved[key]
+	out.DrilledAt = e.Last.DrillSucceeded[key]
 	from := t.CreatedAt
 	if out.Newest != nil {
 		from = out.Newest.FinishedAt
@@ -211,18 +211,18 @@ func (e *evaluator) evaluateTask(t *catalog.Task) Task {
 	case out.Newest == nil && late:
 		out.Status = Unprotected
 		out.Reason = fmt.Sprintf("%s has no backup that can be restored. One was due by %s.",
-			t.Name, Moment(out.TooOldAt))
+			t.Name, FormatTime(out.TooOldAt))
 	case out.Newest == nil && e.Last.Backups[t.ID] != nil && e.Last.Backups[t.ID].Status == fsm.Failed:
 		out.Status = Unprotected
 		out.Reason = fmt.Sprintf("%s has no backup yet: the last attempt failed at %s.",
-			t.Name, Moment(e.Last.Backups[t.ID].FinishedAt))
+			t.Name, FormatTime(e.Last.Backups[t.ID].FinishedAt))
 	case out.Newest == nil:
 		out.Status = New
-		out.Reason = fmt.Sprintf("The first backup of %s is due by %s.", t.Name, Moment(out.TooOldAt))
+		out.Reason = fmt.Sprintf("The first backup of %s is due by %s.", t.Name, FormatTime(out.TooOldAt))
 	case late:
 		out.Status = Overdue
 		out.Reason = fmt.Sprintf("The newest good backup of %s is from %s. A newer one was due by %s.",
-			t.Name, Moment(from), Moment(out.TooOldAt))
+			t.Name, FormatTime(from), FormatTime(out.TooOldAt))
 	case drill != nil && drill.Status == fsm.Failed:
 		out.Status = AtRisk
 		out.Reason = "The last restore drill of " + t.Name + " failed."
@@ -240,7 +240,7 @@ func (e *evaluator) newestGoodBackup(t *catalog.Task) *catalog.Backup {
 	if b == nil {
 		return nil
 	}
-	if !e.damaged[b.ID] && !e.View.Lost(b) {
+	if !e.damaged[b.ID] && !e.View.IsBackupLost(b) {
 		return b
 	}
 
@@ -253,6 +253,6 @@ func (e *evaluator) newestGoodBackup(t *catalog.Task) *catalog.Backup {
 	return nil
 }
 
-// Moment formats a time for a text. The console and notifications recognise this form and convert
+// FormatTime formats a time for a text. The console and notifications recognise this form and convert
 // it to the reader's time zone, which needs the date.
-func Moment(t fsm.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }
+func FormatTime(t fsm.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }

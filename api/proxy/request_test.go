@@ -174,7 +174,7 @@ func TestFailuresOfTheServer(t *testing.T) {
 		resp.Body.Close()
 	}
 
-	w.servers.Patience = time.Millisecond
+	w.servers.ResponseTimeout = time.Millisecond
 	p := refusal(t, w.ask(t, "GET", "/v1/nodes/sesam-1/proxy/slow", ""))
 	if p.Status != 504 || p.Code != problem.GatewayTimeout || !strings.Contains(p.Detail, "sesam-1") {
 		t.Errorf("slow: %+v", p)

@@ -27,8 +27,8 @@ type Way struct {
 	Closed map[string]string `json:"closed"`
 }
 
-// Ways returns the routes to a server. There are none if pass-through is off.
-func Ways(v *fsm.View, s *sesamstate.SesamServer) []Way {
+// Routes returns the routes to a server. There are none if pass-through is off.
+func Routes(v *fsm.View, s *sesamstate.SesamServer) []Way {
 	ways := []Way{}
 	if !s.PassThrough {
 		return ways

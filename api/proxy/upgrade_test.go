@@ -20,15 +20,15 @@ func TestUpgradedConnections(t *testing.T) {
 
 	ofClient, ofUser := open(paths[0]), open(paths[1])
 	for _, s := range []*apitest.Socket{ofClient, ofUser} {
-		s.Works(t, "one")
-		s.Works(t, "two")
+		s.AssertEchoes(t, "one")
+		s.AssertEchoes(t, "two")
 	}
 
 	w.update(t, &sesamcmd.UpdateServer{PassThrough: new(false)})
-	ofClient.Ends(t, "passthrough is turned off")
-	ofUser.Works(t, "a user doesn't need passthrough")
+	ofClient.AssertClosed(t, "passthrough is turned off")
+	ofUser.AssertEchoes(t, "a user doesn't need passthrough")
 	close(w.closed)
-	ofUser.Ends(t, "the manager shuts down")
+	ofUser.AssertClosed(t, "the manager shuts down")
 }
 
 func TestConnectionsByNameEndWithTheServer(t *testing.T) {
@@ -38,7 +38,7 @@ func TestConnectionsByNameEndWithTheServer(t *testing.T) {
 	s := apitest.OpenSocket(t, shared,
 		&tls.Config{InsecureSkipVerify: true, ServerName: "sesam-1.example.org"}, "/ws",
 		"") //nolint:gosec // a test's own server
-	s.Works(t, "at first")
+	s.AssertEchoes(t, "at first")
 	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "v1"})
-	s.Ends(t, "the server is removed")
+	s.AssertClosed(t, "the server is removed")
 }

@@ -73,7 +73,7 @@ func (q *Request) Event() fsm.Command {
 // Send sends a prepared request to the server and answers the client.
 func (q *Request) Send() error {
 	access := q.access
-	password, err := pki.Open(q.Key, q.account.Place(access.ID), q.account.Password)
+	password, err := pki.Open(q.Key, q.account.SealContext(access.ID), q.account.Password)
 	if err != nil {
 		return err
 	}

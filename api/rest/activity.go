@@ -38,7 +38,7 @@ func (p *sessionActivity) noteUse(t *access.Token, now fsm.Time) (record bool) {
 	defer p.mu.Unlock()
 
 	u, known := p.used[t.ID]
-	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SeeEvery
+	record = now.Sub(max(t.LastUse(), u.recorded)) >= access.SessionTouchInterval
 	u.at = now
 	if record {
 		u.recorded = now

@@ -93,6 +93,6 @@ func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
 		Status:    string(a.At(fsm.At(api.Now()))),
 		ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy,
-		DecidedAt: model.Moment(a.DecidedAt),
+		DecidedAt: model.TimeOrNil(a.DecidedAt),
 	}
 }

@@ -25,7 +25,7 @@ func (c *Call) Sees(row any) bool { return c.Filter().Sees(row) }
 
 // IsSubjectToACLs reports whether an access list could hide anything from the user.
 func (c *Call) IsSubjectToACLs() bool {
-	return c.View.ACLs.Len() > 0 && c.Access.Rank < access.Unbarred
+	return c.View.ACLs.Len() > 0 && c.Access.Rank < access.ACLExemptRank
 }
 
 // MustSee returns an error if an access list of one of the objects doesn't include the user.

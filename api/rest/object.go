@@ -107,7 +107,7 @@ func OriginOf(v *fsm.View, id string) Origin {
 func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
 	return Origin{
 		Origin: naming.Node(v, server),
-		SeenAt: model.Moment(at),
+		SeenAt: model.TimeOrNil(at),
 		Stale:  IsStale(v, server),
 	}
 }

@@ -134,7 +134,7 @@ func showCredential(_ *rest.API, v *fsm.View, r *sesamstate.Credential) Credenti
 	}
 
 	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
-		if r.Owed(s) {
+		if r.SecretPending(s) {
 			out.Waiting = append(out.Waiting, naming.Node(v, s.ID))
 		}
 	}
@@ -157,12 +157,12 @@ func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 		Sort:        "rank,name",
 		Filters: []listing.Filter[sesamstate.Credential]{
 			{
-				Name:    "type",
-				Summary: "Type of directory",
-				Known:   rest.Strings(remote.DirectoryTypes()),
-				Has:     func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key },
+				Name:          "type",
+				Summary:       "Type of directory",
+				AllowedValues: rest.Strings(remote.DirectoryTypes()),
+				Has:           func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key },
 			},
-			listing.YesNo("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool {
+			listing.Bool("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool {
 				return r.Enabled
 			}),
 		},

@@ -70,7 +70,7 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 		SNI:         s.SNI,
 		Accounts:    showAccounts(v, s),
 		Entrances:   showEntrances(s),
-		Ways:        proxy.Ways(v, s),
+		Ways:        proxy.Routes(v, s),
 		Error:       s.Error,
 		Lacks:       model.Labels(s.Lacks),
 	}
@@ -159,7 +159,7 @@ func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesa
 		}
 
 		account := sesamstate.GroupAccount{Group: g.ID, Account: a.User}
-		account.Password = c.Seal(account.Place(server), passwords[a.User])
+		account.Password = c.Seal(account.SealContext(server), passwords[a.User])
 		all = append(all, account)
 	}
 

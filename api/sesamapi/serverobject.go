@@ -58,7 +58,7 @@ func showServerObject(_ *rest.API, v *fsm.View, m *sesamstate.RemoteObject) Serv
 		Remote:  m.Remote,
 		Status:  m.State,
 		Parent:  m.Parent,
-		At:      model.Moment(m.At),
+		At:      model.TimeOrNil(m.At),
 		Enabled: m.Facts.Enabled,
 		Groups:  model.List(m.Facts.Groups),
 		Rights:  model.List(m.Facts.Rights),
@@ -99,18 +99,18 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 		},
 		Filters: []listing.Filter[sesamstate.RemoteObject]{
 			{
-				Name:    "kind",
-				Summary: "Kind of object",
-				Known:   rest.Strings(remote.ObjectKinds()),
-				Index:   "kind",
-				Has:     func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key },
+				Name:          "kind",
+				Summary:       "Kind of object",
+				AllowedValues: rest.Strings(remote.ObjectKinds()),
+				Index:         "kind",
+				Has:           func(m *sesamstate.RemoteObject, key string) bool { return string(m.Kind) == key },
 			},
 			{
 				Name:    "status",
 				Summary: "Status of the object, with the cluster's status names",
 				Has:     func(m *sesamstate.RemoteObject, key string) bool { return m.State == key },
 			},
-			listing.YesNo("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool {
+			listing.Bool("enabled", "Only enabled or only disabled objects", func(m *sesamstate.RemoteObject) bool {
 				return m.Facts.Enabled
 			}),
 		},

@@ -80,7 +80,7 @@ type ChangedThere struct {
 }
 
 func showRemoteChange(at fsm.Time, by string) ChangedThere {
-	c := ChangedThere{ChangedAt: model.Moment(at)}
+	c := ChangedThere{ChangedAt: model.TimeOrNil(at)}
 	if by != "" {
 		c.ChangedBy = &by
 	}
@@ -157,9 +157,9 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 		Mode:    string(s.Mode),
 		Status:  syncStatus(v, s),
 		Reached: s.Sync.Reached,
-		At:      model.Moment(s.Sync.At),
+		At:      model.TimeOrNil(s.Sync.At),
 		Error:   s.Sync.Error,
-		RetryAt: model.Moment(s.Sync.RetryAt),
+		RetryAt: model.TimeOrNil(s.Sync.RetryAt),
 	}
 	if s.Error != "" {
 		out.Error = s.Error
@@ -187,11 +187,11 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 		Sort:        "node",
 		Filters: []listing.Filter[sesamstate.SesamServer]{
 			{
-				Name:    "cluster_mode",
-				Summary: "Standalone servers keep their own configuration; the cluster configures managed ones",
-				Known:   rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}),
-				Index:   "mode",
-				Has:     func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key },
+				Name:          "cluster_mode",
+				Summary:       "Standalone servers keep their own configuration; the cluster configures managed ones",
+				AllowedValues: rest.Strings([]sesamstate.ClusterMode{sesamstate.Standalone, sesamstate.Managed}),
+				Index:         "mode",
+				Has:           func(s *sesamstate.SesamServer, key string) bool { return string(s.Mode) == key },
 			},
 		},
 		Orders: []listing.Order[sesamstate.SesamServer]{
@@ -245,7 +245,7 @@ func visibleDiff(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 
 		if m, ok := v.RemoteObject(s.ID, step.Kind, step.Name); ok {
 			one.ChangedThere = showRemoteChange(m.Changed, m.ChangedBy)
-			if step.Do == fsm.DisableStep && sesamsync.Takeable(v.Tables, s, m) {
+			if step.Do == fsm.DisableStep && sesamsync.CanTakeOver(v.Tables, s, m) {
 				out.TakeOver = append(out.TakeOver, string(step.Kind)+"/"+step.Name)
 			}
 		}

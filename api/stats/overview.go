@@ -240,7 +240,7 @@ func (in Input) backupVisibility() func(*catalog.Backup) bool {
 			client:     b.Client,
 			task:       b.Task,
 			repository: b.Repository,
-			server:     foreign.MadeOn(b),
+			server:     foreign.ServerOfBackup(b),
 		}
 
 		sees, ok := known[k]

@@ -29,13 +29,13 @@ type Results struct {
 
 // Last has the last results of tasks in a state.
 type Last struct {
-	View      *fsm.View
-	Backups   map[string]*catalog.Backup // last finished backup that is not deleted, by task id
-	Succeeded map[Task]fsm.Time          // end of the last successful backup
-	Drills    map[Task]*catalog.Job      // last finished restore drill
-	Proved    map[Task]fsm.Time          // end of the last restore drill that succeeded
-	Good      map[string]*catalog.Backup // newest backup that can be restored, by task id
-	Verified  map[string]*catalog.Job    // last full verification that has ended, by repository id
+	View           *fsm.View
+	Backups        map[string]*catalog.Backup // last finished backup that is not deleted, by task id
+	Succeeded      map[Task]fsm.Time          // end of the last successful backup
+	Drills         map[Task]*catalog.Job      // last finished restore drill
+	DrillSucceeded map[Task]fsm.Time          // end of the last restore drill that succeeded
+	Good           map[string]*catalog.Backup // newest backup that can be restored, by task id
+	Verified       map[string]*catalog.Job    // last full verification that has ended, by repository id
 }
 
 // Task identifies a task of a client.
@@ -53,12 +53,12 @@ func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *catalog.Back
 
 func noResults() Last {
 	return Last{
-		Backups:   make(map[string]*catalog.Backup),
-		Succeeded: make(map[Task]fsm.Time),
-		Drills:    make(map[Task]*catalog.Job),
-		Proved:    make(map[Task]fsm.Time),
-		Good:      make(map[string]*catalog.Backup),
-		Verified:  make(map[string]*catalog.Job),
+		Backups:        make(map[string]*catalog.Backup),
+		Succeeded:      make(map[Task]fsm.Time),
+		Drills:         make(map[Task]*catalog.Job),
+		DrillSucceeded: make(map[Task]fsm.Time),
+		Good:           make(map[string]*catalog.Backup),
+		Verified:       make(map[string]*catalog.Job),
 	}
 }
 
@@ -74,7 +74,7 @@ func (r *Results) Read() (Last, error) {
 	if r.readIndex == 0 {
 		r.startIndex = v.Index
 	}
-	if v.Index < r.readIndex || r.readIndex < v.Replaced() { // a snapshot was restored
+	if v.Index < r.readIndex || r.readIndex < v.ReplacedAtIndex() { // a snapshot was restored
 		r.readIndex, r.last = 0, noResults()
 	}
 
@@ -90,13 +90,13 @@ func (r *Results) Read() (Last, error) {
 	r.readIndex, r.reportedUntil = v.Index, r.newest
 	r.last.dropRemoved(v)
 	return Last{
-		View:      v,
-		Backups:   maps.Clone(r.last.Backups),
-		Succeeded: maps.Clone(r.last.Succeeded),
-		Drills:    maps.Clone(r.last.Drills),
-		Proved:    maps.Clone(r.last.Proved),
-		Good:      maps.Clone(r.last.Good),
-		Verified:  maps.Clone(r.last.Verified),
+		View:           v,
+		Backups:        maps.Clone(r.last.Backups),
+		Succeeded:      maps.Clone(r.last.Succeeded),
+		Drills:         maps.Clone(r.last.Drills),
+		DrillSucceeded: maps.Clone(r.last.DrillSucceeded),
+		Good:           maps.Clone(r.last.Good),
+		Verified:       maps.Clone(r.last.Verified),
 	}, nil
 }
 
@@ -110,7 +110,7 @@ func (l *Last) dropRemoved(v *fsm.View) {
 
 	maps.DeleteFunc(l.Succeeded, func(k Task, _ fsm.Time) bool { return gone(k) })
 	maps.DeleteFunc(l.Drills, func(k Task, _ *catalog.Job) bool { return gone(k) })
-	maps.DeleteFunc(l.Proved, func(k Task, _ fsm.Time) bool { return gone(k) })
+	maps.DeleteFunc(l.DrillSucceeded, func(k Task, _ fsm.Time) bool { return gone(k) })
 	unknown := func(task string, _ *catalog.Backup) bool {
 		_, ok := v.Tasks.Get(task)
 		return !ok
@@ -185,7 +185,7 @@ func (r *Results) recordDrill(v *fsm.View, j *catalog.Job) {
 		r.last.Drills[k] = j
 	}
 	if j.Status == fsm.Succeeded && j.Report.Proves() && Signed(v, j.Report) {
-		r.last.Proved[k] = max(r.last.Proved[k], j.FinishedAt)
+		r.last.DrillSucceeded[k] = max(r.last.DrillSucceeded[k], j.FinishedAt)
 	}
 }
 

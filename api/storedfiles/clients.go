@@ -32,10 +32,10 @@ func (c Client) Compare(at fsm.Time, id string) int {
 
 // Search searches the backups of many clients for a file name, a part of them at a time.
 type Search struct {
-	Files  backend.Files
-	View   *fsm.View
-	Open   func([]*catalog.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
-	Within time.Duration                                     // how long a part takes
+	Files       backend.Files
+	View        *fsm.View
+	Open        func([]*catalog.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
+	PartTimeout time.Duration                                     // how long a part takes
 
 	Found  []backend.ClientFile // newest backup first
 	Missed []backend.MissedClient
@@ -51,7 +51,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		}
 
 		one := q
-		if one.In, err = s.Open(c.Backups); err != nil {
+		if one.Backups, err = s.Open(c.Backups); err != nil {
 			return 0, err
 		}
 
@@ -62,7 +62,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 		}
 	}
 
-	results := runQueries(ctx, s.Files, all, s.Within)
+	results := runQueries(ctx, s.Files, all, s.PartTimeout)
 	done = len(clients)
 	if len(results) < len(all) || len(all) == maxClientsPerPart {
 		done = clientIndexes[max(len(results)-1, 0)] + 1
@@ -71,7 +71,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 	n := 0
 	for i, c := range clients[:done] {
 		if n < len(results) && clientIndexes[n] == i {
-			s.add(c, results[n], q.Most)
+			s.add(c, results[n], q.Limit)
 			n++
 			continue
 		}

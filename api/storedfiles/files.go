@@ -44,7 +44,7 @@ func (f *Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snap
 
 // Find implements [backend.Files].
 func (f *Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
-	r := f.begin(ctx, q.In[0])
+	r := f.begin(ctx, q.Backups[0])
 	defer r.end()
 	found, err := f.files.Find(r, q)
 	return found, r.explain(err)

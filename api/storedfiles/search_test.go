@@ -14,11 +14,11 @@ import (
 type library struct{ backend.Files }
 
 func (library) Find(_ context.Context, q backend.FileQuery) (backend.FileFindings, error) {
-	time.Sleep(time.Duration(q.Most) * time.Second)
+	time.Sleep(time.Duration(q.Limit) * time.Second)
 	if q.Name == "broken" {
 		return backend.FileFindings{}, errors.New("damaged")
 	}
-	return backend.FileFindings{Searched: q.Most}, nil
+	return backend.FileFindings{Searched: q.Limit}, nil
 }
 
 func TestSearchStopsInTime(t *testing.T) {
@@ -37,7 +37,7 @@ func TestSearchStopsInTime(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			all := make([]backend.FileQuery, len(c.seconds))
 			for i, n := range c.seconds {
-				all[i].Most = n
+				all[i].Limit = n
 			}
 
 			began := time.Now()

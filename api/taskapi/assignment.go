@@ -81,7 +81,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	for position, id := range a.Managers {
 		role := grid.RoleBackupManager
 		if n, ok := v.Nodes.Get(id); ok {
-			role = n.As(role)
+			role = n.EffectiveRole(role)
 		}
 		out.Nodes = append(out.Nodes, assignedNode(v, id, role, position))
 	}
@@ -100,7 +100,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	r, ok := v.Repositories.Get(c.Repository)
 	for position, id := range a.Storages {
 		n := assignedNode(v, id, grid.RoleStorage, position)
-		complete := ok && v.Complete(r, id)
+		complete := ok && v.HasCompleteCopy(r, id)
 		if n.Complete = &complete; complete {
 			out.Complete++
 		}
@@ -115,7 +115,7 @@ func assignedNode(v *fsm.View, id, role string, position int) AssignedNode {
 	out := AssignedNode{
 		Node:   id,
 		Role:   role,
-		As:     placement.AsOf(role, position),
+		As:     placement.DutyAt(role, position),
 		Status: "removed",
 	}
 

@@ -64,7 +64,7 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 		return RetentionPreview{}, err
 	}
 
-	name := c.View.Zone(t)
+	name := c.View.TaskZone(t)
 	zone, err := calendar.ZoneNamed(name)
 	if err != nil {
 		return RetentionPreview{}, rest.Invalid("schedule", "this manager does not know its time zone %q", name)
@@ -76,7 +76,7 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 		Items:     []KeptBackup{},
 	}
 
-	for _, k := range catalog.Keep(r, c.View.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
+	for _, k := range catalog.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, fsm.At(c.Now())) {
 		out.Items = append(out.Items, KeptBackup{
 			Backup:    k.Backup.ID,
 			StartedAt: k.Backup.StartedAt.Time(),

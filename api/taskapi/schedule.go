@@ -146,8 +146,8 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 		NextAt:   timetable.Next(s, a.Now()),
 		Origin:   rest.OriginOf(v, s.ID),
 		Calendar: []Rule{},
-		Window:   model.Span(s.Window),
-		Jitter:   model.Span(s.Jitter),
+		Window:   model.FormatDuration(s.Window),
+		Jitter:   model.FormatDuration(s.Jitter),
 		Paused:   s.PausedAt(fsm.At(a.Now())),
 	}
 
@@ -156,7 +156,7 @@ func showSchedule(a *rest.API, v *fsm.View, s *catalog.Schedule) Schedule {
 	}
 
 	if out.Paused {
-		out.PausedUntil = model.Moment(s.PausedUntil)
+		out.PausedUntil = model.TimeOrNil(s.PausedUntil)
 	}
 
 	return out
@@ -192,7 +192,7 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 		Sort:        "name",
 		Filters: []listing.Filter[catalog.Schedule]{
 			rest.ByOrigin(scheduleMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool {
+			listing.Bool("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool {
 				return s.Enabled
 			}),
 		},

@@ -91,7 +91,7 @@ func showTask(_ *rest.API, v *fsm.View, t *catalog.Task) Task {
 		Retention: model.Retention(t.Retention),
 		Enabled:   t.Enabled,
 		Nodes:     naming.NodesOf(v, t),
-		Conduct:   model.ShowConduct(&t.TaskOptions),
+		Conduct:   model.ShowTaskOptions(&t.TaskOptions),
 		Origin:    rest.OriginOf(v, t.ID),
 	}
 	if t.Schedule != "" {
@@ -116,7 +116,7 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 		Foreign:     foreign.All(fsm.ServerTask, foreign.Task),
 		Filters: []listing.Filter[catalog.Task]{
 			rest.ByOrigin(taskMeta),
-			listing.YesNo("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool {
+			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool {
 				return t.Enabled
 			}),
 			rest.ByClient("client", func(t *catalog.Task, key string) bool { return t.Client == key }),

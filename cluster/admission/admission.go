@@ -27,7 +27,7 @@ func Check(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn string) 
 	if alpn != transport.ALPNAgent && !isManager(peer) {
 		return fsm.Errorf(fsm.Denied, "%s %s is not a manager and may not use %s", peer.Kind, peer.ID, alpn)
 	}
-	if alpn == transport.ALPNStanding {
+	if alpn == transport.ALPNMembership {
 		return nil // removed managers may ask, too
 	}
 
@@ -50,12 +50,12 @@ func Check(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn string) 
 
 // checkTunnel refuses nodes that provide no access to any SEP sesam server.
 func checkTunnel(v *fsm.View, id, certID string) error {
-	if err := v.Admits(id, certID); err != nil {
+	if err := v.CheckNodeCertificate(id, certID); err != nil {
 		return err
 	}
 
 	member, _ := v.Nodes.Get(id)
-	if !member.Does(grid.RoleSesam) || !sesamsync.Reaches(v, id) {
+	if !member.CanActAs(grid.RoleSesam) || !sesamsync.ConnectsServers(v, id) {
 		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
 	}
 
@@ -68,7 +68,7 @@ func CheckKnownManager(v *fsm.View, peer pki.Identity, cert *x509.Certificate) e
 	if err := Check(v, peer, cert, transport.ALPNRPC); err != nil {
 		return err
 	}
-	return v.Admits(peer.ID, CertificateID(cert))
+	return v.CheckNodeCertificate(peer.ID, CertificateID(cert))
 }
 
 // IsMember reports whether a manager with that id and key is a member. A rebuilt manager has

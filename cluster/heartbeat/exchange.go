@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// Every is the interval between two heartbeats.
-	Every = 250 * time.Millisecond
+	// Interval is the interval between two heartbeats.
+	Interval = 250 * time.Millisecond
 
 	sendTimeout = time.Second
 	repeatFor   = time.Second // heartbeats repeat each contact for so long, in case one gets lost
@@ -43,7 +43,7 @@ type Contact struct {
 // Run sends heartbeats to the other managers until ctx ends. A slow or dead
 // manager does not delay the others.
 func (s *State) Run(ctx context.Context) {
-	tick := time.NewTicker(Every)
+	tick := time.NewTicker(Interval)
 	defer tick.Stop()
 
 	var calls sync.WaitGroup
@@ -127,7 +127,7 @@ func (s *State) Receive(from string, msg Message) error {
 
 	s.setProgress(msg.Progress, false)
 	if news {
-		s.cfg.News()
+		s.cfg.NodeAppeared()
 	}
 
 	return nil

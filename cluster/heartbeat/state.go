@@ -27,8 +27,8 @@ type Config struct {
 	Disk func() raftstore.DiskState                                 // describes this manager's disk
 	Send func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
 	// called when a node appears that was silent before; must not block
-	News func()
-	Log  hclog.Logger
+	NodeAppeared func()
+	Log          hclog.Logger
 }
 
 // State is what managers know and do not write to the log. It is safe for concurrent use.
@@ -90,7 +90,7 @@ func New(cfg Config) *State {
 // Seen records that a node has just been in contact with this manager.
 func (s *State) Seen(node string) {
 	if s.recordContact(node, time.Now(), true) {
-		s.cfg.News()
+		s.cfg.NodeAppeared()
 	}
 }
 

@@ -49,7 +49,7 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	}
 
 	successor := a.chooser.Replacement(r)
-	if successor != "" && !a.v.Changing(r) {
+	if successor != "" && !a.v.IsBeingChanged(r) {
 		if a.promoted[r.ID] {
 			return nil
 		}

@@ -37,7 +37,7 @@ func incrementalAssign() Func {
 		if same {
 			this.grid = last.grid
 		} else {
-			this.grid = a.chooser.Grid()
+			this.grid = a.chooser.Fingerprint()
 		}
 
 		all := v.Clients.All()

@@ -32,7 +32,7 @@ func Certify(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 }
 
 func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, next time.Time) {
-	room := v.RenewRoom(wave) - v.Certifying(wave)
+	room := v.RenewalLimit(wave) - v.CountInstallations(wave)
 	wait, next := pendingInstalls(v, now, wave)
 	for _, j := range wait {
 		if room--; room < 0 {
@@ -75,7 +75,7 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		return nil, time.Time{}
 	}
 
-	room := v.RenewRoom(grid.RoleManager) - v.Certifying(grid.RoleManager)
+	room := v.RenewalLimit(grid.RoleManager) - v.CountInstallations(grid.RoleManager)
 	for target := range v.CertificateTargets(grid.RoleManager) {
 		installed := target.Pair()
 		c, ok := v.Certificates.Get(installed.Certificate)
@@ -163,7 +163,7 @@ func certifiable(v *fsm.View, target sesamstate.CertificateTarget) bool {
 	if target.Server != nil && !target.Server.Reachable() {
 		return false
 	}
-	return target.Uncertifiable() == "" && installer(v, target) != "" && v.Jobs.Count("certify", target.Node.ID) == 0
+	return target.WhyUncertifiable() == "" && installer(v, target) != "" && v.Jobs.Count("certify", target.Node.ID) == 0
 }
 
 // installer returns the node that could install a certificate now. It returns "" if there is none,

@@ -193,7 +193,7 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 		if !ok || h.AsOf == 0 || !storageUsable(c.v, id) {
 			continue
 		}
-		if known && !c.v.Complete(r, id) {
+		if known && !c.v.HasCompleteCopy(r, id) {
 			continue
 		}
 
@@ -202,7 +202,7 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 		}
 	}
 
-	if best == nil || c.v.Changing(r) {
+	if best == nil || c.v.IsBeingChanged(r) {
 		return nil
 	}
 

@@ -162,7 +162,7 @@ func TestDrainingTheOnlyStorage(t *testing.T) {
 	stuck := func() string {
 		runPlans(g, plan.All())
 		s1, _ := g.view().Nodes.Get("s1")
-		return placement.Stuck(g.view(), s1)
+		return placement.WhyDrainStuck(g.view(), s1)
 	}
 	if why := stuck(); why != "" {
 		t.Errorf("before draining: %s", why)

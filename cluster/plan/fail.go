@@ -121,7 +121,7 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 		return fmt.Sprintf("node %s has left the grid", n.Name)
 	case n.Mode == grid.Maintenance:
 		return fmt.Sprintf("node %s is in maintenance", n.Name)
-	case !n.Does(role):
+	case !n.CanActAs(role):
 		return fmt.Sprintf("node %s no longer has the role %s", n.Name, role)
 	}
 

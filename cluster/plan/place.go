@@ -227,7 +227,7 @@ func (p *placePass) workerForJob(j *catalog.Job) *worker {
 	}
 
 	w := p.worker(j.Wish)
-	if w != nil && w.node.Ready(w.node.As(j.Kind.Role())) && !w.full() {
+	if w != nil && w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) && !w.full() {
 		return w
 	}
 

@@ -50,7 +50,7 @@ var retainPlan = objectPlan{
 				return nil, time.Time{}
 			}
 
-			kept := catalog.Keep(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
+			kept := catalog.ApplyRetention(t.Retention, v.GoodBackups(t.ID), zoneOf(v, t), fsm.At(now))
 			for _, k := range slices.Backward(kept) {
 				b := k.Backup
 				if !k.Keep && !inUse(v, b) {
@@ -111,7 +111,7 @@ func changedTasks(v *fsm.View, since fsm.Time) []string {
 
 // zoneOf returns the time zone in which the days of a task begin and end.
 func zoneOf(v *fsm.View, t *catalog.Task) *time.Location {
-	zone, err := calendar.ZoneNamed(v.Zone(t))
+	zone, err := calendar.ZoneNamed(v.TaskZone(t))
 	if err != nil {
 		return time.UTC
 	}

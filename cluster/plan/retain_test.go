@@ -173,7 +173,7 @@ func TestRetainDoesNotCountLostBackups(t *testing.T) {
 	tell(image, fsm.At(g.now), fsm.At(g.now)) // the disk is restored from an image
 
 	two, _ := g.view().Backups.Get("two")
-	if !g.view().Lost(two) {
+	if !g.view().IsBackupLost(two) {
 		t.Fatal("the second backup is not lost")
 	}
 

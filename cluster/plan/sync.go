@@ -108,7 +108,7 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 // readyMonitor returns id if that node is up and can connect to servers, or else "".
 func readyMonitor(v *fsm.View, id string) string {
 	n, ok := v.Nodes.Get(id)
-	if ok && n.Up() && n.Mode != grid.Maintenance && n.Does(grid.RoleSesam) {
+	if ok && n.Up() && n.Mode != grid.Maintenance && n.CanActAs(grid.RoleSesam) {
 		return id
 	}
 	return ""
@@ -150,7 +150,7 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 
 	steps := sesamsync.Differences(s.v, server)
 	revision := sesamsync.Revision(s.v.Tables)
-	changed := sesamsync.Changed(s.v.Tables, server, steps)
+	changed := sesamsync.ClusterChanges(s.v.Tables, server, steps)
 	fresh := slices.DeleteFunc(slices.Clone(changed), func(step fsm.Step) bool { return step.Refused })
 	switch {
 	case len(steps) == 0:

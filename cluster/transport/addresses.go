@@ -82,8 +82,8 @@ func (b *AddressBook) Message() AddressExchange {
 	return m
 }
 
-// Of returns the possible addresses of a manager, the most likely one first. They may be "".
-func (b *AddressBook) Of(id string) []string {
+// Candidates returns the possible addresses of a manager, the most likely one first. They may be "".
+func (b *AddressBook) Candidates(id string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return []string{b.reached[id], b.reported[id].Member}

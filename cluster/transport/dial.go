@@ -113,9 +113,9 @@ func (p *Port) Identify(ctx context.Context, addr string) (id string, err error)
 	return peer.ID, err
 }
 
-// Answers reports whether the manager with an id runs at an address. It only performs the TLS
+// IsManagerAt reports whether the manager with an id runs at an address. It only performs the TLS
 // handshake and sends no request.
-func Answers(ctx context.Context, self *pki.Holder, id, addr string) bool {
+func IsManagerAt(ctx context.Context, self *pki.Holder, id, addr string) bool {
 	var d net.Dialer
 	raw, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {

@@ -28,7 +28,7 @@ const (
 	ALPNTunnel = "bcm-tunnel/1" // streams to SEP sesam servers, opened by managers through a node that has connected
 	ALPNRenew  = "bcm-renew/1"  // HTTP for nodes with an expired certificate, only to renew it
 
-	ALPNStanding = "bcm-standing/1" // tells a manager whether it is still a member
+	ALPNMembership = "bcm-standing/1" // tells a manager whether it is still a member
 )
 
 const (
@@ -85,7 +85,7 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 		done:       make(chan struct{}),
 	}
 
-	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNStanding} {
+	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership} {
 		p.queues[alpn] = &queue{
 			conns: make(chan net.Conn),
 			done:  make(chan struct{}),
@@ -99,7 +99,7 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 // Serve accepts connections until the port is closed, and then returns nil. Otherwise it
 // returns the reason why it cannot accept any more.
 func (p *Port) Serve() error {
-	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNStanding)
+	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNMembership)
 	renewal := p.cfg.Identity.RenewalTLS(ALPNRenew)
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if slices.Contains(hello.SupportedProtos, ALPNRenew) {

@@ -61,7 +61,7 @@ func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) er
 
 // sesamServers connects the API to SEP sesam servers.
 type sesamServers struct {
-	carrier *forward.Carrier
+	carrier *forward.Forwarder
 	tunnels *tunnel.Hub
 }
 
@@ -87,7 +87,7 @@ func (sesamServers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 }
 
 // Plain returns a transport that forwards requests unchanged.
-func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.carrier.To(to) }
+func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.carrier.Transport(to) }
 
 // Dial opens a connection to a port of a server's host.
 func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error) {
@@ -95,7 +95,9 @@ func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address str
 }
 
 // Account returns a transport that sends requests in a session of the account.
-func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper { return s.carrier.As(to) }
+func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper {
+	return s.carrier.SessionTransport(to)
+}
 
 // Tunnels returns the tunnels through nodes.
 func (s sesamServers) Tunnels() []backend.Tunnel {

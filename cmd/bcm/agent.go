@@ -78,7 +78,7 @@ type node struct {
 	log        hclog.Logger
 	endpoints  endpoint.Set
 	identity   *agent.Identity
-	managers   *client.Door
+	managers   *client.AgentClient
 	components *roleComponents
 }
 
@@ -161,7 +161,7 @@ func pollTimeout(roles []string) time.Duration {
 
 // run carries out the managers' orders until ctx ends.
 func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
-	n.managers = client.NewDoor(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
+	n.managers = client.NewAgentClient(n.identity.Holder, n.identity.Managers(), func(managers []fsm.Peer) {
 		if err := n.identity.SetManagers(managers); err != nil {
 			n.log.Warn("saving the managers' addresses failed", "error", err)
 		}
@@ -227,7 +227,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	})
 
 	group.Go(func() error {
-		return n.identity.KeepFresh(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
+		return n.identity.RunRenewal(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
 
 	if ports.Storage != nil && n.components.server != nil {

@@ -52,13 +52,13 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		float64(s.Unreported))
 	gauge("bcm_agent_journal_bytes", "Size of the journal.", float64(s.Journal))
 
-	if !s.Heard.IsZero() {
+	if !s.LastAnswerAt.IsZero() {
 		gauge("bcm_agent_last_answer_timestamp_seconds", "When a manager last responded.",
-			float64(s.Heard.UnixMilli())/1000)
+			float64(s.LastAnswerAt.UnixMilli())/1000)
 	}
 
-	gauge("bcm_agent_start_timestamp_seconds", "When the agent started.", float64(s.Begun.UnixMilli())/1000)
-	for kind, n := range s.Working {
+	gauge("bcm_agent_start_timestamp_seconds", "When the agent started.", float64(s.StartedAt.UnixMilli())/1000)
+	for kind, n := range s.Running {
 		gauge("bcm_agent_runs", "Running backups and jobs, by kind.", float64(n), "kind", string(kind))
 	}
 

@@ -44,7 +44,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 
 	ring, me := v.GossipRing(), m.identity.ID()
 	if ring.Due() {
-		_, err := m.node.Apply(ctx, "node:"+me, clusterapi.NextGossip(m.api, v))
+		_, err := m.node.Apply(ctx, "node:"+me, clusterapi.NewGossipRotation(m.api, v))
 		if fsm.CodeOf(err) == fsm.Conflict {
 			return nil // another manager did it first
 		}
@@ -59,7 +59,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 
 	var keys [][]byte
 	for _, k := range ring.Keys {
-		key, err := clusterapi.OpenGossip(m.key, k)
+		key, err := clusterapi.OpenGossipKey(m.key, k)
 		if err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ import (
 
 // httpsPort has what a manager's HTTPS port needs: its certificates and the ACME client.
 type httpsPort struct {
-	certificates      *httpscert.Front
+	certificates      *httpscert.Selector
 	authority         *httpscert.Authority // nil without ACME
 	challengeListener net.Listener         // for http-01; otherwise nil
 }
@@ -103,7 +103,7 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 		commands, next = p(v, now)
 		for i, cmd := range commands {
 			if c, ok := cmd.(*certcmd.InstallKeyPair); ok {
-				commands[i] = clusterapi.RenewPair(m.api, v, c)
+				commands[i] = clusterapi.RenewHTTPSCertificate(m.api, v, c)
 			}
 		}
 
@@ -115,7 +115,7 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 func (m *manager) tlsConfig() *tls.Config {
 	c := m.identity.Holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 		if m.https.authority != nil {
-			if answer := m.https.authority.Answer(hello); answer != nil {
+			if answer := m.https.authority.ChallengeCertificate(hello); answer != nil {
 				return answer
 			}
 		}

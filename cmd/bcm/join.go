@@ -144,7 +144,7 @@ func (n *node) renewExpired(ctx context.Context) error {
 	asking, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 
-	cert, ca, err := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
+	cert, ca, err := client.NewAgentClient(n.identity.Holder, n.identity.Managers(), nil).Renew(asking, csr)
 	if err == nil {
 		n.log.Info("renewed the expired certificate", "ended", n.identity.Holder.Certificate().NotAfter.UTC())
 		return n.identity.Accept(n.identity.Cluster(), cert, ca, nil)
@@ -205,7 +205,7 @@ func (n *node) isLockedOut(ctx context.Context) bool {
 
 	ctx = httptrace.WithClientTrace(ctx, trace)
 
-	managers := client.NewDoor(n.identity.Holder, n.identity.Managers(), nil)
+	managers := client.NewAgentClient(n.identity.Holder, n.identity.Managers(), nil)
 	defer managers.Refresh()
 
 	_, err := managers.Orders(ctx, n.identity.ID(), 0)

@@ -64,7 +64,7 @@ type manager struct {
 	key       pki.Key
 	node      *cluster.Node
 	api       *rest.API
-	carrier   *forward.Carrier
+	carrier   *forward.Forwarder
 	tunnels   *tunnel.Hub
 	https     httpsPort
 	password  string // of the first administrator, if it was generated
@@ -159,7 +159,7 @@ func (m *manager) run(ctx context.Context) error {
 	group.Go(func() error { return m.runOwnAgent(serving) })
 	group.Go(func() error { return m.api.Proxy().Entrances(serving, m.entranceConfig()) })
 	group.Go(func() error {
-		return m.identity.KeepFresh(serving, renewer{m}, nil, m.log.Named("identity"))
+		return m.identity.RunRenewal(serving, renewer{m}, nil, m.log.Named("identity"))
 	})
 
 	var err error
@@ -300,8 +300,8 @@ func (m *manager) runOwnAgent(ctx context.Context) error {
 		Report: func(ctx context.Context, cmd fsm.Command) error {
 			return local.Report(ctx, m.identity.ID(), cmd)
 		},
-		Node: m.identity.ID(),
-		Call: tunnelDialer(m.identity.Holder),
+		Node:        m.identity.ID(),
+		DialManager: tunnelDialer(m.identity.Holder),
 	})
 	defer connector.Close()
 

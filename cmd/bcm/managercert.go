@@ -98,7 +98,7 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 	case expired == nil:
 		return nil // the next renewal adds the names
 	default: // it was stopped before it received the CA
-		cert, bundle, err = client.NewDoor(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
+		cert, bundle, err = client.NewAgentClient(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
 	}
 
 	if err != nil && expired == nil {

@@ -43,12 +43,12 @@ func (m *manager) open() error {
 	}
 
 	m.tunnels = tunnel.NewHub(tunnel.HubConfig{
-		Peer: peerID,
-		Tell: m.node.SetTunnels,
-		Log:  m.log.Named("tunnel"),
+		Peer:     peerID,
+		OnChange: m.node.SetTunnels,
+		Log:      m.log.Named("tunnel"),
 	})
 
-	m.carrier = forward.NewCarrier(member.ID, m.tunnels)
+	m.carrier = forward.NewForwarder(member.ID, m.tunnels)
 
 	if err := m.openAPI(member.Name); err != nil {
 		return errors.Join(err, m.node.Close())
@@ -119,19 +119,19 @@ func (m *manager) openAPI(name string) error {
 	cache := filepath.Join(m.cfg.DataDir, "cache")
 
 	m.api, err = api.New(rest.Config{
-		Cluster:  apiCluster{m.node},
-		Key:      m.key,
-		Files:    browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
-		Servers:  sesamServers{m.carrier, m.tunnels},
-		Managers: func(id string) http.RoundTripper { return managers.Client(id).Transport },
-		Contents: m.kitContents,
-		Late:     m.cfg.LateRenewal,
-		ACME:     m.cfg.HTTPS.ACME.Enabled(),
-		Console:  ui.Handler(),
-		Proxies:  proxies,
-		Name:     name,
-		Version:  version,
-		Log:      m.log,
+		Cluster:          apiCluster{m.node},
+		Key:              m.key,
+		Files:            browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
+		Servers:          sesamServers{m.carrier, m.tunnels},
+		Managers:         func(id string) http.RoundTripper { return managers.Client(id).Transport },
+		Contents:         m.kitContents,
+		LateRenewalLimit: m.cfg.LateRenewal,
+		ACME:             m.cfg.HTTPS.ACME.Enabled(),
+		Console:          ui.Handler(),
+		Proxies:          proxies,
+		Name:             name,
+		Version:          version,
+		Log:              m.log,
 	})
 
 	return err

@@ -64,11 +64,11 @@ func newRoleComponents(
 			}))
 		case grid.RoleSesam:
 			p.connector = sesam.New(sesam.Config{
-				Report: report,
-				Host:   c.Sesam.Host(),
-				Log:    log.Named("sesam"),
-				Node:   id.ID(),
-				Call:   tunnelDialer(id.Holder),
+				Report:      report,
+				Host:        c.Sesam.Host(),
+				Log:         log.Named("sesam"),
+				Node:        id.ID(),
+				DialManager: tunnelDialer(id.Holder),
 			})
 
 			p.roles = append(p.roles, p.connector)
@@ -159,7 +159,7 @@ func (p *roleComponents) capacity() fsm.Capacity {
 		Used:      u.Used,
 		Free:      u.Free,
 		Lost:      int64(u.Lost),
-		Grows:     u.Grows,
+		Grows:     u.GrowthPerDay,
 		Files:     inodes.Total,
 		FreeFiles: inodes.Free,
 		Found:     fsm.At(mark.Found),

@@ -150,7 +150,7 @@ func (s *simulatedNode) addresses() grid.Addresses {
 }
 
 func (s *simulatedNode) run(ctx context.Context) error {
-	managers := client.NewDoor(s.identity.Holder, s.identity.Managers(), nil)
+	managers := client.NewAgentClient(s.identity.Holder, s.identity.Managers(), nil)
 	managers.SetWait(pollTimeout(s.cfg.Roles))
 	var roles []agent.Role
 	if s.cfg.Roles[0] == grid.RoleStorage {
@@ -176,7 +176,7 @@ func (s *simulatedNode) run(ctx context.Context) error {
 
 	var group errgroup.Group
 	group.Go(func() error { return a.Run(ctx) })
-	group.Go(func() error { return s.identity.KeepFresh(ctx, managers, managers.Refresh, s.log) })
+	group.Go(func() error { return s.identity.RunRenewal(ctx, managers, managers.Refresh, s.log) })
 
 	return group.Wait()
 }

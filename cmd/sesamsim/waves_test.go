@@ -147,10 +147,10 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 		f.apply("node:"+host, &sesamcmd.ObserveServer{ID: id})
 		f.sims[id] = x
 		f.hosts[host] = sesam.New(sesam.Config{
-			Log:    hclog.NewNullLogger(),
-			Pace:   time.Hour,
-			Report: func(context.Context, fsm.Command) error { return nil },
-			Host:   sesam.Host{IniDir: ini, Reload: reload(id, x.url()), Patience: 20 * time.Second},
+			Log:          hclog.NewNullLogger(),
+			ReadInterval: time.Hour,
+			Report:       func(context.Context, fsm.Command) error { return nil },
+			Host:         sesam.Host{IniDir: ini, Reload: reload(id, x.url()), PresentTimeout: 20 * time.Second},
 		})
 		t.Cleanup(f.hosts[host].Close)
 		f.apply("user:admin", &certcmd.InstallKeyPair{Job: "job-" + id, Certificate: first})

@@ -18,8 +18,8 @@ type ACL struct {
 	GroupIDs   []string `cbor:"groups,omitempty"`
 }
 
-// Unbarred is the rank from which on access lists don't apply.
-const Unbarred = 80
+// ACLExemptRank is the rank from which on access lists don't apply.
+const ACLExemptRank = 80
 
 // ACLSchema describes the table and its indexes.
 var ACLSchema = table.Define(table.Schema[ACL]{
@@ -30,8 +30,8 @@ var ACLSchema = table.Define(table.Schema[ACL]{
 // NewTable returns an empty table for these rows.
 func (*ACL) NewTable() table.Any { return table.New(ACLSchema) }
 
-// Listable returns the nouns whose objects may have an access list.
-func Listable() []string {
+// ACLNouns returns the nouns whose objects may have an access list.
+func ACLNouns() []string {
 	return []string{
 		catalog.ClientSchema.Name,
 		catalog.TaskSchema.Name,

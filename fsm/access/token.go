@@ -43,8 +43,8 @@ const (
 	MaxJoinTTL  = 24 * time.Hour
 	MaxJoinUses = 10_000
 
-	SessionIdle = 30 * time.Minute // a session ends when it is not used for so long
-	SeeEvery    = 5 * time.Minute  // how often its use is recorded
+	SessionIdle          = 30 * time.Minute // a session ends when it is not used for so long
+	SessionTouchInterval = 5 * time.Minute  // how often its use is recorded
 )
 
 // TokenSchema describes the table and its indexes.

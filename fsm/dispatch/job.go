@@ -97,7 +97,7 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 			if !stored {
 				continue
 			}
-			if j.Kind == catalog.VerifyJob || !v.Lost(b) {
+			if j.Kind == catalog.VerifyJob || !v.IsBackupLost(b) {
 				snapshots = append(snapshots, b.Snapshot)
 			}
 		}

@@ -39,7 +39,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	}
 
 	for i := range o.Items {
-		o.Items[i].Role = n.As(o.Items[i].Role)
+		o.Items[i].Role = n.EffectiveRole(o.Items[i].Role)
 	}
 
 	if n.Has(grid.RoleStorage) {

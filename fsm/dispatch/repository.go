@@ -58,7 +58,7 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 // It leaves out those that still wait for their first copy.
 func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 	return slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
-		return id != r.Storages[0] && !v.Complete(r, id) && !v.HasCopy(r, id)
+		return id != r.Storages[0] && !v.HasCompleteCopy(r, id) && !v.HasCopy(r, id)
 	})
 }
 

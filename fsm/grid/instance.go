@@ -17,8 +17,8 @@ type InstanceHeaderValue struct {
 	Place  string `json:"place,omitempty"`
 }
 
-// Refuses returns why a process may not act for the node, nil when it may.
-func (n *Node) Refuses(instance string) error {
+// CheckInstance returns why a process may not act for the node, nil when it may.
+func (n *Node) CheckInstance(instance string) error {
 	if n.Instance == nil || n.Instance.ID == instance {
 		return nil
 	}

@@ -73,19 +73,19 @@ func CheckRoles(names, allowed []string) error {
 // Has reports whether the node has the role.
 func (n *Node) Has(role string) bool { return slices.Contains(n.Roles, role) }
 
-// As returns the role in which the node would carry out an order for a role: the own agent
+// EffectiveRole returns the role in which the node would carry out an order for a role: the own agent
 // of a client does the work of a backup manager, for that client.
-func (n *Node) As(role string) string {
+func (n *Node) EffectiveRole(role string) string {
 	if role == RoleBackupManager && n.Has(RoleClient) {
 		return RoleClient
 	}
 	return role
 }
 
-// Does reports whether the node can carry out orders of the role: those of its own roles
+// CanActAs reports whether the node can carry out orders of the role: those of its own roles
 // and, as a manager, those for SEP sesam servers.
-func (n *Node) Does(role string) bool {
-	return n.Certificate != "" && (n.Has(n.As(role)) || role == RoleSesam && n.Has(RoleManager))
+func (n *Node) CanActAs(role string) bool {
+	return n.Certificate != "" && (n.Has(n.EffectiveRole(role)) || role == RoleSesam && n.Has(RoleManager))
 }
 
 // Ready reports whether the node can get new work in the role.

@@ -179,8 +179,8 @@ func (n *Instances) CopyOf(instance string) *Copy {
 	return nil
 }
 
-// Beside returns the copies that have asked recently and were refused.
-func (n *Instances) Beside(now Time) (all []Copy) {
+// RefusedCopies returns the copies that have asked recently and were refused.
+func (n *Instances) RefusedCopies(now Time) (all []Copy) {
 	for _, c := range n.Copies {
 		if c.Refused && now.Sub(c.Heard) < 3*recordCopiesEvery {
 			all = append(all, c)

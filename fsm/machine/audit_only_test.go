@@ -101,7 +101,7 @@ func TestSessionUseIsRecorded(t *testing.T) {
 		t.Errorf("seen at once: %+v", s)
 	}
 
-	l.now = l.now.Add(access.SeeEvery)
+	l.now = l.now.Add(access.SessionTouchInterval)
 	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
 	seen := l.now
 	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})

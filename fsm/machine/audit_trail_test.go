@@ -72,7 +72,7 @@ func TestTrailKeepsActionsOfPeople(t *testing.T) {
 		t.Errorf("the trail is broken at %s", broken)
 	}
 
-	people, grid := v.Reach()
+	people, grid := v.AuditReach()
 	if people.Full || !grid.Full || people.Since >= grid.Since || people.Index != 0 || grid.Index == 0 {
 		t.Errorf("the trail reaches back to %+v and %+v", people, grid)
 	}

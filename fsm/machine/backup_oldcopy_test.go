@@ -263,7 +263,7 @@ func TestPurgedCopyIsNotCompleteAfterARestore(t *testing.T) {
 
 	l.reportUsage("to", usage.Report{Purged: later})
 
-	if r, _ := l.view().Repositories.Get("r-mover"); l.view().Complete(r, "to") {
+	if r, _ := l.view().Repositories.Get("r-mover"); l.view().HasCompleteCopy(r, "to") {
 		t.Error("an empty copy counts as complete")
 	}
 }

@@ -120,7 +120,7 @@ func TestRetentionReasons(t *testing.T) {
 			}
 
 			var got []string
-			for _, k := range catalog.Keep(c.keep, backups, c.zone, now) {
+			for _, k := range catalog.ApplyRetention(c.keep, backups, c.zone, now) {
 				if k.Keep != (len(k.Reasons) > 0) {
 					t.Errorf("%+v", k)
 				}

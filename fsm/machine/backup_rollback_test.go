@@ -124,13 +124,13 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 
 	l.mustApply("node:s2", storageReport("s2", 0, began, l.now))
 	r, _ := l.view().Repositories.Get("r4")
-	if !l.view().Complete(r, "s2") {
+	if !l.view().HasCompleteCopy(r, "s2") {
 		t.Fatal("the storage should have a complete copy")
 	}
 
 	l.mustApply("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
 	h := l.holding("s2")
-	if h.AsOf != 0 || h.Heal != "" || l.view().Complete(r, "s2") {
+	if h.AsOf != 0 || h.Heal != "" || l.view().HasCompleteCopy(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
 	if lost := l.lostBackups(); len(lost) > 0 {
@@ -173,7 +173,7 @@ func TestVerificationListsExpectedSnapshots(t *testing.T) {
 // lostBackups returns the ids of the lost backups, the oldest first.
 func (l *testEnv) lostBackups() (ids []string) {
 	for _, b := range l.view().Backups.Walk(table.CreatedIndex, false, nil) {
-		if l.view().Lost(b) {
+		if l.view().IsBackupLost(b) {
 			ids = append(ids, b.ID)
 		}
 	}

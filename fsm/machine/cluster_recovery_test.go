@@ -27,11 +27,11 @@ func TestRecover(t *testing.T) {
 		t.Error("a lost manager is still there")
 	}
 
-	err = v.Admits("m1", was)
+	err = v.CheckNodeCertificate("m1", was)
 	if was != "" && fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("the old certificate is still accepted: %v", err)
 	}
-	if err := v.Admits("m1", "fresh"); err != nil {
+	if err := v.CheckNodeCertificate("m1", "fresh"); err != nil {
 		t.Error(err)
 	}
 	if v.Index <= before.Index || v.Epoch() <= before.Epoch() || v.Generation() != v.Epoch() {

@@ -92,12 +92,12 @@ func TestReplaceState(t *testing.T) {
 	}
 
 	m, ok := v.Nodes.Get("m2")
-	if !ok || v.Admits("m2", m.Certificate) != nil {
+	if !ok || v.CheckNodeCertificate("m2", m.Certificate) != nil {
 		t.Error("a manager that joined later is gone, or its certificate is")
 	}
-	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.Replaced() != v.Index || v.Pieces.Len() != 0 {
+	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.ReplacedAtIndex() != v.Index || v.Pieces.Len() != 0 {
 		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces",
-			v.Version(), v.Epoch(), v.Replaced(), v.Index, v.Pieces.Len())
+			v.Version(), v.Epoch(), v.ReplacedAtIndex(), v.Index, v.Pieces.Len())
 	}
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)

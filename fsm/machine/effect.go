@@ -174,7 +174,7 @@ func checkTrimSource(t *fsm.Tables, c *jobcmd.CreateJob) error {
 
 	r, isRepository := t.Repositories.Find(c.Repository)
 	from, isNode := t.Nodes.Find(c.Storage)
-	if !isRepository || !isNode || !slices.Contains(r.Storages, from.ID) || t.Complete(r, from.ID) {
+	if !isRepository || !isNode || !slices.Contains(r.Storages, from.ID) || t.HasCompleteCopy(r, from.ID) {
 		return nil
 	}
 

@@ -56,7 +56,7 @@ type goldenRecord struct {
 // too.
 func eventfulEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
-	l.now = l.now.Add(access.SeeEvery)
+	l.now = l.now.Add(access.SessionTouchInterval)
 	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
 	l.mustApply("system:login", &clustercmd.RefuseLogins{
 		Tries: []audit.RefusedTries{
@@ -384,7 +384,7 @@ func goldenDigest(v *fsm.View, version int) string {
 	}
 
 	var all []byte
-	for _, t := range v.Stored() {
+	for _, t := range v.StoredTables() {
 		var sum table.Sum
 		_ = t.Each(func(row any) error {
 			one := sha256.Sum256(append([]byte(t.Name()+"\x00"), table.MustEncode(row)...))

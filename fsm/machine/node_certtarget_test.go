@@ -123,8 +123,8 @@ func TestCertificateTargets(t *testing.T) {
 			}
 		}
 
-		if got != want || l.view().RenewRoom(wave) != 1 {
-			t.Errorf("%s: %d, room for %d", wave, got, l.view().RenewRoom(wave))
+		if got != want || l.view().RenewalLimit(wave) != 1 {
+			t.Errorf("%s: %d, room for %d", wave, got, l.view().RenewalLimit(wave))
 		}
 	}
 

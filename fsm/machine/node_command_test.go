@@ -238,7 +238,7 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 		})
 	}
 
-	if err := l.view().Admits("b1", "c0"); err != nil {
+	if err := l.view().CheckNodeCertificate("b1", "c0"); err != nil {
 		t.Error(err)
 	}
 
@@ -254,7 +254,7 @@ func TestRemovedNodeIsNotAdmitted(t *testing.T) {
 	if n != 41 {
 		t.Errorf("%d certificates", n)
 	}
-	if err := l.view().Admits("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
+	if err := l.view().CheckNodeCertificate("b1", "c0"); fsm.CodeOf(err) != fsm.Denied {
 		t.Error(err)
 	}
 

@@ -23,12 +23,12 @@ func (l claims) ask(c fsm.ClaimNode) fsm.Code {
 	c.ID, c.Place = "b1", "host of "+c.Instance
 	l.now = l.now.Add(time.Second)
 	n, _ := l.view().Nodes.Get("b1")
-	if gridcmd.Claim(n, &c, l.now) {
+	if gridcmd.ClaimChangesState(n, &c, l.now) {
 		l.mustApply("node:b1", &c)
 		n, _ = l.view().Nodes.Get("b1")
 	}
 
-	return fsm.CodeOf(n.Refuses(c.Instance))
+	return fsm.CodeOf(n.CheckInstance(c.Instance))
 }
 
 // both makes two processes ask in turn for some time, and returns their last answers.
@@ -60,7 +60,7 @@ func (l claims) mark(from, to grid.NodeStatus) {
 
 func (l claims) beside() []instance.Copy {
 	n, _ := l.view().Nodes.Get("b1")
-	return n.Beside(l.now)
+	return n.RefusedCopies(l.now)
 }
 
 func newClaims(t *testing.T) claims {

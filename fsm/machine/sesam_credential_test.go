@@ -156,7 +156,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	l.sync("s2")
 	row, _ := l.view().Credentials.Get("cr1")
 	got := l.steps()
-	if len(got) > 0 || row.Owed(l.server()) {
+	if len(got) > 0 || row.SecretPending(l.server()) {
 		t.Fatalf("steps after the credential was sent: %v", got)
 	}
 	if j, _ := l.view().Jobs.Get("s2"); len(j.Steps[0].Sealed) > 0 {

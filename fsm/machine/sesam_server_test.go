@@ -242,13 +242,13 @@ func TestServerPasswordsAreDeliveredOnce(t *testing.T) {
 
 	l.now = l.now.Add(sesamstate.KeepPasswords)
 	l.mustApply("plan:sync", &sesamcmd.ExpirePassword{ID: "u-x"})
-	late, until := sesamsync.Outdated(l.view().Tables, "u-x")
+	late, until := sesamsync.ServersLackingPassword(l.view().Tables, "u-x")
 	if !slices.Equal(late, []string{"v1"}) || until != 0 || len(l.steps()) > 0 {
 		t.Errorf("the server has an old password and counts as in step: %v until %v, steps %v", late, until, l.steps())
 	}
 
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
-	if late, _ := sesamsync.Outdated(l.view().Tables, "u-x"); len(late) > 0 {
+	if late, _ := sesamsync.ServersLackingPassword(l.view().Tables, "u-x"); len(late) > 0 {
 		t.Errorf("the standalone servers %v should get a password", late)
 	}
 

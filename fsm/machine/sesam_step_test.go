@@ -231,7 +231,7 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{
 		ID:    "v1",
-		Lacks: map[string]string{sesamstate.CanList("tasks"): "too old"},
+		Lacks: map[string]string{sesamstate.ACLCapability("tasks"): "too old"},
 	})
 
 	if got := l.steps(); len(got) != 2 {

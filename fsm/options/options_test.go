@@ -23,7 +23,7 @@ func TestChoose(t *testing.T) {
 		"/x/a /x/ab /x/a/b": "/x [a ab]",
 		"/a/b /c /":         "/ []",
 	} {
-		folder, only := Choose(strings.Fields(paths))
+		folder, only := CommonFolder(strings.Fields(paths))
 		if got := fmt.Sprint(folder, " ", only); got != want {
 			t.Errorf("%s: %s, want %s", paths, got, want)
 		}

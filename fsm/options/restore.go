@@ -70,10 +70,10 @@ const (
 	maxShown          = 1 << 9   // bytes of a bad value that an error repeats
 )
 
-// Choose returns the deepest folder that contains all paths, and the paths relative to it.
+// CommonFolder returns the deepest folder that contains all paths, and the paths relative to it.
 // only is empty when the whole folder is chosen. A path within another one is redundant and
 // left out.
-func Choose(paths []string) (folder string, only []string) {
+func CommonFolder(paths []string) (folder string, only []string) {
 	clean := make([]string, len(paths))
 	for i, p := range paths {
 		clean[i] = path.Clean("/" + p)

@@ -112,9 +112,9 @@ func (c *Chooser) Next() (next time.Time) {
 	return next
 }
 
-// Grid returns a hash of everything that the choices depend on, apart from the clients and
+// Fingerprint returns a hash of everything that the choices depend on, apart from the clients and
 // their repositories. While it is the same, so are the choices for unchanged clients.
-func (c *Chooser) Grid() uint64 {
+func (c *Chooser) Fingerprint() uint64 {
 	h := fnv.New64a()
 	for _, f := range []candidates{c.managers, c.storages} {
 		for _, one := range f.all {

@@ -20,7 +20,7 @@ func Emptied(v *fsm.View, r *catalog.Repository) bool {
 func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
-		if u.Reported > v.Replaced() && u.Bytes > largest {
+		if u.Reported > v.ReplacedAtIndex() && u.Bytes > largest {
 			storage, largest = u.Storage, u.Bytes
 		}
 	}
@@ -39,7 +39,7 @@ func (c *Chooser) followData(r *catalog.Repository, storage string) replicas {
 	switch {
 	case !slices.Contains(list, storage):
 		return replicas{list: append(list, storage)}
-	case c.v.Complete(r, storage):
+	case c.v.HasCompleteCopy(r, storage):
 		return replicas{list: list, successor: storage}
 	default:
 		return replicas{list: list}

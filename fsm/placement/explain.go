@@ -77,7 +77,7 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 	v := Verdict{Node: n.ID, Role: role}
 	index := slices.Index(chosen, n.ID)
 	if index >= 0 {
-		v.As = AsOf(role, index)
+		v.As = DutyAt(role, index)
 		v.Reason = ReasonChosen
 		v.Detail = "it has one of the highest scores"
 		switch {
@@ -95,8 +95,8 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 	return v
 }
 
-// AsOf returns what the node at an index of an assignment does for the client.
-func AsOf(role string, index int) string {
+// DutyAt returns what the node at an index of an assignment does for the client.
+func DutyAt(role string, index int) string {
 	first, other := AsPreferred, AsStandIn
 	if role == grid.RoleStorage {
 		first, other = AsPrimary, AsCopy

@@ -32,7 +32,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	}
 
 	stranded := make(map[string]bool)
-	if n.Has(n.As(grid.RoleBackupManager)) {
+	if n.Has(n.EffectiveRole(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
 			c, ok := v.Clients.Get(t.Client)
 			if ok && !runnableWithout(v, t, c, n) {

@@ -53,7 +53,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		return s
 	}
 
-	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.Complete(r, n.ID) })
+	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
 		more := c.storages.pick(r.ID, nil, w, missing, stay)
@@ -70,7 +70,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	s.list = list
 	if s.leaving[list[0]] != "" {
 		for _, n := range stay {
-			if s.successor == "" && n.Up() && n.Mode == grid.Active && c.v.Complete(r, n.ID) {
+			if s.successor == "" && n.Up() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
 				s.successor = n.ID
 			}
 		}
@@ -94,9 +94,9 @@ func (c *Chooser) Replacement(r *catalog.Repository) string {
 	return c.replicas(r, requirementsOf(c.v, r.ID)).successor
 }
 
-// Stuck returns why a draining storage cannot get rid of its data, "" when other storages
+// WhyDrainStuck returns why a draining storage cannot get rid of its data, "" when other storages
 // can take it.
-func Stuck(v *fsm.View, n *grid.Node) string {
+func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 	if n.Mode != grid.Draining {
 		return ""
 	}

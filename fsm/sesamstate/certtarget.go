@@ -42,17 +42,17 @@ func (t CertificateTarget) Description() string {
 	return "server " + t.Node.Name
 }
 
-// Uncertifiable returns why the target cannot get another certificate, "" when it can.
-func (t CertificateTarget) Uncertifiable() string {
+// WhyUncertifiable returns why the target cannot get another certificate, "" when it can.
+func (t CertificateTarget) WhyUncertifiable() string {
 	if t.Server == nil {
 		return ""
 	}
-	return t.Server.Uncertifiable()
+	return t.Server.WhyUncertifiable()
 }
 
-// Uncertifiable returns why the server cannot get another HTTPS certificate, "" when it
+// WhyUncertifiable returns why the server cannot get another HTTPS certificate, "" when it
 // can.
-func (s *SesamServer) Uncertifiable() string {
+func (s *SesamServer) WhyUncertifiable() string {
 	if s.Via == "" {
 		return "no agent on its host is known; run one there with the role " + grid.RoleSesam +
 			", and set it as the node that connects to the server (via)"

@@ -42,7 +42,7 @@ func (c *Credential) WantedOn(s *SesamServer) bool {
 	return slices.Contains(c.Servers, AllServers) || slices.Contains(c.Servers, s.ID)
 }
 
-// Owed reports whether a server that should have the credential lacks its newest secret.
-func (c *Credential) Owed(s *SesamServer) bool {
+// SecretPending reports whether a server that should have the credential lacks its newest secret.
+func (c *Credential) SecretPending(s *SesamServer) bool {
 	return s.Mode == Managed && c.WantedOn(s) && len(c.Sealed) > 0 && s.Secrets[c.ID] != c.Version
 }

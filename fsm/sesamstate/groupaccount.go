@@ -9,8 +9,8 @@ type GroupAccount struct {
 	Said     uint64 `cbor:"said"`     // index at which the password was last set
 }
 
-// Place returns the context that the password is sealed for.
-func (a *GroupAccount) Place(server string) string {
+// SealContext returns the context that the password is sealed for.
+func (a *GroupAccount) SealContext(server string) string {
 	if a.Group == "" {
 		return "server/" + server
 	}

@@ -84,6 +84,6 @@ const (
 	CanCertificates   = "certificates"    // accepts another HTTPS certificate
 )
 
-// CanList returns the capability of having access lists for a noun. A server also lacks it
+// ACLCapability returns the capability of having access lists for a noun. A server also lacks it
 // for nouns that the cluster doesn't have.
-func CanList(noun string) string { return CanACLs + "/" + noun }
+func ACLCapability(noun string) string { return CanACLs + "/" + noun }

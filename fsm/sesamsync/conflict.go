@@ -164,7 +164,7 @@ func WantedObject(t *fsm.Tables, kind fsm.RemoteKind, name string) (*fsm.Facts, 
 			return &fsm.Facts{Enabled: c.Enabled, Directory: &c.Directory}, c.Index, object
 		}
 	case fsm.ServerACL:
-		o, err := t.Listed(name)
+		o, err := t.ObjectOfServerACL(name)
 		if err != nil {
 			break
 		}

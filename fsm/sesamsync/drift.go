@@ -8,14 +8,14 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// Changed returns the steps that bring a server what was changed in the cluster. The others would
+// ClusterChanges returns the steps that bring a server what was changed in the cluster. The others would
 // undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a person
 // decides about those.
 //
 // A difference counts as made on the server in two cases: it was recorded before and the
 // cluster still wants the same, or it appeared although the cluster has wanted the same
 // since the server was in step.
-func Changed(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) (changed []fsm.Step) {
+func ClusterChanges(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) (changed []fsm.Step) {
 	if s.Policy == sesamstate.Repair {
 		return steps
 	}
@@ -42,9 +42,9 @@ func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) b
 	return step.Do == fsm.DisableStep || index <= s.Sync.Reached || s.Sync.Compared(Revision(t))
 }
 
-// Takeable reports whether the cluster can take over an object that only a server has.
+// CanTakeOver reports whether the cluster can take over an object that only a server has.
 // Objects that the cluster created there itself and no longer wants are removed instead.
-func Takeable(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) bool {
+func CanTakeOver(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) bool {
 	if m.Ours || s.IsProtected(m.Kind, m.Name) {
 		return false
 	}

@@ -5,10 +5,10 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// Outdated returns the ids of the managed servers that lack a user's newest password, and
+// ServersLackingPassword returns the ids of the managed servers that lack a user's newest password, and
 // until when it is kept for them. The time is 0 when the user has to set the password
 // again.
-func Outdated(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
+func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
 	p, ok := t.Passwords.Get(user)
 	if !ok {
 		return nil, 0

@@ -154,7 +154,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 	switch {
 	case s.IsProtected(m.Kind, m.Name):
 		return nil
-	case m.Kind == fsm.ServerACL && s.Lacks[sesamstate.CanList(noun)] != "":
+	case m.Kind == fsm.ServerACL && s.Lacks[sesamstate.ACLCapability(noun)] != "":
 		return nil
 	case m.Ours:
 		return step
@@ -209,7 +209,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 
 	for a := range t.ACLs.All() {
 		kind, ok := kinds[a.Noun]
-		if !ok || s.Lacks[sesamstate.CanList(a.Noun)] != "" {
+		if !ok || s.Lacks[sesamstate.ACLCapability(a.Noun)] != "" {
 			continue
 		}
 

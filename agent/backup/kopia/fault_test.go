@@ -219,8 +219,8 @@ func TestVerifyFindsDamage(t *testing.T) {
 			)
 
 			want(t, "verify", err, backup.ErrCorrupt)
-			if len(report.Hit) != 1 || report.Hit[0] != snap.ID {
-				t.Errorf("hit: %v", report.Hit)
+			if len(report.Damaged) != 1 || report.Damaged[0] != snap.ID {
+				t.Errorf("hit: %v", report.Damaged)
 			}
 
 			if report.ProblemCount == 0 ||
@@ -275,8 +275,8 @@ func TestVerifyReportsAllDamagedBackups(t *testing.T) {
 	want(t, "verify", err, backup.ErrCorrupt)
 	slices.Sort(hit)
 
-	if !slices.Equal(report.Hit, hit) || report.Snapshots != 3 || slices.Contains(report.Hit, whole) {
-		t.Errorf("hit %v, want %v", report.Hit, hit)
+	if !slices.Equal(report.Damaged, hit) || report.Snapshots != 3 || slices.Contains(report.Damaged, whole) {
+		t.Errorf("hit %v, want %v", report.Damaged, hit)
 	}
 }
 

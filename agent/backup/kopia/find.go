@@ -34,10 +34,10 @@ func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backu
 			match:      match,
 			branches:   map[object.ID]*branch{},
 			seen:       map[matchKey]*backup.Found{},
-			maxResults: q.Most,
+			maxResults: q.Limit,
 		}
-		if q.Within > 0 {
-			s.deadline = time.Now().Add(q.Within)
+		if q.Timeout > 0 {
+			s.deadline = time.Now().Add(q.Timeout)
 		}
 
 		err := s.searchSnapshots(ctx, q.Snapshots)
@@ -194,14 +194,14 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 
 		switch f := s.seen[at]; {
 		case f != nil:
-			f.Same++
+			f.OtherSnapshots++
 		case s.maxResults > 0 && len(s.found) >= s.maxResults:
 			s.partial = true
 		default:
 			f = &backup.Found{
-				Path:  at.path,
-				Entry: toEntry(e),
-				In:    in,
+				Path:     at.path,
+				Entry:    toEntry(e),
+				Snapshot: in,
 			}
 
 			s.seen[at] = f

@@ -18,7 +18,7 @@ import (
 func found(f backup.Findings, name map[backup.SnapshotID]string) string {
 	var all []string
 	for _, x := range f.Found {
-		all = append(all, fmt.Sprintf("%s@%s+%d", x.Path, name[x.In], x.Same))
+		all = append(all, fmt.Sprintf("%s@%s+%d", x.Path, name[x.Snapshot], x.OtherSnapshots))
 	}
 	return strings.Join(all, " ")
 }
@@ -76,12 +76,12 @@ func TestFindIsBounded(t *testing.T) {
 	t.Parallel()
 
 	w, ids, name := history(t)
-	got, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Most: 2})
+	got, err := w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Limit: 2})
 	if err != nil || len(got.Found) != 2 || !got.Partial || got.Searched != 0 {
 		t.Errorf("two at most: %s %+v, %v", found(got, name), got, err)
 	}
 
-	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Within: time.Nanosecond})
+	got, err = w.engine.Find(t.Context(), w.repo, backup.Query{Snapshots: ids, Name: "hosts", Timeout: time.Nanosecond})
 	if err != nil || len(got.Found) != 0 || !got.Partial {
 		t.Errorf("no time: %s %+v, %v", found(got, name), got, err)
 	}

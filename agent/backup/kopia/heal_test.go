@@ -168,7 +168,7 @@ func TestHealingWithoutSource(t *testing.T) {
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt)
 
-	if !healed(second) || !slices.Equal(report.Hit, []backup.SnapshotID{first.ID}) || report.ProblemCount != 2 {
+	if !healed(second) || !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) || report.ProblemCount != 2 {
 		t.Errorf("%+v, %+v", second, report)
 	}
 
@@ -441,7 +441,7 @@ func TestLostDirectories(t *testing.T) {
 
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt) // no later backup has the root directory of the first one
-	if !slices.Equal(report.Hit, []backup.SnapshotID{first.ID}) || report.ProblemCount != 1 || report.Snapshots != 3 {
+	if !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) || report.ProblemCount != 1 || report.Snapshots != 3 {
 		t.Errorf("%+v", report)
 	}
 

@@ -137,7 +137,7 @@ func TestRestoreByClientPath(t *testing.T) {
 			given[i] = base + p
 		}
 
-		at, only := options.Choose(given)
+		at, only := options.CommonFolder(given)
 		target := filepath.Join(t.TempDir(), "t")
 		_, err := w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Dir: target, Only: only}, nil)
 		if err != nil {

@@ -78,7 +78,7 @@ func TestBackupAfterStorageRollback(t *testing.T) {
 
 			all := []backup.SnapshotID{first.ID, second.ID}
 			report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Expected: all}, nil)
-			if !errors.Is(err, backup.ErrCorrupt) || !slices.Equal(report.Hit, all[1:]) {
+			if !errors.Is(err, backup.ErrCorrupt) || !slices.Equal(report.Damaged, all[1:]) {
 				t.Errorf("the verification doesn't report the lost backup: %v, %+v", err, report)
 			}
 			if _, err := w.engine.Browse(t.Context(), w.repo, second.ID, "/"); !errors.Is(err, backup.ErrNotFound) {

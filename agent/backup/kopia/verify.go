@@ -66,7 +66,7 @@ func (e *Engine) Verify(
 		gone := v.reportMissing(roots, o.Expected)
 		err = v.run(ctx, roots, e.workers())
 		report = v.report(len(roots))
-		report.Hit = append(v.damagedSnapshots(ctx, roots), gone...)
+		report.Damaged = append(v.damagedSnapshots(ctx, roots), gone...)
 
 		return err
 	})

@@ -15,10 +15,10 @@ import (
 	"bcm/fsm"
 )
 
-// Carrier forwards clients' requests to servers, unchanged or in the session of an account. It
+// Forwarder forwards clients' requests to servers, unchanged or in the session of an account. It
 // pools connections per server and keeps one session per account. Its methods are safe for
 // concurrent use.
-type Carrier struct {
+type Forwarder struct {
 	self    string
 	tunnels TunnelDialer
 	mu      sync.Mutex
@@ -41,31 +41,33 @@ const (
 	maxBuffered     = 1 << 20     // size of a request body that is buffered so that it can be repeated
 )
 
-// NewCarrier returns a Carrier for the manager with the id self. It connects through another
+// NewForwarder returns a Carrier for the manager with the id self. It connects through another
 // node to servers that only that node can reach.
-func NewCarrier(self string, tunnels TunnelDialer) *Carrier {
-	return &Carrier{
+func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
+	return &Forwarder{
 		self:    self,
 		tunnels: tunnels,
 		pools:   make(map[poolKey]*serverPool),
 	}
 }
 
-// To returns a transport that forwards requests unchanged. It uses the address and fingerprint
+// Transport returns a transport that forwards requests unchanged. It uses the address and fingerprint
 // of access, but not the account.
-func (c *Carrier) To(access fsm.ServerAccess) http.RoundTripper {
+func (c *Forwarder) Transport(access fsm.ServerAccess) http.RoundTripper {
 	access.Account = ""
 	access.Password = ""
 	access.Said = 0
 	return c.poolFor(access).transport
 }
 
-// As returns a transport that forwards requests in a session of the account. It logs in when
+// SessionTransport returns a transport that forwards requests in a session of the account. It logs in when
 // needed, and again if the server has ended the session.
-func (c *Carrier) As(access fsm.ServerAccess) http.RoundTripper { return c.poolFor(access) }
+func (c *Forwarder) SessionTransport(access fsm.ServerAccess) http.RoundTripper {
+	return c.poolFor(access)
+}
 
 // poolFor returns the connections to a server, with new ones if its access settings have changed.
-func (c *Carrier) poolFor(access fsm.ServerAccess) *serverPool {
+func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -101,7 +103,7 @@ func (c *Carrier) poolFor(access fsm.ServerAccess) *serverPool {
 
 // Dial connects to host:port. If the server is reached through another node, the host must be
 // the one in the server's registration.
-func (c *Carrier) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
+func (c *Forwarder) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
 	if access.Via == "" || access.Via == c.self {
 		return rest.Dial(ctx, "tcp", address)
 	}
@@ -130,7 +132,7 @@ func (l ignoreWriteErrors) Write(p []byte) (int, error) {
 }
 
 // Close logs out of all sessions, as far as ctx allows, and closes idle connections.
-func (c *Carrier) Close(ctx context.Context) {
+func (c *Forwarder) Close(ctx context.Context) {
 	c.mu.Lock()
 	all := c.pools
 	c.pools = make(map[poolKey]*serverPool)

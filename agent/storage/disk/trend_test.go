@@ -64,7 +64,7 @@ func TestSamplesSurviveRestart(t *testing.T) {
 
 	s = openStore(t, dir, Options{})
 	u, err := s.Usage()
-	if err != nil || u.Grows>>20 != 1024 {
-		t.Errorf("the free space shrinks by %d MiB a day: %v", u.Grows>>20, err)
+	if err != nil || u.GrowthPerDay>>20 != 1024 {
+		t.Errorf("the free space shrinks by %d MiB a day: %v", u.GrowthPerDay>>20, err)
 	}
 }

@@ -17,13 +17,13 @@ import (
 
 // Usage is the space used and available in a store, in bytes.
 type Usage struct {
-	Capacity   int64 // size of the disk
-	Free       int64 // available for new blobs, without the reserve
-	Used       int64 // by blobs, including deleted ones that are still kept
-	Damaged    int   // files that aren't complete blobs
-	Lost       int   // blobs that should exist but can't be served
-	Grows      int64 // recent decrease of Free per day
-	Namespaces []backend.NamespaceUsage
+	Capacity     int64 // size of the disk
+	Free         int64 // available for new blobs, without the reserve
+	Used         int64 // by blobs, including deleted ones that are still kept
+	Damaged      int   // files that aren't complete blobs
+	Lost         int   // blobs that should exist but can't be served
+	GrowthPerDay int64 // recent decrease of Free per day
+	Namespaces   []backend.NamespaceUsage
 }
 
 // Usage returns the store's usage, with the namespaces sorted by name.
@@ -37,9 +37,9 @@ func (s *Store) Usage() (Usage, error) {
 	defer s.mu.RUnlock()
 
 	u := Usage{
-		Capacity: capacity,
-		Free:     max(0, avail-s.reserved-s.opt.KeepFree),
-		Grows:    shrinkRate(s.samples),
+		Capacity:     capacity,
+		Free:         max(0, avail-s.reserved-s.opt.KeepFree),
+		GrowthPerDay: shrinkRate(s.samples),
 	}
 
 	for name, sp := range s.namespaces {

@@ -23,7 +23,7 @@ import (
 type Files struct {
 	node   string // the manager's name
 	engine backup.Engine
-	reach  backup.Reach
+	reach  backup.Connector
 
 	origins func(context.Context, backup.Repo, backup.SnapshotID, string) (backup.Origins, error)
 }
@@ -43,7 +43,7 @@ func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files 
 	return Files{
 		node:    node,
 		engine:  engine,
-		reach:   backup.NewReach(holder, cache),
+		reach:   backup.NewConnector(holder, cache),
 		origins: engine.Origins,
 	}
 }
@@ -158,7 +158,7 @@ func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 
 // Find searches backups for a file name.
 func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
-	repo, ids, runs, err := f.resolveBackups(q.In)
+	repo, ids, runs, err := f.resolveBackups(q.Backups)
 	if err != nil {
 		return backend.FileFindings{}, err
 	}
@@ -166,8 +166,8 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 	got, err := f.engine.Find(ctx, repo, backup.Query{
 		Snapshots: ids,
 		Name:      q.Name,
-		Within:    q.Within,
-		Most:      q.Most,
+		Timeout:   q.Timeout,
+		Limit:     q.Limit,
 	})
 	if err != nil {
 		return backend.FileFindings{}, f.apiError(err, q.Name)
@@ -176,17 +176,17 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 	out := backend.FileFindings{Searched: got.Searched, Partial: got.Partial}
 	origins := make(map[backup.SnapshotID]backup.Origins)
 	for _, found := range got.Found {
-		if _, known := origins[found.In]; !known {
-			if origins[found.In], err = f.origins(ctx, repo, found.In, "/"); err != nil {
+		if _, known := origins[found.Snapshot]; !known {
+			if origins[found.Snapshot], err = f.origins(ctx, repo, found.Snapshot, "/"); err != nil {
 				return backend.FileFindings{}, f.apiError(err, q.Name)
 			}
 		}
 
-		file := withOrigin(fileOf(found.Entry, found.Path), origins[found.In])
+		file := withOrigin(fileOf(found.Entry, found.Path), origins[found.Snapshot])
 		out.Found = append(out.Found, backend.FoundFile{
 			File:      file,
-			Backup:    runs[found.In],
-			Unchanged: found.Same,
+			Backup:    runs[found.Snapshot],
+			Unchanged: found.OtherSnapshots,
 		})
 	}
 

@@ -76,7 +76,7 @@ func (stringContent) Close() error { return nil }
 // A file can be opened by its path on the client, even if the backup lacks the folders
 // above it.
 func TestOpenByClientPath(t *testing.T) {
-	f := Files{engine: hostsEngine{}, reach: backup.NewReach(&pki.Holder{}, "")}
+	f := Files{engine: hostsEngine{}, reach: backup.NewConnector(&pki.Holder{}, "")}
 	in := backend.Stored{
 		Snapshot:   "s",
 		Repository: fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "n", Address: "a:1"}}},

@@ -260,7 +260,7 @@ func pemOf(id *agent.Identity) []byte {
 func (e *enrolledMachine) callMemberPort(t *testing.T, id *agent.Identity) {
 	for _, m := range id.Managers() {
 		for _, alpn := range []string{
-			transport.ALPNRaft, transport.ALPNRPC, transport.ALPNTunnel, transport.ALPNStanding,
+			transport.ALPNRaft, transport.ALPNRPC, transport.ALPNTunnel, transport.ALPNMembership,
 		} {
 			conn, err := (&tls.Dialer{Config: id.Holder.ClientTLS(alpn, m.ID)}).DialContext(
 				t.Context(), "tcp", m.Address)

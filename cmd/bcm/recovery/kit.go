@@ -132,7 +132,7 @@ func passphraseUnlocker(cmd *cobra.Command, file string) func(kit.Lock) (*kit.Ke
 	passphrase, keys := "", make(map[string]*kit.Key)
 	return func(l kit.Lock) (*kit.Key, error) {
 		if key := keys[l.Recipient]; key != nil {
-			return l.With(key.Secret())
+			return l.WithSecret(key.Secret())
 		}
 
 		if passphrase == "" {

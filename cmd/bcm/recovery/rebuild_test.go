@@ -37,10 +37,10 @@ func TestRebuildAManager(t *testing.T) {
 	if metadata.ID != old.ID() || id.ID() != old.ID() || metadata.Generation == 0 || id.Name() != "manager-1" {
 		t.Errorf("%+v, with the identity of %s %s, want that of %s", metadata, id.Name(), id.ID(), old.ID())
 	}
-	if err := out.State.Admits(old.ID(), serialOf(t, old)); err == nil {
+	if err := out.State.CheckNodeCertificate(old.ID(), serialOf(t, old)); err == nil {
 		t.Error("the certificate of the lost manager is still valid")
 	}
-	if err := out.State.Admits(id.ID(), serialOf(t, id)); err != nil {
+	if err := out.State.CheckNodeCertificate(id.ID(), serialOf(t, id)); err != nil {
 		t.Error(err)
 	}
 	if _, err := datadir.LoadSecrets(dir); err != nil {

@@ -61,7 +61,7 @@ func NewRehearseCommand() *cobra.Command {
 			}
 
 			return rehearseInProcess(args[0], args[1], func(l kit.Lock) (*kit.Key, error) {
-				return l.With(string(secret))
+				return l.WithSecret(string(secret))
 			})
 		},
 	}

@@ -158,7 +158,7 @@ func reachableManagers(ctx context.Context, id *agent.Identity, managers []grid.
 	found := make(chan *grid.Node)
 	for _, m := range managers {
 		go func() {
-			if transport.Answers(ctx, id.Holder, m.ID, m.Addresses.Member) {
+			if transport.IsManagerAt(ctx, id.Holder, m.ID, m.Addresses.Member) {
 				found <- &m
 				return
 			}

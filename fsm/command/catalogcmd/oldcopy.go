@@ -90,7 +90,7 @@ func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
 	if !u.Released(tx.Epoch()) || u.Release != c.Release {
 		return "", fsm.Errorf(fsm.Conflict, "the copy on %s is not released", tx.NodeName(u.Storage))
 	}
-	if why := tx.WhyNeeded(c.Repository); why != "" {
+	if why := tx.WhyOldCopiesNeeded(c.Repository); why != "" {
 		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", why)
 	}
 

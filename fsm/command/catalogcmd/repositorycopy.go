@@ -85,7 +85,7 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	if tx.HasWriter(old) {
 		return "", fsm.Errorf(fsm.Conflict, "a run writes into repository %s", old.Name)
 	}
-	if known && !tx.Complete(old, c.Storage) {
+	if known && !tx.HasCompleteCopy(old, c.Storage) {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s lacks what was last stored in repository %s",
 			c.Storage, old.Name)
 	}

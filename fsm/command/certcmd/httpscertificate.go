@@ -45,16 +45,16 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	installed, wave := target.Pair().Certificate, target.InstallerRole()
-	switch why := target.Uncertifiable(); {
+	switch why := target.WhyUncertifiable(); {
 	case why != "":
 		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
 	case tx.Jobs.Count("certify", cert.Node) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", target.Description())
 	case c.Renews != "" && c.Renews != installed:
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", target.Description(), installed, c.Renews)
-	case c.Renews != "" && tx.Certifying(wave) >= tx.RenewRoom(wave):
+	case c.Renews != "" && tx.CountInstallations(wave) >= tx.RenewalLimit(wave):
 		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit",
-			tx.Certifying(wave))
+			tx.CountInstallations(wave))
 	}
 
 	if err := checkKeyPair(&cert); err != nil {

@@ -25,8 +25,8 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 	}
 }
 
-// Claim reports whether the state has to record a process's claim.
-func Claim(n *grid.Node, c *fsm.ClaimNode, now fsm.Time) bool {
+// ClaimChangesState reports whether the state has to record a process's claim.
+func ClaimChangesState(n *grid.Node, c *fsm.ClaimNode, now fsm.Time) bool {
 	_, changed := fsm.InstancesAfterClaim(n, c, now)
 	return changed
 }

@@ -167,7 +167,7 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
 	rule := catalog.JobRules[c.Kind]
 	if c.Node != "" {
 		n, ok := tx.Nodes.Find(c.Node)
-		if !ok || !n.Has(n.As(rule.Role)) {
+		if !ok || !n.Has(n.EffectiveRole(rule.Role)) {
 			return errcode.InvalidField("node", "no %s %q", rule.Role, c.Node)
 		}
 		if err := checkJobNode(tx.Tables, c.Kind, j.Repository, n); err != nil {

@@ -104,7 +104,7 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 	}
 
 	for _, old := range slices.Collect(tx.Notifications.By("status", string(alerting.NotificationQueued))) {
-		if old.Type == alerting.AlertNotification && len(tx.Current(old)) == 0 {
+		if old.Type == alerting.AlertNotification && len(tx.UnresolvedAlerts(old)) == 0 {
 			n := *old
 			n.Status, n.EndedAt = alerting.NotificationWithdrawn, tx.At
 			fsm.Put(tx, tx.Notifications, &n)
@@ -170,7 +170,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 
 	fsm.Put(tx, tx.Notifications, &n)
 	if n.Status == alerting.NotificationDelivered && n.Type == alerting.AlertNotification {
-		for _, alert := range tx.Current(&n) {
+		for _, alert := range tx.UnresolvedAlerts(&n) {
 			a := knownAlert(tx, alert.ID)
 			a.Got = addID(a.Got, n.Receiver)
 			fsm.Put(tx, tx.KnownAlerts, &a)

@@ -94,7 +94,7 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 	for _, kind := range []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser, fsm.ServerExternal} {
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, kind) {
 			sameObject := func(o fsm.Step) bool { return o.Kind == m.Kind && o.Name == m.Name }
-			if !sesamsync.Takeable(tx.Tables, s, m) || slices.ContainsFunc(owed, sameObject) {
+			if !sesamsync.CanTakeOver(tx.Tables, s, m) || slices.ContainsFunc(owed, sameObject) {
 				continue
 			}
 
@@ -226,7 +226,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	steps := sesamsync.Compare(tx.Tables, s)
-	owed := sesamsync.Changed(tx.Tables, s, steps)
+	owed := sesamsync.ClusterChanges(tx.Tables, s, steps)
 	if err := takeOver(tx, s, owed...); err != nil { // first, because users may be in new groups
 		return "", err
 	}

@@ -246,7 +246,7 @@ func adoptCredential(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error 
 }
 
 func adoptACL(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
-	o, err := tx.Listed(m.Name)
+	o, err := tx.ObjectOfServerACL(m.Name)
 	if err != nil {
 		return err
 	}

@@ -128,7 +128,7 @@ func checkServer(tx *fsm.Tx, s *sesamstate.SesamServer, via string) error {
 	}
 
 	n, found := tx.Nodes.Find(via)
-	if !found || !n.Does(grid.RoleSesam) {
+	if !found || !n.CanActAs(grid.RoleSesam) {
 		return errcode.InvalidField("via",
 			"no node %q that can connect to the server: it needs an agent with the role %s",
 			via, grid.RoleSesam)

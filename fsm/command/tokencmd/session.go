@@ -64,7 +64,7 @@ func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
 	if !ok || t.Kind != access.Session {
 		return "", errcode.Missing("session", c.ID)
 	}
-	if tx.At.Sub(t.LastUse()) < access.SeeEvery {
+	if tx.At.Sub(t.LastUse()) < access.SessionTouchInterval {
 		return t.ID, nil
 	}
 

@@ -43,7 +43,7 @@ func locateAll(
 		}
 	}
 
-	folder, below = options.Choose(all)
+	folder, below = options.CommonFolder(all)
 	return folder, below, nil
 }
 

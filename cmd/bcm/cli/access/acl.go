@@ -22,7 +22,7 @@ func acls(a *command.App) *cobra.Command {
 			Filters: []command.Filter{{
 				Name:   "kind",
 				Usage:  "filter by kind of object",
-				Values: access.Listable(),
+				Values: access.ACLNouns(),
 			}},
 		}),
 		aclShow(a),

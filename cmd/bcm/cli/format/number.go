@@ -59,7 +59,7 @@ func Elapsed(d time.Duration) string {
 }
 
 // Count formats a number with separators, such as 12,345.
-func Count(n int64) string { return fsm.Count(n) }
+func Count(n int64) string { return fsm.FormatCount(n) }
 
 // Plural formats a number of things, such as "1 file" or "2 files".
 func Plural[N int | int64](n N, noun string) string { return fsm.Plural(n, noun) }
