@@ -20,9 +20,9 @@ ARCHES    ?= amd64 arm64
 GO_SOURCE  = $(shell find . \( -name node_modules -o -name '.?*' -o -name '*_test.go' \) -prune -o -name '*.go' -print)
 
 # Programs and tests are compiled with the same options, so that each package is compiled once.
-# The linker would drop the data for debuggers anyway, and bcm doesn't use gin's large msgpack codec.
+# The linker would drop the data for debuggers anyway.
 export CGO_ENABLED := 0
-export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false -tags=nomsgpack
+export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
 .PHONY: all build install dist deb run test test-all check fix ui gen bench bench-proxy clean
@@ -138,6 +138,7 @@ gen: $(STAMPS)/npm
 	$(GO) test ./api -run Descriptions -update # the comments of JSON fields, for the document
 	$(GO) test ./api -run Document -update # without the command line, which needs the client
 	$(GO) generate ./api/client
+	$(GO) test . -run MapOfPackages -update
 	cd ui && npm run --silent gen
 
 ## bench-proxy: the proxy to SEP sesam servers beside nginx

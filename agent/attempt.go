@@ -175,7 +175,8 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 	return record{Event: finished, Outcome: &out}
 }
 
-// resolveStatus fills in the status of an outcome without an error and reports whether it is a success.
+// resolveStatus fills in the status of an outcome without an error and reports whether it is a
+// success.
 func resolveStatus(out *fsm.Outcome) bool {
 	switch {
 	case out.Status == "" && len(out.Warnings) > 0:

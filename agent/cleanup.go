@@ -21,7 +21,7 @@ type Cleaner interface {
 	CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup
 }
 
-// cleanupSince is the version of the stored formats that introduced [fsm.ReportCleanup].
+// cleanupSince is the version of the stored formats that introduced [catalogcmd.ReportCleanup].
 const cleanupSince = 6
 
 // errAgentEnded is the reason for attempts that an earlier process left unfinished.
@@ -62,8 +62,8 @@ func (a *Agent) resumeCleanups(work, reporting context.Context) {
 	}
 }
 
-// pendingCleanup returns a job of the task whose cleanup has not ended, or nil. That cleanup would undo
-// what the next backup prepares.
+// pendingCleanup returns a job of the task whose cleanup has not ended, or nil. That cleanup would
+// undo what the next backup prepares.
 func (a *Agent) pendingCleanup(task string) *job {
 	for _, j := range a.runningJobs() {
 		if j.hasCleanup && j.order.Task == task {

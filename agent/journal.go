@@ -14,8 +14,8 @@ import (
 	"bcm/fsm/result"
 )
 
-// journalRetention is how long a reported run stays in the journal. If the cluster is restored from a
-// snapshot within that time, the result can be reported again.
+// journalRetention is how long a reported run stays in the journal. If the cluster is restored from
+// a snapshot within that time, the result can be reported again.
 const journalRetention = 90 * 24 * time.Hour
 
 // attempt is the journal's state of one attempt of a run.
@@ -231,9 +231,9 @@ func (j *journal) filter(want func(*attempt) bool) []*attempt {
 	return list
 }
 
-// dropExpired removes runs that were acknowledged more than journalRetention ago and returns the number of
-// their attempts. The run's highest fence is forgotten too; no order for it can arrive after so
-// long.
+// dropExpired removes runs that were acknowledged more than journalRetention ago and returns the
+// number of their attempts. The run's highest fence is forgotten too; no order for it can arrive
+// after so long.
 func (j *journal) dropExpired(now time.Time) int {
 	n := 0
 	for id, attempts := range j.runs {

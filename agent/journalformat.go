@@ -46,9 +46,9 @@ func (r record) forDisk() record {
 	return r
 }
 
-// withoutAllWarnings returns the outcome without the full list of warnings, which can be large while the
-// journal keeps outcomes for months. If the agent stops before it has reported the list, only
-// the agent's log has it.
+// withoutAllWarnings returns the outcome without the full list of warnings, which can be large
+// while the journal keeps outcomes for months. If the agent stops before it has reported the list,
+// only the agent's log has it.
 func withoutAllWarnings(o *fsm.Outcome) *fsm.Outcome {
 	if o == nil || o.AllWarnings == nil {
 		return o
@@ -93,8 +93,8 @@ func checksum(length uint32, payload []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, payload)
 }
 
-// parseFrame returns the payload and size of the frame at the start of b. ok is false if there is no
-// complete one.
+// parseFrame returns the payload and size of the frame at the start of b. ok is false if there is
+// no complete one.
 func parseFrame(b []byte) (payload []byte, size int, ok bool) {
 	if len(b) < frameHeaderSize || binary.BigEndian.Uint32(b) != frameMagic {
 		return nil, 0, false

@@ -74,7 +74,8 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 	}
 }
 
-// isFinalRenewalError reports whether a manager was reached and decided, so that retrying soon won't help.
+// isFinalRenewalError reports whether a manager was reached and decided, so that retrying soon
+// won't help.
 func isFinalRenewalError(err error) bool {
 	code := fsm.CodeOf(err)
 	return errors.Is(err, ErrExpired) || code == fsm.Denied || code == fsm.Invalid

@@ -12,8 +12,8 @@ import (
 	"bcm/fsm/command/catalogcmd"
 )
 
-// stock returns a test environment in which the client c1 has three searchable backups: b1, and two later
-// ones of the task.
+// stock returns a test environment in which the client c1 has three searchable backups: b1, and two
+// later ones of the task.
 func stock(t *testing.T) *testEnv {
 	w := newPopulatedEnv(t)
 	for i := range 2 {

@@ -8,8 +8,8 @@ import (
 	"bcm/fsm/command/catalogcmd"
 )
 
-// The populated env has a client c1 with the task "files", its good backup b1 and its running backup
-// b2.
+// The populated env has a client c1 with the task "files", its good backup b1 and its running
+// backup b2.
 func TestProtectionNamesNewestBackupAndFailure(t *testing.T) {
 	for name, c := range map[string]struct {
 		change []fsm.Command

@@ -12,7 +12,8 @@ import (
 	"bcm/notify"
 )
 
-// newNotifyEnv returns a test environment with notifications, and the addresses that got a test message.
+// newNotifyEnv returns a test environment with notifications, and the addresses that got a test
+// message.
 func newNotifyEnv(t *testing.T) (w *testEnv, sent func() []string) {
 	w = newPopulatedEnv(t)
 	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})

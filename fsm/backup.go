@@ -79,8 +79,8 @@ func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 	return nil
 }
 
-// WhyOldCopiesNeeded returns why the old copies of a repository must not be deleted now, "" when all wanted
-// copies are complete and undamaged.
+// WhyOldCopiesNeeded returns why the old copies of a repository must not be deleted now, "" when
+// all wanted copies are complete and undamaged.
 func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	r, ok := t.Repositories.Get(repository)
 	if !ok || len(r.Storages) < t.WantedCopies(repository) {

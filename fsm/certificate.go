@@ -11,7 +11,8 @@ import (
 // rejoinHint says how a rejected node can join again.
 const rejoinHint = "start it with --join and a new token: bcm token create"
 
-// CheckNodeCertificate returns why the holder of a certificate may not act as a node, nil when it may.
+// CheckNodeCertificate returns why the holder of a certificate may not act as a node, nil when it
+// may.
 func (v *View) CheckNodeCertificate(node, serial string) error {
 	if _, ok := v.Nodes.Get(node); !ok {
 		return Errorf(Denied, "node %s does not belong to the grid, or was removed from it; %s", node, rejoinHint)

@@ -148,7 +148,7 @@ func (l Lock) WithSecret(secret string) (*Key, error) {
 	return &Key{l, identity}, nil
 }
 
-// Secret returns the unencrypted private key, for [Lock.With].
+// Secret returns the unencrypted private key, for [Lock.WithSecret].
 func (k *Key) Secret() string { return k.identity.String() }
 
 // Proof returns a value that only owners of the private key can compute. It shows readers that

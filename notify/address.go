@@ -11,7 +11,7 @@ import (
 )
 
 // Addresses returns the plain addresses in entries as people write them: with names, with spaces,
-// or several in one. It keeps an entry that it can't read, which [Target.Place] then refuses.
+// or several in one. It keeps an entry that it can't read, which [Target.RedactedURL] then refuses.
 func Addresses(entries []string) (all []string) {
 	for _, entry := range entries {
 		list, err := mail.ParseAddressList(entry)

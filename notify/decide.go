@@ -15,7 +15,7 @@ import (
 
 // Alert is a current problem.
 type Alert struct {
-	ID       string // see [fsm.AlertID]
+	ID       string // see [alerting.AlertID]
 	Kind     string
 	Severity receiver.Severity
 	Text     string

@@ -23,10 +23,12 @@ type Findings struct {
 
 // Found is a file, directory or link with a matching name.
 type Found struct {
-	Path           string
-	Entry          Entry      // without the target of a link
-	Snapshot       SnapshotID // the first of the searched snapshots that contains it in this version
-	OtherSnapshots int        // number of further snapshots with the same version; for a directory, of those that have it at all
+	Path     string
+	Entry    Entry      // without the target of a link
+	Snapshot SnapshotID // the first of the searched snapshots that contains it in this version
+	// number of further snapshots with the same version; for a directory, of those that have it at
+	// all
+	OtherSnapshots int
 }
 
 // Version is one version of a file and the snapshots that contain it.

@@ -20,8 +20,8 @@ import (
 // behind the leader.
 const tokenTimeout = 5 * time.Second
 
-// ChallengeCertificate returns the certificate for a tls-alpn-01 challenge: the authority connects to the
-// HTTPS port to check that a domain leads to the managers. It returns nil for all other
+// ChallengeCertificate returns the certificate for a tls-alpn-01 challenge: the authority connects
+// to the HTTPS port to check that a domain leads to the managers. It returns nil for all other
 // connections and for domains without an open challenge.
 func (a *Authority) ChallengeCertificate(hello *tls.ClientHelloInfo) *tls.Certificate {
 	if a.cfg.Challenge != TLSALPN01 || !slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {

@@ -27,9 +27,9 @@ type Selector struct {
 	installing chan struct{} // semaphore for installations
 }
 
-// Config configures a [Front].
+// Config configures a [Selector].
 type Config struct {
-	Dir            string        // directory for the certificates, used only by the Front
+	Dir            string        // directory for the certificates, used only by the Selector
 	Dial           string        // host:port under which the manager reaches its own HTTPS port
 	Advertise      string        // host under which clients are told to reach the manager
 	PresentTimeout time.Duration // how long the port may take to present a new certificate; 0 means 10 seconds
@@ -53,7 +53,7 @@ type keyPair struct {
 	pem  []byte
 }
 
-// Open loads the installed certificate, if there is one. After an error the returned Front
+// Open loads the installed certificate, if there is one. After an error the returned Selector
 // still works, without an additional certificate until one is installed.
 func Open(cfg Config) (*Selector, error) {
 	f := &Selector{cfg: cfg, installing: make(chan struct{}, 1)}

@@ -27,7 +27,7 @@ import (
 	"bcm/pki/pkitest"
 )
 
-// port is the HTTPS port of a manager with a Front.
+// port is the HTTPS port of a manager with a Selector.
 type port struct {
 	t      *testing.T
 	ca     *pki.CA
@@ -87,7 +87,7 @@ func newPort(t *testing.T) *port {
 	return p
 }
 
-// reopen creates the Front again, like a restart of the manager.
+// reopen creates the Selector again, like a restart of the manager.
 func (p *port) reopen() (err error) {
 	p.front, err = httpscert.Open(httpscert.Config{Dir: p.dir, Dial: p.addr, Advertise: "192.0.2.1"})
 	return err
@@ -307,7 +307,8 @@ func TestRole(t *testing.T) {
 		}
 	})
 
-	_, err := httpscert.NewRole(new(httpscert.Selector)).Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
+	_, err := httpscert.NewRole(new(httpscert.Selector)).
+		Do(context.Background(), fsm.Order{Kind: fsm.CertifyOrder}, nil)
 	if err == nil {
 		t.Error("an order without a certificate was accepted")
 	}

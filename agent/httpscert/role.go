@@ -14,7 +14,7 @@ type Role struct{ front *Selector }
 
 var _ agent.Role = (*Role)(nil)
 
-// NewRole returns the role for a Front.
+// NewRole returns the role for a Selector.
 func NewRole(f *Selector) *Role { return &Role{f} }
 
 // Name returns the role's name.

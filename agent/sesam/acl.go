@@ -109,7 +109,8 @@ func (s *serverState) noteUnsupportedACLs() {
 	}
 
 	for _, noun := range []string{"tasks", "schedules"} {
-		s.lacks[sesamstate.ACLCapability(noun)] = "release " + s.release + " has access lists of clients and locations only"
+		s.lacks[sesamstate.ACLCapability(noun)] = "release " + s.release +
+			" has access lists of clients and locations only"
 	}
 }
 

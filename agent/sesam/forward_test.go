@@ -18,7 +18,7 @@ import (
 	"bcm/pki"
 )
 
-// forwardTest is a server with a Carrier and access settings.
+// forwardTest is a server with a Forwarder and access settings.
 type forwardTest struct {
 	*server
 	*forward.Forwarder
@@ -50,7 +50,7 @@ func newForwardTest(t *testing.T, args ...string) *forwardTest {
 	return c
 }
 
-// ask sends a request through the Carrier.
+// ask sends a request through the Forwarder.
 func (c *forwardTest) ask(by http.RoundTripper, method, path string, body io.Reader) (int, string, error) {
 	c.t.Helper()
 	req, err := http.NewRequestWithContext(c.t.Context(), method, c.access.Address+path, body)
@@ -140,11 +140,13 @@ func TestForwardWithRefusedAccount(t *testing.T) {
 	wrong := c.access
 	wrong.Password = "wrong"
 	for range 3 {
-		if _, _, err := c.ask(c.SessionTransport(wrong), "GET", "/sep/api/v2/clients", nil); !errors.Is(err, rest.ErrLogin) {
+		if _, _, err := c.ask(c.SessionTransport(wrong), "GET", "/sep/api/v2/clients",
+			nil); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password: %v", err)
 		}
 		once := io.MultiReader(strings.NewReader("{}")) // without a length, so it can't be repeated
-		if _, _, err := c.ask(c.SessionTransport(wrong), "POST", "/sep/api/v2/clients/find", once); !errors.Is(err, rest.ErrLogin) {
+		if _, _, err := c.ask(c.SessionTransport(wrong), "POST", "/sep/api/v2/clients/find",
+			once); !errors.Is(err, rest.ErrLogin) {
 			t.Errorf("a wrong password and a body that can't be repeated: %v", err)
 		}
 	}

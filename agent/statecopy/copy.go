@@ -153,8 +153,8 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 	return all, online
 }
 
-// rankStorages orders storages by how suitable they are for a copy. Those with enough free space come
-// first, then those on a site without a copy, then those that have the last copy.
+// rankStorages orders storages by how suitable they are for a copy. Those with enough free space
+// come first, then those on a site without a copy, then those that have the last copy.
 func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 	const nearlyFull = 20 // 1/20 free
 	rest := slices.Clone(nodes)
@@ -225,8 +225,8 @@ func (k *Keeper) pruneAt(ctx context.Context, c *blob.Client, s fsm.StateCopies,
 	return errors.Join(errs...)
 }
 
-// nameTimeFormat is the format of the time with which the name of a copy begins. Names must not begin
-// with an s, which storages reserve for markers of kopia's sessions.
+// nameTimeFormat is the format of the time with which the name of a copy begins. Names must not
+// begin with an s, which storages reserve for markers of kopia's sessions.
 const nameTimeFormat = "20060102T150405Z"
 
 // Suffix is the suffix of the copies' names. The names sort by time of creation.

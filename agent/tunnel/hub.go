@@ -88,8 +88,8 @@ func (h *Hub) Serve(l net.Listener) error {
 	}
 }
 
-// acceptTunnel uses a connection as its node's tunnel. It replaces an existing tunnel, because the node
-// opens a new one only after it has lost the old one.
+// acceptTunnel uses a connection as its node's tunnel. It replaces an existing tunnel, because the
+// node opens a new one only after it has lost the old one.
 func (h *Hub) acceptTunnel(raw net.Conn) error {
 	secure, ok := raw.(*tls.Conn)
 	if !ok {

@@ -25,8 +25,8 @@ const (
 
 // OpenerConfig configures an [Opener].
 type OpenerConfig struct {
-	// DialManager connects to a manager. The returned connection is authenticated and used only by the
-	// tunnel.
+	// DialManager connects to a manager. The returned connection is authenticated and used only by
+	// the tunnel.
 	DialManager func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
 	// DialServer connects to a port of a server. It refuses servers that aren't in the node's
 	// orders.

@@ -78,8 +78,8 @@ func SessionArea() rest.Area {
 	}
 }
 
-// dummyPasswordHash is a password hash for checking logins of unknown users, so that they take as long as
-// those of known users.
+// dummyPasswordHash is a password hash for checking logins of unknown users, so that they take as
+// long as those of known users.
 var dummyPasswordHash = sync.OnceValue(func() string { return pki.HashPassword(pki.NewBearer("")) })
 
 // login starts a session. Its error does not reveal whether the name or the password was wrong.
@@ -102,8 +102,8 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 	return beginSession(c, user, address)
 }
 
-// attemptLogin returns the user if the name and password are correct, or else nil. It limits the number
-// of attempts.
+// attemptLogin returns the user if the name and password are correct, or else nil. It limits the
+// number of attempts.
 func attemptLogin(c *rest.Call, in *Login) (*access.User, error) {
 	from := ratelimit.Network(c.ClientIP())
 	if wait := c.Cluster.TryLogin(c.Context(), in.Name, from); wait > 0 {

@@ -164,7 +164,9 @@ func UserNoun() rest.Noun[access.User, User] {
 				Name:          "sync",
 				Summary:       "Sync status of the user on managed SEP sesam servers",
 				AllowedValues: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
-				HasIn:         func(v *fsm.View, u *access.User, key string) bool { return userSyncStatus(v, u) == key },
+				HasIn: func(v *fsm.View, u *access.User, key string) bool {
+					return userSyncStatus(v, u) == key
+				},
 			},
 		},
 		Orders: []listing.Order[access.User]{

@@ -123,8 +123,8 @@ func backupsToSearch(c *rest.Call) ([]*catalog.Backup, error) {
 	return readableBackups(c, client, from, to, c.Query.Get("task")), nil
 }
 
-// readableBackups returns the readable backups of a client that began in a time range, newest first.
-// Without a task, it returns those of all tasks.
+// readableBackups returns the readable backups of a client that began in a time range, newest
+// first. Without a task, it returns those of all tasks.
 func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, task string) []*catalog.Backup {
 	var all []*catalog.Backup
 	tasks := append(naming.IDs(c.View, c.View.Tasks, task), task)

@@ -14,8 +14,8 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// searchTimeout is how long a search in all clients looks for files before it answers with those found
-// so far.
+// searchTimeout is how long a search in all clients looks for files before it answers with those
+// found so far.
 const searchTimeout = 3 * time.Second
 
 // FoundAnywhere is a part of the results of a search in the backups of all clients.

@@ -89,8 +89,8 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 	})
 }
 
-// splitRestorePaths checks several paths within a backup, and returns their common folder and the paths
-// below it.
+// splitRestorePaths checks several paths within a backup, and returns their common folder and the
+// paths below it.
 func splitRestorePaths(paths []string) (folder string, only []string, err error) {
 	for _, p := range paths {
 		if p == "" {

@@ -229,8 +229,8 @@ func revokeCertificate(c *rest.Call) (Certificate, error) {
 	return showCertificate(c.API, c.View, row), nil
 }
 
-// createCertificate installs an HTTPS certificate on a SEP sesam server or a manager. It imports the
-// given certificate and key, or has the cluster's CA issue a certificate.
+// createCertificate installs an HTTPS certificate on a SEP sesam server or a manager. It imports
+// the given certificate and key, or has the cluster's CA issue a certificate.
 func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 	in.Certificate = string(textfile.Unindent([]byte(in.Certificate)))
 	in.Key = string(textfile.Unindent([]byte(in.Key)))
@@ -337,7 +337,8 @@ func getCA(c *rest.Call) (CA, error) {
 	}, nil
 }
 
-// RenewHTTPSCertificate completes the command that renews an HTTPS certificate; see [httpscert.Issuer.Renew].
+// RenewHTTPSCertificate completes the command that renews an HTTPS certificate; see
+// [httpscert.Issuer.Renew].
 func RenewHTTPSCertificate(a *rest.API, v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	return a.HTTPSIssuer.Renew(v, cmd)
 }

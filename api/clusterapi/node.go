@@ -251,6 +251,7 @@ func updateNode(c *rest.Call, in *NodeChange) (Node, error) {
 			return Node{}, rest.Invalid("mode",
 				"can't be changed together with the server's connection settings; send two requests")
 		}
+
 		return updateServer(c, &in.ServerChange)
 	}
 

@@ -112,7 +112,8 @@ func addNode(c *rest.Call, in *ServerInput) (Node, error) {
 		return Node{}, untrustedServerError(c, in.Address)
 	}
 
-	// The login can't be checked through another node: a node connects only to servers that it knows.
+	// The login can't be checked through another node: a node connects only to servers that it
+	// knows.
 	if c.Servers != nil && in.Via == "" && in.Password != "" {
 		to := fsm.ServerAccess{
 			Name:        in.Name,

@@ -73,8 +73,8 @@ func bindStream(a *rest.API, r rest.Route) {
 	}))
 }
 
-// serveStream sends changes as server-sent events. An event has the object after its last change, and
-// the index of the change as its id, so an interrupted stream resumes without a gap.
+// serveStream sends changes as server-sent events. An event has the object after its last change,
+// and the index of the change as its id, so an interrupted stream resumes without a gap.
 func serveStream(c *rest.Call) error {
 	chosen, err := c.WantedTopics()
 	if err != nil {

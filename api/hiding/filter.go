@@ -117,7 +117,7 @@ func (f *Filter) SeesObject(noun, id string) bool {
 	return !slices.Contains(access.ACLNouns(), noun) && !slices.Contains(others, noun)
 }
 
-// SeesAlert reports whether the user may see the object of the alert with an id; see [fsm.AlertID].
+// SeesAlert reports whether the user may see the object of the alert with an id; see [alerting.AlertID].
 func (f *Filter) SeesAlert(id string) bool { return f.SeesObject(objectOfAlert(id)) }
 
 func objectOfAlert(alert string) (noun, id string) {

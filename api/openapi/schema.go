@@ -67,8 +67,8 @@ func (p publishedRegistry) add(s *huma.Schema, extensible bool) {
 	}
 }
 
-// withNullableObjects returns the properties of a type, and allows null for optional objects that are
-// always present. huma does so only for simple values.
+// withNullableObjects returns the properties of a type, and allows null for optional objects that
+// are always present. huma does so only for simple values.
 func withNullableObjects(t reflect.Type, properties map[string]*huma.Schema) map[string]*huma.Schema {
 	if t == nil || t.Kind() != reflect.Struct {
 		return properties

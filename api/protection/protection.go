@@ -253,6 +253,6 @@ func (e *evaluator) newestGoodBackup(t *catalog.Task) *catalog.Backup {
 	return nil
 }
 
-// FormatTime formats a time for a text. The console and notifications recognise this form and convert
-// it to the reader's time zone, which needs the date.
+// FormatTime formats a time for a text. The console and notifications recognise this form and
+// convert it to the reader's time zone, which needs the date.
 func FormatTime(t fsm.Time) string { return t.Time().UTC().Format("2006-01-02 15:04 UTC") }

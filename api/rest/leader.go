@@ -40,8 +40,9 @@ func (a *API) redirectToLeader(w http.ResponseWriter, r *http.Request) (bool, er
 	return true, redirect(w, r, status)
 }
 
-// OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the leader.
-// Requests of the console are forwarded instead: browsers don't send its cookie to another host.
+// OnLeader calls handle if this manager is the leader. Otherwise it redirects the client to the
+// leader. Requests of the console are forwarded instead: browsers don't send its cookie to another
+// host.
 func (c *Call) OnLeader(handle func() error) error {
 	status := c.Cluster.Leadership()
 	switch {

@@ -186,8 +186,8 @@ func (c *Call) serveEndpoint(e *endpoint) {
 	e.handle(c)
 }
 
-// checkRequest checks the origin and the query, authenticates the client, reads the body, and gets a view
-// that is as fresh as the client wants it.
+// checkRequest checks the origin and the query, authenticates the client, reads the body, and gets
+// a view that is as fresh as the client wants it.
 func (c *Call) checkRequest(known []string) error {
 	if c.Route.Method == openapi.AnyMethod {
 		return c.checkProxied()
@@ -281,8 +281,8 @@ func (c *Call) readBody() error {
 	return nil
 }
 
-// checkMediaType refuses bodies of another type than JSON. It removes capital letters and parameters
-// from the type, because huma does not accept them.
+// checkMediaType refuses bodies of another type than JSON. It removes capital letters and
+// parameters from the type, because huma does not accept them.
 func checkMediaType(r *http.Request, body []byte) error {
 	const wanted = "application/json"
 	kind := r.Header.Get("Content-Type")

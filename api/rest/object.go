@@ -22,7 +22,8 @@ func Actor(v *fsm.View, by string) string {
 	return by
 }
 
-// CutActorKind returns the name in an actor such as node:NAME, and whether the actor is of the kind.
+// CutActorKind returns the name in an actor such as node:NAME, and whether the actor is of the
+// kind.
 func CutActorKind(actor, kind string) (name string, ok bool) {
 	if name, ok = strings.CutPrefix(actor, kind+":"); !ok {
 		return "", false

@@ -133,8 +133,9 @@ func (c *Call) WhileAllowed(right access.Right) {
 	})
 }
 
-// checkAccess checks the user's right to the route and to the objects in the path, in the view of the
-// call. The right may be gone since the authentication if the body came slowly, or after a wait.
+// checkAccess checks the user's right to the route and to the objects in the path, in the view of
+// the call. The right may be gone since the authentication if the body came slowly, or after a
+// wait.
 func (c *Call) checkAccess() error {
 	if c.Token == nil {
 		return nil

@@ -82,8 +82,8 @@ func visibleConflicts(c *rest.Call) []Conflict {
 	return all
 }
 
-// seesRemoteObject reports whether access lists let the user see the objects of this kind and name on
-// SEP sesam servers.
+// seesRemoteObject reports whether access lists let the user see the objects of this kind and name
+// on SEP sesam servers.
 func seesRemoteObject(c *rest.Call, kind fsm.RemoteKind, name string) bool {
 	return c.Sees(&sesamstate.RemoteObject{Kind: kind, Observed: fsm.Observed{Name: name}})
 }

@@ -160,7 +160,9 @@ func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 				Name:          "type",
 				Summary:       "Type of directory",
 				AllowedValues: rest.Strings(remote.DirectoryTypes()),
-				Has:           func(r *sesamstate.Credential, key string) bool { return string(r.Directory.Type) == key },
+				Has: func(r *sesamstate.Credential, key string) bool {
+					return string(r.Directory.Type) == key
+				},
 			},
 			listing.Bool("enabled", "Only enabled or only disabled credentials", func(r *sesamstate.Credential) bool {
 				return r.Enabled

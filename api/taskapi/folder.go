@@ -31,9 +31,9 @@ func FolderParam() rest.Param {
 	}
 }
 
-// ListNodeFolder lists a folder of a backup manager. No access list applies: users with the right to
-// create tasks can back up any path of a backup manager anyway. Other machines can only be listed
-// as clients, whose access lists apply.
+// ListNodeFolder lists a folder of a backup manager. No access list applies: users with the right
+// to create tasks can back up any path of a backup manager anyway. Other machines can only be
+// listed as clients, whose access lists apply.
 func ListNodeFolder(c *rest.Call) (model.Folder, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 	if err != nil {

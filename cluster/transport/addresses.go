@@ -82,7 +82,8 @@ func (b *AddressBook) Message() AddressExchange {
 	return m
 }
 
-// Candidates returns the possible addresses of a manager, the most likely one first. They may be "".
+// Candidates returns the possible addresses of a manager, the most likely one first. They may be
+// "".
 func (b *AddressBook) Candidates(id string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

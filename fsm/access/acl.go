@@ -9,7 +9,7 @@ import (
 
 // ACL is the access list of one object. Without a list, everybody who has the right through
 // a group may use the object. With one, only the users and groups on it may, and everybody
-// whose rank is at least [Unbarred].
+// whose rank is at least [ACLExemptRank].
 type ACL struct {
 	table.Meta          // ID is noun/object
 	Noun       string   `cbor:"noun"`   // of the object: clients, tasks, schedules or repositories

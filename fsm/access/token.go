@@ -31,7 +31,7 @@ type Token struct {
 	Revoked   bool       `cbor:"revoked,omitempty"`
 	// created by somebody else than the user, while approvals were required
 	Lent   bool       `cbor:"lent,omitempty"`
-	SeenAt table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SeeEvery]
+	SeenAt table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
 
 	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // the client whose own agent joins with it
 

@@ -15,8 +15,8 @@ type Kept struct {
 	Reasons []string // such as "daily 3 of 7"; empty when the backup is not kept
 }
 
-// ApplyRetention says for each good backup of a task, the newest first, whether a retention keeps it at
-// a moment; see [options.Retention.Keep].
+// ApplyRetention says for each good backup of a task, the newest first, whether a retention keeps
+// it at a moment; see [options.Retention.Keep].
 func ApplyRetention(r options.Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []Kept {
 	seen := make([]options.Candidate, len(newestFirst))
 	for i, b := range newestFirst {

@@ -73,8 +73,8 @@ func CheckRoles(names, allowed []string) error {
 // Has reports whether the node has the role.
 func (n *Node) Has(role string) bool { return slices.Contains(n.Roles, role) }
 
-// EffectiveRole returns the role in which the node would carry out an order for a role: the own agent
-// of a client does the work of a backup manager, for that client.
+// EffectiveRole returns the role in which the node would carry out an order for a role: the own
+// agent of a client does the work of a backup manager, for that client.
 func (n *Node) EffectiveRole(role string) string {
 	if role == RoleBackupManager && n.Has(RoleClient) {
 		return RoleClient

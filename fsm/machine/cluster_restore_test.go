@@ -95,10 +95,15 @@ func TestReplaceState(t *testing.T) {
 	if !ok || v.CheckNodeCertificate("m2", m.Certificate) != nil {
 		t.Error("a manager that joined later is gone, or its certificate is")
 	}
-	if v.Version() != fsm.Version || v.Epoch() != saved.Epoch()+1 || v.ReplacedAtIndex() != v.Index || v.Pieces.Len() != 0 {
+
+	if v.Version() != fsm.Version ||
+		v.Epoch() != saved.Epoch()+1 ||
+		v.ReplacedAtIndex() != v.Index ||
+		v.Pieces.Len() != 0 {
 		t.Errorf("version %d, epoch %d, replaced at %d of %d, %d pieces",
 			v.Version(), v.Epoch(), v.ReplacedAtIndex(), v.Index, v.Pieces.Len())
 	}
+
 	if _, broken := v.VerifyChain(); broken != "" {
 		t.Errorf("the audit trail is broken at %s", broken)
 	}

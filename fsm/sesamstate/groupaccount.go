@@ -5,7 +5,7 @@ package sesamstate
 type GroupAccount struct {
 	Group    string `cbor:"group"` // id; "" of the cluster's own account
 	Account  string `cbor:"account"`
-	Password []byte `cbor:"password"` // sealed under [GroupAccount.Place]
+	Password []byte `cbor:"password"` // sealed under [GroupAccount.SealContext]
 	Said     uint64 `cbor:"said"`     // index at which the password was last set
 }
 

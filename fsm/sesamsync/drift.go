@@ -8,9 +8,9 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// ClusterChanges returns the steps that bring a server what was changed in the cluster. The others would
-// undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a person
-// decides about those.
+// ClusterChanges returns the steps that bring a server what was changed in the cluster. The others
+// would undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a
+// person decides about those.
 //
 // A difference counts as made on the server in two cases: it was recorded before and the
 // cluster still wants the same, or it appeared although the cluster has wanted the same

@@ -5,9 +5,8 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// ServersLackingPassword returns the ids of the managed servers that lack a user's newest password, and
-// until when it is kept for them. The time is 0 when the user has to set the password
-// again.
+// ServersLackingPassword returns the ids of the managed servers that lack a user's newest password,
+// and until when it is kept for them. The time is 0 when the user has to set the password again.
 func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until fsm.Time) {
 	p, ok := t.Passwords.Get(user)
 	if !ok {

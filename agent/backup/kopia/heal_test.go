@@ -441,7 +441,9 @@ func TestLostDirectories(t *testing.T) {
 
 	report, err := w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{Percent: 100}, nil)
 	want(t, "verify", err, backup.ErrCorrupt) // no later backup has the root directory of the first one
-	if !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) || report.ProblemCount != 1 || report.Snapshots != 3 {
+	if !slices.Equal(report.Damaged, []backup.SnapshotID{first.ID}) ||
+		report.ProblemCount != 1 ||
+		report.Snapshots != 3 {
 		t.Errorf("%+v", report)
 	}
 

@@ -21,7 +21,7 @@ const MinAge = time.Hour
 // a day. It must use clock for all times.
 type BackendTest func(t *testing.T, clock func() time.Time) backend.Backend
 
-// TestBackend tests what [storage.Backend] promises.
+// TestBackend tests what [backend.Backend] promises.
 func TestBackend(t *testing.T, open BackendTest) {
 	for name, test := range map[string]func(*backendEnv){
 		"blobs are stored whole or not at all": (*backendEnv).storesWhole,

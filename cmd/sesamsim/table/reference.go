@@ -85,8 +85,9 @@ func (f *Field) reference(t *Tx, v any) (any, error) {
 	return r.Int("id"), nil
 }
 
-// canonicalText returns the value of a text field. An object stands for its member [Field.Shorthand].
-// If the field refers to a table, an object or an id stands for the name of that row.
+// canonicalText returns the value of a text field. An object stands for its member
+// [Field.Shorthand]. If the field refers to a table, an object or an id stands for the name of that
+// row.
 func (f *Field) canonicalText(t *Tx, v any) (any, error) {
 	object, isObject := v.(map[string]any)
 	_, isNumber := v.(json.Number)

@@ -166,8 +166,8 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 	return out, nil
 }
 
-// asObject returns the value of an [Object] field. A string stands for the member [Field.Shorthand];
-// if that is the name, a number stands for the id.
+// asObject returns the value of an [Object] field. A string stands for the member
+// [Field.Shorthand]; if that is the name, a number stands for the id.
 func (f *Field) asObject(v any) (map[string]any, bool) {
 	switch v := v.(type) {
 	case map[string]any:

@@ -21,7 +21,7 @@ import (
 type NoteDrift struct {
 	ID       string     `cbor:"id"`
 	Revision uint64     `cbor:"revision"`       // that the server has reached, apart from the drift
-	Drift    []fsm.Step `cbor:"drift"`          // see [Drift]
+	Drift    []fsm.Step `cbor:"drift"`          // see [remote.Drift]
 	Owed     []uint64   `cbor:"owed,omitempty"` // see [fsm.SyncState]
 	From     uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
 }

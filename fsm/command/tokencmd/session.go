@@ -53,7 +53,7 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	return c.ID, nil
 }
 
-// SeeSession records that a session is in use, at most once in [access.SeeEvery].
+// SeeSession records that a session is in use, at most once in [access.SessionTouchInterval].
 type SeeSession struct {
 	ID string `cbor:"id"`
 }

@@ -12,7 +12,7 @@ import (
 // errNoStorageAddress is returned for a repository without a storage address.
 var errNoStorageAddress = errors.New("no storage has the repository")
 
-// Connector opens access to repositories on the storage nodes. Create it with [NewReach]; it may be
+// Connector opens access to repositories on the storage nodes. Create it with [NewConnector]; it may be
 // copied.
 type Connector struct {
 	peers    *agent.Peers

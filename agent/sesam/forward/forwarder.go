@@ -41,7 +41,7 @@ const (
 	maxBuffered     = 1 << 20     // size of a request body that is buffered so that it can be repeated
 )
 
-// NewForwarder returns a Carrier for the manager with the id self. It connects through another
+// NewForwarder returns a Forwarder for the manager with the id self. It connects through another
 // node to servers that only that node can reach.
 func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
 	return &Forwarder{
@@ -51,8 +51,8 @@ func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
 	}
 }
 
-// Transport returns a transport that forwards requests unchanged. It uses the address and fingerprint
-// of access, but not the account.
+// Transport returns a transport that forwards requests unchanged. It uses the address and
+// fingerprint of access, but not the account.
 func (c *Forwarder) Transport(access fsm.ServerAccess) http.RoundTripper {
 	access.Account = ""
 	access.Password = ""
@@ -60,8 +60,8 @@ func (c *Forwarder) Transport(access fsm.ServerAccess) http.RoundTripper {
 	return c.poolFor(access).transport
 }
 
-// SessionTransport returns a transport that forwards requests in a session of the account. It logs in when
-// needed, and again if the server has ended the session.
+// SessionTransport returns a transport that forwards requests in a session of the account. It logs
+// in when needed, and again if the server has ended the session.
 func (c *Forwarder) SessionTransport(access fsm.ServerAccess) http.RoundTripper {
 	return c.poolFor(access)
 }
