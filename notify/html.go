@@ -46,7 +46,7 @@ var mailTemplate = template.Must(template.New("mail").Parse(`<!doctype html>
 </html>
 `))
 
-// mailContent is the content of [page].
+// mailContent is the content of the HTML template.
 type mailContent struct {
 	Subject, Title string
 	Blocks         []*block

@@ -22,6 +22,8 @@ var concurrent = []string{
 	"./cluster",
 	"./cluster/gossip",
 	"./cluster/heartbeat",
+	"./cluster/members",
+	"./cluster/readindex",
 	"./cluster/rpc",
 	"./cluster/transport",
 }
