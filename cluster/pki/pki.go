@@ -4,10 +4,14 @@ import "bcm/pki"
 
 // The types that api/client uses.
 type (
-	Holder   = pki.Holder
+	// Holder is [pki.Holder].
+	Holder = pki.Holder
+	// Identity is [pki.Identity].
 	Identity = pki.Identity
-	Kind     = pki.Kind
-	Token    = pki.Token
+	// Kind is [pki.Kind].
+	Kind = pki.Kind
+	// Token is [pki.Token].
+	Token = pki.Token
 )
 
 // The values of [Kind].
