@@ -26,12 +26,14 @@ type Listing[T any] struct {
 	Orders  []Order[T]
 	Sort    string // the default order
 
-	// Texts returns a search in the texts that a row shows of other rows; may be nil.
+	// Texts returns a function that reports whether the search text q matches a related object
+	// that a row shows, such as the name of its client; may be nil.
 	Texts func(v *fsm.View, q string) func(row *T) bool
-	// Found returns the keys of indexes under which Texts finds rows, so that a search need not
-	// look at every row of a large table; may be nil.
+	// Found returns, by the name of an index, the keys of the rows that Texts matches. A search
+	// then need not look at every row of a large table; may be nil.
 	Found func(v *fsm.View, q string) map[string]map[string]bool
-	// Foreign returns rows that are not in the table; may be nil.
+	// Foreign returns rows that are not in the table, such as objects of SEP sesam servers;
+	// may be nil.
 	Foreign func(v *fsm.View) iter.Seq[*T]
 }
 

@@ -20,7 +20,7 @@ type Config struct {
 	Servers  Servers // nil if this manager can't connect to servers
 	Redirect Redirect
 	Name     string                // of this manager
-	Key      pki.Key               // opens the passwords of accounts on servers
+	Key      pki.Key               // decrypts the passwords of accounts on servers
 	Cookie   string                // name of the cluster's session cookie, which servers must not see
 	Metrics  prometheus.Registerer // gets the metrics of the proxy
 	Closed   <-chan struct{}       // closed when the manager shuts down
@@ -55,8 +55,8 @@ type Redirect func(w http.ResponseWriter, r *http.Request) (bool, error)
 type Proxy struct {
 	Config
 	metrics      *metrics
-	requests     *concurrencyLimit // of requests
-	connections  *concurrencyLimit // of TCP connections
+	requests     *concurrencyLimit
+	connections  *concurrencyLimit // limits forwarded TCP connections
 	pending      *pendingConns
 	sessions     *sessions
 	destinations destinations

@@ -111,101 +111,101 @@ type chunk struct {
 }
 
 func newDirection(n *Net, from, to string) *direction {
-	l := &direction{net: n, from: from, to: to}
-	l.cond = sync.NewCond(&l.mu)
-	return l
+	dir := &direction{net: n, from: from, to: to}
+	dir.cond = sync.NewCond(&dir.mu)
+	return dir
 }
 
-func (l *direction) wake() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.cond.Broadcast()
+func (dir *direction) wake() {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
+	dir.cond.Broadcast()
 }
 
 // end closes the direction. With atOnce, data in transit is lost.
-func (l *direction) end(why error, atOnce bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (dir *direction) end(why error, atOnce bool) {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
 	if atOnce {
-		l.chunks, l.size = nil, 0
-		if l.ended == nil || l.ended == io.EOF {
-			l.ended = why
+		dir.chunks, dir.size = nil, 0
+		if dir.ended == nil || dir.ended == io.EOF {
+			dir.ended = why
 		}
-	} else if l.ended == nil {
-		l.ended = why
+	} else if dir.ended == nil {
+		dir.ended = why
 	}
 
-	l.cond.Broadcast()
+	dir.cond.Broadcast()
 }
 
-func (l *direction) read(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (dir *direction) read(b []byte) (int, error) {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
 	for {
-		linked := l.net.linked(l.from, l.to)
+		linked := dir.net.linked(dir.from, dir.to)
 		switch {
-		case l.readBy.expired():
+		case dir.readBy.expired():
 			return 0, os.ErrDeadlineExceeded // unwrapped, since callers expect a net.Error
-		case len(l.chunks) > 0 && linked:
-			if wait := time.Until(l.chunks[0].ready); wait > 0 {
-				l.mu.Unlock()
+		case len(dir.chunks) > 0 && linked:
+			if wait := time.Until(dir.chunks[0].ready); wait > 0 {
+				dir.mu.Unlock()
 				time.Sleep(wait)
-				l.mu.Lock()
+				dir.mu.Lock()
 				continue
 			}
 
-			return l.consume(b), nil
-		case l.ended != nil && len(l.chunks) == 0 && (linked || l.ended != io.EOF):
-			return 0, l.ended
+			return dir.consume(b), nil
+		case dir.ended != nil && len(dir.chunks) == 0 && (linked || dir.ended != io.EOF):
+			return 0, dir.ended
 		}
 
-		l.cond.Wait()
+		dir.cond.Wait()
 	}
 }
 
-func (l *direction) consume(b []byte) int {
-	c := &l.chunks[0]
+func (dir *direction) consume(b []byte) int {
+	c := &dir.chunks[0]
 	n := copy(b, c.data)
 	if c.data = c.data[n:]; len(c.data) == 0 {
-		l.chunks = l.chunks[1:]
+		dir.chunks = dir.chunks[1:]
 	}
 
-	l.size -= n
-	l.cond.Broadcast()
+	dir.size -= n
+	dir.cond.Broadcast()
 	return n
 }
 
-func (l *direction) write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (dir *direction) write(b []byte) (int, error) {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
 	for {
 		switch {
-		case l.ended == io.EOF || l.ended == net.ErrClosed:
+		case dir.ended == io.EOF || dir.ended == net.ErrClosed:
 			return 0, fmt.Errorf("write: %w", syscall.EPIPE)
-		case l.ended != nil:
-			return 0, l.ended
-		case l.writeBy.expired():
+		case dir.ended != nil:
+			return 0, dir.ended
+		case dir.writeBy.expired():
 			return 0, os.ErrDeadlineExceeded
-		case l.size < window:
-			if now := time.Now(); l.idleAt.Before(now) {
-				l.idleAt = now
+		case dir.size < window:
+			if now := time.Now(); dir.idleAt.Before(now) {
+				dir.idleAt = now
 			}
 
-			l.idleAt = l.idleAt.Add(l.net.transferTime(l.from, l.to, len(b)))
-			l.chunks = append(l.chunks, chunk{append([]byte(nil), b...), l.idleAt.Add(latency)})
-			l.size += len(b)
-			l.cond.Broadcast()
+			dir.idleAt = dir.idleAt.Add(dir.net.transferTime(dir.from, dir.to, len(b)))
+			dir.chunks = append(dir.chunks, chunk{append([]byte(nil), b...), dir.idleAt.Add(latency)})
+			dir.size += len(b)
+			dir.cond.Broadcast()
 
 			return len(b), nil
 		}
 
-		l.cond.Wait()
+		dir.cond.Wait()
 	}
 }
 
-// deadline wakes goroutines that wait on a direction when it passes. Callers move their
-// deadlines with each message. So a running timer is only replaced if it is too late, and is
-// set again when it expires early.
+// deadline is a read or write deadline. When it passes, it wakes the goroutines that wait on a
+// direction. Callers move their deadlines with each message, so the timer is only reset if it
+// would fire after the deadline. A timer that fires before the deadline starts again.
 type deadline struct {
 	at    time.Time
 	alarm time.Time // when the timer expires; zero while it is not running
@@ -215,19 +215,19 @@ type deadline struct {
 // expired reports whether the deadline has passed. The caller must hold the lock.
 func (d *deadline) expired() bool { return !d.at.IsZero() && !time.Now().Before(d.at) }
 
-func (d *deadline) set(l *direction, at time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (d *deadline) set(dir *direction, at time.Time) {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
 
 	d.at = at
-	d.arm(l)
+	d.arm(dir)
 	if d.expired() {
-		l.cond.Broadcast()
+		dir.cond.Broadcast()
 	}
 }
 
 // arm starts the timer if necessary. The caller must hold the lock.
-func (d *deadline) arm(l *direction) {
+func (d *deadline) arm(dir *direction) {
 	armedInTime := !d.alarm.IsZero() && !d.at.Before(d.alarm)
 	if d.at.IsZero() || d.expired() || armedInTime {
 		return
@@ -235,22 +235,22 @@ func (d *deadline) arm(l *direction) {
 
 	d.alarm = d.at
 	if d.timer == nil {
-		d.timer = time.AfterFunc(time.Until(d.at), func() { d.expire(l) })
+		d.timer = time.AfterFunc(time.Until(d.at), func() { d.expire(dir) })
 		return
 	}
 
 	d.timer.Reset(time.Until(d.at))
 }
 
-func (d *deadline) expire(l *direction) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (d *deadline) expire(dir *direction) {
+	dir.mu.Lock()
+	defer dir.mu.Unlock()
 
 	d.alarm = time.Time{}
 	if d.expired() {
-		l.cond.Broadcast()
+		dir.cond.Broadcast()
 	}
-	if l.ended == nil {
-		d.arm(l)
+	if dir.ended == nil {
+		d.arm(dir)
 	}
 }

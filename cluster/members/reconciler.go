@@ -23,12 +23,12 @@ type Config struct {
 }
 
 // Reconciler compares raft's configuration and the status of nodes with the state and the last
-// contacts. It keeps nothing that the next leader could not find out as well. It belongs to one
-// term and one goroutine, so it has no lock.
+// contacts. Its own state is not replicated, because the next leader can rebuild it. A Reconciler
+// belongs to one term and one goroutine, so it has no lock.
 type Reconciler struct {
 	Config
 
-	termStart      time.Time            // nodes without contact get the whole timeout from here
+	termStart      time.Time            // the timeout of a node without any contact starts here
 	keepingUpSince map[string]time.Time // of non-voters, by id
 	removals       map[string]removal   // removed managers that are still in the group, by id
 }

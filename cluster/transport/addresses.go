@@ -10,7 +10,7 @@ import (
 
 // MemberAddress is the address that a manager has reported for itself.
 type MemberAddress struct {
-	Member string `cbor:"member"` // address of its members' port
+	Member string `cbor:"member"` // host and port at which other managers connect to it
 	Since  int64  `cbor:"since"`  // milliseconds by the manager's clock; the latest address wins
 }
 

@@ -24,8 +24,8 @@ type renewer struct{ m *manager }
 
 // Renew signs the next certificate. While the old one is valid, the cluster must record the
 // new one first, which it refuses for a removed manager. Once the certificates of all managers
-// have expired, they can't record anything before they have new ones; [manager.reconcileDataDir]
-// does it later.
+// have expired, the cluster can't record anything until they have new ones.
+// [manager.reconcileDataDir] records the new certificate later in that case.
 func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, err error) {
 	v, err := r.m.node.View(ctx, fsm.Local())
 	if err != nil {
@@ -77,11 +77,11 @@ func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err 
 // refreshCertificate makes a new certificate at the start if the old one has expired or lacks a
 // name of this host.
 func (m *manager) refreshCertificate(ctx context.Context) error {
-	expired := m.identity.Usable(time.Now())
-	if expired != nil && !errors.Is(expired, agent.ErrExpired) {
-		return expired
+	expiryErr := m.identity.Usable(time.Now())
+	if expiryErr != nil && !errors.Is(expiryErr, agent.ErrExpired) {
+		return expiryErr
 	}
-	if expired == nil && m.certificateHasAllNames() {
+	if expiryErr == nil && m.certificateHasAllNames() {
 		return nil
 	}
 
@@ -95,13 +95,13 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 	case len(m.secrets.CAKey) > 0:
 		bundle = m.secrets.CACertificate
 		cert, err = m.signCertificate(bundle, m.secrets.CAKey, csr)
-	case expired == nil:
+	case expiryErr == nil:
 		return nil // the next renewal adds the names
-	default: // it was stopped before it received the CA
+	default: // the manager was stopped before it received the CA
 		cert, bundle, err = client.NewAgentClient(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
 	}
 
-	if err != nil && expired == nil {
+	if err != nil && expiryErr == nil {
 		m.log.Warn("creating a certificate with the new names failed; keeping the old one", "names",
 			m.certificateHosts(), "error", err)
 		return nil
@@ -109,7 +109,7 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 
 	if err != nil {
 		return fmt.Errorf("%w; renewing it failed: %w; if this persists, remove %s and join again",
-			expired, err, m.cfg.DataDir)
+			expiryErr, err, m.cfg.DataDir)
 	}
 
 	m.log.Info("created a new certificate", "names", m.certificateHosts(), "old",

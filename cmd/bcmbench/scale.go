@@ -38,7 +38,8 @@ func (b *bench) measureScale(ctx context.Context) error {
 }
 
 // measureThroughput measures a grid with that many nodes, from the start of the first backup to the
-// end of the last one. Ideally that takes as long as the backups of a single node.
+// end of the last one. Ideally that takes as long as the backups of a single node. share is
+// the fraction of the ideal throughput that the grid reaches, and rate the throughput in MiB/s.
 func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate float64, err error) {
 	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: nodes,
@@ -51,8 +52,8 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate f
 	}
 	defer func() { err = cmp.Or(err, c.Stop()) }()
 
-	work := scaleRounds * nodes
-	err = process.Each(work, func(i int) error {
+	backupCount := scaleRounds * nodes
+	err = process.Each(backupCount, func(i int) error {
 		source := map[string]any{"paths": []string{fmt.Sprintf("/srv/%d", i)}}
 		backup := map[string]any{"client": "crowd", "source": source}
 
@@ -62,8 +63,8 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate f
 		return 0, 0, err
 	}
 
-	best := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
-	all, err := c.AwaitBackups(ctx, work, 10*best, benchgrid.BackupTimes.Finished)
+	ideal := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
+	all, err := c.AwaitBackups(ctx, backupCount, 10*ideal, benchgrid.BackupTimes.Finished)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -79,5 +80,5 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate f
 	}
 
 	took := last.Sub(first)
-	return best.Seconds() / took.Seconds(), float64(work) * scaleSize / (1 << 20) / took.Seconds(), nil
+	return ideal.Seconds() / took.Seconds(), float64(backupCount) * scaleSize / (1 << 20) / took.Seconds(), nil
 }

@@ -15,8 +15,8 @@ import (
 	"bcm/cmd/bcmbench/report"
 )
 
-// serversLimit is how long the servers may take to be synchronised.
-const serversLimit = 5 * time.Minute
+// syncTimeout is how long the servers may take to be synchronised.
+const syncTimeout = 5 * time.Minute
 
 // groupSize is the number of users per group in the test of a new server.
 const groupSize = 5
@@ -69,10 +69,10 @@ type syncTest struct {
 }
 
 // manage makes the cluster manage servers and waits until they are synchronised.
-func (s *syncTest) manage(ctx context.Context, all ...*benchgrid.Server) error {
-	for _, one := range all {
+func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) error {
+	for _, server := range servers {
 		err := process.Until(ctx, process.StartLimit, func() error { // a new server becomes known after a moment
-			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
+			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name,
 				map[string]any{"cluster_mode": "managed", "take_over": true}, nil)
 		})
 		if err != nil {
@@ -85,7 +85,7 @@ func (s *syncTest) manage(ctx context.Context, all ...*benchgrid.Server) error {
 
 // awaitSync waits until no managed server has differences or waiting passwords.
 func (s *syncTest) awaitSync(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, serversLimit)
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for {
 		var status struct {
@@ -96,9 +96,10 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 		}
 
 		err := s.Call(ctx, http.MethodGet, "/v1/sync?cluster_mode=managed&limit=1000", nil, &status)
-		for _, one := range status.Items {
-			if one.Status != "in-step" || one.Waiting > 0 {
-				err = fmt.Errorf("%s is %s, %d passwords wait: %s", one.Node, one.Status, one.Waiting, one.Error)
+		for _, server := range status.Items {
+			if server.Status != "in-step" || server.Waiting > 0 {
+				err = fmt.Errorf("%s is %s, %d passwords wait: %s",
+					server.Node, server.Status, server.Waiting, server.Error)
 			}
 		}
 
@@ -144,9 +145,9 @@ func (s *syncTest) measureOneUser(ctx context.Context, _ *benchgrid.Server) erro
 // measureNewServer measures how long it takes until a new server has all users and groups of the
 // cluster.
 func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server) error {
-	for _, one := range s.Servers { // exclude the other servers from the measurement
-		if one != fresh {
-			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+one.Name,
+	for _, server := range s.Servers { // exclude the other servers from the measurement
+		if server != fresh {
+			err := s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name,
 				map[string]any{"cluster_mode": "standalone"}, nil)
 			if err != nil {
 				return err
@@ -190,9 +191,9 @@ func (s *syncTest) measureNewServer(ctx context.Context, fresh *benchgrid.Server
 }
 
 // setFaults configures the faults of simulated servers.
-func (s *syncTest) setFaults(all []*benchgrid.Server, faults map[string]any) error {
-	for _, one := range all {
-		if err := one.Call(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
+func (s *syncTest) setFaults(servers []*benchgrid.Server, faults map[string]any) error {
+	for _, server := range servers {
+		if err := server.Call(http.MethodPut, "/sesamsim/v1/faults", faults, nil); err != nil {
 			return err
 		}
 	}
@@ -203,12 +204,12 @@ func (s *syncTest) setFaults(all []*benchgrid.Server, faults map[string]any) err
 // verify checks that each server has every user exactly once, in the right group.
 func (s *syncTest) verify(ctx context.Context) error {
 	wrong := 0
-	for _, one := range s.Servers {
+	for _, server := range s.Servers {
 		var users []struct {
 			Name   string
 			Groups []struct{ Name string }
 		}
-		if err := one.Call(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
+		if err := server.Call(http.MethodGet, "/sep/api/v2/users", nil, &users); err != nil {
 			return err
 		}
 

@@ -22,7 +22,7 @@ var (
 
 // glob is a compiled text with wildcards.
 type glob struct {
-	literal    string // part of every match; it saves running the expression for most files
+	literal    string // part of every match; a quick test that rules out most files
 	expression *regexp.Regexp
 }
 
@@ -34,8 +34,8 @@ func (g *glob) match(text string) bool {
 type dialect int
 
 const (
-	strict dialect = iota // as this program does
-	loose                 // as some others do: a star also matches slashes, and brackets are always sets
+	strict dialect = iota // a star stops at slashes, and brackets are a set only if isUsefulSet says so
+	loose                 // as in some other programs: a star also matches slashes, and brackets are always sets
 )
 
 // compile translates a text with wildcards.

@@ -65,7 +65,7 @@ var (
 	_ backend.Purger  = (*Store)(nil)
 )
 
-// namespace is one namespace.
+// namespace is what the store holds in memory about the blobs of one repository.
 type namespace struct {
 	blobs        map[string]entry
 	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
@@ -164,19 +164,19 @@ func (s *Store) commitLock(ns, name string) *sync.Mutex {
 
 // emptyTmp removes interrupted uploads, none of which was acknowledged.
 func (s *Store) emptyTmp() error {
-	left, err := os.ReadDir(s.tmpDir())
+	leftovers, err := os.ReadDir(s.tmpDir())
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
 
-	for _, f := range left {
+	for _, f := range leftovers {
 		if err := os.Remove(filepath.Join(s.tmpDir(), f.Name())); err != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 	}
 
-	if len(left) > 0 {
-		s.log.Info("removed interrupted uploads", "files", len(left))
+	if len(leftovers) > 0 {
+		s.log.Info("removed interrupted uploads", "files", len(leftovers))
 	}
 
 	return nil
@@ -187,12 +187,12 @@ func (s *Store) lookup(ns, name string) (entry, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	sp := s.namespaces[ns]
-	if sp == nil {
+	space := s.namespaces[ns]
+	if space == nil {
 		return entry{}, false
 	}
 
-	e, ok := sp.blobs[name]
+	e, ok := space.blobs[name]
 	return e, ok
 }
 
@@ -268,15 +268,15 @@ func (s *Store) ensureNamespace(ns string) *namespace {
 	return s.ensureNamespaceLocked(ns)
 }
 
-// ensureNamespaceLocked is space for callers that hold s.mu.
+// ensureNamespaceLocked is like ensureNamespace, for callers that hold s.mu.
 func (s *Store) ensureNamespaceLocked(ns string) *namespace {
-	sp := s.namespaces[ns]
-	if sp == nil {
-		sp = &namespace{blobs: map[string]entry{}, lost: map[string]string{}}
-		s.namespaces[ns] = sp
+	space := s.namespaces[ns]
+	if space == nil {
+		space = &namespace{blobs: map[string]entry{}, lost: map[string]string{}}
+		s.namespaces[ns] = space
 	}
 
-	return sp
+	return space
 }
 
 func checkNames(ns, name string) error {

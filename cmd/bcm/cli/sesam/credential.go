@@ -104,38 +104,39 @@ type credentialFlags struct {
 	secret, enabled                                        bool
 }
 
-func (d *credentialFlags) flags(cmd *cobra.Command) {
+func (options *credentialFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&d.kind, "type", "LDAP", "LDAP or AD")
-	f.StringVar(&d.url, "url", "", "URL of the directory, such as ldaps://host:636")
-	f.StringVar(&d.domain, "domain", "", "domain (AD)")
-	f.StringVar(&d.userBase, "user-base", "", "base DN of the users (LDAP)")
-	f.StringVar(&d.base, "base", "", "base DN of the groups; the root for AD")
-	f.StringVar(&d.manager, "manager", "", "DN to bind as; the secret is its password")
-	f.IntVar(&d.rank, "rank", 0, "servers query directories in ascending rank")
-	f.StringSliceVar(&d.servers, "server", nil,
+	f.StringVar(&options.kind, "type", "LDAP", "LDAP or AD")
+	f.StringVar(&options.url, "url", "", "URL of the directory, such as ldaps://host:636")
+	f.StringVar(&options.domain, "domain", "", "domain (AD)")
+	f.StringVar(&options.userBase, "user-base", "", "base DN of the users (LDAP)")
+	f.StringVar(&options.base, "base", "", "base DN of the groups; the root for AD")
+	f.StringVar(&options.manager, "manager", "", "DN to bind as; the secret is its password")
+	f.IntVar(&options.rank, "rank", 0, "servers query directories in ascending rank")
+	f.StringSliceVar(&options.servers, "server", nil,
 		"server that gets the credential; may be repeated; * for all managed servers")
-	f.BoolVar(&d.enabled, "enabled", true, "let users of the directory log in")
-	f.BoolVar(&d.secret, "secret", false, "ask for the secret")
-	f.StringVar(&d.secretFile, "secret-file", "", `file with the secret in its first line; "-" for standard input`)
+	f.BoolVar(&options.enabled, "enabled", true, "let users of the directory log in")
+	f.BoolVar(&options.secret, "secret", false, "ask for the secret")
+	f.StringVar(&options.secretFile, "secret-file", "",
+		`file with the secret in its first line; "-" for standard input`)
 	command.FlagValues(cmd, "type", directoryTypes())
 	command.FlagNames(cmd, "manager", "directory entry")
 }
 
-func (d *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) (command.Changes, error) {
+func (options *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) (command.Changes, error) {
 	body := make(command.Changes)
-	body.AddFlag(cmd, "type", "type", d.kind)
-	body.AddFlag(cmd, "url", "url", d.url)
-	body.AddFlag(cmd, "domain", "domain", d.domain)
-	body.AddFlag(cmd, "user-base", "user_base", d.userBase)
-	body.AddFlag(cmd, "base", "base", d.base)
-	body.AddFlag(cmd, "manager", "manager", d.manager)
-	body.AddFlag(cmd, "rank", "rank", d.rank)
-	body.AddFlag(cmd, "server", "servers", append([]string{}, d.servers...))
-	body.AddFlag(cmd, "enabled", "enabled", d.enabled)
+	body.AddFlag(cmd, "type", "type", options.kind)
+	body.AddFlag(cmd, "url", "url", options.url)
+	body.AddFlag(cmd, "domain", "domain", options.domain)
+	body.AddFlag(cmd, "user-base", "user_base", options.userBase)
+	body.AddFlag(cmd, "base", "base", options.base)
+	body.AddFlag(cmd, "manager", "manager", options.manager)
+	body.AddFlag(cmd, "rank", "rank", options.rank)
+	body.AddFlag(cmd, "server", "servers", append([]string{}, options.servers...))
+	body.AddFlag(cmd, "enabled", "enabled", options.enabled)
 
-	if d.secret || d.secretFile != "" {
-		secret, err := a.Password(cmd, d.secretFile, "Secret of "+format.Line(name)+": ", true)
+	if options.secret || options.secretFile != "" {
+		secret, err := a.Password(cmd, options.secretFile, "Secret of "+format.Line(name)+": ", true)
 		if err != nil {
 			return nil, err
 		}
@@ -146,8 +147,8 @@ func (d *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) 
 }
 
 func credentialCreate(a *command.App) *cobra.Command {
-	var d credentialFlags
-	var r command.Output
+	var options credentialFlags
+	var output command.Output
 	cmd := &cobra.Command{
 		Use:   "create NAME --url URL",
 		Short: "Create a credential; only the servers given with --server get it",
@@ -156,31 +157,31 @@ func credentialCreate(a *command.App) *cobra.Command {
     --base ou=groups,dc=example,dc=org --manager cn=bcm,dc=example,dc=org --secret --server '*'`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := d.body(a, cmd, args[0])
+			body, err := options.body(a, cmd, args[0])
 			if err != nil {
 				return err
 			}
 
 			body["name"] = args[0]
-			body["type"] = d.kind
-			body["url"] = d.url
+			body["type"] = options.kind
+			body["url"] = options.url
 			data, err := a.Send(cmd, "POST", command.Path("credentials"), body)
 			if err != nil {
 				return err
 			}
 
-			return r.Write(cmd, data, "credential %s is created", args[0])
+			return output.Write(cmd, data, "credential %s is created", args[0])
 		},
 	}
 
-	d.flags(cmd)
-	r.Flags(cmd)
+	options.flags(cmd)
+	output.Flags(cmd)
 	return cmd
 }
 
 func credentialUpdate(a *command.App) *cobra.Command {
-	var d credentialFlags
-	var r command.Output
+	var options credentialFlags
+	var output command.Output
 	var name string
 	cmd := &cobra.Command{
 		Use:   "update CREDENTIAL",
@@ -188,19 +189,19 @@ func credentialUpdate(a *command.App) *cobra.Command {
 		Long:  "Change a credential. New servers replace the present ones; --server= removes it from all.",
 		Args:  usage.Args("CREDENTIAL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := d.body(a, cmd, args[0])
+			body, err := options.body(a, cmd, args[0])
 			if err != nil {
 				return err
 			}
 
 			body.AddFlag(cmd, "name", "name", name)
-			return a.Update(cmd, credentialPath(args[0]), body, &r, "credential "+args[0])
+			return a.Update(cmd, credentialPath(args[0]), body, &output, "credential "+args[0])
 		},
 	}
 
-	d.flags(cmd)
+	options.flags(cmd)
 	cmd.Flags().StringVar(&name, "name", "", "new name")
-	r.Flags(cmd)
+	output.Flags(cmd)
 
 	return cmd
 }

@@ -2,11 +2,11 @@ type Fields = Record<string, unknown>
 
 /** Three versions of the values of a form. */
 export interface Versions<T> {
-  /** What the form began with. */
+  /** The values when the form was opened. */
   base: T
-  /** What the user has made of it. */
+  /** The values with the user's edits. */
   mine: T
-  /** What the server has now. */
+  /** The current values on the server. */
   theirs: T
 }
 
