@@ -78,7 +78,7 @@ func TestAlertTexts(t *testing.T) {
 
 	want, err := os.ReadFile(path)
 	if err != nil || string(want) != out.String() {
-		t.Errorf("the texts differ from %s (%v). If they should, run this test with -update:\n%s",
+		t.Errorf("the texts differ from %s (%v). If they should, run go test ./api -run AlertTexts -update:\n%s",
 			path, err, out.String())
 	}
 }

@@ -41,6 +41,9 @@ import (
 //	go test ./fsm/machine -run 'Golden|Fields' -update
 var update = flag.Bool("update", false, "write the golden files of the version under development")
 
+// updateCommand writes the golden files, for the messages of tests.
+const updateCommand = "go test ./fsm/machine -run 'Golden|Fields' -update"
+
 // released is the newest version of the stored formats that users may have.
 const released = 6
 
@@ -351,7 +354,8 @@ func testGolden(t *testing.T, version int) {
 
 	for _, k := range kinds {
 		if k.Since == version && !seen[k.Name] {
-			t.Errorf("%s is not in the golden log", k.Name)
+			t.Errorf("%s is not in the golden log: use it in a step of addGoldenStep, then run: %s",
+				k.Name, updateCommand)
 		}
 	}
 
@@ -416,7 +420,8 @@ func goldenFile(t *testing.T, version int, name string) []byte {
 func writeGolden(t *testing.T) {
 	t.Helper()
 	if released == fsm.Version {
-		t.Fatalf("version %d is released: its files never change; begin version %d", released, released+1)
+		t.Fatalf("version %d is released: its files never change; set fsm.Version to %d",
+			released, released+1)
 	}
 
 	l := raised(t)

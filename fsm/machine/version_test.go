@@ -162,8 +162,8 @@ func TestFields(t *testing.T) {
 		got := storedFields(t, version)
 		for _, f := range got {
 			if !slices.Contains(want, f) {
-				t.Errorf("version %d has no field %q: give it the tag `since:\"%d\"`, or write the list anew",
-					version, f, released+1)
+				t.Errorf("version %d has no field %q: a new field needs the tag `since:\"%d\"`; then run: %s",
+					version, f, released+1, updateCommand)
 			}
 		}
 
