@@ -47,11 +47,11 @@ func (c apiCluster) Status() backend.Status {
 // localCluster adapts [cluster.Node] to an agent in the same process.
 type localCluster struct{ *cluster.Node }
 
-// managerWait is how long the agent of a manager waits for new orders at once.
-const managerWait = 3 * time.Second
+// localOrdersWait is how long a manager's own agent waits for new orders in one call.
+const localOrdersWait = 3 * time.Second
 
 func (c localCluster) Orders(ctx context.Context, node string, after uint64) (fsm.Orders, error) {
-	return c.Node.Orders(ctx, node, after, managerWait)
+	return c.Node.Orders(ctx, node, after, localOrdersWait)
 }
 
 func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) error {
@@ -61,8 +61,8 @@ func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) er
 
 // sesamServers connects the API to SEP sesam servers.
 type sesamServers struct {
-	carrier *forward.Forwarder
-	tunnels *tunnel.Hub
+	forwarder *forward.Forwarder
+	tunnels   *tunnel.Hub
 }
 
 // Probe returns the certificate of a server.
@@ -87,16 +87,16 @@ func (sesamServers) CheckLogin(ctx context.Context, to fsm.ServerAccess) error {
 }
 
 // Plain returns a transport that forwards requests unchanged.
-func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.carrier.Transport(to) }
+func (s sesamServers) Plain(to fsm.ServerAccess) http.RoundTripper { return s.forwarder.Transport(to) }
 
 // Dial opens a connection to a port of a server's host.
 func (s sesamServers) Dial(ctx context.Context, to fsm.ServerAccess, address string) (net.Conn, error) {
-	return s.carrier.Dial(ctx, to, address)
+	return s.forwarder.Dial(ctx, to, address)
 }
 
 // Account returns a transport that sends requests in a session of the account.
 func (s sesamServers) Account(to fsm.ServerAccess) http.RoundTripper {
-	return s.carrier.SessionTransport(to)
+	return s.forwarder.SessionTransport(to)
 }
 
 // Tunnels returns the tunnels through nodes.
@@ -116,8 +116,8 @@ func tunnelDialer(identity *pki.Holder) func(ctx context.Context, manager fsm.Pe
 	}
 }
 
-// entranceRetry is the time until the next attempt to open a port that could not be opened.
-const entranceRetry = 10 * time.Second
+// entranceRetryInterval is the time until the next attempt to open a port that could not be opened.
+const entranceRetryInterval = 10 * time.Second
 
 // entranceConfig configures how the proxy opens ports for servers: on the API's address.
 func (m *manager) entranceConfig() proxy.EntranceConfig {
@@ -125,7 +125,7 @@ func (m *manager) entranceConfig() proxy.EntranceConfig {
 	return proxy.EntranceConfig{
 		ID:     m.identity.ID(),
 		Shared: m.ports.Sesam,
-		Retry:  entranceRetry,
+		Retry:  entranceRetryInterval,
 		Listen: func(ctx context.Context, port int) (net.Listener, error) {
 			var c net.ListenConfig
 			return c.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))

@@ -150,8 +150,8 @@ func (n *node) roles() []string {
 	return n.identity.Holder.Identity().Roles
 }
 
-// pollTimeout returns how long a node waits for new orders in one request, and at most between
-// failed ones. Zero stands for the defaults.
+// pollTimeout returns how long a node waits for new orders in one request. This is also the longest
+// pause after a failed request. Zero selects the defaults.
 func pollTimeout(roles []string) time.Duration {
 	if slices.Contains(roles, grid.RoleClient) {
 		return grid.ClientWait
@@ -230,9 +230,9 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 		return n.identity.RunRenewal(ctx, n.managers, n.managers.Refresh, n.log.Named("identity"))
 	})
 
-	if ports.Storage != nil && n.components.server != nil {
+	if ports.Storage != nil && n.components.storageServer != nil {
 		group.Go(func() error {
-			return n.components.server.Serve(serving, ports.Storage, n.identity.Holder.ServerTLS())
+			return n.components.storageServer.Serve(serving, ports.Storage, n.identity.Holder.ServerTLS())
 		})
 	}
 
@@ -248,7 +248,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	return group.Wait()
 }
 
-// report sends an observation of a role to the cluster.
+// report sends the cluster a command with which a role reports what it has observed.
 func (n *node) report(ctx context.Context, cmd fsm.Command) error {
 	return n.managers.Report(ctx, n.identity.ID(), cmd)
 }

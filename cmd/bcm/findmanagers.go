@@ -27,9 +27,9 @@ import (
 // whether a manager of the cluster answers.
 
 const (
-	searchInterval = 5 * time.Second  // how often a node checks whether managers answer
-	searchAfter    = 10 * time.Second // how long no manager must have answered before the search begins
-	gossipTimeout  = 10 * time.Second
+	searchInterval      = 5 * time.Second  // how often a node checks whether managers answer
+	silenceBeforeSearch = 10 * time.Second // how long no manager must have answered before the search begins
+	gossipTimeout       = 10 * time.Second
 )
 
 // searchManagers searches for other addresses of managers while none answers, until ctx ends.
@@ -48,7 +48,7 @@ func (n *node) searchManagers(ctx context.Context) error {
 			lastAnswer = heard
 		}
 
-		if time.Since(lastAnswer) < searchAfter {
+		if time.Since(lastAnswer) < silenceBeforeSearch {
 			if err := n.identity.SetManagerNames(n.managers.Names()); err != nil {
 				n.log.Warn("saving the managers' names failed", "error", err)
 			}

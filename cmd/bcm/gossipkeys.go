@@ -10,13 +10,13 @@ import (
 	"bcm/fsm/command/clustercmd"
 )
 
-// gossipInterval is the interval between the steps of a key rotation.
-const gossipInterval = time.Second
+// keyRotationStepInterval is the interval between the steps of a key rotation.
+const keyRotationStepInterval = time.Second
 
 // syncGossipKeys applies the cluster's gossip keys to this manager until ctx ends, and rotates
 // the key after a manager was removed.
 func (m *manager) syncGossipKeys(ctx context.Context) {
-	tick := time.NewTicker(gossipInterval)
+	tick := time.NewTicker(keyRotationStepInterval)
 	defer tick.Stop()
 	var applied []fsm.GossipKey
 	for {
@@ -59,7 +59,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 
 	var keys [][]byte
 	for _, k := range ring.Keys {
-		key, err := clusterapi.OpenGossipKey(m.key, k)
+		key, err := clusterapi.OpenGossipKey(m.clusterKey, k)
 		if err != nil {
 			return err
 		}

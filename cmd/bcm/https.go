@@ -23,7 +23,7 @@ import (
 // httpsPort has what a manager's HTTPS port needs: its certificates and the ACME client.
 type httpsPort struct {
 	certificates      *httpscert.Selector
-	authority         *httpscert.Authority // nil without ACME
+	acme              *httpscert.Authority // nil without ACME
 	challengeListener net.Listener         // for http-01; otherwise nil
 }
 
@@ -82,14 +82,14 @@ func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan)
 		Challenge: c.Challenge,
 		CA:        ca,
 		Cluster:   lazyCluster{m},
-		Key:       m.key,
+		Key:       m.clusterKey,
 		Log:       m.log.Named("acme"),
 	})
 	if err != nil {
 		return err
 	}
 
-	m.https.authority = a
+	m.https.acme = a
 	cfg.Tasks["acme"] = a.Run
 	plans["share"] = m.withSigning(plan.Share)
 
@@ -114,15 +114,15 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 // tlsConfig returns the TLS configuration of the HTTPS port.
 func (m *manager) tlsConfig() *tls.Config {
 	c := m.identity.Holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
-		if m.https.authority != nil {
-			if answer := m.https.authority.ChallengeCertificate(hello); answer != nil {
+		if m.https.acme != nil {
+			if answer := m.https.acme.ChallengeCertificate(hello); answer != nil {
 				return answer
 			}
 		}
 
 		return m.https.certificates.Certificate(hello)
 	})
-	if m.cfg.HTTPS.ACME.Challenge == httpscert.TLSALPN01 && m.https.authority != nil {
+	if m.cfg.HTTPS.ACME.Challenge == httpscert.TLSALPN01 && m.https.acme != nil {
 		c.NextProtos = append(c.NextProtos, httpscert.ACMEProtocol)
 	}
 
@@ -135,7 +135,7 @@ func (m *manager) serveChallenges(ctx context.Context) error {
 		return nil
 	}
 
-	s := rest.Server(m.https.authority.Handler())
+	s := rest.Server(m.https.acme.Handler())
 	s.ErrorLog = m.log.Named("acme").StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	context.AfterFunc(ctx, func() { s.Close() })
 

@@ -214,12 +214,12 @@ func (n *node) isLockedOut(ctx context.Context) bool {
 
 // createCluster creates a cluster with this manager as its first.
 func (m *manager) createCluster() error {
-	password, generated, err := config.FirstPassword(m.cfg.AdminPassword)
+	password, generated, err := config.InitialAdminPassword(m.cfg.AdminPasswordFile)
 	if err != nil {
 		return err
 	}
 	if generated {
-		m.password = password
+		m.generatedPassword = password
 	}
 
 	self := describeNode(m.cfg, m.endpoints, m.identity, []string{grid.RoleManager})

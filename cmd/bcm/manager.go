@@ -55,19 +55,19 @@ starts only need the data directory.`,
 
 // manager is a running manager with its components.
 type manager struct {
-	cfg       config.Config
-	log       hclog.Logger
-	ports     *endpoint.Ports
-	endpoints endpoint.Set
-	identity  *agent.Identity
-	secrets   datadir.Secrets
-	key       pki.Key
-	node      *cluster.Node
-	api       *rest.API
-	carrier   *forward.Forwarder
-	tunnels   *tunnel.Hub
-	https     httpsPort
-	password  string // of the first administrator, if it was generated
+	cfg               config.Config
+	log               hclog.Logger
+	ports             *endpoint.Ports
+	endpoints         endpoint.Set
+	identity          *agent.Identity
+	secrets           datadir.Secrets
+	clusterKey        pki.Key
+	node              *cluster.Node
+	api               *rest.API
+	forwarder         *forward.Forwarder
+	tunnels           *tunnel.Hub
+	https             httpsPort
+	generatedPassword string // of the first administrator, if it was generated
 }
 
 // runManager opens all components, serves until ctx ends, and closes them in reverse order.
@@ -132,7 +132,7 @@ func (m *manager) ensureMember(ctx context.Context) (err error) {
 	if m.secrets, err = datadir.LoadSecrets(m.cfg.DataDir); err != nil {
 		return err
 	}
-	if m.key, err = m.secrets.Key(); err != nil {
+	if m.clusterKey, err = m.secrets.Key(); err != nil {
 		return err
 	}
 
@@ -180,7 +180,7 @@ func (m *manager) run(ctx context.Context) error {
 		shutdownErr = errors.Join(shutdownErr, shutdown(closing, server))
 	}
 
-	m.carrier.Close(closing)
+	m.forwarder.Close(closing)
 	m.tunnels.Close()
 	stopRaft()
 
@@ -280,8 +280,8 @@ func (m *manager) finishStartup(ctx context.Context) error {
 func (m *manager) printFirstSteps(clusterID string) {
 	fmt.Printf("created cluster %s\n  console   https://%s\n  log in as %s\n",
 		clusterID, m.endpoints.API.Advertise, datadir.Admin)
-	if m.password != "" {
-		fmt.Printf("  password  %s   (shown only once; change it)\n", m.password)
+	if m.generatedPassword != "" {
+		fmt.Printf("  password  %s   (shown only once; change it)\n", m.generatedPassword)
 	}
 
 	fmt.Printf(

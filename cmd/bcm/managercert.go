@@ -54,7 +54,7 @@ func (m *manager) recordCertificate(ctx context.Context, cert []byte) error {
 
 // signCertificate signs a certificate for this manager with the CA and its encrypted key.
 func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err error) {
-	key, err := pki.Open(m.key, "setting/"+fsm.CAKey, sealed)
+	key, err := pki.Open(m.clusterKey, "setting/"+fsm.CAKey, sealed)
 	if err != nil {
 		return nil, fmt.Errorf("the key of the CA: %w", err)
 	}

@@ -48,7 +48,7 @@ func (m *manager) open() error {
 		Log:      m.log.Named("tunnel"),
 	})
 
-	m.carrier = forward.NewForwarder(member.ID, m.tunnels)
+	m.forwarder = forward.NewForwarder(member.ID, m.tunnels)
 
 	if err := m.openAPI(member.Name); err != nil {
 		return errors.Join(err, m.node.Close())
@@ -67,7 +67,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 	cfg.Name = member.Name
 	cfg.Cluster = member.Cluster
 	cfg.Identity = m.identity.Holder
-	cfg.Key = m.key
+	cfg.Key = m.clusterKey
 	cfg.GossipKeys = m.secrets.GossipKeys
 
 	// The ports of this manager.
@@ -120,9 +120,9 @@ func (m *manager) openAPI(name string) error {
 
 	m.api, err = api.New(rest.Config{
 		Cluster:          apiCluster{m.node},
-		Key:              m.key,
+		Key:              m.clusterKey,
 		Files:            browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
-		Servers:          sesamServers{m.carrier, m.tunnels},
+		Servers:          sesamServers{m.forwarder, m.tunnels},
 		Managers:         func(id string) http.RoundTripper { return managers.Client(id).Transport },
 		Contents:         m.kitContents,
 		LateRenewalLimit: m.cfg.LateRenewal,

@@ -23,20 +23,20 @@ import (
 
 // roleComponents holds the components of a node's roles. Those of roles that it lacks are nil.
 type roleComponents struct {
-	roles  []agent.Role
-	engine backup.Engine
-	store  *disk.Store
-	server *storage.Server
-	log    hclog.Logger
+	roles         []agent.Role
+	engine        backup.Engine
+	store         *disk.Store
+	storageServer *storage.Server
+	log           hclog.Logger
 
-	connector   *sesam.Role
+	sesamRole   *sesam.Role
 	housekeeper *storage.Housekeeper
 
 	listFolder func(context.Context, string) fsm.FolderListing
 }
 
-// newRoleComponents creates the components for the roles. They use report for observations that no
-// order asked for.
+// newRoleComponents creates the components for the roles. They call report to tell the cluster
+// about changes that they notice outside of an order.
 func newRoleComponents(
 	roles []string,
 	c config.Config,
@@ -63,7 +63,7 @@ func newRoleComponents(
 				RestoreFolders: c.Backup.RestoreFolders,
 			}))
 		case grid.RoleSesam:
-			p.connector = sesam.New(sesam.Config{
+			p.sesamRole = sesam.New(sesam.Config{
 				Report:      report,
 				Host:        c.Sesam.Host(),
 				Log:         log.Named("sesam"),
@@ -71,7 +71,7 @@ func newRoleComponents(
 				DialManager: tunnelDialer(id.Holder),
 			})
 
-			p.roles = append(p.roles, p.connector)
+			p.roles = append(p.roles, p.sesamRole)
 		case grid.RoleStorage:
 			dir := c.Storage.Dir
 			if dir == "" {
@@ -90,7 +90,7 @@ func newRoleComponents(
 			grants := new(storage.Grants)
 			p.store = store
 			p.housekeeper = storage.NewHousekeeper(store, report, log.Named("storage"))
-			p.server = storage.NewServer(storage.Config{
+			p.storageServer = storage.NewServer(storage.Config{
 				Store:  store,
 				Grants: grants,
 				Peer:   peerID,
@@ -119,8 +119,8 @@ func (p *roleComponents) close() error {
 	if p.store != nil {
 		errs = append(errs, p.store.Close())
 	}
-	if p.connector != nil {
-		p.connector.Close()
+	if p.sesamRole != nil {
+		p.sesamRole.Close()
 	}
 
 	return errors.Join(errs...)

@@ -25,11 +25,11 @@ import (
 	"bcm/pki"
 )
 
-// maxJoining is how many simulated nodes join at the same time.
-const maxJoining = 16
+// maxConcurrentJoins is how many simulated nodes join at the same time.
+const maxConcurrentJoins = 16
 
-// simulatedStorage is the address of simulated storages. Nothing connects to it.
-const simulatedStorage = "simulated.invalid:7446"
+// simulatedStorageAddress is the address of simulated storages. Nothing connects to it.
+const simulatedStorageAddress = "simulated.invalid:7446"
 
 // runSimulated runs n simulated nodes in one process, each with its own identity and
 // journal. They are assigned the roles in turn.
@@ -81,7 +81,7 @@ func joinSimulated(
 ) ([]*simulatedNode, error) {
 	nodes := make([]*simulatedNode, n)
 	group, joining := errgroup.WithContext(ctx)
-	group.SetLimit(maxJoining)
+	group.SetLimit(maxConcurrentJoins)
 
 	for i := range n {
 		nodeConfig := c
@@ -144,7 +144,7 @@ func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {
 
 func (s *simulatedNode) addresses() grid.Addresses {
 	if s.cfg.Roles[0] == grid.RoleStorage {
-		return grid.Addresses{Storage: simulatedStorage}
+		return grid.Addresses{Storage: simulatedStorageAddress}
 	}
 	return grid.Addresses{}
 }

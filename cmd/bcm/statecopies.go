@@ -64,7 +64,7 @@ func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
 func (m *manager) enableStateCopies(cfg *cluster.Config) {
 	keeper := statecopy.New(statecopy.Config{
 		Cluster:  lazyCluster{m},
-		Key:      m.key,
+		Key:      m.clusterKey,
 		Peers:    agent.NewPeers(m.identity.Holder),
 		Dir:      filepath.Join(m.cfg.DataDir, "state-copies"),
 		Contents: m.kitContents,

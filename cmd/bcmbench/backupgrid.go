@@ -21,7 +21,7 @@ type backupGrid struct {
 	leader *benchgrid.Manager
 }
 
-const operationLimit = 30 * time.Minute // for one backup, restore or verification
+const operationTimeout = 30 * time.Minute // for one backup, restore or verification
 
 func (b *bench) startBackupGrid(ctx context.Context, backupManagers int) (*backupGrid, error) {
 	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{
@@ -69,7 +69,7 @@ func (s *backupGrid) submit(ctx context.Context, path string, in any) (operation
 
 // awaitSuccess waits until a backup or job has succeeded.
 func (s *backupGrid) awaitSuccess(ctx context.Context, kind, id string) (operation, error) {
-	ctx, cancel := context.WithTimeout(ctx, operationLimit)
+	ctx, cancel := context.WithTimeout(ctx, operationTimeout)
 	defer cancel()
 	for {
 		var w operation
@@ -93,7 +93,7 @@ func (s *backupGrid) awaitSuccess(ctx context.Context, kind, id string) (operati
 type bcmContender struct {
 	*backupGrid
 	sources       [][]string
-	spread        bool // each source has its own backup manager; otherwise the cluster chooses
+	pinToNodes    bool // each source has its own backup manager; otherwise the cluster chooses
 	tasks         []string
 	latestBackups []operation // newest backup of each task
 	managerCPU    time.Duration
@@ -131,7 +131,7 @@ func (o *bcmContender) Reset(ctx context.Context, round int) error {
 		task := fmt.Sprintf("%s-%d", client, i)
 		o.tasks = append(o.tasks, task)
 		in := map[string]any{"name": task, "client": client, "source": map[string]any{"paths": paths}}
-		if o.spread {
+		if o.pinToNodes {
 			in["nodes"] = []string{fmt.Sprintf("backup-%d", i+1)}
 		}
 		if err := o.leader.Call(ctx, http.MethodPost, "/v1/tasks", in, nil); err != nil {

@@ -169,7 +169,7 @@ func (b *bench) runRounds(
 
 		for i, s := range steps {
 			if s.name == stepChanged {
-				if err := t.change(); err != nil {
+				if err := t.modifyFiles(); err != nil {
 					return nil, err
 				}
 			}

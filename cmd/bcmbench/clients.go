@@ -20,7 +20,7 @@ const (
 // scheduled task. One grid grows from 100 clients to 10,000. The first measurement, without
 // clients, is subtracted from the others.
 func (b *bench) measureClients(ctx context.Context) (err error) {
-	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
+	c, err := benchgrid.StartSimulated(ctx, b.bcm, benchgrid.Simulation{
 		Slots: 1,
 		Speed: scaleSpeed,
 		Size:  scaleSize,
@@ -30,7 +30,7 @@ func (b *bench) measureClients(ctx context.Context) (err error) {
 	}
 	defer func() { err = cmp.Or(err, c.Stop()) }()
 
-	base, err := b.watchManagers(ctx, c)
+	base, err := b.measureIdleManagers(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (b *bench) measureClients(ctx context.Context) (err error) {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
 
-		u, err := b.watchManagers(ctx, c)
+		u, err := b.measureIdleManagers(ctx, c)
 		if err != nil {
 			return fmt.Errorf("with %d clients: %w", n, err)
 		}
@@ -74,8 +74,8 @@ type managerUsage struct {
 	traffic []float64 // KiB a second, in both directions
 }
 
-// watchManagers measures the managers of a grid in which nothing happens.
-func (b *bench) watchManagers(ctx context.Context, c *benchgrid.Crowd) (u managerUsage, err error) {
+// measureIdleManagers measures the managers of a grid in which nothing happens.
+func (b *bench) measureIdleManagers(ctx context.Context, c *benchgrid.SimulatedGrid) (u managerUsage, err error) {
 	if err := backoff.Sleep(ctx, clientsSettleTime); err != nil {
 		return u, err
 	}

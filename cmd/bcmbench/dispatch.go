@@ -18,7 +18,7 @@ import (
 // a node has started each.
 func (b *bench) measureDispatch(ctx context.Context) (err error) {
 	slots := 4
-	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
+	c, err := benchgrid.StartSimulated(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: (b.tasks + slots - 1) / slots,
 		Slots: slots,
 		Speed: 1 << 20,
@@ -34,7 +34,7 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 		return err
 	}
 
-	err = process.Each(b.tasks, func(i int) error {
+	err = process.ForEachParallel(b.tasks, func(i int) error {
 		task := map[string]any{
 			"name":     fmt.Sprintf("t%d", i),
 			"client":   "crowd",
@@ -75,7 +75,11 @@ func (b *bench) measureDispatch(ctx context.Context) (err error) {
 // dispatch schedules all tasks for a coming minute and waits until their backups have ended.
 // before is the number of earlier backups. It returns the seconds from the slot to the creation
 // and to the start of each backup.
-func dispatch(ctx context.Context, c *benchgrid.Crowd, tasks, before int) (created, begun []float64, err error) {
+func dispatch(
+	ctx context.Context,
+	c *benchgrid.SimulatedGrid,
+	tasks, before int,
+) (created, begun []float64, err error) {
 	at := time.Now().UTC().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
 	cron := fmt.Sprintf("%d %d %d %d *", at.Minute(), at.Hour(), at.Day(), at.Month())
 	if err := c.Leader.Call(ctx, http.MethodPatch, "/v1/schedules/due", map[string]any{"cron": cron}, nil); err != nil {

@@ -9,6 +9,6 @@
 // The part chaos isn't a measurement. It kills members at random while backups run, and returns
 // an error if a guarantee is violated.
 //
-// This package has the measurements; parts in main.go lists them. The packages below it start
+// This package has the measurements; [parts] lists them. The packages below it start
 // grids and other programs, send requests, and print the report.
 package main

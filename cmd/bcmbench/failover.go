@@ -31,7 +31,7 @@ func (b *bench) measureFailover(ctx context.Context) error {
 		if err := leader.Kill(ctx); err != nil {
 			return err
 		}
-		if err := g.Write(ctx, g.Others(leader)); err != nil {
+		if err := g.AwaitWrite(ctx, g.OtherManagers(leader)); err != nil {
 			return err
 		}
 
@@ -65,7 +65,7 @@ func (b *bench) measureHandover(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := g.Write(ctx, g.Managers); err != nil {
+		if err := g.AwaitWrite(ctx, g.Managers); err != nil {
 			return err
 		}
 
@@ -121,7 +121,7 @@ func fillWithClients(ctx context.Context, g *benchgrid.Grid, objects int) error 
 			mu.Lock()
 			defer mu.Unlock()
 			created++
-			return g.Request(http.MethodPost, "/v1/clients", fmt.Sprintf(`{"name":"many-%d"}`, created))
+			return g.RawRequest(http.MethodPost, "/v1/clients", fmt.Sprintf(`{"name":"many-%d"}`, created))
 		}
 		if err := l.Round(ctx, g, time.Second); err != nil {
 			return err

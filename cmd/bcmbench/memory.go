@@ -139,7 +139,7 @@ func (s *backupGrid) reportPeak(r *report.Report, what string, g report.Goal) er
 
 const (
 	largeFolderFiles    = 200_000
-	browsedRepositories = 100 // repositories
+	browsedRepositories = 100
 )
 
 // measureMemory measures the peak memory when a large folder is backed up and when many
@@ -228,8 +228,8 @@ func (b *bench) measureBrowsing(ctx context.Context, s *backupGrid) error {
 		return err
 	}
 
-	err = process.Each(len(backups), func(i int) error {
-		return process.Until(ctx, time.Minute, func() error {
+	err = process.ForEachParallel(len(backups), func(i int) error {
+		return process.RetryUntilSuccess(ctx, time.Minute, func() error {
 			return s.leader.Call(ctx, http.MethodGet, "/v1/backups/"+backups[i]+"/files?path=/", nil, nil)
 		})
 	})

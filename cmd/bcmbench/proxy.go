@@ -27,7 +27,7 @@ import (
 // proxyTarget is a reverse proxy for the origin.
 type proxyTarget struct {
 	name, host, prefix string
-	trust              *tls.Config
+	tlsConfig          *tls.Config
 	processes          []*process.Process
 }
 
@@ -64,7 +64,7 @@ func (b *bench) measureProxy(ctx context.Context) error {
 			name:      nginxName,
 			host:      n.Host,
 			prefix:    "",
-			trust:     n.TLSConfig,
+			tlsConfig: n.TLSConfig,
 			processes: n.Processes,
 		})
 	}
@@ -173,7 +173,7 @@ func (b *bench) registerOrigin(
 		return nil, err
 	}
 
-	via := g.Others(leader)[0] // its agent works like any other
+	via := g.OtherManagers(leader)[0] // its agent works like any other
 	server := map[string]any{
 		"name":        "origin",
 		"roles":       []string{"sesam-server"},
@@ -200,7 +200,7 @@ func (b *bench) registerOrigin(
 		name:      directName,
 		host:      leader.Host,
 		prefix:    "/sesam/origin",
-		trust:     trust,
+		tlsConfig: trust,
 		processes: []*process.Process{leader.Process},
 	}
 
@@ -208,7 +208,7 @@ func (b *bench) registerOrigin(
 		name:      tunnelName,
 		host:      leader.Host,
 		prefix:    "/sesam/far",
-		trust:     trust,
+		tlsConfig: trust,
 		processes: []*process.Process{leader.Process, via.Process},
 	}
 
@@ -224,7 +224,7 @@ func (b *bench) proxyRound(ctx context.Context, p *proxyTarget, rates map[string
 		lines := make([]*load.Connection, clients)
 		for j := range lines {
 			var err error
-			if lines[j], err = load.Dial(ctx, p.trust, p.host); err != nil {
+			if lines[j], err = load.Dial(ctx, p.tlsConfig, p.host); err != nil {
 				return err
 			}
 			defer lines[j].Conn.Close()
@@ -270,7 +270,7 @@ func (b *bench) proxyRound(ctx context.Context, p *proxyTarget, rates map[string
 // measureStream reads a response of b.mib MiB and returns the rate and the growth of the proxy's
 // memory.
 func (b *bench) measureStream(ctx context.Context, p *proxyTarget) (rate, gained float64, err error) {
-	l, err := load.Dial(ctx, p.trust, p.host)
+	l, err := load.Dial(ctx, p.tlsConfig, p.host)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -363,7 +363,7 @@ func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
 	defer cancel()
 
 	for {
@@ -383,7 +383,7 @@ func openPort(ctx context.Context, g *benchgrid.Grid, origin *httptest.Server) (
 						name:      portName,
 						host:      host,
 						prefix:    "",
-						trust:     load.TLSConfig(origin),
+						tlsConfig: load.TLSConfig(origin),
 						processes: []*process.Process{m.Process},
 					}, nil
 				}

@@ -85,11 +85,11 @@ func (b *bench) measureProxyFailover(ctx context.Context) (err error) {
 // proxyTest collects the results of the clients.
 type proxyTest struct {
 	*benchgrid.Grid
-	mu        sync.Mutex
-	kills     []time.Time
-	failed    []time.Time
-	answered  atomic.Int64
-	misrouted atomic.Int64 // responses of another session or server
+	mu           sync.Mutex
+	killTimes    []time.Time
+	failureTimes []time.Time
+	answered     atomic.Int64
+	misrouted    atomic.Int64 // responses of another session or server
 }
 
 // killLeaders kills the leader several times.
@@ -105,7 +105,7 @@ func (c *proxyTest) killLeaders(ctx context.Context) error {
 		}
 
 		c.mu.Lock()
-		c.kills = append(c.kills, time.Now())
+		c.killTimes = append(c.killTimes, time.Now())
 		c.mu.Unlock()
 
 		if err := errors.Join(leader.Kill(ctx), leader.Start()); err != nil {
@@ -120,7 +120,7 @@ func (c *proxyTest) killLeaders(ctx context.Context) error {
 // and tries the next manager after an error.
 func (c *proxyTest) runClient(ctx context.Context, client int) {
 	api := &http.Client{
-		Timeout:       process.CallLimit,
+		Timeout:       process.CallTimeout,
 		Transport:     &http.Transport{TLSClientConfig: c.TLSConfig.Clone()},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -139,7 +139,7 @@ func (c *proxyTest) runClient(ctx context.Context, client int) {
 			host = next
 		case err != nil:
 			c.mu.Lock()
-			c.failed = append(c.failed, time.Now())
+			c.failureTimes = append(c.failureTimes, time.Now())
 			c.mu.Unlock()
 			at = (at + 1) % len(c.Managers)
 			host = c.Managers[at].Host
@@ -189,11 +189,11 @@ func (c *proxyTest) request(
 
 // addToReport reports the time from each kill to the last failed request.
 func (c *proxyTest) addToReport(b *bench) error {
-	last := make([]float64, len(c.kills))
+	last := make([]float64, len(c.killTimes))
 	beforeFirstKill := 0
-	for _, at := range c.failed {
+	for _, at := range c.failureTimes {
 		kill := -1
-		for i, k := range c.kills {
+		for i, k := range c.killTimes {
 			if at.After(k) {
 				kill = i
 			}
@@ -204,7 +204,7 @@ func (c *proxyTest) addToReport(b *bench) error {
 			continue
 		}
 
-		last[kill] = max(last[kill], at.Sub(c.kills[kill]).Seconds())
+		last[kill] = max(last[kill], at.Sub(c.killTimes[kill]).Seconds())
 	}
 
 	b.report.Add(
@@ -216,7 +216,7 @@ func (c *proxyTest) addToReport(b *bench) error {
 
 	b.report.Add("  requests that failed before the first kill", "", report.Goal{Zero: true}, float64(beforeFirstKill))
 	b.report.Add("  responses of another session or server", "", report.Goal{Zero: true}, float64(c.misrouted.Load()))
-	b.report.Note(fmt.Sprintf("carry: %d requests were answered, %d failed", c.answered.Load(), len(c.failed)))
+	b.report.Note(fmt.Sprintf("carry: %d requests were answered, %d failed", c.answered.Load(), len(c.failureTimes)))
 
 	if c.misrouted.Load() > 0 || beforeFirstKill > 0 || c.answered.Load() == 0 {
 		return fmt.Errorf("%d responses of another session or server, %d failures before the first kill, %d responses",

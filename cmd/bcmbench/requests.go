@@ -23,7 +23,7 @@ func (b *bench) measureWrites(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, e.Stop()) }()
 
 	write := func(client, call int) string {
-		return g.Request(
+		return g.RawRequest(
 			http.MethodPatch,
 			fmt.Sprintf("/v1/clients/load-%d", client%load.Objects),
 			fmt.Sprintf(`{"labels":{"call":"%d"}}`, call),
@@ -79,7 +79,7 @@ func (b *bench) measureReads(ctx context.Context) (err error) {
 
 	read := func(query string) func(int, int) string {
 		return func(client, _ int) string {
-			return g.Request(http.MethodGet, fmt.Sprintf("/v1/clients/load-%d%s", client%load.Objects, query), "")
+			return g.RawRequest(http.MethodGet, fmt.Sprintf("/v1/clients/load-%d%s", client%load.Objects, query), "")
 		}
 	}
 

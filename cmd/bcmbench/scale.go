@@ -15,9 +15,9 @@ import (
 // Parameters of the simulated nodes. Each backup takes so long that one machine can keep a
 // thousand nodes busy.
 const (
-	scaleSpeed  = 1 << 20
-	scaleSize   = 40 << 20
-	scaleRounds = 3 // backups per node
+	scaleSpeed     = 1 << 20
+	scaleSize      = 40 << 20
+	backupsPerNode = 3 // backups per node
 )
 
 // measureScale runs the same work per node on grids of growing size and compares the throughput
@@ -41,7 +41,7 @@ func (b *bench) measureScale(ctx context.Context) error {
 // end of the last one. Ideally that takes as long as the backups of a single node. share is
 // the fraction of the ideal throughput that the grid reaches, and rate the throughput in MiB/s.
 func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate float64, err error) {
-	c, err := benchgrid.StartCrowd(ctx, b.bcm, benchgrid.Simulation{
+	c, err := benchgrid.StartSimulated(ctx, b.bcm, benchgrid.Simulation{
 		Nodes: nodes,
 		Slots: 1,
 		Speed: scaleSpeed,
@@ -52,8 +52,8 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate f
 	}
 	defer func() { err = cmp.Or(err, c.Stop()) }()
 
-	backupCount := scaleRounds * nodes
-	err = process.Each(backupCount, func(i int) error {
+	backupCount := backupsPerNode * nodes
+	err = process.ForEachParallel(backupCount, func(i int) error {
 		source := map[string]any{"paths": []string{fmt.Sprintf("/srv/%d", i)}}
 		backup := map[string]any{"client": "crowd", "source": source}
 
@@ -63,7 +63,7 @@ func (b *bench) measureThroughput(ctx context.Context, nodes int) (share, rate f
 		return 0, 0, err
 	}
 
-	ideal := time.Duration(scaleRounds*scaleSize/scaleSpeed) * time.Second
+	ideal := time.Duration(backupsPerNode*scaleSize/scaleSpeed) * time.Second
 	all, err := c.AwaitBackups(ctx, backupCount, 10*ideal, benchgrid.BackupTimes.Finished)
 	if err != nil {
 		return 0, 0, err

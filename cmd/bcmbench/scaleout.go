@@ -56,7 +56,7 @@ func (b *bench) measureBackupManagers(ctx context.Context, t *tree, n int) (medi
 	o := &bcmContender{
 		backupGrid: s,
 		sources:    t.split(n),
-		spread:     true,
+		pinToNodes: true,
 	}
 
 	gib := float64(t.bytes) / (1 << 30)

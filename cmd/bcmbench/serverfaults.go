@@ -17,9 +17,9 @@ import (
 
 // Number of servers that fail while users are created, and of users per round.
 const (
-	faultyServers     = 10 // half of them are killed, the others return errors
-	faultyUsers       = 20
-	faultyMaxDowntime = 3 * time.Second
+	faultyServers      = 10 // half of them are killed, the others return errors
+	usersPerFaultRound = 20
+	faultyMaxDowntime  = 3 * time.Second
 )
 
 // measureRecovery creates and removes users while servers are killed or fail at random and the
@@ -85,7 +85,7 @@ func (s *syncTest) measureRecovery(ctx context.Context, _ *benchgrid.Server) err
 
 // changeUsers creates users, removes some, and kills the leader halfway.
 func (s *syncTest) changeUsers(ctx context.Context) error {
-	for i := range s.bench.rounds * faultyUsers {
+	for i := range s.bench.rounds * usersPerFaultRound {
 		name := fmt.Sprint("stormy-", i)
 		if err := s.addUser(ctx, name, "Operators"); err != nil {
 			return err
@@ -98,7 +98,7 @@ func (s *syncTest) changeUsers(ctx context.Context) error {
 			delete(s.users, name)
 		}
 
-		if i == s.bench.rounds*faultyUsers/2 {
+		if i == s.bench.rounds*usersPerFaultRound/2 {
 			leader, err := s.Leader(ctx, true)
 			if err != nil {
 				return err
@@ -133,7 +133,7 @@ func killRepeatedly(ctx context.Context, s *benchgrid.Server, seed uint64) (kill
 
 // awaitServer waits until a server responds.
 func awaitServer(s *benchgrid.Server) error {
-	return process.Until(context.Background(), process.StartLimit, func() error {
+	return process.RetryUntilSuccess(context.Background(), process.StartTimeout, func() error {
 		return s.Call(http.MethodGet, "/sesamsim/v1/status", nil, nil)
 	})
 }

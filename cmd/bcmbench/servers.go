@@ -71,7 +71,8 @@ type syncTest struct {
 // manage makes the cluster manage servers and waits until they are synchronised.
 func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) error {
 	for _, server := range servers {
-		err := process.Until(ctx, process.StartLimit, func() error { // a new server becomes known after a moment
+		// a new server becomes known after a moment
+		err := process.RetryUntilSuccess(ctx, process.StartTimeout, func() error {
 			return s.Call(ctx, http.MethodPatch, "/v1/nodes/"+server.Name,
 				map[string]any{"cluster_mode": "managed", "take_over": true}, nil)
 		})
@@ -115,12 +116,12 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 // addUser creates a user in the cluster.
 func (s *syncTest) addUser(ctx context.Context, name, group string) error {
 	err := s.Call(ctx, http.MethodPost, "/v1/users",
-		map[string]any{"name": name, "password": serversPassword, "groups": []string{group}}, nil)
+		map[string]any{"name": name, "password": syncUserPassword, "groups": []string{group}}, nil)
 	s.users[name] = group
 	return err
 }
 
-const serversPassword = "Correct-horse-7-battery"
+const syncUserPassword = "Correct-horse-7-battery"
 
 // measureOneUser measures how long it takes until a new user is on all servers.
 func (s *syncTest) measureOneUser(ctx context.Context, _ *benchgrid.Server) error {

@@ -22,7 +22,7 @@ type largeState struct {
 // measureSize compares the write rate of grids with a large state with that of an empty one, in
 // interleaved rounds.
 func (b *bench) measureSize(ctx context.Context) (err error) {
-	empty, err := benchgrid.Start(ctx, b.bcm, sizedGrid)
+	empty, err := benchgrid.Start(ctx, b.bcm, largeStateShape)
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func (b *bench) measureSize(ctx context.Context) (err error) {
 	return nil
 }
 
-// sizedGrid has nodes to which clients can be assigned.
-var sizedGrid = benchgrid.Shape{
+// largeStateShape has nodes to which clients can be assigned.
+var largeStateShape = benchgrid.Shape{
 	Managers:       3,
 	BackupManagers: 1,
 	Storages:       2,
@@ -53,7 +53,7 @@ var sizedGrid = benchgrid.Shape{
 
 // measureLargeState measures a grid of one size together with an empty one.
 func (b *bench) measureLargeState(ctx context.Context, empty *benchgrid.Grid, s largeState) (err error) {
-	g, err := benchgrid.Start(ctx, b.bcm, sizedGrid)
+	g, err := benchgrid.Start(ctx, b.bcm, largeStateShape)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func newWriteLoad(g *benchgrid.Grid, what string) *load.Load {
 		Name:    "writes with " + what,
 		Clients: 8,
 		Request: func(int, int) string {
-			return g.Request(http.MethodPost, "/v1/clients",
+			return g.RawRequest(http.MethodPost, "/v1/clients",
 				fmt.Sprintf(`{"name":"w-%d-%d"}`, time.Now().Unix(), created.Add(1)))
 		},
 	}

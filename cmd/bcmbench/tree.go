@@ -22,9 +22,9 @@ type tree struct {
 }
 
 const (
-	largeFile = 16 << 20
-	folders   = 16 // at the top level, so that a tree can be backed up in parts
-	perFolder = 200
+	largeFileSize   = 16 << 20
+	topLevelFolders = 16 // at the top level, so that a tree can be backed up in parts
+	filesPerFolder  = 200
 )
 
 // generateTree creates files with the given total size in a new directory.
@@ -34,17 +34,17 @@ func generateTree(dir string, files int, size int64) (*tree, error) {
 		t.words = append(t.words, fmt.Sprintf("%0*x ", 2+t.rand.IntN(9), t.rand.Uint64()&0xffff))
 	}
 
-	large := int(size / 2 / largeFile)
+	large := int(size / 2 / largeFileSize)
 	small := max(int(size/2)/max(files-large, 1), 2)
 	for i := range files {
 		n := small/2 + t.rand.IntN(small)
 		if i < large {
-			n = largeFile
+			n = largeFileSize
 		}
 
 		// The number of top-level folders doesn't depend on the number of files.
-		path := filepath.Join(dir, fmt.Sprintf("part-%02d", i%folders),
-			fmt.Sprintf("d%04d", i/folders/perFolder), fmt.Sprintf("f%06d", i))
+		path := filepath.Join(dir, fmt.Sprintf("part-%02d", i%topLevelFolders),
+			fmt.Sprintf("d%04d", i/topLevelFolders/filesPerFolder), fmt.Sprintf("f%06d", i))
 		data, err := t.content(i, n)
 		if err != nil {
 			return nil, err
@@ -99,8 +99,8 @@ func (t *tree) randomText(size int) []byte {
 	return data[:size]
 }
 
-// change overwrites part of one percent of the files; small files are replaced completely.
-func (t *tree) change() error {
+// modifyFiles overwrites part of one percent of the files; small files are replaced completely.
+func (t *tree) modifyFiles() error {
 	for range max(len(t.files)/100, 1) {
 		path := t.files[t.rand.IntN(len(t.files))]
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -125,7 +125,7 @@ func (t *tree) change() error {
 // split divides the top-level folders into n lists.
 func (t *tree) split(n int) [][]string {
 	lists := make([][]string, n)
-	for i := range min(folders, len(t.files)) {
+	for i := range min(topLevelFolders, len(t.files)) {
 		lists[i%n] = append(lists[i%n], filepath.Join(t.dir, fmt.Sprintf("part-%02d", i)))
 	}
 	return lists

@@ -19,34 +19,34 @@ import (
 
 // options are the command-line options.
 type options struct {
-	listen      string
-	readyFile   string
-	dataDir     string
-	iniDir      string // empty: <data-dir>/ini
-	releaseName string
-	release     resource.Release
-	name        string
-	zoneName    string
-	zone        *time.Location
-	admin       string
-	password    string
-	httpsOnly   bool
-	certificate string
-	privateKey  string
-	users       bool
-	clusterMode bool
-	localAccess bool
-	policy      string
-	lockAfter   int
-	sessionTTL  time.Duration
-	demo        bool
-	control     bool
-	logLevel    string
-	profilePath string
-	profile     resource.Profile
-	seed        uint64
-	faults      fault.Config
-	runs        backup.Runs
+	listen         string
+	readyFile      string
+	dataDir        string
+	iniDir         string // empty: <data-dir>/ini
+	releaseName    string
+	release        resource.Release
+	name           string
+	zoneName       string
+	zone           *time.Location
+	admin          string
+	password       string
+	httpsOnly      bool
+	certificate    string
+	privateKey     string
+	usersEndpoint  bool
+	clusterMode    bool
+	localAccess    bool
+	passwordPolicy string
+	lockAfter      int
+	sessionTTL     time.Duration
+	demo           bool
+	control        bool
+	logLevel       string
+	profilePath    string
+	profile        resource.Profile
+	seed           uint64
+	faults         fault.Config
+	runs           backup.Runs
 }
 
 // flags defines the flags. -z, -k and their long forms are those of the real REST server.
@@ -66,11 +66,11 @@ func (o *options) flags(c *cobra.Command) {
 	f.StringVarP(&o.certificate, "sslCertificate", "z", "",
 		"certificate file (PEM); takes precedence over the ini directory")
 	f.StringVarP(&o.privateKey, "sslPrivateKey", "k", "", "key file (PEM) of --sslCertificate")
-	f.BoolVar(&o.users, "users", true, "provide the users endpoint, whose real form is unknown")
+	f.BoolVar(&o.usersEndpoint, "users", true, "provide the users endpoint, whose real form is unknown")
 	f.BoolVar(&o.clusterMode, "cluster-mode", true, "provide /bcm-ext/v1/cluster-mode")
 	f.BoolVar(&o.localAccess, "local-full-access", false,
 		"requests from this host need no credentials (also localFullAccess=true in sm.ini)")
-	f.StringVar(&o.policy, "password-policy", "none", "required passwords: none (any password) or complex")
+	f.StringVar(&o.passwordPolicy, "password-policy", "none", "required passwords: none (any password) or complex")
 	f.IntVar(&o.lockAfter, "lock-after", 0, "lock an account after this many consecutive failed logins; 0: never")
 	f.DurationVar(&o.sessionTTL, "session-ttl", 30*time.Minute, "time until an idle session expires")
 	f.BoolVar(&o.demo, "demo", false, "fill a new server with demo data")
@@ -91,8 +91,10 @@ func (o *options) faultFlags(c *cobra.Command) {
 	f.IntVar(&to.ErrorStatus, "fault-error-status", 500, "status of the failed requests")
 	f.Float64Var(&to.DisconnectRate, "fault-disconnects", 0, "share of requests whose connection is closed, 0 to 1")
 	f.Float64Var(&to.WrongRate, "fault-wrong", 0, "share of requests that get a wrong response, 0 to 1")
-	f.StringVar(&to.Wrong, "fault-wrong-kind", "html", "kind of wrong response: "+strings.Join(fault.Kinds(), ", "))
-	f.StringVar(&to.Elsewhere, "fault-elsewhere", "https://elsewhere.invalid/", "target of the wrong response redirect")
+	f.StringVar(&to.WrongKind, "fault-wrong-kind", "html",
+		"kind of wrong response: "+strings.Join(fault.WrongKinds(), ", "))
+	f.StringVar(&to.RedirectTarget, "fault-elsewhere", "https://elsewhere.invalid/",
+		"target of the wrong response redirect")
 	f.StringVar(&to.When, "fault-when", "before",
 		"whether errors and disconnects occur before or after the request takes effect")
 	f.StringSliceVar(&to.Paths, "fault-paths", nil, "only for paths with these prefixes")
@@ -104,7 +106,7 @@ func (o *options) runFlags(c *cobra.Command) {
 	f.DurationVar((*time.Duration)(&to.QueueTime), "queue-time", 200*time.Millisecond,
 		"time that a backup waits in the queue")
 	f.DurationVar((*time.Duration)(&to.RunTime), "run-time", 2*time.Second, "time that a backup is active")
-	f.StringToIntVar(&to.Ends, "backup-ends", nil,
+	f.StringToIntVar(&to.FinalStateWeights, "backup-ends", nil,
 		"weights of final states, such as SUCCESSFUL=9,INFO=1,ERROR=1,CANCELLED=1; by default all backups succeed")
 }
 
@@ -122,8 +124,8 @@ func (o *options) complete() error {
 	if hclog.LevelFromString(o.logLevel) == hclog.NoLevel {
 		return fmt.Errorf("--log-level %q: trace, debug, info, warn or error", o.logLevel)
 	}
-	if o.policy != "none" && o.policy != "complex" {
-		return fmt.Errorf("--password-policy %q: none or complex", o.policy)
+	if o.passwordPolicy != "none" && o.passwordPolicy != "complex" {
+		return fmt.Errorf("--password-policy %q: none or complex", o.passwordPolicy)
 	}
 	if (o.certificate == "") != (o.privateKey == "") {
 		return errors.New("--sslCertificate and --sslPrivateKey must be used together")
@@ -154,9 +156,9 @@ func (o *options) resourceConfig(now func() time.Time, random func(int) int) res
 		Zone:             o.zone,
 		Profile:          o.profile,
 		Password:         o.password,
-		ComplexPasswords: o.policy == "complex",
+		ComplexPasswords: o.passwordPolicy == "complex",
 		Demo:             o.demo,
-		Users:            o.users,
+		Users:            o.usersEndpoint,
 		ClusterMode:      o.clusterMode,
 		Runs:             o.runs,
 		Random:           random,

@@ -49,9 +49,9 @@ func (s *server) control(endpoint string, body []byte) (any, error) {
 	case "GET status":
 		return map[string]any{
 			"requests":    s.requests.total.Load(),
-			"sessions":    s.sim.Accounts.Sessions(),
+			"sessions":    s.sim.Accounts.SessionCount(),
 			"fingerprint": s.cert.Fingerprint(),
-			"release":     s.opt.release.Full,
+			"release":     s.opt.release.Version,
 			"version":     version,
 		}, nil
 	case "GET requests":
@@ -73,8 +73,8 @@ func (s *server) control(endpoint string, body []byte) (any, error) {
 		return s.sim.Results.Runs(), nil
 	case "PUT runs":
 		r := s.sim.Results.Runs()
-		r.Next = nil
-		r.Ends = nil
+		r.NextFinalStates = nil
+		r.FinalStateWeights = nil
 		if err := decodeStrict(body, &r); err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func (s *server) controlUsers(endpoint string, body []byte) (any, error) {
 
 	switch endpoint {
 	case "POST sessions/expire":
-		return map[string]any{"expired": s.sim.Accounts.Expire(target.User)}, nil
+		return map[string]any{"expired": s.sim.Accounts.ExpireSessions(target.User)}, nil
 	case "POST users/lock":
 		return map[string]any{"locked": true}, s.sim.Accounts.Lock(target.User, true)
 	case "POST users/unlock":

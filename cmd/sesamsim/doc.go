@@ -5,9 +5,10 @@
 // not rely on it.
 //
 // The program imports nothing of bcm but its own packages, so that both sides can't share the same
-// misunderstanding of the API. Package resource has the nouns, api the handling of requests, access
-// the logins and permissions, and table the stored data. This package reads the command line,
-// serves the port and provides the control endpoint. Its tests send requests to whole servers.
+// misunderstanding of the API. Package resource has the endpoints, api the handling of requests,
+// access the logins and permissions, and table the stored data. This package reads the command
+// line, serves the port and provides the control endpoint. Its tests send requests to whole
+// servers.
 //
 // Faults are enabled by flags, or at run time by the control endpoint under /sesamsim/v1, which
 // exists only with --control. Everything under /sep/api is the real API, except the endpoint

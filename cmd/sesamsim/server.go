@@ -168,8 +168,8 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	injected := s.faults.Draw(r.URL.Path)
-	if injected.Wait > 0 {
-		timer := time.NewTimer(injected.Wait)
+	if injected.Delay > 0 {
+		timer := time.NewTimer(injected.Delay)
 		defer timer.Stop()
 		select {
 		case <-timer.C:
@@ -181,13 +181,13 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	var reply api.Reply
 	var user string
-	if injected.After || !injected.Fails() || injected.Wrong != "" {
+	if injected.AfterEffect || !injected.Fails() || injected.WrongKind != "" {
 		reply, user = s.api.Handle(r)
 	}
 
 	s.requests.add(s.now(), r, user, reply.Status, injected.Name())
 	if r.Method == http.MethodOptions || reply.Status == http.StatusMethodNotAllowed {
-		if methods := s.api.Allow(r.URL.EscapedPath()); methods != "" {
+		if methods := s.api.AllowedMethods(r.URL.EscapedPath()); methods != "" {
 			w.Header().Set("Allow", methods)
 		}
 	}
@@ -204,7 +204,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		e := apierror.From(apierror.Internal("something went wrong"))
 		e.Status = injected.Status
 		s.api.ErrorReply(e, r.URL.String()).Send(w)
-	case injected.Wrong != "":
+	case injected.WrongKind != "":
 		injected.SendWrong(w, reply)
 	default:
 		reply.Send(w)

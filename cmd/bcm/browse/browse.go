@@ -21,9 +21,9 @@ import (
 // Files reads the files in stored backups for the API with the manager's own identity, which
 // storages allow to read.
 type Files struct {
-	node   string // the manager's name
-	engine backup.Engine
-	reach  backup.Connector
+	managerName string // for error messages
+	engine      backup.Engine
+	connector   backup.Connector
 
 	origins func(context.Context, backup.Repo, backup.SnapshotID, string) (backup.Origins, error)
 }
@@ -41,16 +41,16 @@ func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files 
 	})
 
 	return Files{
-		node:    node,
-		engine:  engine,
-		reach:   backup.NewConnector(holder, cache),
-		origins: engine.Origins,
+		managerName: node,
+		engine:      engine,
+		connector:   backup.NewConnector(holder, cache),
+		origins:     engine.Origins,
 	}
 }
 
 // List returns the entries of a directory.
 func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backend.File, error) {
-	repo, err := f.reach.Repo(s.Repository)
+	repo, err := f.connector.Repo(s.Repository)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backen
 
 // Snapshots returns the snapshots that a repository contains.
 func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snapshot, error) {
-	repo, err := f.reach.Repo(s.Repository)
+	repo, err := f.connector.Repo(s.Repository)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snaps
 
 // Open returns the contents of a regular file.
 func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.ReadSeekCloser, backend.File, error) {
-	repo, err := f.reach.Repo(s.Repository)
+	repo, err := f.connector.Repo(s.Repository)
 	if err != nil {
 		return nil, backend.File{}, err
 	}
@@ -137,7 +137,7 @@ func (f Files) Open(ctx context.Context, s backend.Stored, name string) (io.Read
 // Walk visits a path and everything below it.
 func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 	visit func(rel string, file backend.File, open func() (io.ReadCloser, error)) error) error {
-	repo, err := f.reach.Repo(s.Repository)
+	repo, err := f.connector.Repo(s.Repository)
 	if err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (f Files) History(ctx context.Context, backups []backend.Stored, name strin
 func (f Files) resolveBackups(
 	backups []backend.Stored,
 ) (repo backup.Repo, ids []backup.SnapshotID, runs map[backup.SnapshotID]string, err error) {
-	if repo, err = f.reach.Repo(backups[0].Repository); err != nil {
+	if repo, err = f.connector.Repo(backups[0].Repository); err != nil {
 		return repo, nil, nil, err
 	}
 
@@ -250,7 +250,7 @@ func fileOf(e backup.Entry, filePath string) backend.File {
 		Path:       filePath,
 		Type:       typeOf(e),
 		Size:       e.Size,
-		Mode:       octal(e.Mode),
+		Mode:       octalMode(e.Mode),
 		ModifiedAt: e.Modified.UTC(),
 		Owner:      fmt.Sprintf("%d:%d", e.UID, e.GID),
 		Target:     e.Link,
@@ -266,8 +266,8 @@ func withOrigin(file backend.File, origins backup.Origins) backend.File {
 	return file
 }
 
-// octal formats a mode as chmod takes it.
-func octal(m fs.FileMode) string {
+// octalMode formats a mode as chmod takes it.
+func octalMode(m fs.FileMode) string {
 	bits := uint32(m.Perm())
 	for i, special := range []fs.FileMode{fs.ModeSticky, fs.ModeSetgid, fs.ModeSetuid} {
 		if m&special != 0 {
@@ -294,7 +294,7 @@ func typeOf(e backup.Entry) string {
 // apiError converts an engine's error for the API, and names this manager if its own disk is
 // the cause.
 func (f Files) apiError(err error, name string) error {
-	return browseError(backup.OnNode(err, f.node), name)
+	return browseError(backup.OnNode(err, f.managerName), name)
 }
 
 // browseError converts an engine's error for the API.

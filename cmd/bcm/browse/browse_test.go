@@ -37,7 +37,7 @@ func TestOctal(t *testing.T) {
 		fs.ModeDir | fs.ModeSticky | 0o777: "1777",
 		fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky: "7000",
 	} {
-		if got := octal(mode); got != want {
+		if got := octalMode(mode); got != want {
 			t.Errorf("%v: %s, want %s", mode, got, want)
 		}
 	}
@@ -76,7 +76,7 @@ func (stringContent) Close() error { return nil }
 // A file can be opened by its path on the client, even if the backup lacks the folders
 // above it.
 func TestOpenByClientPath(t *testing.T) {
-	f := Files{engine: hostsEngine{}, reach: backup.NewConnector(&pki.Holder{}, "")}
+	f := Files{engine: hostsEngine{}, connector: backup.NewConnector(&pki.Holder{}, "")}
 	in := backend.Stored{
 		Snapshot:   "s",
 		Repository: fsm.RepositoryAccess{Password: "p", Storages: []fsm.Peer{{ID: "n", Address: "a:1"}}},

@@ -164,7 +164,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 	}
 
 	w := clitest.New(t)
-	w.Real = server.Handler()
+	w.Handler = server.Handler()
 	w.Stdin = adminPassword + "\n"
 	delete(w.Env, "BCM_TOKEN")
 
@@ -363,7 +363,7 @@ func TestAgainstTheAPI(t *testing.T) {
 
 	for _, c := range realVerbs {
 		w.Stdin = "another good secret\n"
-		got := w.Run(clitest.Words(c.args)...)
+		got := w.Run(clitest.SplitArgs(c.args)...)
 		if got.Code != c.code || !strings.Contains(got.Out+got.Err, c.wantText) {
 			t.Errorf("bcm %s: code %d, wanted %d and %q\n%s%s", c.args, got.Code, c.code, c.wantText, got.Out, got.Err)
 		}

@@ -147,7 +147,7 @@ func TestCommands(t *testing.T) {
 		t.Run(c.args, func(t *testing.T) {
 			w := clitest.New(t).On(c.on, c.status, c.body)
 			w.Stdin = "secret word\n"
-			got := w.Run(clitest.Words(c.args)...)
+			got := w.Run(clitest.SplitArgs(c.args)...)
 			if got.Code != 0 || got.Out != c.out {
 				t.Errorf("code %d, wrote %q, wanted %q; said %q", got.Code, got.Out, c.out, got.Err)
 			}
@@ -167,9 +167,9 @@ func TestShow(t *testing.T) {
 		{"client show web-1", "/v1/clients/web-1", clitest.ClientRow},
 		{"task show web-data", "/v1/tasks/web-data", clitest.TaskRow},
 		{"schedule show nightly", "/v1/schedules/nightly", clitest.ScheduleRow},
-		{"backup show b1", "/v1/backups/b1", clitest.DoneRow},
-		{"backup show b2", "/v1/backups/b2", clitest.LiveRow},
-		{"backup show b3", "/v1/backups/b3", clitest.BadRow},
+		{"backup show b1", "/v1/backups/b1", clitest.SucceededBackupRow},
+		{"backup show b2", "/v1/backups/b2", clitest.RunningBackupRow},
+		{"backup show b3", "/v1/backups/b3", clitest.FailedBackupRow},
 		{"cert show 0a1b", "/v1/certificates/0a1b", clitest.CertRow},
 		{
 			args: "whoami",
@@ -179,13 +179,13 @@ func TestShow(t *testing.T) {
 	} {
 		t.Run(c.args, func(t *testing.T) {
 			w := clitest.New(t).On("GET "+c.path, 200, c.body)
-			got := w.Run(clitest.Words(c.args)...)
+			got := w.Run(clitest.SplitArgs(c.args)...)
 			if got.Code != 0 || got.Err != "" {
 				t.Fatalf("got %+v, want exit code 0 and no error output", got)
 			}
 
 			clitest.Golden(t, strings.ReplaceAll(c.args, " ", "-")+".txt", got.Out)
-			if got := w.Run(append(clitest.Words(c.args), "--json")...); !clitest.SameJSON(t, got.Out, c.body) {
+			if got := w.Run(append(clitest.SplitArgs(c.args), "--json")...); !clitest.SameJSON(t, got.Out, c.body) {
 				t.Errorf("got %s, want %s", got.Out, c.body)
 			}
 		})

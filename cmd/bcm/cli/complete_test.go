@@ -80,7 +80,7 @@ func TestFlagsAreCompleted(t *testing.T) {
 // withOneObject returns a test environment where every list has one object.
 func withOneObject(t *testing.T) *clitest.Harness {
 	w := clitest.New(t)
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(out, clitest.ListOf(`{"id":"1","name":"one"}`))
 	})
 	return w

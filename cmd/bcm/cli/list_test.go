@@ -17,17 +17,19 @@ var listings = []struct {
 	path string
 	rows []string
 }{
-	{"nodes", []string{"node", "list"}, "/v1/nodes", []string{clitest.NodeRow, clitest.LostRow}},
+	{"nodes", []string{"node", "list"}, "/v1/nodes", []string{clitest.NodeRow, clitest.OfflineNodeRow}},
 	{"users", []string{"user", "list"}, "/v1/users", []string{clitest.UserRow}},
 	{"groups", []string{"group", "list"}, "/v1/groups", []string{clitest.GroupRow}},
-	{"clients", []string{"client", "list"}, "/v1/clients", []string{clitest.ClientRow, clitest.GuestRow}},
-	{"tasks", []string{"task", "list"}, "/v1/tasks", []string{clitest.TaskRow, clitest.DumpRow}},
+	{"clients", []string{"client", "list"}, "/v1/clients", []string{clitest.ClientRow, clitest.SesamClientRow}},
+	{"tasks", []string{"task", "list"}, "/v1/tasks", []string{clitest.TaskRow, clitest.CommandTaskRow}},
 	{"schedules", []string{"schedule", "list"}, "/v1/schedules", []string{clitest.ScheduleRow}},
 	{
 		name: "backups",
 		args: []string{"backup", "list"},
 		path: "/v1/backups",
-		rows: []string{clitest.DoneRow, clitest.LiveRow, clitest.BadRow, clitest.GoneRow},
+		rows: []string{
+			clitest.SucceededBackupRow, clitest.RunningBackupRow, clitest.FailedBackupRow, clitest.LostBackupRow,
+		},
 	},
 	{"join-tokens", []string{"token", "list"}, "/v1/join-tokens", []string{clitest.JoinTokenRow}},
 	{"api-tokens", []string{"token", "list", "--api"}, "/v1/api-tokens", []string{clitest.APITokenRow}},

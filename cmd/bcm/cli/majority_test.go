@@ -15,8 +15,8 @@ import (
 func TestCommandsWithoutAMajority(t *testing.T) {
 	w, s := newAPIHarness(t)
 	requests := 0
-	handler := w.Real
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+	handler := w.Handler
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		requests++
 		handler.ServeHTTP(out, r)
 	})

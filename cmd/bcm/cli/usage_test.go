@@ -88,7 +88,7 @@ func TestWrongUsage(t *testing.T) {
 	for _, c := range wrongUsage {
 		t.Run(c.args, func(t *testing.T) {
 			w := clitest.New(t)
-			got := w.Run(clitest.Words(c.args)...)
+			got := w.Run(clitest.SplitArgs(c.args)...)
 			if got.Code != 2 || got.Out != "" {
 				t.Errorf("code %d, wrote %q", got.Code, got.Out)
 			}

@@ -24,7 +24,7 @@ import (
 // Check prints the configuration with the origin of each value, and returns an error if a
 // start would fail.
 func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
-	settings, err := origins(cmd, c)
+	settings, err := settingOrigins(cmd, c)
 	if err != nil {
 		return err
 	}
@@ -132,8 +132,8 @@ func (c Config) checkAddresses() error {
 // checkFiles checks the files that the configuration names.
 func (c Config) checkFiles() error {
 	var errs []error
-	if c.AdminPassword != "" && c.BootstrapExpect > 0 {
-		_, _, err := FirstPassword(c.AdminPassword)
+	if c.AdminPasswordFile != "" && c.BootstrapExpect > 0 {
+		_, _, err := InitialAdminPassword(c.AdminPasswordFile)
 		errs = append(errs, err)
 	}
 

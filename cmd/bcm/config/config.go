@@ -32,10 +32,10 @@ type Config struct {
 	LogLevel string `yaml:"log_level"` // trace, debug, info, warn, error
 	LogJSON  bool   `yaml:"log_json"`
 
-	Join            []string `yaml:"join"`             // join tokens and addresses of managers, in any order
-	Seeds           []string `yaml:"seeds"`            // current addresses of managers, for when all have changed
-	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of managers planned for the new cluster
-	AdminPassword   string   `yaml:"admin_password_file"`
+	Join              []string `yaml:"join"`             // join tokens and addresses of managers, in any order
+	Seeds             []string `yaml:"seeds"`            // current addresses of managers, for when all have changed
+	BootstrapExpect   int      `yaml:"bootstrap_expect"` // number of managers planned for the new cluster
+	AdminPasswordFile string   `yaml:"admin_password_file"`
 
 	Listen    Addresses `yaml:"listen"`
 	Advertise Addresses `yaml:"advertise"` // addresses that others use, if they differ
@@ -188,14 +188,14 @@ func (c Config) SeedAddresses() []string {
 // trimBrackets removes the brackets around an IPv6 address.
 func trimBrackets(host string) string { return strings.TrimSuffix(strings.TrimPrefix(host, "["), "]") }
 
-const maxConfig = 1 << 20 // bytes
+const maxConfigBytes = 1 << 20 // bytes
 
 // readFile applies a configuration file.
 func (c *Config) readFile(path string) error { return c.readKeys(path, func(string) {}) }
 
 // readKeys is like readFile, and calls onKey with each key that the file sets.
 func (c *Config) readKeys(path string, onKey func(key string)) error {
-	data, err := textfile.Read(path, maxConfig)
+	data, err := textfile.Read(path, maxConfigBytes)
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("configuration: %w; run this as root, or, for the service, give the file to the group bcm",
 			err)

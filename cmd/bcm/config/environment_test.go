@@ -37,7 +37,7 @@ func TestPausesFromEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := origins(cmd, c)
+	got, err := settingOrigins(cmd, c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,13 +22,13 @@ func TestWindowsTextFiles(t *testing.T) {
 		"Wilde-Katze-41-baum \n",
 		"Wilde-Katze-41-baum\n# of the first administrator\n",
 	} {
-		password, made, err := FirstPassword(file(text))
+		password, made, err := InitialAdminPassword(file(text))
 		if err != nil || made || password != "Wilde-Katze-41-baum" {
 			t.Errorf("%q: %q, %v, %v", text, password, made, err)
 		}
 	}
 
-	if _, _, err := FirstPassword(file("\nWilde-Katze-41-baum\n")); err == nil {
+	if _, _, err := InitialAdminPassword(file("\nWilde-Katze-41-baum\n")); err == nil {
 		t.Error("a password in the second line was accepted")
 	}
 

@@ -36,7 +36,7 @@ func bindFlags(f *pflag.FlagSet, c *Config, manager bool) {
 	if manager {
 		f.IntVar(&c.BootstrapExpect, "bootstrap-expect", c.BootstrapExpect,
 			"create a cluster, planned for this number of managers")
-		f.StringVar(&c.AdminPassword, "admin-password-file", c.AdminPassword,
+		f.StringVar(&c.AdminPasswordFile, "admin-password-file", c.AdminPasswordFile,
 			"file with the first administrator's password (default: a generated one, which is printed)")
 		f.StringVar(&c.Listen.API, "listen-api", c.Listen.API, "address for the HTTPS API and the console")
 		f.StringVar(&c.Listen.Member, "listen-member", c.Listen.Member, "address for managers and nodes (mTLS)")
@@ -119,6 +119,6 @@ func copyFlag(to, from *pflag.Flag) error {
 	return to.Value.Set(text)
 }
 
-func knownLevel(name string) bool {
+func isLogLevel(name string) bool {
 	return slices.Contains([]string{"trace", "debug", "info", "warn", "error"}, name)
 }

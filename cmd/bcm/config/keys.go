@@ -35,7 +35,7 @@ func setFields(path string, from *yaml.Node, to reflect.Value, onKey func(key st
 		switch {
 		case !field.IsValid():
 			return fmt.Errorf("unknown key %q; did you mean %q?",
-				path+key, path+nearest(key, slices.Sorted(maps.Keys(fields))))
+				path+key, path+nearestWord(key, slices.Sorted(maps.Keys(fields))))
 		case value.ShortTag() == "!!null":
 			continue
 		case field.Kind() == reflect.Struct:
@@ -88,8 +88,8 @@ func decodeSection(name string, from *yaml.Node, to *section, structure reflect.
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// nearest returns the word with the smallest edit distance.
-func nearest(word string, words []string) string {
+// nearestWord returns the word with the smallest edit distance.
+func nearestWord(word string, words []string) string {
 	return slices.MinFunc(words, func(a, b string) int {
 		return spelling.Distance(word, a) - spelling.Distance(word, b)
 	})

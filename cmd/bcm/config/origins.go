@@ -22,8 +22,8 @@ type settingOrigin struct {
 	From  string `json:"from"`
 }
 
-// origins lists all settings with their values and origins.
-func origins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
+// settingOrigins lists all settings with their values and origins.
+func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	from := make(map[string]string)
 	if os.Getenv("BCM_DATA_DIR") != "" {
 		from["data_dir"] = "environment"

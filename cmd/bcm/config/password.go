@@ -17,8 +17,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// FirstPassword reads the first administrator's password from a file, or generates one.
-func FirstPassword(file string) (password string, generated bool, err error) {
+// InitialAdminPassword reads the first administrator's password from a file, or generates one.
+func InitialAdminPassword(file string) (password string, generated bool, err error) {
 	if file == "" {
 		return pki.NewBearer(""), true, nil
 	}
@@ -58,21 +58,21 @@ type Viewer interface {
 // The file only counts when the cluster is created, but people also change it to reset a
 // forgotten password.
 func (c Config) WarnUnusedPassword(ctx context.Context, cluster Viewer, log hclog.Logger) {
-	if c.AdminPassword == "" {
+	if c.AdminPasswordFile == "" {
 		return
 	}
 
-	if _, err := os.Stat(c.AdminPassword); os.IsNotExist(err) {
+	if _, err := os.Stat(c.AdminPasswordFile); os.IsNotExist(err) {
 		return // deleted after the installation
 	}
 
 	v := awaitUsers(ctx, cluster)
-	if v == nil || isAdminPassword(v, c.AdminPassword) {
+	if v == nil || isAdminPassword(v, c.AdminPasswordFile) {
 		return
 	}
 
 	log.Warn("admin_password_file is not used: it only sets the password when the cluster is created",
-		"file", c.AdminPassword,
+		"file", c.AdminPasswordFile,
 		"remedy", "remove the setting; to set a new password, run as root: "+
 			"bcm manager reset-password --data-dir "+textfile.ShellWord(c.DataDir))
 }

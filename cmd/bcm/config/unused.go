@@ -44,15 +44,15 @@ func (c Config) WarnUnused(ctx context.Context, managers OrderSource, id *agent.
 	}
 }
 
-// difference is a configured setting that is not used, with the remedy.
-type difference struct{ setting, configured, used, remedy string }
+// unusedSetting is a configured setting that is not used, with the remedy.
+type unusedSetting struct{ setting, configured, used, remedy string }
 
 // unusedSettings lists the configured settings that differ from the cluster's. Settings that are
 // not configured are skipped.
-func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []difference) {
+func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []unusedSetting) {
 	host, err := os.Hostname()
 	if err == nil && c.Name != name && c.Name != host { // not the default
-		all = append(all, difference{
+		all = append(all, unusedSetting{
 			setting:    "name",
 			configured: c.Name,
 			used:       name,
@@ -62,7 +62,7 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []dif
 
 	update := "bcm node update " + textfile.ShellWord(name)
 	if c.Site != "" && c.Site != current.Site {
-		all = append(all, difference{
+		all = append(all, unusedSetting{
 			setting:    "site",
 			configured: c.Site,
 			used:       current.Site,
@@ -76,7 +76,7 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []dif
 			change += " --label " + textfile.ShellWord(pair)
 		}
 
-		all = append(all, difference{
+		all = append(all, unusedSetting{
 			setting:    "labels",
 			configured: strings.Join(labelPairs(c.Labels), " "),
 			used:       strings.Join(labelPairs(current.Labels), " "),
@@ -88,7 +88,7 @@ func (c Config) unusedSettings(name string, current fsm.NodeSettings) (all []dif
 		return slices.Contains(current.Roles, r)
 	})
 	if len(extraRoles) > 0 {
-		all = append(all, difference{
+		all = append(all, unusedSetting{
 			setting:    "roles",
 			configured: strings.Join(c.Roles, ","),
 			used:       strings.Join(current.Roles, ","),

@@ -12,7 +12,7 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 	now := fsm.NodeSettings{Roles: []string{"backup-manager"}, Site: "fra1", Labels: map[string]string{"rack": "7"}}
 	for name, c := range map[string]struct {
 		c    Config
-		want []difference
+		want []unusedSetting
 	}{
 		"nothing configured": {Config{Name: "n"}, nil},
 		"the same": {Config{
@@ -28,7 +28,7 @@ func TestSettingsChangedAfterJoining(t *testing.T) {
 				Site:   "New York",
 				Labels: map[string]string{"rack": "010", "a": "b c"},
 			},
-			want: []difference{
+			want: []unusedSetting{
 				{"name", "m", "n", "remove the node and let it join again with an empty data directory"},
 				{"site", "New York", "fra1", "bcm node update n --site 'New York'"},
 				{"labels", "a=b c rack=010", "rack=7", "bcm node update n --label 'a=b c' --label rack=010"},

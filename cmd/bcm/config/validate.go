@@ -23,7 +23,7 @@ func (c *Config) validateNode() error {
 	if c.DataDir == "" {
 		errs = append(errs, errors.New("data_dir: must not be empty"))
 	}
-	if !knownLevel(c.LogLevel) {
+	if !isLogLevel(c.LogLevel) {
 		errs = append(errs, fmt.Errorf("log_level: %q is not one of trace, debug, info, warn, error", c.LogLevel))
 	}
 	if !slices.Contains([]int{0, 1, 3, 5, 7, 9}, c.BootstrapExpect) {

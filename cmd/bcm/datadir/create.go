@@ -118,5 +118,5 @@ func PendingCreation(dir string) (*clustercmd.InitCluster, error) {
 	return first, nil
 }
 
-// FinishCreation forgets the first log entry of a new cluster once it is committed.
+// FinishCreation deletes the saved first log entry of a new cluster. Call it after the commit.
 func FinishCreation(dir string) error { return os.Remove(filepath.Join(dir, creationFile)) }

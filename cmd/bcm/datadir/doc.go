@@ -2,5 +2,5 @@
 // and, on managers, the secrets of the cluster. It also creates the directory of the first
 // manager of a new cluster.
 //
-// It knows no configuration, and may import the packages that own these files.
+// It does not use the configuration, and may import the packages that own these files.
 package datadir

@@ -139,7 +139,7 @@ func run(ctx context.Context, o options) (err error) {
 	if err := g.start(starting); err != nil {
 		return fmt.Errorf("starting the grid: %w; see the logs of the nodes in %s/*/log", err, dir)
 	}
-	if err := g.publish(); err != nil {
+	if err := g.writeDevFile(); err != nil {
 		return err
 	}
 

@@ -49,7 +49,7 @@ func openGrid(o options) (*localGrid, error) {
 
 	g.isNew = true
 	g.state.Password = pki.NewBearer("")
-	return g, g.plan()
+	return g, g.planNodes()
 }
 
 func (g *localGrid) passwordFile() string { return filepath.Join(g.options.dir, "admin-password") }
@@ -70,7 +70,7 @@ func (g *localGrid) start(ctx context.Context) error {
 	if err := g.awaitFirstManager(ctx, first); err != nil {
 		return err
 	}
-	if err := g.startRest(ctx); err != nil {
+	if err := g.startOtherNodes(ctx); err != nil {
 		return err
 	}
 	if err := g.awaitHealth(ctx); err != nil {
@@ -141,8 +141,8 @@ func (g *localGrid) copyCA(first *Node) error {
 	return agent.WriteFile(g.caFile(), data, 0o644)
 }
 
-// startRest starts all nodes except the first, each with a join token for its role.
-func (g *localGrid) startRest(ctx context.Context) error {
+// startOtherNodes starts all nodes except the first, each with a join token for its role.
+func (g *localGrid) startOtherNodes(ctx context.Context) error {
 	uses := make(map[string]int)
 	for _, m := range g.state.Nodes[1:] {
 		if m.Kind != "sesam" {
@@ -186,11 +186,11 @@ func (g *localGrid) launch(m *Node, join ...string) error {
 		return err
 	}
 
-	go g.reap(m.Name, cmd)
+	go g.reportExit(m.Name, cmd)
 	return nil
 }
 
-func (g *localGrid) reap(name string, cmd *exec.Cmd) {
+func (g *localGrid) reportExit(name string, cmd *exec.Cmd) {
 	why := "exited"
 	if err := cmd.Wait(); err != nil {
 		why = err.Error()
@@ -213,11 +213,11 @@ func (g *localGrid) awaitHealth(ctx context.Context) error {
 			return err
 		}
 
-		return g.api.checkHealth(ctx, g.count("manager"), g.count("manager")+g.count("agent"))
+		return g.api.checkHealth(ctx, g.countNodes("manager"), g.countNodes("manager")+g.countNodes("agent"))
 	})
 }
 
-func (g *localGrid) count(kind string) int {
+func (g *localGrid) countNodes(kind string) int {
 	n := 0
 	for _, m := range g.state.Nodes {
 		if m.Kind == kind {

@@ -42,7 +42,7 @@ const stateFile = "state.json"
 
 // LoadState reads the state of the grid in dir.
 func LoadState(dir string) (State, error) {
-	s, err := stateIn(dir).Read()
+	s, err := stateFileIn(dir).Read()
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, fmt.Errorf("there is no grid in %s; start one with bcm dev: %w", dir, err)
 	}
@@ -72,9 +72,9 @@ func (s State) relocate(dir string) {
 }
 
 // Save writes the state to the directory of the grid.
-func (s State) Save(dir string) error { return stateIn(dir).Write(s) }
+func (s State) Save(dir string) error { return stateFileIn(dir).Write(s) }
 
-func stateIn(dir string) jsonfile.File[State] {
+func stateFileIn(dir string) jsonfile.File[State] {
 	return jsonfile.File[State]{
 		Path:   filepath.Join(dir, stateFile),
 		Mode:   0o600,
@@ -195,7 +195,7 @@ func (m *Node) Stop(limit time.Duration) error {
 		if !m.IsRunning() {
 			break
 		}
-		if err := ignoreGone(syscall.Kill(m.PID, sig)); err != nil {
+		if err := ignoreNoSuchProcess(syscall.Kill(m.PID, sig)); err != nil {
 			return err
 		}
 
@@ -207,7 +207,7 @@ func (m *Node) Stop(limit time.Duration) error {
 	return poll(context.Background(), limit, func(context.Context) error { return m.checkExited() })
 }
 
-func ignoreGone(err error) error {
+func ignoreNoSuchProcess(err error) error {
 	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm/grid"
 )
 
-// plan defines the nodes of a new grid.
-func (g *localGrid) plan() error {
+// planNodes defines the nodes of a new grid.
+func (g *localGrid) planNodes() error {
 	add := func(kind, name string, roles []string, args ...string) {
 		if kind != "sesam" {
 			args = append([]string{kind, "--name", name, "--log-level", g.options.logLevel}, args...)

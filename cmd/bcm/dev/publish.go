@@ -51,8 +51,8 @@ type FileAdmin struct {
 // FileName is the name of [File] in the directory of the grid.
 const FileName = "dev.json"
 
-// publish writes dev.json, and the state for the next start.
-func (g *localGrid) publish() error {
+// writeDevFile writes dev.json, and the state for the next start.
+func (g *localGrid) writeDevFile() error {
 	f := File{
 		Nodes: []FileNode{},
 		Sesam: []FileServer{},
@@ -103,10 +103,10 @@ func (g *localGrid) publish() error {
 }
 
 func (f File) save(dir string) error {
-	return fileIn(dir).Write(f)
+	return devFileIn(dir).Write(f)
 }
 
-func fileIn(dir string) jsonfile.File[File] {
+func devFileIn(dir string) jsonfile.File[File] {
 	return jsonfile.File[File]{
 		Path:   filepath.Join(dir, FileName),
 		Mode:   0o600,
@@ -116,7 +116,7 @@ func fileIn(dir string) jsonfile.File[File] {
 
 // PublishPIDs updates the PIDs in dev.json, if it exists.
 func PublishPIDs(dir string, state State) error {
-	f, err := fileIn(dir).Read()
+	f, err := devFileIn(dir).Read()
 	if err != nil {
 		return err
 	}

@@ -18,8 +18,8 @@ import (
 
 // Files with the certificate of a SEP sesam server, below its data directory.
 const (
-	sesamCertificate = "ini/ssl/sesam.https.crt"
-	sesamKey         = "ini/ssl/sesam.https.key"
+	sesamCertificateFile = "ini/ssl/sesam.https.crt"
+	sesamKeyFile         = "ini/ssl/sesam.https.key"
 )
 
 // addSesam defines a simulated SEP sesam server. It keeps its port, data and certificate,
@@ -52,13 +52,13 @@ func writeSesamCertificate(dir, name, host string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, sesamKey)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, sesamKeyFile)), 0o700); err != nil {
 		return err
 	}
 
 	return errors.Join(
-		agent.WriteFile(filepath.Join(dir, sesamCertificate), p.CertPEM, 0o644),
-		agent.WriteFile(filepath.Join(dir, sesamKey), p.KeyPEM(), 0o600))
+		agent.WriteFile(filepath.Join(dir, sesamCertificateFile), p.CertPEM, 0o644),
+		agent.WriteFile(filepath.Join(dir, sesamKeyFile), p.KeyPEM(), 0o600))
 }
 
 const sesamCertificateLife = 365 * 24 * time.Hour

@@ -19,9 +19,9 @@ const anyPort = "0"
 // Ports are chosen below the range for outgoing connections (from 32768 on Linux, 49152
 // elsewhere), so that none of these takes the port while the node restarts.
 const (
-	firstPicked = 10240
-	lastPicked  = 32767
-	maxPicks    = 100
+	minFreePort     = 10240
+	maxFreePort     = 32767
+	maxBindAttempts = 100
 )
 
 // port has the configuration of a port, and the fields of [Ports] that opening it sets.
@@ -63,7 +63,7 @@ func (p port) open(ctx context.Context, advertiseHost string) error {
 	}
 
 	if err != nil {
-		return p.explain(err)
+		return p.withRemedy(err)
 	}
 
 	*p.endpoint, err = resolve(host, number, p.advertise, advertiseHost)
@@ -73,8 +73,8 @@ func (p port) open(ctx context.Context, advertiseHost string) error {
 
 // bindFree tries random ports until one opens, and returns its number.
 func (p port) bindFree(ctx context.Context, host string) (number string, err error) {
-	for range maxPicks {
-		number = strconv.Itoa(firstPicked + rand.IntN(lastPicked-firstPicked+1))
+	for range maxBindAttempts {
+		number = strconv.Itoa(minFreePort + rand.IntN(maxFreePort-minFreePort+1))
 
 		err = p.bind(ctx, net.JoinHostPort(host, number))
 		if !errors.Is(err, syscall.EADDRINUSE) {
@@ -105,8 +105,8 @@ func (p port) bind(ctx context.Context, addr string) error {
 	return nil
 }
 
-// explain adds the remedy to the error of a port that could not be opened.
-func (p port) explain(err error) error {
+// withRemedy adds the remedy to the error of a port that could not be opened.
+func (p port) withRemedy(err error) error {
 	remedy := "choose another address with --listen-" + p.name
 
 	switch {

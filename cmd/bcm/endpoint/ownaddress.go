@@ -61,14 +61,14 @@ func reachableHost(host string) (string, error) {
 		return host, nil
 	}
 
-	return ownAddress(host == "0.0.0.0")
+	return detectHostAddress(host == "0.0.0.0")
 }
 
-// ownAddress returns the address under which other hosts reach this one: that of the
+// detectHostAddress returns the address under which other hosts reach this one: that of the
 // interface with the default route, or the only one there is. It ignores interfaces of
 // containers, which other hosts can't reach. ipv4 excludes IPv6. The error is not a usage
 // error, since a host that has just started may get its address later.
-func ownAddress(ipv4 bool) (string, error) {
+func detectHostAddress(ipv4 bool) (string, error) {
 	all, err := net.Interfaces()
 	if err != nil {
 		return "", fmt.Errorf("the addresses of this host: %w", err)
@@ -154,7 +154,7 @@ const (
 // privacy addresses, which change daily.
 func temporaryAddresses() map[string]bool {
 	temporary := make(map[string]bool)
-	for _, f := range procTable("/proc/thread-self/net/if_inet6", 6) {
+	for _, f := range readProcTable("/proc/thread-self/net/if_inet6", 6) {
 		flags, err := strconv.ParseUint(f[4], 16, 32)
 		if err == nil && flags&addressTemporary != 0 {
 			temporary[f[0]] = true
@@ -183,14 +183,14 @@ func defaultInterfaces() []string {
 		}
 	}
 
-	for _, f := range procTable("/proc/thread-self/net/route", 8) {
+	for _, f := range readProcTable("/proc/thread-self/net/route", 8) {
 		if f[1] == "00000000" && f[7] == "00000000" {
 			add(f[0], f[3], f[6], 10)
 		}
 	}
 
 	ipv4Routes := len(found)
-	for _, f := range procTable("/proc/thread-self/net/ipv6_route", 10) {
+	for _, f := range readProcTable("/proc/thread-self/net/ipv6_route", 10) {
 		if strings.Trim(f[0], "0") == "" && f[1] == "00" {
 			add(f[9], f[8], f[5], 16)
 		}
@@ -207,9 +207,9 @@ func defaultInterfaces() []string {
 	return names
 }
 
-// procTable reads the lines of a kernel table that have at least this many fields. It
+// readProcTable reads the lines of a kernel table that have at least this many fields. It
 // returns none if the table doesn't exist.
-func procTable(path string, fields int) [][]string {
+func readProcTable(path string, fields int) [][]string {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil

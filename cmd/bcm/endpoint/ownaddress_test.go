@@ -49,7 +49,7 @@ func TestOwnAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bcmtest.NetworkNamespace(t, c.setup)
-			got, err := ownAddress(c.ipv4)
+			got, err := detectHostAddress(c.ipv4)
 			if err != nil {
 				got = err.Error()
 			}

@@ -38,8 +38,8 @@ func TestChosenPortsStayOpen(t *testing.T) {
 
 	for _, e := range []Endpoint{p.Endpoints.API, p.Endpoints.Member, p.Endpoints.Gossip} {
 		number := netip.MustParseAddrPort(e.Advertise).Port()
-		if number < firstPicked || number > lastPicked {
-			t.Errorf("got port %d, want one from %d to %d", number, firstPicked, lastPicked)
+		if number < minFreePort || number > maxFreePort {
+			t.Errorf("got port %d, want one from %d to %d", number, minFreePort, maxFreePort)
 		}
 
 		if _, err := net.Listen("tcp", e.Listen); !errors.Is(err, syscall.EADDRINUSE) {

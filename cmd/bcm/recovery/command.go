@@ -69,7 +69,7 @@ copies its state there. Both open with a passphrase:
 			}
 
 			switch {
-			case f.kit.given():
+			case f.kit.isSet():
 				return recoverFromKit(cmd, c, f, name)
 			case f.snapshot == "" && f.secrets == "":
 				return recoverSurvivor(cmd, c, f)
@@ -78,7 +78,7 @@ copies its state there. Both open with a passphrase:
 					"--snapshot and --secrets are needed together; leave both out to recover the manager in --data-dir")
 			}
 
-			return recoverLost(cmd, c, f, name)
+			return recoverFromSnapshot(cmd, c, f, name)
 		},
 	}
 
@@ -132,8 +132,8 @@ func quietLogger(c config.Config) hclog.Logger {
 	return log
 }
 
-// recoverLost rebuilds a manager after all were lost.
-func recoverLost(cmd *cobra.Command, c config.Config, f recoverFlags, name string) error {
+// recoverFromSnapshot rebuilds a manager after all were lost.
+func recoverFromSnapshot(cmd *cobra.Command, c config.Config, f recoverFlags, name string) error {
 	s, err := datadir.ReadSecrets(f.secrets)
 	if err != nil {
 		return err
@@ -145,11 +145,11 @@ func recoverLost(cmd *cobra.Command, c config.Config, f recoverFlags, name strin
 	}
 	defer snapshot.Close()
 
-	return rebuildManager(cmd, c, source{Snapshot: snapshot, Secrets: s}, name)
+	return rebuildManager(cmd, c, rebuildSource{Snapshot: snapshot, Secrets: s}, name)
 }
 
 // rebuildManager rebuilds a manager in the data directory, and prints the next steps.
-func rebuildManager(cmd *cobra.Command, c config.Config, from source, name string) error {
+func rebuildManager(cmd *cobra.Command, c config.Config, from rebuildSource, name string) error {
 	from.Name = name
 	from.Addresses = grid.Addresses{
 		API:    c.Advertise.API,
@@ -167,14 +167,14 @@ func rebuildManager(cmd *cobra.Command, c config.Config, from source, name strin
 	fmt.Fprintf(w,
 		"The newest change in the recovered state is of %s. Later changes are lost. "+
 			"Backups made later are still in their repositories.\n",
-		out.Newest.Format(time.DateTime+" MST"))
+		out.LastChange.Format(time.DateTime+" MST"))
 
 	printNextSteps(w, c.DataDir, out)
 	return nil
 }
 
 // printNextSteps prints how to start the recovered manager, and how to let others join.
-func printNextSteps(w io.Writer, dir string, out rebuilt) {
+func printNextSteps(w io.Writer, dir string, out recoveredManager) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		dir = "DIR"
@@ -186,12 +186,12 @@ func printNextSteps(w io.Writer, dir string, out rebuilt) {
 	fmt.Fprintf(w,
 		"Then let two or four more managers join, each with an empty directory. The token is valid for 24 hours;\n"+
 			"later, bcm token create --roles cluster-manager prints a new command:\n\n    bcm manager --join %s,%s\n\n",
-		out.Join, at.API)
+		out.JoinToken, at.API)
 
-	if len(out.Lost) > 0 {
+	if len(out.Removed) > 0 {
 		fmt.Fprintf(w,
 			"Removed from the cluster: %s. To use one of them again, empty its data directory and let it join.\n",
-			nodeNames(out.Lost))
+			nodeNames(out.Removed))
 	}
 }
 

@@ -23,40 +23,40 @@ import (
 )
 
 // kitFlags select a source for a recovery that is encrypted with a passphrase.
-type kitFlags struct{ file, storage, passphrase string }
+type kitFlags struct{ file, storageDir, passphraseFile string }
 
 func (f *kitFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "kit", "",
 		"recovery kit, from bcm operator recovery-kit, or one copy of the state from a storage")
-	flags.StringVar(&f.storage, "storage-dir", "",
+	flags.StringVar(&f.storageDir, "storage-dir", "",
 		"directory of a storage, or of copies from it; the newest copy of the state is used")
-	flags.StringVar(&f.passphrase, "passphrase-file", "",
+	flags.StringVar(&f.passphraseFile, "passphrase-file", "",
 		`file with the passphrase in its first line; "-" for standard input`)
 }
 
-func (f *kitFlags) given() bool { return f.file != "" || f.storage != "" || f.passphrase != "" }
+func (f *kitFlags) isSet() bool { return f.file != "" || f.storageDir != "" || f.passphraseFile != "" }
 
 // open decrypts the recovery kit, or the newest copy of the state, that the flags name.
 func (f *kitFlags) open(cmd *cobra.Command) (*openedKit, error) {
-	unlock := passphraseUnlocker(cmd, f.passphrase)
+	unlock := passphraseUnlocker(cmd, f.passphraseFile)
 	if f.file != "" {
 		return openVerified(f.file, unlock)
 	}
 
-	return newestCopy(f.storage, unlock, cmd.ErrOrStderr())
+	return newestCopy(f.storageDir, unlock, cmd.ErrOrStderr())
 }
 
 // recoverFromKit rebuilds a manager from a recovery kit or a copy of the state.
 func recoverFromKit(cmd *cobra.Command, c config.Config, f recoverFlags, name string) error {
 	switch {
-	case f.kit.file == "" && f.kit.storage == "":
+	case f.kit.file == "" && f.kit.storageDir == "":
 		return usage.Errorf("--passphrase-file needs --kit FILE or --storage-dir DIR")
-	case f.kit.file != "" && f.kit.storage != "", f.snapshot != "", f.secrets != "":
+	case f.kit.file != "" && f.kit.storageDir != "", f.snapshot != "", f.secrets != "":
 		return usage.Errorf("give one of --kit, --storage-dir, or --snapshot with --secrets")
 	}
 
-	if err := checkUnused(c.DataDir); err != nil { // fails before asking for the passphrase
+	if err := checkNoNodeFiles(c.DataDir); err != nil { // fails before asking for the passphrase
 		return err
 	}
 
@@ -89,13 +89,13 @@ func (k *openedKit) close() {
 }
 
 // source returns what a manager is rebuilt from.
-func (k *openedKit) source() (source, error) {
+func (k *openedKit) source() (rebuildSource, error) {
 	s, err := datadir.DecodeSecrets(k.Secrets)
 	if err != nil {
-		return source{}, fmt.Errorf("the secrets in the recovery kit: %w", err)
+		return rebuildSource{}, fmt.Errorf("the secrets in the recovery kit: %w", err)
 	}
 
-	return source{
+	return rebuildSource{
 		Snapshot: k.state,
 		Digest:   k.Digest,
 		Secrets:  s,

@@ -28,8 +28,8 @@ import (
 	"bcm/pki"
 )
 
-// source is what a manager is rebuilt from after all managers were lost.
-type source struct {
+// rebuildSource is what a manager is rebuilt from after all managers were lost.
+type rebuildSource struct {
 	Snapshot io.Reader       // from "bcm operator snapshot save"
 	Digest   string          // expected digest of the state; "" skips the check
 	Secrets  datadir.Secrets // of any manager of the cluster
@@ -40,55 +40,55 @@ type source struct {
 	Addresses grid.Addresses
 }
 
-// rebuilt is a manager that was recovered.
-type rebuilt struct {
-	Manager grid.Node   // the only manager now
-	Lost    []grid.Node // the managers that were removed
-	Newest  time.Time   // time of the newest saved change
-	State   *fsm.View   // initial state
-	Join    pki.Token   // lets new managers join for a day
+// recoveredManager is a manager that was recovered.
+type recoveredManager struct {
+	Manager    grid.Node   // the only manager now
+	Removed    []grid.Node // the managers that were removed
+	LastChange time.Time   // time of the newest saved change
+	State      *fsm.View   // initial state
+	JoinToken  pki.Token   // lets new managers join for a day
 }
 
 // rebuild creates the only manager of the cluster in dir. It refuses the directory of
 // another node, and checks the snapshot and the secrets before it writes anything.
-func (s source) rebuild(dir string, log hclog.Logger) (rebuilt, error) {
-	if err := checkUnused(dir); err != nil {
-		return rebuilt{}, err
+func (s rebuildSource) rebuild(dir string, log hclog.Logger) (recoveredManager, error) {
+	if err := checkNoNodeFiles(dir); err != nil {
+		return recoveredManager{}, err
 	}
 
 	state := machine.New(hclog.NewNullLogger())
 	if err := state.Restore(io.NopCloser(s.Snapshot)); err != nil {
-		return rebuilt{}, fmt.Errorf("the snapshot can't be used: %w", err)
+		return recoveredManager{}, fmt.Errorf("the snapshot can't be used: %w", err)
 	}
 
 	v := state.Now()
 	if s.Digest != "" && s.Digest != v.Digest() {
-		return rebuilt{}, errors.New("the snapshot is damaged: its state differs from the one that was saved")
+		return recoveredManager{}, errors.New("the snapshot is damaged: its state differs from the one that was saved")
 	}
 
-	ca, err := s.authority(v)
+	ca, err := s.openCA(v)
 	if err != nil {
-		return rebuilt{}, err
+		return recoveredManager{}, err
 	}
 
 	old, err := s.chooseManager(v)
 	if err != nil {
-		return rebuilt{}, err
+		return recoveredManager{}, err
 	}
 
 	lock, err := agent.LockDir(dir)
 	if err != nil {
-		return rebuilt{}, err
+		return recoveredManager{}, err
 	}
 	defer lock.Unlock()
 
-	if err := checkUnused(dir); err != nil {
-		return rebuilt{}, err
+	if err := checkNoNodeFiles(dir); err != nil {
+		return recoveredManager{}, err
 	}
 
 	out, err := s.write(dir, state, ca, old, log)
 	if err != nil {
-		return out, errors.Join(err, discard(dir))
+		return out, errors.Join(err, removeRebuiltFiles(dir))
 	}
 
 	return out, nil
@@ -97,8 +97,8 @@ func (s source) rebuild(dir string, log hclog.Logger) (rebuilt, error) {
 // rebuiltFiles lists the files and directories that a rebuild writes.
 var rebuiltFiles = []string{datadir.IdentityDir, datadir.SecretsFile, endpoint.File, "snapshots", "cluster.json"}
 
-// checkUnused returns an error if a directory contains files of a node.
-func checkUnused(dir string) error {
+// checkNoNodeFiles returns an error if a directory contains files of a node.
+func checkNoNodeFiles(dir string) error {
 	for _, name := range rebuiltFiles {
 		path := filepath.Join(dir, name)
 		if _, err := os.Stat(path); err == nil {
@@ -111,8 +111,8 @@ func checkUnused(dir string) error {
 	return nil
 }
 
-// discard removes the files of a failed rebuild.
-func discard(dir string) error {
+// removeRebuiltFiles removes the files of a failed rebuild.
+func removeRebuiltFiles(dir string) error {
 	var errs []error
 	for _, name := range rebuiltFiles {
 		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
@@ -120,8 +120,8 @@ func discard(dir string) error {
 	return errors.Join(errs...)
 }
 
-// authority opens the certificate authority in the state with the cluster key.
-func (s source) authority(v *fsm.View) (*pki.CA, error) {
+// openCA opens the certificate authority in the state with the cluster key.
+func (s rebuildSource) openCA(v *fsm.View) (*pki.CA, error) {
 	key, err := s.Secrets.Key()
 	if err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (s source) authority(v *fsm.View) (*pki.CA, error) {
 }
 
 // chooseManager chooses the lost manager to rebuild.
-func (s source) chooseManager(v *fsm.View) (grid.Node, error) {
+func (s rebuildSource) chooseManager(v *fsm.View) (grid.Node, error) {
 	var managers []grid.Node
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		managers = append(managers, *m)
@@ -162,7 +162,7 @@ func (s source) chooseManager(v *fsm.View) (grid.Node, error) {
 	}
 
 	for _, m := range managers {
-		if hasAddress(m.Addresses.Member) {
+		if isLocalAddress(m.Addresses.Member) {
 			return m, nil
 		}
 	}
@@ -170,8 +170,8 @@ func (s source) chooseManager(v *fsm.View) (grid.Node, error) {
 	return managers[0], nil
 }
 
-// hasAddress reports whether an address belongs to this host.
-func hasAddress(addr string) bool {
+// isLocalAddress reports whether an address belongs to this host.
+func isLocalAddress(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
 		return false
@@ -191,13 +191,13 @@ func hasAddress(addr string) bool {
 
 // write creates the files of the manager. Its metadata comes last, because it marks the
 // directory as that of a member.
-func (s source) write(
+func (s rebuildSource) write(
 	dir string,
 	state *machine.FSM,
 	ca *pki.CA,
 	old grid.Node,
 	log hclog.Logger,
-) (out rebuilt, err error) {
+) (out recoveredManager, err error) {
 	at := s.endpoints(old)
 	id, err := agent.ReplaceIdentity(filepath.Join(dir, datadir.IdentityDir), old.ID, old.Name)
 	if err != nil {
@@ -227,17 +227,17 @@ func (s source) write(
 		return out, err
 	}
 
-	out = rebuilt{
-		Manager: old,
-		Lost:    managersExcept(state.Now(), old.ID),
-		Newest:  state.Now().At.Time(),
-		Join:    pki.NewToken(true, ca.Pin()),
+	out = recoveredManager{
+		Manager:    old,
+		Removed:    managersExcept(state.Now(), old.ID),
+		LastChange: state.Now().At.Time(),
+		JoinToken:  pki.NewToken(true, ca.Pin()),
 	}
 
 	out.State, err = state.Recover(machine.Recovery{
 		Manager:     old.ID,
 		Certificate: &row,
-		Token:       joinToken(out.Join, len(out.Lost)),
+		Token:       createJoinTokenCommand(out.JoinToken, len(out.Removed)),
 		At:          fsm.At(now),
 	})
 	if err != nil {
@@ -262,7 +262,7 @@ func (s source) write(
 }
 
 // endpoints returns the ports of the lost manager with the addresses of the new one.
-func (s source) endpoints(old grid.Node) (at endpoint.Set) {
+func (s rebuildSource) endpoints(old grid.Node) (at endpoint.Set) {
 	ports := []struct {
 		to                   *endpoint.Endpoint
 		previous, configured string
@@ -283,11 +283,11 @@ func (s source) endpoints(old grid.Node) (at endpoint.Set) {
 	return at
 }
 
-// joinLife is how long other managers can join with the token of a recovery.
-const joinLife = access.MaxJoinTTL
+// joinTokenTTL is how long other managers can join with the token of a recovery.
+const joinTokenTTL = access.MaxJoinTTL
 
-// joinToken returns the command that saves a join token for managers.
-func joinToken(t pki.Token, lost int) *tokencmd.CreateToken {
+// createJoinTokenCommand returns the command that saves a join token for managers.
+func createJoinTokenCommand(t pki.Token, lost int) *tokencmd.CreateToken {
 	return &tokencmd.CreateToken{
 		ID:    t.ID,
 		Kind:  access.JoinToken,
@@ -295,7 +295,7 @@ func joinToken(t pki.Token, lost int) *tokencmd.CreateToken {
 		Hash:  t.Hash(),
 		Roles: []string{grid.RoleManager},
 		Uses:  max(2, lost),
-		TTL:   joinLife,
+		TTL:   joinTokenTTL,
 	}
 }
 

@@ -25,7 +25,7 @@ func TestRebuildAManager(t *testing.T) {
 	s, err := datadir.LoadSecrets(filepath.Join(home, "manager-1"))
 	bcmtest.Check(t, err)
 	dir := filepath.Join(home, "new")
-	out, err := source{Snapshot: bytes.NewReader(data), Secrets: s}.rebuild(dir, hclog.NewNullLogger())
+	out, err := rebuildSource{Snapshot: bytes.NewReader(data), Secrets: s}.rebuild(dir, hclog.NewNullLogger())
 	bcmtest.Check(t, err)
 	metadata, err := raftstore.Load(dir)
 	bcmtest.Check(t, err)
@@ -48,7 +48,8 @@ func TestRebuildAManager(t *testing.T) {
 	}
 
 	before := bcmtest.Contents(t, dir)
-	if _, err := (source{Snapshot: bytes.NewReader(data), Secrets: s}).rebuild(dir, hclog.NewNullLogger()); err == nil {
+	if _, err := (rebuildSource{Snapshot: bytes.NewReader(data), Secrets: s}).rebuild(dir,
+		hclog.NewNullLogger()); err == nil {
 		t.Error("a manager was overwritten")
 	}
 	if bcmtest.Contents(t, dir) != before {

@@ -30,7 +30,7 @@ bcm. So can anyone else who gets both: store the output like the passphrase.`,
 		Example: "  (umask 077; bcm manager repository-passwords --kit bcm.kit > passwords)",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if (flags.file == "") == (flags.storage == "") {
+			if (flags.file == "") == (flags.storageDir == "") {
 				return usage.Errorf("%s needs either --kit FILE or --storage-dir DIR", cmd.CommandPath())
 			}
 
@@ -56,7 +56,7 @@ bcm. So can anyone else who gets both: store the output like the passphrase.`,
 
 // printPasswords prints a table of all repositories, sorted by name, with their decrypted
 // passwords.
-func (s source) printPasswords(w io.Writer) error {
+func (s rebuildSource) printPasswords(w io.Writer) error {
 	key, err := s.Secrets.Key()
 	if err != nil {
 		return err

@@ -81,7 +81,7 @@ func resetPassword(cmd *cobra.Command, user, passwordFile string) error {
 
 	done, err := passwordreset.Call(ctx, identity, address, passwordreset.Request{User: user, Password: password})
 	if err != nil {
-		return explainReset(err, c.DataDir)
+		return withResetRemedy(err, c.DataDir)
 	}
 
 	printReset(cmd.OutOrStdout(), done)
@@ -109,8 +109,8 @@ func localManager(dir string) (identity *pki.Holder, address string, err error) 
 	return id.Holder, ports.Member.Listen, err
 }
 
-// explainReset adds the next step to the error of a call that the manager did not answer.
-func explainReset(err error, dir string) error {
+// withResetRemedy adds the next step to the error of a call that the manager did not answer.
+func withResetRemedy(err error, dir string) error {
 	failed, ok := errors.AsType[*rpc.LeaderError](err)
 
 	switch {

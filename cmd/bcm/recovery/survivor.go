@@ -56,7 +56,7 @@ func recoverSurvivor(cmd *cobra.Command, c config.Config, f recoverFlags) error 
 		return err
 	}
 
-	out, err := recoverOpened(cmd, s, id, f.yes)
+	out, err := promoteSurvivor(cmd, s, id, f.yes)
 	if err = errors.Join(err, s.Close()); err != nil {
 		return err
 	}
@@ -81,7 +81,12 @@ func noSurvivorError(dir string) error {
 		dir)
 }
 
-func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity, yes bool) (out rebuilt, err error) {
+func promoteSurvivor(
+	cmd *cobra.Command,
+	s *raftstore.Survivor,
+	id *agent.Identity,
+	yes bool,
+) (out recoveredManager, err error) {
 	v := s.State
 	self, ok := v.Nodes.Get(s.Member.ID)
 	if !ok {
@@ -96,14 +101,14 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 		return out, err
 	}
 
-	out = rebuilt{
-		Manager: *self,
-		Lost:    managersExcept(v, self.ID),
-		Newest:  v.At.Time(),
-		Join:    pki.NewToken(true, pin),
+	out = recoveredManager{
+		Manager:    *self,
+		Removed:    managersExcept(v, self.ID),
+		LastChange: v.At.Time(),
+		JoinToken:  pki.NewToken(true, pin),
 	}
 
-	running := reachableManagers(cmd.Context(), id, out.Lost)
+	running := reachableManagers(cmd.Context(), id, out.Removed)
 	voters := 0
 	for _, m := range append(running, *self) {
 		if slices.Contains(s.Voters, m.ID) {
@@ -121,18 +126,22 @@ func recoverOpened(cmd *cobra.Command, s *raftstore.Survivor, id *agent.Identity
 
 	warnSurvivor(cmd.ErrOrStderr(), s, out, running)
 	if err := command.New().Confirm(cmd, yes, "make %s the only manager of the cluster and remove the others: %s",
-		self.Name, cmp.Or(nodeNames(out.Lost), "none")); err != nil {
+		self.Name, cmp.Or(nodeNames(out.Removed), "none")); err != nil {
 		return out, err
 	}
 
-	out.State, err = s.Recover(machine.Recovery{Token: joinToken(out.Join, len(out.Lost)), At: fsm.At(time.Now())})
+	out.State, err = s.Recover(machine.Recovery{
+		Token: createJoinTokenCommand(out.JoinToken, len(out.Removed)),
+		At:    fsm.At(time.Now()),
+	})
+
 	return out, err
 }
 
 // warnSurvivor explains what may be lost.
-func warnSurvivor(w io.Writer, s *raftstore.Survivor, out rebuilt, running []grid.Node) {
+func warnSurvivor(w io.Writer, s *raftstore.Survivor, out recoveredManager, running []grid.Node) {
 	fmt.Fprintf(w, "The newest change that %s has is of %s.\n",
-		out.Manager.Name, out.Newest.Format(time.DateTime+" MST"))
+		out.Manager.Name, out.LastChange.Format(time.DateTime+" MST"))
 	fmt.Fprint(w,
 		"Later changes are lost if only the lost managers had them. "+
 			"Changes that were still being made may take effect.\n"+

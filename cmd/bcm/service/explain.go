@@ -12,19 +12,19 @@ import (
 	"bcm/cmd/bcm/config"
 )
 
-// explain adds a remedy to an error of the file system.
-func explain(c config.Config, err error) error {
+// withRemedy adds a remedy to an error of the file system.
+func withRemedy(c config.Config, err error) error {
 	file, ok := errors.AsType[*fs.PathError](err)
 	if !ok {
 		return err
 	}
 
 	dir := c.DataDir
-	if within(c.Storage.Dir, file.Path) {
+	if isWithin(c.Storage.Dir, file.Path) {
 		dir = c.Storage.Dir
 	}
 
-	own := within(dir, file.Path)
+	own := isWithin(dir, file.Path)
 	switch {
 	case errors.Is(file, fs.ErrPermission) && own:
 		return fmt.Errorf("%w; this process runs as the user %s, to whom %s and all files in it must belong",
@@ -43,8 +43,8 @@ func explain(c config.Config, err error) error {
 	return err
 }
 
-// within reports whether path is dir or below it.
-func within(dir, path string) bool {
+// isWithin reports whether path is dir or below it.
+func isWithin(dir, path string) bool {
 	relative, err := filepath.Rel(dir, path)
 	return dir != "" && err == nil && filepath.IsLocal(relative)
 }

@@ -27,7 +27,7 @@ func TestExplain(t *testing.T) {
 		{"/data/lock", syscall.EIO, ""},
 	} {
 		err := fmt.Errorf("storage: %w", &fs.PathError{Op: "open", Path: test.path, Err: test.cause})
-		got := explain(c, err)
+		got := withRemedy(c, err)
 		text := strings.TrimPrefix(got.Error(), err.Error())
 		if !errors.Is(got, test.cause) || !strings.Contains(text, test.want) || test.want == "" && text != "" {
 			t.Errorf("%v is explained as %q, want %q", err, text, test.want)
@@ -35,7 +35,7 @@ func TestExplain(t *testing.T) {
 	}
 
 	other := errors.New("other")
-	if explain(c, other) != other || explain(c, nil) != nil {
+	if withRemedy(c, other) != other || withRemedy(c, nil) != nil {
 		t.Error("an error without a file was changed")
 	}
 }

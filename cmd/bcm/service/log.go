@@ -33,14 +33,15 @@ func newLogFilter(out io.Writer) *logFilter {
 	}
 }
 
-// varying matches the parts that differ between repeated messages: times, durations and
+// variableParts matches the parts that differ between repeated messages: times, durations and
 // source ports.
-var varying = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)|:\d+->|\b(\d+(\.\d+)?(h|ms|m|s|µs|ns))+\b`)
+var variableParts = regexp.MustCompile(
+	`\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-][\d:]+)|:\d+->|\b(\d+(\.\d+)?(h|ms|m|s|µs|ns))+\b`)
 
 // LevelWrite implements [hclog.LevelWriter], which receives whole lines.
 func (r *logFilter) LevelWrite(level hclog.Level, line []byte) (int, error) {
 	if level >= hclog.Warn && !r.unfiltered() {
-		if _, due := r.repeats.Due(varying.ReplaceAllString(string(line), ""), time.Now()); !due {
+		if _, due := r.repeats.Due(variableParts.ReplaceAllString(string(line), ""), time.Now()); !due {
 			return len(line), nil
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // By default, Go allows as much garbage as live data.
 type garbageLimit struct {
 	minLimit int64
-	divisor  uint64 // divides the live heap
+	divisor  uint64 // garbage may reach the live heap divided by this
 }
 
 // Agents share their host with the data that they back up, so their limit is lower.
@@ -40,7 +40,7 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 	var last int64
 	for {
 		metrics.Read(inUse)
-		if limit := allowed.total(inUse[0].Value.Uint64()); limit != last {
+		if limit := allowed.memoryLimit(inUse[0].Value.Uint64()); limit != last {
 			debug.SetMemoryLimit(limit)
 			last = limit
 		}
@@ -53,9 +53,9 @@ func limitGarbage(ctx context.Context, allowed garbageLimit) {
 	}
 }
 
-// total returns the memory limit for a live heap of inUse bytes. It changes in steps, because
+// memoryLimit returns the memory limit for a live heap of inUse bytes. It changes in steps, because
 // each change interrupts the program.
-func (g garbageLimit) total(inUse uint64) int64 {
+func (g garbageLimit) memoryLimit(inUse uint64) int64 {
 	const step = 16 << 20
 	return max(g.minLimit, int64((inUse+inUse/g.divisor)/step+1)*step)
 }

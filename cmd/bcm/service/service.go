@@ -48,7 +48,7 @@ func Command(
 
 			log := NewLog(c, os.Stderr)
 			excludeMemoryFromDumps(log)
-			return runService(cmd, manager, log, func() error { return explain(c, run(cmd, c, log)) })
+			return runService(cmd, manager, log, func() error { return withRemedy(c, run(cmd, c, log)) })
 		},
 	}
 
@@ -67,10 +67,10 @@ func excludeMemoryFromDumps(log hclog.Logger) {
 	}
 }
 
-// onHangup reloads the configuration on SIGHUP and applies the log level, the only setting
+// reloadOnHangup reloads the configuration on SIGHUP and applies the log level, the only setting
 // that can change at run time. An invalid configuration changes nothing. It returns when
 // ctx ends.
-func onHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Command, manager bool, log hclog.Logger) {
+func reloadOnHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Command, manager bool, log hclog.Logger) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -100,7 +100,7 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 
-	go onHangup(ctx, hangup, cmd, manager, log)
+	go reloadOnHangup(ctx, hangup, cmd, manager, log)
 	notified := make(chan struct{})
 	cancelNotification := context.AfterFunc(cmd.Context(), func() {
 		defer close(notified)

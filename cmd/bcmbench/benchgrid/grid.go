@@ -55,7 +55,7 @@ type Manager struct {
 	api  *client.Grid // connects only to this manager
 }
 
-const restoreLimit = 10 * time.Minute // for a complete state
+const snapshotTimeout = 10 * time.Minute // for the download of a complete state
 
 // Start starts a grid on free ports and waits until it is healthy. bcm is the program.
 func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
@@ -72,7 +72,7 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
 	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }
 
-	g.cmd.WaitDelay = process.StopLimit
+	g.cmd.WaitDelay = process.StopTimeout
 	if err := g.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("starting %s: %w", bcm, err), os.RemoveAll(dir))
 	}
@@ -85,7 +85,7 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 
 // awaitHealthy waits for dev.json, which `bcm dev` writes when the grid is healthy.
 func (g *Grid) awaitHealthy(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
 	defer cancel()
 	for {
 		data, err := os.ReadFile(filepath.Join(g.Dir, "grid", "dev.json"))
@@ -152,7 +152,7 @@ func (g *Grid) readInfo(data []byte) error {
 			Addresses: []string{m.URL},
 			Token:     g.token,
 			CA:        pem,
-			Timeout:   process.CallLimit,
+			Timeout:   process.CallTimeout,
 		})
 		if err != nil {
 			return err
@@ -200,7 +200,7 @@ func (g *Grid) connect(addresses []string, pem []byte) (err error) {
 		Addresses: addresses,
 		Token:     g.token,
 		CA:        pem,
-		Timeout:   process.CallLimit,
+		Timeout:   process.CallTimeout,
 	})
 
 	if err == nil {
@@ -208,7 +208,7 @@ func (g *Grid) connect(addresses []string, pem []byte) (err error) {
 			Addresses: addresses,
 			Token:     g.token,
 			CA:        pem,
-			Timeout:   restoreLimit,
+			Timeout:   snapshotTimeout,
 		})
 	}
 
@@ -278,7 +278,7 @@ func (g *Grid) Call(ctx context.Context, method, path string, in, out any) error
 // Leader waits until a manager reports itself as the leader and, if redundant is set, the grid can
 // lose a manager without an interruption.
 func (g *Grid) Leader(ctx context.Context, redundant bool) (*Manager, error) {
-	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
 	defer cancel()
 	for {
 		m, s := g.CurrentLeader(ctx)
@@ -307,8 +307,8 @@ func (g *Grid) CurrentLeader(ctx context.Context) (*Manager, State) {
 	return nil, State{}
 }
 
-// Others returns all managers except one.
-func (g *Grid) Others(one *Manager) []*Manager {
+// OtherManagers returns all managers except one.
+func (g *Grid) OtherManagers(one *Manager) []*Manager {
 	return slices.DeleteFunc(slices.Clone(g.Managers), func(m *Manager) bool { return m == one })
 }
 
@@ -325,9 +325,9 @@ func (g *Grid) CPU() (sum time.Duration, err error) {
 	return sum, nil
 }
 
-// Request returns a complete HTTP request as text, so that the load generator needs little CPU
+// RawRequest returns a complete HTTP request as text, so that the load generator needs little CPU
 // time per request.
-func (g *Grid) Request(method, path, body string) string {
+func (g *Grid) RawRequest(method, path, body string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer %s\r\n", method, path, g.token)
 	if body != "" {
@@ -344,7 +344,7 @@ func (g *Grid) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		return "", nil, err
 	}
 	if follower {
-		at = g.Others(at)[0]
+		at = g.OtherManagers(at)[0]
 	}
 
 	trust := g.TLSConfig.Clone()

@@ -47,7 +47,7 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 		return err
 	}
 
-	w := &grower{
+	w := &stateBuilder{
 		ctx:   ctx,
 		state: state,
 		index: state.Now().Index + 1_000_000, // after all entries of the managers' logs
@@ -63,16 +63,16 @@ func (g *Grid) Grow(ctx context.Context, s Size) error {
 	if err := g.killAll(ctx); err != nil {
 		return err
 	}
-	if err := g.install(state.Now(), s.Backups/max(initial.Backups, 1)); err != nil {
+	if err := g.installState(state.Now(), s.Backups/max(initial.Backups, 1)); err != nil {
 		return err
 	}
 
 	return g.startAll()
 }
 
-// install writes a state to the directories of stopped managers, with each backup repeated the
+// installState writes a state to the directories of stopped managers, with each backup repeated the
 // given number of times.
-func (g *Grid) install(v *fsm.View, times int) (err error) {
+func (g *Grid) installState(v *fsm.View, times int) (err error) {
 	var all raft.Configuration
 	for m := range v.Nodes.By("role", grid.RoleManager) {
 		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.ID)})
@@ -97,7 +97,7 @@ func (g *Grid) install(v *fsm.View, times int) (err error) {
 		sinks, outs = append(sinks, sink), append(outs, sink)
 	}
 
-	if err := multiply(v, io.MultiWriter(outs...), times); err != nil {
+	if err := writeMultipliedSnapshot(v, io.MultiWriter(outs...), times); err != nil {
 		return err
 	}
 
@@ -108,8 +108,8 @@ func (g *Grid) install(v *fsm.View, times int) (err error) {
 	return err
 }
 
-// grower changes a state by commands, with many commands per log entry.
-type grower struct {
+// stateBuilder changes a state by commands, with many commands per log entry.
+type stateBuilder struct {
 	ctx     context.Context
 	state   *machine.FSM
 	index   uint64
@@ -117,7 +117,7 @@ type grower struct {
 	err     error
 }
 
-func (w *grower) enqueue(actor string, cmd fsm.Command) {
+func (w *stateBuilder) enqueue(actor string, cmd fsm.Command) {
 	e, err := machine.NewEntry(w.ctx, actor, cmd)
 	if err != nil {
 		w.err = err
@@ -131,7 +131,7 @@ func (w *grower) enqueue(actor string, cmd fsm.Command) {
 	}
 }
 
-func (w *grower) flush() {
+func (w *stateBuilder) flush() {
 	if w.err != nil || len(w.pending) == 0 {
 		return
 	}
@@ -152,7 +152,7 @@ func (w *grower) flush() {
 	w.pending = nil
 }
 
-func (w *grower) grow(s Size) {
+func (w *stateBuilder) grow(s Size) {
 	w.enqueue("user:admin", &catalogcmd.CreateClient{
 		ID:         "load-0",
 		Name:       "load-0",

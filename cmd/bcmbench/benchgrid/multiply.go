@@ -30,9 +30,9 @@ type rowCount struct {
 	Rows int    `cbor:"rows"`
 }
 
-// multiply writes a snapshot in which each backup occurs several times with different ids.
-// Creating a million backups by commands would take minutes.
-func multiply(v *fsm.View, out io.Writer, times int) error {
+// writeMultipliedSnapshot writes a snapshot in which each backup occurs several times with
+// different ids. Creating a million backups by commands would take minutes.
+func writeMultipliedSnapshot(v *fsm.View, out io.Writer, times int) error {
 	var from bytes.Buffer
 	if err := v.WriteSnapshot(&from); err != nil {
 		return err

@@ -20,7 +20,7 @@ func (g *Grid) RestartAll(ctx context.Context) (float64, error) {
 		return 0, err
 	}
 
-	err := g.Write(ctx, g.Managers)
+	err := g.AwaitWrite(ctx, g.Managers)
 	return time.Since(begin).Seconds(), err
 }
 
@@ -44,9 +44,9 @@ func (g *Grid) startAll() error {
 	return nil
 }
 
-// Write tries the managers in turn, each with a short deadline, until one has accepted a
+// AwaitWrite tries the managers in turn, each with a short deadline, until one has accepted a
 // change.
-func (g *Grid) Write(ctx context.Context, managers []*Manager) error {
+func (g *Grid) AwaitWrite(ctx context.Context, managers []*Manager) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 

@@ -26,7 +26,7 @@ func (s *Server) Call(method, path string, in, out any) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), process.CallLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), process.CallTimeout)
 	defer cancel()
 
 	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, bytes.NewReader(body))

@@ -38,9 +38,9 @@ const (
 	chaosSchedule  = "chaos"
 	chaosCron      = "@every 4s"
 	chaosRate      = 200_000         // bytes per second of a backup, so that kills hit running backups
-	chaosLimit     = 8 * time.Minute // until all slots have been created
-	finishLimit    = 6 * time.Minute // for running backups to finish after the last kill
-	checkLimit     = 5 * time.Minute // per check
+	slotsTimeout   = 8 * time.Minute // until all slots have been created
+	finishTimeout  = 6 * time.Minute // for running backups to finish after the last kill
+	checkTimeout   = 5 * time.Minute // per check
 	maxProblems    = 20              // maximum number of problems in the error
 )
 
@@ -114,7 +114,7 @@ func start(ctx context.Context, o Options) (*chaos, error) {
 		killer: newKiller(g, o.Seed),
 	}
 
-	c.killer.limit = o.Kills
+	c.killer.maxKills = o.Kills
 	if c.dir, err = os.MkdirTemp("", "bcmbench-"); err == nil {
 		err = c.prepare(ctx)
 	}
@@ -209,7 +209,7 @@ func (c *chaos) killUntilEnoughSlots(ctx context.Context) error {
 	written := make(chan []string, 1)
 	go func() { written <- c.writeSchedules(killing) }()
 
-	err := process.Until(ctx, chaosLimit, func() error {
+	err := process.RetryUntilSuccess(ctx, slotsTimeout, func() error {
 		var list struct{ Total int }
 		if err := c.grid.Call(ctx, http.MethodGet, "/v1/backups?limit=1", nil, &list); err != nil {
 			return err

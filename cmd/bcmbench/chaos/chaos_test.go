@@ -55,7 +55,7 @@ func TestCrashedMemberIsNamed(t *testing.T) {
 
 	node := &benchgrid.Node{Name: "storage-1", Process: &process.Process{PID: crash.Process.Pid, Dir: crash.Dir}}
 	k := newKiller(&benchgrid.Grid{Nodes: []*benchgrid.Node{node}}, 1)
-	ctx, cancel := context.WithTimeout(t.Context(), process.StartLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), process.StartTimeout)
 	defer cancel()
 
 	for want, err := range map[string]error{

@@ -25,8 +25,8 @@ type repository struct {
 // repository's first storage is down.
 func (v *verdict) checkCopies(ctx context.Context) error {
 	var all []repository
-	err := process.Until(ctx, checkLimit, func() (err error) {
-		if all, err = listAll[repository](ctx, v.c.grid, "/v1/repositories?sort=name"); err != nil {
+	err := process.RetryUntilSuccess(ctx, checkTimeout, func() (err error) {
+		if all, err = listAll[repository](ctx, v.run.grid, "/v1/repositories?sort=name"); err != nil {
 			return err
 		}
 		return checkComplete(all)
@@ -37,13 +37,13 @@ func (v *verdict) checkCopies(ctx context.Context) error {
 		return nil
 	}
 
-	for _, client := range v.c.clients {
+	for _, client := range v.run.clients {
 		i := slices.IndexFunc(all, func(r repository) bool { return r.Name == client })
 		if i < 0 || len(all[i].Storages) < 2 {
 			continue
 		}
 
-		v.copies++
+		v.replicatedRepositories++
 		if err := v.restoreFromCopy(ctx, all[i], client); err != nil {
 			return err
 		}
@@ -69,23 +69,23 @@ func checkComplete(all []repository) error {
 // down.
 func (v *verdict) restoreFromCopy(ctx context.Context, r repository, client string) (err error) {
 	i := slices.IndexFunc(v.slots, func(s *slot) bool { return s.Client == client && s.succeeded() })
-	n := slices.IndexFunc(v.c.grid.Nodes, func(n *benchgrid.Node) bool { return n.Name == r.Storages[0] })
+	n := slices.IndexFunc(v.run.grid.Nodes, func(n *benchgrid.Node) bool { return n.Name == r.Storages[0] })
 	if i < 0 || n < 0 {
 		return fmt.Errorf("nothing to restore of client %s from %v", client, r.Storages)
 	}
 
-	s, storage := v.slots[i], v.c.grid.Nodes[n]
-	v.c.killer.setDown(storage.Process, true)
-	defer v.c.killer.setDown(storage.Process, false)
+	s, storage := v.slots[i], v.run.grid.Nodes[n]
+	v.run.killer.setDown(storage.Process, true)
+	defer v.run.killer.setDown(storage.Process, false)
 
 	if err := storage.Kill(ctx); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, storage.Start()) }()
 
-	err = process.Until(ctx, checkLimit, func() error {
+	err = process.RetryUntilSuccess(ctx, checkTimeout, func() error {
 		var seen struct{ Status string }
-		if err := v.c.grid.Call(ctx, http.MethodGet, "/v1/nodes/"+storage.Name, nil, &seen); err != nil {
+		if err := v.run.grid.Call(ctx, http.MethodGet, "/v1/nodes/"+storage.Name, nil, &seen); err != nil {
 			return err
 		}
 		if seen.Status != "offline" {
@@ -104,7 +104,7 @@ func (v *verdict) restoreFromCopy(ctx context.Context, r repository, client stri
 	}
 
 	v.equalTrees++
-	v.fromCopies++
+	v.restoresFromCopies++
 	return nil
 }
 
@@ -112,9 +112,9 @@ func (v *verdict) restoreFromCopy(ctx context.Context, r repository, client stri
 // intact.
 func (v *verdict) checkReplicas(ctx context.Context) error {
 	differ := 0
-	err := process.Until(ctx, checkLimit, func() error {
+	err := process.RetryUntilSuccess(ctx, checkTimeout, func() error {
 		seen := make(map[string]string)
-		for _, m := range v.c.grid.Managers {
+		for _, m := range v.run.grid.Managers {
 			s, err := m.State(ctx)
 			if err != nil {
 				return err
@@ -133,7 +133,7 @@ func (v *verdict) checkReplicas(ctx context.Context) error {
 	}
 
 	var trail struct{ Intact bool }
-	if err := v.c.grid.Call(ctx, http.MethodGet, "/v1/events/verify", nil, &trail); err != nil {
+	if err := v.run.grid.Call(ctx, http.MethodGet, "/v1/events/verify", nil, &trail); err != nil {
 		return err
 	}
 	if !trail.Intact {

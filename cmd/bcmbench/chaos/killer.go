@@ -16,9 +16,9 @@ import (
 
 // killer kills members of a grid and restarts them.
 type killer struct {
-	grid   *benchgrid.Grid
-	random *rand.Rand
-	limit  int // see [Options.Kills]
+	grid     *benchgrid.Grid
+	random   *rand.Rand
+	maxKills int // see [Options.Kills]
 
 	mu     sync.Mutex
 	down   map[*process.Process]bool
@@ -61,7 +61,7 @@ func (k *killer) run(ctx context.Context) error {
 
 	var restarts sync.WaitGroup
 	for backoff.Sleep(ctx, minPause+k.randomDuration(maxPause-minPause)) == nil {
-		if k.limit > 0 && k.checkKills(k.limit) == nil {
+		if k.maxKills > 0 && k.checkKills(k.maxKills) == nil {
 			break
 		}
 

@@ -39,7 +39,7 @@ func isSuccess(status string) bool {
 
 // verdict has the results of the checks.
 type verdict struct {
-	c        *chaos
+	run      *chaos
 	slots    []*slot
 	attempts []*observedAttempt
 
@@ -50,18 +50,18 @@ type verdict struct {
 	duplicates     int // slots with two backups or two results
 	overlapping    int
 	stuck          int
-	lostResults    int // results
+	lostResults    int // backups that did not succeed, or that succeeded on no agent
 	lostWrites     int
 	damaged        int // backups whose verification failed
 	differentTrees int // restored trees that differ from their source
 
 	// Numbers of what was checked.
-	verified    int
-	equalTrees  int // restored trees that equal their source
-	copies      int // repositories with complete copies
-	fromCopies  int // restores while the first storage was down
-	results     int // accepted by the cluster
-	assignments int // attempts assigned to nodes
+	verified               int
+	equalTrees             int // restored trees that equal their source
+	replicatedRepositories int // repositories with complete copies
+	restoresFromCopies     int // restores while the first storage was down
+	acceptedResults        int // in the audit trail
+	assignments            int // attempts assigned to nodes
 }
 
 // addProblem records a violation.
@@ -74,7 +74,7 @@ func (v *verdict) addProblem(count *int, format string, args ...any) {
 
 // checkGuarantees waits until all backups have ended and runs the checks.
 func (c *chaos) checkGuarantees(ctx context.Context) (*verdict, error) {
-	v := &verdict{c: c}
+	v := &verdict{run: c}
 	if err := v.awaitBackups(ctx); err != nil {
 		return nil, err
 	}
@@ -92,10 +92,10 @@ func (c *chaos) checkGuarantees(ctx context.Context) (*verdict, error) {
 	return v, nil
 }
 
-// awaitBackups waits until all backups have ended, up to finishLimit.
+// awaitBackups waits until all backups have ended, up to finishTimeout.
 func (v *verdict) awaitBackups(ctx context.Context) error {
-	waitErr := process.Until(ctx, finishLimit, func() (err error) {
-		if v.slots, err = listAll[*slot](ctx, v.c.grid, "/v1/backups?sort=created_at"); err != nil {
+	waitErr := process.RetryUntilSuccess(ctx, finishTimeout, func() (err error) {
+		if v.slots, err = listAll[*slot](ctx, v.run.grid, "/v1/backups?sort=created_at"); err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(v.slots, func(s *slot) bool { return !s.ended() }); i >= 0 {
@@ -150,7 +150,7 @@ func (v *verdict) checkResults(ctx context.Context) error {
 		Object                 struct{ ID string }
 	}
 
-	events, err := listAll[event](ctx, v.c.grid, "/v1/events?q=backup.")
+	events, err := listAll[event](ctx, v.run.grid, "/v1/events?q=backup.")
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (v *verdict) checkResults(ctx context.Context) error {
 			v.assignments++
 		case e.Action == "backup.finish" && e.Result == "ok" && isSuccess(e.Detail):
 			accepted[e.Object.ID]++
-			v.results++
+			v.acceptedResults++
 		}
 	}
 
@@ -180,13 +180,13 @@ func (v *verdict) checkResults(ctx context.Context) error {
 // checkAttempts checks that no two attempts of a run, or of two runs of a task, overlapped, and
 // that the grid's results agree with those on the agents.
 func (v *verdict) checkAttempts(context.Context) error {
-	attempts, err := readMarks(filepath.Join(v.c.dir, "marks"))
+	attempts, err := readMarks(filepath.Join(v.run.dir, "marks"))
 	if err != nil {
 		return err
 	}
 
 	v.attempts = attempts
-	markDeaths(attempts, v.c.killer.deaths)
+	markDeaths(attempts, v.run.killer.deaths)
 
 	byRun := func(l *observedAttempt) string { return l.run }
 	byTask := func(l *observedAttempt) string { return l.task }
@@ -226,12 +226,12 @@ func (v *verdict) runJob(ctx context.Context, path, statusPath string, in any) (
 		Error      *string
 		Stats      jobStats
 	}
-	if err := v.c.grid.Call(ctx, http.MethodPost, path, in, &job); err != nil {
+	if err := v.run.grid.Call(ctx, http.MethodPost, path, in, &job); err != nil {
 		return stats, err
 	}
 
-	err = process.Until(ctx, checkLimit, func() error {
-		if err := v.c.grid.Call(ctx, http.MethodGet, statusPath+job.ID, nil, &job); err != nil {
+	err = process.RetryUntilSuccess(ctx, checkTimeout, func() error {
+		if err := v.run.grid.Call(ctx, http.MethodGet, statusPath+job.ID, nil, &job); err != nil {
 			return err
 		}
 		if !fsm.Status(job.Status).Ended() {
@@ -249,7 +249,7 @@ func (v *verdict) runJob(ctx context.Context, path, statusPath string, in any) (
 
 // verifyAll verifies all data of every backup.
 func (v *verdict) verifyAll(ctx context.Context) error {
-	return process.Each(len(v.slots), func(i int) error {
+	return process.ForEachParallel(len(v.slots), func(i int) error {
 		s := v.slots[i]
 		if !s.succeeded() {
 			return nil
@@ -271,17 +271,17 @@ func (v *verdict) verifyAll(ctx context.Context) error {
 // restoreAll restores and compares the newest backup of each task and a random older one.
 func (v *verdict) restoreAll(ctx context.Context) error {
 	var chosen []*slot
-	for _, task := range v.c.tasks {
+	for _, task := range v.run.tasks {
 		all := v.successfulBackups(task)
 		if len(all) > 0 {
 			chosen = append(chosen, all[len(all)-1])
 		}
 		if len(all) > 1 {
-			chosen = append(chosen, all[v.c.killer.random.IntN(len(all)-1)])
+			chosen = append(chosen, all[v.run.killer.random.IntN(len(all)-1)])
 		}
 	}
 
-	return process.Each(len(chosen), func(i int) error {
+	return process.ForEachParallel(len(chosen), func(i int) error {
 		if err := v.restore(ctx, chosen[i], "restored"); err != nil {
 			v.addProblem(&v.differentTrees, "restore of backup %s: %w", chosen[i].ID, err)
 			return nil
@@ -308,7 +308,7 @@ func (v *verdict) successfulBackups(task string) (all []*slot) {
 
 // restore restores a backup and compares it with its source at that time.
 func (v *verdict) restore(ctx context.Context, s *slot, subdir string) error {
-	target := filepath.Join(v.c.dir, subdir, s.ID)
+	target := filepath.Join(v.run.dir, subdir, s.ID)
 	_, err := v.runJob(ctx, "/v1/backups/"+s.ID+"/restore", "/v1/restores/", map[string]any{
 		"path":   "/",
 		"node":   s.Node,
@@ -318,7 +318,7 @@ func (v *verdict) restore(ctx context.Context, s *slot, subdir string) error {
 		return err
 	}
 
-	want, err := os.ReadFile(filepath.Join(v.c.dir, "sums", fmt.Sprintf("%s.%d", s.ID, s.Attempt)))
+	want, err := os.ReadFile(filepath.Join(v.run.dir, "sums", fmt.Sprintf("%s.%d", s.ID, s.Attempt)))
 	if err != nil {
 		return err
 	}
@@ -353,8 +353,8 @@ func checksums(dir string) (string, error) {
 // addTo adds the results to the report.
 func (v *verdict) addTo(r *report.Report, killTime time.Duration) {
 	none := report.Goal{Zero: true}
-	k := v.c.killer
-	r.Add("scheduled backups during kill -9", "", report.Goal{Min: float64(v.c.slots)}, float64(len(v.slots)))
+	k := v.run.killer
+	r.Add("scheduled backups during kill -9", "", report.Goal{Min: float64(v.run.slots)}, float64(len(v.slots)))
 	r.Add("  time in which they were created", "s", report.Goal{}, killTime.Seconds())
 
 	for _, what := range memberKinds {
@@ -362,17 +362,17 @@ func (v *verdict) addTo(r *report.Report, killTime time.Duration) {
 	}
 
 	r.Add("  attempts assigned to nodes", "", report.Goal{}, float64(v.assignments))
-	r.Add("  attempts interrupted by a kill", "", report.Goal{}, float64(len(v.attempts)-v.results))
+	r.Add("  attempts interrupted by a kill", "", report.Goal{}, float64(len(v.attempts)-v.acceptedResults))
 	r.Add("slots with two backups or results", "", none, float64(v.duplicates))
 	r.Add("overlapping attempts", "", none, float64(v.overlapping))
 	r.Add("results lost", "", none, float64(v.lostResults))
-	r.Add("acknowledged writes", "", report.Goal{}, float64(len(v.c.acknowledged)))
+	r.Add("acknowledged writes", "", report.Goal{}, float64(len(v.run.acknowledged)))
 	r.Add("  lost", "", none, float64(v.lostWrites))
 	r.Add("runs stuck", "", none, float64(v.stuck))
 	r.Add("backups verified", "", report.Goal{}, float64(v.verified))
 	r.Add("  damaged", "", none, float64(v.damaged))
 	r.Add("trees restored, equal to their source", "", report.Goal{}, float64(v.equalTrees))
-	r.Add("  of them from a copy, with the first storage down", "", report.Goal{}, float64(v.fromCopies))
+	r.Add("  of them from a copy, with the first storage down", "", report.Goal{}, float64(v.restoresFromCopies))
 	r.Add("  different", "", none, float64(v.differentTrees))
-	r.Add("complete copies", "", report.Goal{}, float64(v.copies))
+	r.Add("complete copies", "", report.Goal{}, float64(v.replicatedRepositories))
 }

@@ -28,7 +28,7 @@ func (c *chaos) writeSchedules(ctx context.Context) (acknowledged []string) {
 
 // checkWrites checks that the cluster has every write that it has acknowledged.
 func (v *verdict) checkWrites(ctx context.Context) error {
-	schedules, err := listAll[struct{ Name string }](ctx, v.c.grid, "/v1/schedules?consistent=true")
+	schedules, err := listAll[struct{ Name string }](ctx, v.run.grid, "/v1/schedules?consistent=true")
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (v *verdict) checkWrites(ctx context.Context) error {
 		present[s.Name] = true
 	}
 
-	v.compareWrites(v.c.acknowledged, present)
+	v.compareWrites(v.run.acknowledged, present)
 
 	return nil
 }

@@ -86,7 +86,7 @@ func TLSConfig(origin *httptest.Server) *tls.Config {
 
 // roundTrip sends a request and reads the complete response.
 func (l *Connection) roundTrip(request string) error {
-	if err := l.Conn.SetDeadline(time.Now().Add(process.CallLimit)); err != nil {
+	if err := l.Conn.SetDeadline(time.Now().Add(process.CallTimeout)); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(l.Conn, request); err != nil {

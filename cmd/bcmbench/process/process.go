@@ -116,7 +116,7 @@ func (p *Process) Stop() error {
 		return err
 	}
 
-	late := time.AfterFunc(StopLimit, func() { _ = p.child.Process.Kill() })
+	late := time.AfterFunc(StopTimeout, func() { _ = p.child.Process.Kill() })
 	defer late.Stop()
 
 	var exit *exec.ExitError

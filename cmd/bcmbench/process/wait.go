@@ -13,13 +13,13 @@ import (
 
 // Timeouts, long enough for a busy machine.
 const (
-	StartLimit = 2 * time.Minute  // for a program to start
-	StopLimit  = 30 * time.Second // for a program to stop
-	CallLimit  = 15 * time.Second // for a request
+	StartTimeout = 2 * time.Minute  // for a program to start
+	StopTimeout  = 30 * time.Second // for a program to stop
+	CallTimeout  = 15 * time.Second // for a request
 )
 
-// Until repeats check until it returns nil. After the limit it returns the last error.
-func Until(ctx context.Context, limit time.Duration, check func() error) error {
+// RetryUntilSuccess repeats check until it returns nil. After the limit it returns the last error.
+func RetryUntilSuccess(ctx context.Context, limit time.Duration, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
@@ -46,8 +46,8 @@ func ReserveAddress(ctx context.Context) (string, error) {
 	return address.String(), nil
 }
 
-// Each calls fn for 0 to n-1 with some parallelism and returns the first error.
-func Each(n int, fn func(i int) error) error {
+// ForEachParallel calls fn for 0 to n-1 with some parallelism and returns the first error.
+func ForEachParallel(n int, fn func(i int) error) error {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var first error

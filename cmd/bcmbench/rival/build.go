@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// buildLimit is the time limit for building a program.
-const buildLimit = 15 * time.Minute
+// buildTimeout is the time limit for building a program.
+const buildTimeout = 15 * time.Minute
 
 // Versions to build.
 const (
@@ -85,7 +85,7 @@ func build(ctx context.Context, name, source, version string) (string, error) {
 	}()
 
 	fmt.Fprintf(os.Stderr, "building %s %s, which takes some minutes …\n", name, version)
-	ctx, cancel := context.WithTimeout(ctx, buildLimit)
+	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
 
 	for _, args := range [][]string{

@@ -24,12 +24,12 @@ import (
 
 // Etcd is a cluster of three members. Its clients use TLS and a token, like those of bcm.
 type Etcd struct {
-	dir     string
-	trust   *tls.Config
-	client  *http.Client
-	token   string
-	members []*exec.Cmd
-	hosts   []string // of the members, in the same order
+	dir       string
+	tlsConfig *tls.Config
+	client    *http.Client
+	token     string
+	members   []*exec.Cmd
+	hosts     []string // of the members, in the same order
 }
 
 // StartEtcd starts a cluster and waits until it accepts authenticated writes.
@@ -41,14 +41,14 @@ func StartEtcd(ctx context.Context, binary string) (*Etcd, error) {
 
 	e := &Etcd{
 		dir: dir,
-		trust: &tls.Config{
+		tlsConfig: &tls.Config{
 			RootCAs:    x509.NewCertPool(),
 			MinVersion: tls.VersionTLS13,
 			NextProtos: []string{"http/1.1"},
 		},
 	}
 
-	e.client = &http.Client{Timeout: process.CallLimit, Transport: &http.Transport{TLSClientConfig: e.trust}}
+	e.client = &http.Client{Timeout: process.CallTimeout, Transport: &http.Transport{TLSClientConfig: e.tlsConfig}}
 	if err = e.start(ctx, binary); err == nil {
 		err = e.authorize(ctx)
 	}
@@ -92,7 +92,7 @@ func (e *Etcd) start(ctx context.Context, binary string) error {
 		e.members = append(e.members, cmd)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, process.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, process.StartTimeout)
 	defer cancel()
 
 	for {
@@ -123,7 +123,7 @@ func (e *Etcd) loadCertificates() error {
 		if err != nil {
 			return err
 		}
-		if !e.trust.RootCAs.AppendCertsFromPEM(pem) {
+		if !e.tlsConfig.RootCAs.AppendCertsFromPEM(pem) {
 			return fmt.Errorf("member %d has no certificate yet", i)
 		}
 	}
@@ -190,7 +190,7 @@ func (e *Etcd) Address(ctx context.Context, follower bool) (string, *tls.Config,
 		hasLeader := status.Leader != "" && status.Leader != "0"
 		isFollower := status.Leader != status.Header.Member
 		if hasLeader && isFollower == follower {
-			return host, e.trust, nil
+			return host, e.tlsConfig, nil
 		}
 	}
 
@@ -248,7 +248,7 @@ func (e *Etcd) Stop() error {
 	}
 
 	for _, m := range e.members {
-		late := time.AfterFunc(process.StopLimit, func() { _ = m.Process.Kill() })
+		late := time.AfterFunc(process.StopTimeout, func() { _ = m.Process.Kill() })
 		_ = m.Wait()
 		late.Stop()
 	}

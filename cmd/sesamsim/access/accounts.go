@@ -50,11 +50,11 @@ func (a *Accounts) Login(name, secret string) (string, error) {
 // Logout ends the session of a request, if it has one.
 func (a *Accounts) Logout(r *http.Request) { a.sessions.close(sessionOf(r)) }
 
-// Expire ends the sessions of one user, or all if name is empty, and returns their number.
-func (a *Accounts) Expire(name string) int { return a.sessions.expire(name) }
+// ExpireSessions ends the sessions of one user, or all if name is empty, and returns their number.
+func (a *Accounts) ExpireSessions(name string) int { return a.sessions.expire(name) }
 
-// Sessions returns the number of sessions.
-func (a *Accounts) Sessions() int { return a.sessions.countLive(a.Now()) }
+// SessionCount returns the number of sessions.
+func (a *Accounts) SessionCount() int { return a.sessions.countLive(a.Now()) }
 
 // HasPassword reports whether a user has a password. It doesn't count as a login.
 func (a *Accounts) HasPassword(name, password string) (bool, error) {

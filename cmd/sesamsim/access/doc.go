@@ -1,5 +1,5 @@
-// Package access decides who may do what: it keeps sessions, checks passwords and directories, and
-// computes the rights of a user from groups, roles and access lists.
+// Package access authenticates and authorises users: it keeps sessions, checks passwords and
+// directories, and computes the rights of a user from groups, roles and access lists.
 //
 // It reads and changes the tables of users and groups, but knows nothing of the calls that edit
 // them.

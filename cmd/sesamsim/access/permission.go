@@ -13,7 +13,7 @@ import (
 type rank int
 
 const (
-	nobody rank = iota
+	noRank rank = iota
 	restoreUser
 	backupUser
 	operator
@@ -80,7 +80,7 @@ func predefinedRanks() map[string]rank {
 // rankOf returns the highest rank of the enabled groups. Assumption: the rank of a custom group
 // depends on its roles, All or ReadOnly.
 func rankOf(t *table.Tx, groups []int64) rank {
-	best := nobody
+	best := noRank
 	known := predefinedRanks()
 	for _, id := range groups {
 		g := t.ByID("groups", id)
@@ -122,17 +122,17 @@ func RolesOf(t *table.Tx, group int64) []table.Row {
 // operators and administrators everything that isn't denied, backup and restore users only what
 // is granted.
 func (who Identity) CanSee(t *table.Tx, d *table.Schema, r table.Row) bool {
-	if d.Origin == "" || who.rank == superuser {
+	if d.ACLOrigin == "" || who.rank == superuser {
 		return true
 	}
 
 	for _, o := range inheritanceChain(t, d, r) {
-		if allowed, decided := who.evaluateACL(t, d.Origin, o); decided {
+		if allowed, decided := who.evaluateACL(t, d.ACLOrigin, o); decided {
 			return allowed
 		}
 	}
 
-	allowed, decided := who.evaluateACL(t, d.Origin, "-1")
+	allowed, decided := who.evaluateACL(t, d.ACLOrigin, "-1")
 	if !decided {
 		return who.rank >= operator
 	}

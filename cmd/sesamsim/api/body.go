@@ -32,8 +32,8 @@ func ReadBody(r *http.Request) ([]byte, error) {
 	return bytes.TrimSpace(bytes.TrimPrefix(b, []byte("\xef\xbb\xbf"))), nil
 }
 
-// parse reads exactly one JSON value, regardless of the Content-Type.
-func parse(body []byte) (any, error) {
+// parseJSON reads exactly one JSON value, regardless of the Content-Type.
+func parseJSON(body []byte) (any, error) {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
 	var v any
@@ -47,14 +47,14 @@ func parse(body []byte) (any, error) {
 	return v, nil
 }
 
-// Object reads an object. An empty body or null is an empty object. A list with one object
+// BodyObject reads an object. An empty body or null is an empty object. A list with one object
 // stands for that object, because the real server maps a list to the parameters of a method.
-func (c *Call) Object() (map[string]any, error) {
+func (c *Call) BodyObject() (map[string]any, error) {
 	if len(c.body) == 0 {
 		return map[string]any{}, nil
 	}
 
-	v, err := parse(c.body)
+	v, err := parseJSON(c.body)
 	if err != nil {
 		return nil, err
 	}
@@ -76,14 +76,14 @@ func (c *Call) Object() (map[string]any, error) {
 	}
 }
 
-// Elements reads a list. A list nested in a list of one is unwrapped, and a single value is a
+// BodyList reads a list. A list nested in a list of one is unwrapped, and a single value is a
 // list of one.
-func (c *Call) Elements() ([]any, error) {
+func (c *Call) BodyList() ([]any, error) {
 	if len(c.body) == 0 {
 		return nil, apierror.BadRequest("a body is required")
 	}
 
-	v, err := parse(c.body)
+	v, err := parseJSON(c.body)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (c *Call) Elements() ([]any, error) {
 // JSON. An object with that key is accepted, too. numeric means that the key is a number.
 func (c *Call) BareKey(key string, numeric bool) (string, error) {
 	raw := string(c.body)
-	v, err := parse(c.body)
+	v, err := parseJSON(c.body)
 	if err != nil {
 		v = strings.Trim(raw, `"`)
 	}

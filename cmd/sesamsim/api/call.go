@@ -15,7 +15,7 @@ type Call struct {
 	User    access.Identity
 	body    []byte
 	dates   table.DatePattern // date format requested by the client; empty for milliseconds
-	h       *Handler
+	handler *Handler
 }
 
 // ShowVisible returns those rows that the user may see, as in responses.
@@ -51,7 +51,7 @@ func (c *Call) List(d *table.Schema, keep func(*table.Tx, table.Row) bool) (any,
 
 // Find returns the rows that match the filter in the body.
 func (c *Call) Find(d *table.Schema) (any, error) {
-	filter, err := c.Object()
+	filter, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -76,9 +76,9 @@ func (c *Call) Get(d *table.Schema, key string) (any, error) {
 	})
 }
 
-// Target returns the row whose key is the first parameter of the path, and an error if there is
-// none.
-func (c *Call) Target(t *table.Tx, d *table.Schema) (table.Row, error) {
+// RowFromPath returns the row whose key is the first parameter of the path, and an error if there
+// is none.
+func (c *Call) RowFromPath(t *table.Tx, d *table.Schema) (table.Row, error) {
 	r, err := t.ByKey(d, c.Params[0])
 	if err == nil && r == nil {
 		err = apierror.NotFound(d.Name, c.Params[0])
@@ -88,7 +88,7 @@ func (c *Call) Target(t *table.Tx, d *table.Schema) (table.Row, error) {
 
 // Create stores the object in the body.
 func (c *Call) Create(d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (c *Call) CreateFrom(d *table.Schema, body map[string]any) (any, error) {
 
 // Update changes an object by the members in the body.
 func (c *Call) Update(d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (c *Call) UpdateFrom(d *table.Schema, body map[string]any) (any, error) {
 // Remove deletes the row that the body identifies, by its key or as an object, and
 // returns the key.
 func (c *Call) Remove(d *table.Schema) (any, error) {
-	object, err := c.Object()
+	object, err := c.BodyObject()
 	if err == nil && len(object) > 0 {
 		return c.remove(d, func(t *table.Tx) (table.Row, error) { return t.Identify(d, d.Unwrap(object)) })
 	}
@@ -174,8 +174,8 @@ func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) 
 
 // View reads the data and returns the result of fn.
 func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
-	err = c.h.DB.View(c.h.Now(), func(t *table.Tx) (err error) {
-		t.Dates, t.Zone = c.dates, c.h.Zone
+	err = c.handler.DB.View(c.handler.Now(), func(t *table.Tx) (err error) {
+		t.Dates, t.Zone = c.dates, c.handler.Zone
 		out, err = fn(t)
 		return err
 	})
@@ -185,8 +185,8 @@ func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 
 // Change changes the data and returns the result of fn. If fn fails, nothing changes.
 func (c *Call) Change(fn func(*table.Tx) (any, error)) (out any, err error) {
-	err = c.h.DB.Change(c.h.Now(), func(t *table.Tx) (err error) {
-		t.Dates, t.Zone = c.dates, c.h.Zone
+	err = c.handler.DB.Change(c.handler.Now(), func(t *table.Tx) (err error) {
+		t.Dates, t.Zone = c.dates, c.handler.Zone
 		out, err = fn(t)
 		return err
 	})

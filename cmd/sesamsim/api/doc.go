@@ -1,6 +1,6 @@
 // Package api handles requests to the simulated REST API: it finds the route, authenticates the
 // user, reads the body, and writes the response. It has the calls that all resources share, but
-// knows no resource.
+// no specific resource.
 //
 // It accepts the slightly wrong requests that existing clients send: paths with too many slashes,
 // objects in lists, and keys without quotes.

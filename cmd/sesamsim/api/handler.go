@@ -31,8 +31,9 @@ type Handler struct {
 // New returns a handler of the routes in c.
 func New(c Config) *Handler { return &Handler{Config: c, router: newRouter(c.Routes)} }
 
-// Allow returns the methods of a path for the header Allow, "" if there is no such endpoint.
-func (h *Handler) Allow(escaped string) string { return h.router.allow(escaped) }
+// AllowedMethods returns the methods of a path for the header Allow, "" if there is no such
+// endpoint.
+func (h *Handler) AllowedMethods(escaped string) string { return h.router.allowedMethods(escaped) }
 
 // Handle returns the response to a request and the name of its user.
 func (h *Handler) Handle(r *http.Request) (a Reply, user string) {
@@ -44,7 +45,7 @@ func (h *Handler) Handle(r *http.Request) (a Reply, user string) {
 }
 
 func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
-	if r.Method == http.MethodOptions && h.Allow(r.URL.EscapedPath()) != "" {
+	if r.Method == http.MethodOptions && h.AllowedMethods(r.URL.EscapedPath()) != "" {
 		return nil, "", nil // the Allow header is the answer; clients ask before they have credentials
 	}
 
@@ -56,7 +57,11 @@ func (h *Handler) dispatch(r *http.Request) (out any, user string, err error) {
 		return nil, "", err
 	}
 
-	c := &Call{h: h, Request: r, Params: params}
+	c := &Call{
+		handler: h,
+		Request: r,
+		Params:  params,
+	}
 	if p := r.Header.Get("X-Sesam-Dateformat"); len(p) <= 64 {
 		c.dates = table.DatePattern(p)
 	}

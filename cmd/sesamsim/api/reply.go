@@ -9,7 +9,7 @@ import (
 // Reply is a response that hasn't been sent yet, so that a fault can still change it.
 type Reply struct {
 	Status      int
-	ContentType string // Content-Type
+	ContentType string
 	Body        []byte
 }
 

@@ -50,24 +50,24 @@ func Post(path string, right access.Right, handle func(*Call) (any, error)) Rout
 // unescaped slash.
 type router struct {
 	routes []Route
-	root   *branch
+	root   *routeNode
 }
 
-type branch struct {
-	literal  map[string]*branch
-	param    *branch
-	byMethod map[string]*Route // by method
+type routeNode struct {
+	literal  map[string]*routeNode
+	param    *routeNode
+	byMethod map[string]*Route
 }
 
 func newRouter(routes []Route) *router {
-	rt := &router{routes: routes, root: &branch{}}
+	rt := &router{routes: routes, root: &routeNode{}}
 	for i := range rt.routes {
 		rt.root.add(Segments(rt.routes[i].Path), &rt.routes[i])
 	}
 	return rt
 }
 
-func (b *branch) add(path []string, r *Route) {
+func (b *routeNode) add(path []string, r *Route) {
 	if len(path) == 0 {
 		if b.byMethod == nil {
 			b.byMethod = map[string]*Route{}
@@ -78,19 +78,19 @@ func (b *branch) add(path []string, r *Route) {
 
 	if strings.HasPrefix(path[0], "{") {
 		if b.param == nil {
-			b.param = &branch{}
+			b.param = &routeNode{}
 		}
 		b.param.add(path[1:], r)
 		return
 	}
 
 	if b.literal == nil {
-		b.literal = map[string]*branch{}
+		b.literal = map[string]*routeNode{}
 	}
 
 	next := b.literal[path[0]]
 	if next == nil {
-		next = &branch{}
+		next = &routeNode{}
 		b.literal[path[0]] = next
 	}
 
@@ -130,8 +130,9 @@ func (rt *router) find(method, escaped string) (*Route, []string, error) {
 	return nil, nil, apierror.NoEndpoint(escaped)
 }
 
-// allow returns the methods of a path for the header Allow, "" if there is no such endpoint.
-func (rt *router) allow(escaped string) string {
+// allowedMethods returns the methods of a path for the header Allow, "" if there is no such
+// endpoint.
+func (rt *router) allowedMethods(escaped string) string {
 	var all []string
 	for _, m := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
 		if r, _, _ := rt.find(m, escaped); r != nil { //nolint:errcheck // a nil route says the same
@@ -146,7 +147,7 @@ func (rt *router) allow(escaped string) string {
 	return strings.Join(append(all, http.MethodOptions), ", ")
 }
 
-func (b *branch) find(method string, path, params []string) (r *Route, found []string, known bool) {
+func (b *routeNode) find(method string, path, params []string) (r *Route, found []string, known bool) {
 	if len(path) == 0 {
 		return b.byMethod[method], params, len(b.byMethod) > 0
 	}

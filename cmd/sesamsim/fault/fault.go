@@ -23,11 +23,11 @@ type Config struct {
 	ErrorStatus int     `json:"error_status"`
 	// DisconnectRate is the share of requests whose connection is closed.
 	DisconnectRate float64 `json:"disconnect_rate"`
-	// WrongRate is the share of requests with a wrong response of the kind Wrong.
+	// WrongRate is the share of requests with a wrong response of the kind WrongKind.
 	WrongRate float64 `json:"wrong_rate"`
-	Wrong     string  `json:"wrong"`
-	// Elsewhere is the target of the wrong response "redirect".
-	Elsewhere string `json:"elsewhere"`
+	WrongKind string  `json:"wrong"`
+	// RedirectTarget is the target of the wrong response "redirect".
+	RedirectTarget string `json:"elsewhere"`
 	// When is "before" or "after": whether an error or disconnect occurs before or after the
 	// request has taken effect.
 	When string `json:"when"`
@@ -52,16 +52,17 @@ func (f *Config) Validate() error {
 	if f.When == "" {
 		f.When = "before"
 	}
-	if f.Wrong == "" {
-		f.Wrong = "html"
+	if f.WrongKind == "" {
+		f.WrongKind = "html"
 	}
-	if f.Elsewhere == "" {
-		f.Elsewhere = "https://elsewhere.invalid/"
+	if f.RedirectTarget == "" {
+		f.RedirectTarget = "https://elsewhere.invalid/"
 	}
 
 	switch {
-	case !slices.Contains(Kinds(), f.Wrong):
-		return fmt.Errorf("unknown kind of wrong response %q; possible are %s", f.Wrong, strings.Join(Kinds(), ", "))
+	case !slices.Contains(WrongKinds(), f.WrongKind):
+		return fmt.Errorf("unknown kind of wrong response %q; possible are %s",
+			f.WrongKind, strings.Join(WrongKinds(), ", "))
 	case f.When != "before" && f.When != "after":
 		return fmt.Errorf("when must be before or after, not %q", f.When)
 	case f.ErrorStatus < 400 || f.ErrorStatus > 599:
@@ -75,24 +76,24 @@ func (f *Config) Validate() error {
 
 // Fault is what goes wrong with one request.
 type Fault struct {
-	Wait           time.Duration
+	Delay          time.Duration
 	Status         int // if not 0, fail with this status
 	Disconnect     bool
-	Wrong          string // kind of a wrong response
-	After          bool   // the request takes effect before it fails
+	WrongKind      string // kind of a wrong response
+	AfterEffect    bool   // the request takes effect before it fails
 	redirectTarget string
 }
 
 // Fails reports whether anything goes wrong, apart from a delay.
-func (m Fault) Fails() bool { return m.Status != 0 || m.Disconnect || m.Wrong != "" }
+func (m Fault) Fails() bool { return m.Status != 0 || m.Disconnect || m.WrongKind != "" }
 
 // Name returns the fault's name for the request log.
 func (m Fault) Name() string {
 	switch {
 	case m.Disconnect:
 		return "disconnect"
-	case m.Wrong != "":
-		return "wrong:" + m.Wrong
+	case m.WrongKind != "":
+		return "wrong:" + m.WrongKind
 	case m.Status != 0:
 		return "error"
 	}
@@ -151,9 +152,9 @@ func (d *Injector) Draw(path string) Fault {
 		return Fault{}
 	}
 
-	m := Fault{Wait: time.Duration(f.Latency), After: f.When == "after"}
+	m := Fault{Delay: time.Duration(f.Latency), AfterEffect: f.When == "after"}
 	if f.Jitter > 0 {
-		m.Wait += time.Duration(d.random.Int64N(int64(f.Jitter)))
+		m.Delay += time.Duration(d.random.Int64N(int64(f.Jitter)))
 	}
 	if d.remaining == 0 {
 		return m
@@ -166,7 +167,7 @@ func (d *Injector) Draw(path string) Fault {
 	case hit(f.ErrorRate):
 		m.Status = f.ErrorStatus
 	case hit(f.WrongRate):
-		m.Wrong, m.redirectTarget = f.Wrong, f.Elsewhere
+		m.WrongKind, m.redirectTarget = f.WrongKind, f.RedirectTarget
 	}
 
 	if m.Fails() && d.remaining > 0 {

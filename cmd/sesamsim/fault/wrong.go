@@ -8,17 +8,17 @@ import (
 	"bcm/cmd/sesamsim/api"
 )
 
-// HugeAnswer is the size of the wrong response "huge".
-const HugeAnswer = 64 << 20
+// HugeResponseSize is the size of the wrong response "huge".
+const HugeResponseSize = 64 << 20
 
-// Kinds returns the kinds of wrong responses that clients must handle.
-func Kinds() []string {
+// WrongKinds returns the kinds of wrong responses that clients must handle.
+func WrongKinds() []string {
 	return []string{"html", "text", "empty", "truncated", "garbage", "shape", "huge", "redirect", "no-session"}
 }
 
 // SendWrong sends a wrong response instead of the right one.
 func (m Fault) SendWrong(w http.ResponseWriter, correct api.Reply) {
-	switch m.Wrong {
+	switch m.WrongKind {
 	case "html":
 		send(w, http.StatusOK, "text/html", []byte("<!DOCTYPE html>\n<html><body><h1>Welcome</h1></body></html>\n"))
 	case "text":
@@ -60,7 +60,7 @@ func sendHuge(w http.ResponseWriter) {
 		return
 	}
 
-	for n := 0; n < HugeAnswer; n += len(line) {
+	for n := 0; n < HugeResponseSize; n += len(line) {
 		if _, err := w.Write(line); err != nil {
 			return // the client has disconnected
 		}

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// firstByteWait is how long a client may take to send its first byte.
-const firstByteWait = 10 * time.Second
+// firstByteTimeout is how long a client may take to send its first byte.
+const firstByteTimeout = 10 * time.Second
 
 // tlsHandshake is the first byte of every TLS connection.
 const tlsHandshake = 0x16
@@ -72,7 +72,7 @@ func (f *Splitter) detect(c net.Conn) {
 	}
 
 	first := make([]byte, 1)
-	deadline := c.SetReadDeadline(time.Now().Add(firstByteWait))
+	deadline := c.SetReadDeadline(time.Now().Add(firstByteTimeout))
 	n, err := c.Read(first)
 	f.untrack(c)
 

@@ -27,7 +27,7 @@ func (s *Server) infoRoutes() []api.Route {
 }
 
 func (s *Server) info(*api.Call) (any, error) {
-	full := s.Release.Full
+	full := s.Release.Version
 	host, err := os.Hostname()
 	if err != nil {
 		host = "localhost"
@@ -49,7 +49,7 @@ func (s *Server) info(*api.Call) (any, error) {
 
 // license returns the output of a real server's command-line tool, one line per element.
 func (s *Server) license(c *api.Call) (any, error) {
-	if _, err := c.Object(); err != nil {
+	if _, err := c.BodyObject(); err != nil {
 		return nil, err
 	}
 
@@ -73,7 +73,7 @@ func (s *Server) license(c *api.Call) (any, error) {
 func (s *Server) help(*api.Call) (any, error) {
 	var b strings.Builder
 	b.WriteString("<!DOCTYPE html>\n<html><head><title>REST API</title></head><body>\n<h1>REST API " +
-		html.EscapeString(s.Release.Full) + " (simulator)</h1>\n<ul>\n")
+		html.EscapeString(s.Release.Version) + " (simulator)</h1>\n<ul>\n")
 
 	for _, r := range s.Routes() {
 		fmt.Fprintf(&b, "<li><code>%s %s</code></li>\n", r.Method, html.EscapeString(r.Path))

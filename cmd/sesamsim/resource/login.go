@@ -18,7 +18,7 @@ func (s *Server) loginRoutes() []api.Route {
 // login returns a session: a plain string in 5.1, an object from 5.2 on. Every type of login is
 // treated like CLASSIC.
 func (s *Server) login(c *api.Call) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (s *Server) login(c *api.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Release.BareLogin {
+	if s.Release.LoginReturnsString {
 		return id, nil
 	}
 
@@ -43,7 +43,7 @@ func (s *Server) login(c *api.Call) (any, error) {
 // loginV1 is the login of API version 1: the body is ["user","password"], and the response is
 // the session as plain text.
 func (s *Server) loginV1(c *api.Call) (any, error) {
-	l, err := c.Elements()
+	l, err := c.BodyList()
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func getMode(c *api.Call) (any, error) {
 }
 
 func setMode(c *api.Call) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}

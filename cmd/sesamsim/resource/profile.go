@@ -11,15 +11,15 @@ import (
 
 // Release has the differences between the simulated releases.
 type Release struct {
-	Full      string // 5.2.0.3
-	BareLogin bool   // the login returns a plain string
+	Version            string // such as 5.2.0.3
+	LoginReturnsString bool   // instead of an object with the session
 }
 
 // Releases returns the releases that can be simulated.
 func Releases() map[string]Release {
 	return map[string]Release{
-		"5.1": {Full: "5.1.0.7", BareLogin: true},
-		"5.2": {Full: "5.2.0.3"},
+		"5.1": {Version: "5.1.0.7", LoginReturnsString: true},
+		"5.2": {Version: "5.2.0.3"},
 	}
 }
 

@@ -48,7 +48,7 @@ func New(c Config, log hclog.Logger) *Server {
 		users: account.Users{
 			Admin:            c.Access.Admin,
 			ComplexPasswords: c.ComplexPasswords,
-			Endpoint:         c.Users,
+			HasEndpoint:      c.Users,
 		},
 	}
 

@@ -94,8 +94,8 @@ func parseDay(t *Tx, v any) (any, bool) {
 	return date, err == nil
 }
 
-// moment returns the value of a [Moment] or [Day] field.
-func (t *Tx) moment(v any) time.Time {
+// timeOf returns the value of a [Moment] or [Day] field.
+func (t *Tx) timeOf(v any) time.Time {
 	if date, ok := v.(string); ok {
 		at, _ := time.ParseInLocation(time.DateOnly, date, t.Zone) //nolint:errcheck // parseDay has checked it
 		return at
@@ -105,9 +105,9 @@ func (t *Tx) moment(v any) time.Time {
 	return time.UnixMilli(ms).In(t.Zone)
 }
 
-// showMoment returns the value of a [Moment] or [Day] field in the client's date format.
-func (t *Tx) showMoment(v any) any {
-	ms := t.moment(v).UnixMilli()
+// formatTime returns the value of a [Moment] or [Day] field in the client's date format.
+func (t *Tx) formatTime(v any) any {
+	ms := t.timeOf(v).UnixMilli()
 	if t.Dates == "" {
 		return ms
 	}
@@ -116,5 +116,5 @@ func (t *Tx) showMoment(v any) any {
 
 // sameDay reports whether two values of a [Day] field are on the same day.
 func (t *Tx) sameDay(a, b any) bool {
-	return t.moment(a).Format(time.DateOnly) == t.moment(b).Format(time.DateOnly)
+	return t.timeOf(a).Format(time.DateOnly) == t.timeOf(b).Format(time.DateOnly)
 }

@@ -24,10 +24,10 @@ type DB struct {
 	schemas []*Schema
 	file    *file // nil: nothing is stored
 
-	mu      sync.RWMutex
-	tables  map[string]*table
-	version uint64 // incremented by each change
-	changes []byte // not yet in the file
+	mu               sync.RWMutex
+	tables           map[string]*table
+	version          uint64 // incremented by each change
+	unwrittenChanges []byte // JSON lines for the data file
 }
 
 type table struct {
@@ -53,7 +53,7 @@ func New(schemas []*Schema, log hclog.Logger) *DB {
 	}
 
 	for _, d := range schemas {
-		d.complete()
+		d.addCommonFields()
 		db.tables[d.Name] = &table{
 			schema: d,
 			rows:   map[string]storedRow{},
@@ -147,7 +147,7 @@ func (db *DB) apply(now time.Time, fn func(*Tx) error) (version uint64, err erro
 	if len(t.undo) > 0 {
 		db.version++
 		if db.file != nil {
-			db.changes = fmt.Appendf(db.changes, "[%s]\n", bytes.Join(t.journal, []byte(",")))
+			db.unwrittenChanges = fmt.Appendf(db.unwrittenChanges, "[%s]\n", bytes.Join(t.journal, []byte(",")))
 		}
 	}
 
@@ -236,7 +236,7 @@ func (t *Tx) Rows(table string) iter.Seq[Row] {
 	}
 }
 
-// All returns the rows of a table sorted by key, or by id if the table is [Schema.Ordered].
+// All returns the rows of a table sorted by key, or by id if the table is [Schema.OrderByCreation].
 func (t *Tx) All(table string) []Row {
 	tab := t.db.tables[table]
 	out := make([]Row, 0, len(tab.rows))
@@ -246,7 +246,7 @@ func (t *Tx) All(table string) []Row {
 
 	key := tab.schema.Key
 	slices.SortFunc(out, func(a, b Row) int {
-		if key == "id" || tab.schema.Ordered {
+		if key == "id" || tab.schema.OrderByCreation {
 			return cmp.Compare(a.Int("id"), b.Int("id"))
 		}
 		return cmp.Compare(a.Text(key), b.Text(key))

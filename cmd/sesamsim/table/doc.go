@@ -1,4 +1,4 @@
-// Package table stores the objects of the simulated server as rows in tables. It knows no noun:
+// Package table stores the objects of the simulated server as rows in tables. It is generic:
 // a [Schema] describes each table, and the package derives from it what clients may write, how
 // filters work, what happens to references, and the data file.
 //

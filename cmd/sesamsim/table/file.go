@@ -25,11 +25,11 @@ const fileFormat = 2
 type file struct {
 	path string
 
-	mu           sync.Mutex // held during a write; waiting changes share the next write
-	written      uint64
-	documentSize int // length of the document; 0 forces a new one
-	changesSize  int // length of the changes after the document
-	lock         *os.File
+	mu             sync.Mutex // held during a write; waiting changes share the next write
+	writtenVersion uint64
+	documentSize   int // length of the document; 0 forces a new one
+	changesSize    int // length of the changes after the document
+	lock           *os.File
 }
 
 // openFile locks the data directory for this process.
@@ -89,12 +89,12 @@ func (f *file) flush(db *DB, version uint64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if f.written >= version {
+	if f.writtenVersion >= version {
 		return nil
 	}
 
 	rewrite := f.changesSize >= f.documentSize
-	content, version := db.unwritten(rewrite)
+	content, version := db.takeUnwritten(rewrite)
 	write := f.appendChanges
 	if rewrite {
 		write = f.replace
@@ -105,7 +105,7 @@ func (f *file) flush(db *DB, version uint64) error {
 		return fmt.Errorf("writing the data file: %w", err)
 	}
 
-	f.written = version
+	f.writtenVersion = version
 	return nil
 }
 
@@ -130,12 +130,12 @@ func (f *file) appendChanges(changes []byte) error {
 	return errors.Join(err, out.Close())
 }
 
-// unwritten returns the changes that the file lacks, or all data, and the resulting version.
-func (db *DB) unwritten(allData bool) (content []byte, version uint64) {
+// takeUnwritten returns the changes that the file lacks, or all data, and the resulting version.
+func (db *DB) takeUnwritten(allData bool) (content []byte, version uint64) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
 
-	content, db.changes = db.changes, nil
+	content, db.unwrittenChanges = db.unwrittenChanges, nil
 	if allData {
 		content = db.encode()
 	}

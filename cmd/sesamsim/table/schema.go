@@ -41,27 +41,27 @@ type Schema struct {
 	Label          string // another field by which Update finds the row; by default the name if that is the key
 	Fields         []Field
 	Unique         []string // fields whose combined values must be unique
-	Origin         string   // in access lists; empty if they don't apply
+	ACLOrigin      string   // in access lists; empty if they don't apply
 	IgnoredFilters []string // filters that Find ignores
 
-	Wrappers []string // further members in which clients wrap an object; see [Schema.Unwrap]
-	Ordered  bool     // rows are listed in the order of their creation instead of by key
+	Wrappers        []string // further members in which clients wrap an object; see [Schema.Unwrap]
+	OrderByCreation bool     // rows are listed in the order of their creation instead of by key
 
 	// Check completes and validates a row before it is stored; before is nil at creation.
 	Check func(t *Tx, before, r Row) error
 	// CheckPredefined validates a change of a predefined row; after is nil for a removal.
 	CheckPredefined func(before, after Row) error
-	// Created and Dropped update other tables after a creation or removal.
-	Created func(t *Tx, r Row) error
-	Dropped func(t *Tx, r Row) error
+	// AfterCreate and Dropped update other tables after a creation or removal.
+	AfterCreate func(t *Tx, r Row) error
+	AfterRemove func(t *Tx, r Row) error
 	// Show adds derived members to the response.
 	Show func(t *Tx, r Row, out map[string]any)
 	// Match handles filters that aren't fields. known is false for other filters.
 	Match func(t *Tx, r Row, name string, want any) (known, ok bool, err error)
 }
 
-// complete adds the fields that all rows have.
-func (d *Schema) complete() {
+// addCommonFields adds the fields that all rows have.
+func (d *Schema) addCommonFields() {
 	head := []Field{{
 		Name:     "id",
 		Kind:     Integer,
@@ -149,8 +149,8 @@ func (t *Tx) Create(d *Schema, body map[string]any) (Row, error) {
 		return nil, err
 	}
 
-	if d.Created != nil {
-		if err := d.Created(t, r); err != nil {
+	if d.AfterCreate != nil {
+		if err := d.AfterCreate(t, r); err != nil {
 			return nil, err
 		}
 	}
@@ -256,8 +256,8 @@ func (t *Tx) Remove(d *Schema, r Row) error {
 	if err := t.DropReferences(d, r); err != nil {
 		return err
 	}
-	if d.Dropped != nil {
-		return d.Dropped(t, r)
+	if d.AfterRemove != nil {
+		return d.AfterRemove(t, r)
 	}
 
 	return nil

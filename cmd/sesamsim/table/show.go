@@ -16,7 +16,7 @@ func (t *Tx) Show(d *Schema, r Row) map[string]any {
 		case f.Kind == IDs:
 			v = t.references(f.RefersTo, r.IDs(f.Name))
 		case f.Kind == Day, f.Kind == Moment && t.Dates != "":
-			v = t.showMoment(v)
+			v = t.formatTime(v)
 		}
 
 		out[f.Name] = v

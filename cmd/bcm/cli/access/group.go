@@ -27,7 +27,7 @@ func groups(a *command.App) *cobra.Command {
 					Usage: "true: only predefined groups; false: only others",
 					YesNo: true,
 				},
-				command.ByOrigin,
+				command.OriginFilter,
 			},
 		}),
 		command.Show(a, command.Object[client.Group]{
@@ -54,7 +54,7 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 			Cell:       func(g client.Group) string { return format.Count(g.Rank) },
 			AlignRight: true,
 		},
-		{Title: "rights", Cell: func(g client.Group) string { return rightsShort(g.Rights) }},
+		{Title: "rights", Cell: func(g client.Group) string { return rightsSummary(g.Rights) }},
 		{
 			Title:      "members",
 			Cell:       func(g client.Group) string { return format.Count(g.Members) },
@@ -69,8 +69,8 @@ func groupColumns(*command.App) []format.Column[client.Group] {
 	}
 }
 
-// rightsShort lists up to three rights, and otherwise returns their number.
-func rightsShort(rights []string) string {
+// rightsSummary lists up to three rights, and otherwise returns their number.
+func rightsSummary(rights []string) string {
 	switch {
 	case len(rights) == 1 && rights[0] == string(access.All):
 		return "all"
@@ -81,8 +81,8 @@ func rightsShort(rights []string) string {
 	return strings.Join(rights, " ")
 }
 
-// rightsLong lists all rights.
-func rightsLong(rights []string, separator string) string {
+// rightsText lists all rights.
+func rightsText(rights []string, separator string) string {
 	words := slices.Clone(rights)
 	if i := slices.Index(words, string(access.All)); i >= 0 {
 		words[i] = "all"
@@ -96,7 +96,7 @@ func groupFields(a *command.App, g client.Group) []format.Field {
 		{"ID", g.Id},
 		{"Description", g.Description},
 		{"Rank", format.Count(g.Rank)},
-		{"Rights", rightsLong(g.Rights, "\n")},
+		{"Rights", rightsText(g.Rights, "\n")},
 		{"Members", format.Count(g.Members)},
 		{"Predefined", format.YesNo(g.Predefined)},
 		{"External groups", strings.Join(g.External, "\n")},

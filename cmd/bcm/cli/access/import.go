@@ -29,8 +29,8 @@ type importedUser struct {
 	line int // line number in the file
 }
 
-// maxImport is the maximum size of an import file in bytes.
-const maxImport = 16 << 20
+// maxImportBytes is the maximum size of an import file in bytes.
+const maxImportBytes = 16 << 20
 
 func userImport(a *command.App) *cobra.Command {
 	var asJSON bool
@@ -76,7 +76,7 @@ func importUsers(a *command.App, cmd *cobra.Command, file string, all []imported
 				fmt.Fprintf(cmd.OutOrStdout(), "line %d: user %s is created\n", n.line, format.Line(n.Name))
 			}
 			created = append(created, r.user)
-		case command.Unreachable(r.err) || cmd.Context().Err() != nil:
+		case command.IsUnreachable(r.err) || cmd.Context().Err() != nil:
 			if fatalErr == nil {
 				fatalErr = fmt.Errorf("line %d, user %s: %w", n.line, n.Name, r.err)
 			}
@@ -133,37 +133,37 @@ func splitGroups(ctx context.Context, g *command.Grid, all []importedUser) {
 	}
 }
 
-// importsAtOnce is how many users are created at the same time. The managers limit how many
+// maxConcurrentImports is how many users are created at the same time. The managers limit how many
 // passwords they hash concurrently, so more would only wait.
-const importsAtOnce = 16
+const maxConcurrentImports = 16
 
-// creation is the result of creating one user.
-type creation struct {
+// creationResult is the result of creating one user.
+type creationResult struct {
 	user json.RawMessage
 	err  error
 }
 
 // createUsers creates users concurrently, and yields the results in their order. It stops when
 // no manager can be reached.
-func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.Seq2[int, creation] {
-	return func(yield func(int, creation) bool) {
+func createUsers(ctx context.Context, g *command.Grid, all []importedUser) iter.Seq2[int, creationResult] {
+	return func(yield func(int, creationResult) bool) {
 		ctx, stop := context.WithCancelCause(ctx)
 		defer stop(nil)
 
-		answers := make([]chan creation, len(all))
+		answers := make([]chan creationResult, len(all))
 		for i := range answers {
-			answers[i] = make(chan creation, 1)
+			answers[i] = make(chan creationResult, 1)
 		}
 
 		next := atomic.Int64{}
-		for range min(importsAtOnce, len(all)) {
+		for range min(maxConcurrentImports, len(all)) {
 			go func() {
 				for i := next.Add(1) - 1; i < int64(len(all)); i = next.Add(1) - 1 {
 					data, err := createUser(ctx, g, all[i])
-					if command.Unreachable(err) {
+					if command.IsUnreachable(err) {
 						stop(err)
 					}
-					answers[i] <- creation{data, err}
+					answers[i] <- creationResult{data, err}
 				}
 			}()
 		}
@@ -193,7 +193,7 @@ func createUser(ctx context.Context, g *command.Grid, n importedUser) (json.RawM
 			return data, err
 		}
 
-		if err := backoff.Sleep(ctx, g.Pause); err != nil {
+		if err := backoff.Sleep(ctx, g.RetryPause); err != nil {
 			return nil, err
 		}
 	}

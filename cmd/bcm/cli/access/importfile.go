@@ -24,15 +24,15 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 	}
 	defer in.Close()
 
-	text, err := textfile.ReadFrom(in, file, maxImport)
+	text, err := textfile.ReadFrom(in, file, maxImportBytes)
 	if err != nil {
 		return nil, usage.Errorf("%v; nothing was changed", err)
 	}
 
-	read := usersOfCSV
+	read := parseUsersCSV
 	start := bytes.TrimSpace(text)
 	if bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
-		read = usersOfJSON
+		read = parseUsersJSON
 	}
 
 	all, err := read(text)
@@ -59,8 +59,8 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 	return all, nil
 }
 
-// usersOfJSON parses JSON objects in an array, or one after the other.
-func usersOfJSON(text []byte) (all []importedUser, err error) {
+// parseUsersJSON parses JSON objects in an array, or one after the other.
+func parseUsersJSON(text []byte) (all []importedUser, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	inArray := bytes.HasPrefix(bytes.TrimSpace(text), []byte("["))
@@ -97,7 +97,7 @@ func usersOfJSON(text []byte) (all []importedUser, err error) {
 	return all, nil
 }
 
-func usersOfCSV(text []byte) (all []importedUser, err error) {
+func parseUsersCSV(text []byte) (all []importedUser, err error) {
 	t, err := readSheet(text, "name", "password", "full_name", "email", "groups", "enabled")
 	if err != nil {
 		return nil, err

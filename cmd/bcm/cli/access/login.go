@@ -120,7 +120,7 @@ func meFields(_ *command.App, m client.Me) []format.Field {
 	return []format.Field{
 		{"User", m.User.Name},
 		{"Groups", strings.Join(m.Groups, ", ")},
-		{"Rights", rightsLong(m.Rights, ", ")},
+		{"Rights", rightsText(m.Rights, ", ")},
 	}
 }
 

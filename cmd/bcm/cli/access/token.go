@@ -50,11 +50,11 @@ func apiFlag(cmd *cobra.Command, api *bool) {
 func tokenList(a *command.App) *cobra.Command {
 	var api bool
 	cmd := command.List(a, command.Listing[token]{
-		Noun:    "tokens",
-		Short:   "List join tokens, or with --api, API tokens",
-		PathOf:  func() string { return tokenPath(api) },
-		Columns: tokenColumns,
-		ID:      func(t token) string { return t.ID },
+		Noun:        "tokens",
+		Short:       "List join tokens, or with --api, API tokens",
+		DynamicPath: func() string { return tokenPath(api) },
+		Columns:     tokenColumns,
+		ID:          func(t token) string { return t.ID },
 		Filters: []command.Filter{
 			{
 				Name:   "role",
@@ -79,7 +79,7 @@ func tokenColumns(a *command.App) []format.Column[token] {
 		{Title: "id", Cell: func(t token) string { return t.ID }},
 		{Title: "name", Cell: func(t token) string { return t.Name }},
 		{Title: "for", Cell: func(t token) string { return cmp.Or(t.User, strings.Join(t.Roles, ",")) }},
-		{Title: "used", Cell: token.usage},
+		{Title: "used", Cell: token.usesText},
 		{
 			Title:    "state",
 			Cell:     func(t token) string { return t.state(a.Now()) },
@@ -90,7 +90,7 @@ func tokenColumns(a *command.App) []format.Column[token] {
 	}
 }
 
-func (t token) usage() string {
+func (t token) usesText() string {
 	if t.Uses == 0 {
 		return ""
 	}
@@ -182,7 +182,7 @@ func createJoinToken(
 	if cmd.Flags().Changed("user") {
 		return usage.Errorf("%s: --user needs --api", cmd.CommandPath())
 	}
-	if err := usage.NeedFlags(cmd, "roles"); err != nil {
+	if err := usage.RequireFlags(cmd, "roles"); err != nil {
 		return err
 	}
 

@@ -28,7 +28,7 @@ func users(a *command.App) *cobra.Command {
 					YesNo: true,
 				},
 				{Name: "group", Usage: "filter by group"},
-				command.ByOrigin,
+				command.OriginFilter,
 				{
 					Name:   "sync",
 					Usage:  "filter by sync status with managed SEP sesam servers",

@@ -193,7 +193,7 @@ func TestUserImportFormats(t *testing.T) {
 // A rejected user does not stop the others, and the final message reports it.
 func TestUserImportContinuesAfterError(t *testing.T) {
 	w := clitest.New(t)
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); !strings.Contains(string(body), "ada") {
 			out.WriteHeader(http.StatusCreated)
 			io.WriteString(out, clitest.UserRow)
@@ -224,7 +224,7 @@ func TestUserImportIsParallel(t *testing.T) {
 	all.Add(3)
 	var busy atomic.Bool
 
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if busy.CompareAndSwap(false, true) {
 			out.Header().Set("Content-Type", "application/problem+json")
 			out.WriteHeader(http.StatusTooManyRequests)

@@ -54,7 +54,7 @@ func backups(a *command.App) *cobra.Command {
 					Usage: "started before this time",
 					Time:  true,
 				},
-				command.ByOrigin,
+				command.OriginFilter,
 			},
 		}),
 		command.Show(a, command.Object[client.Backup]{
@@ -62,7 +62,7 @@ func backups(a *command.App) *cobra.Command {
 			Path:   backupPath,
 			Fields: backupFields,
 		}),
-		Run(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
+		RunCommand(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup"), backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
 		command.Remove(a, command.Removal{

@@ -10,7 +10,7 @@ import (
 
 // A backup with skipped files exits with 3 only if --complete is set.
 func TestWatchComplete(t *testing.T) {
-	for flags, code := range map[string]int{"": usage.ExitDone, " --complete": usage.ExitUnmet} {
+	for flags, code := range map[string]int{"": usage.ExitOK, " --complete": usage.ExitUnmet} {
 		w := clitest.New(t)
 		w.On("GET /v1/backups/b1", 200,
 			`{"id":"b1","status":"warning","error":"d/f: permission denied","stats":{"warnings":1}}`)
@@ -33,7 +33,7 @@ func TestDeleteTheLastBackup(t *testing.T) {
 		w.On("GET /v1/backups", 200, `{"items":[`+c.others+`]}`)
 
 		got := w.Run("backup", "remove", "b1")
-		if got.Code == usage.ExitDone || strings.Contains(got.Err, "has no other backup") != (c.want != "") {
+		if got.Code == usage.ExitOK || strings.Contains(got.Err, "has no other backup") != (c.want != "") {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

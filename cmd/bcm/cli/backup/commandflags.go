@@ -13,8 +13,8 @@ import (
 
 // CommandFlags are the flags for the commands that a backup runs.
 type CommandFlags struct {
-	user                   string
-	secrets, files, remove []string
+	user                                 string
+	secrets, secretFiles, removedSecrets []string
 }
 
 // Flags adds the flags to a command.
@@ -25,20 +25,20 @@ func (c *CommandFlags) Flags(cmd *cobra.Command) {
 	f.StringArrayVar(&c.secrets, "secret", nil,
 		"secret environment variable for the commands, such as PGPASSWORD; "+
 			"the value comes from this command's environment, or is asked for; may be repeated")
-	f.StringArrayVar(&c.files, "secret-file", nil,
+	f.StringArrayVar(&c.secretFiles, "secret-file", nil,
 		`NAME=FILE: secret environment variable with its value in the first line of a file; "-" is standard input`)
 }
 
 // RemoveFlag adds the flag that removes secrets.
 func (c *CommandFlags) RemoveFlag(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&c.remove, "no-secret", nil, "remove the secret with this name; may be repeated")
+	cmd.Flags().StringArrayVar(&c.removedSecrets, "no-secret", nil, "remove the secret with this name; may be repeated")
 }
 
 // Body adds the values of the flags, and reads or asks for secrets.
 func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Changes) error {
 	body.AddFlag(cmd, "command-user", "command_user", c.user)
 	values := make(map[string]string)
-	for _, name := range c.remove {
+	for _, name := range c.removedSecrets {
 		values[name] = ""
 	}
 
@@ -58,7 +58,7 @@ func (c *CommandFlags) Body(a *command.App, cmd *cobra.Command, body command.Cha
 		values[name] = value
 	}
 
-	for _, text := range c.files {
+	for _, text := range c.secretFiles {
 		name, file, ok := strings.Cut(text, "=")
 		if !ok || name == "" || file == "" {
 			return usage.Errorf("%s: --secret-file %q: write it as NAME=FILE", cmd.CommandPath(), text)

@@ -130,7 +130,7 @@ func backupDrill(a *command.App) *cobra.Command {
 		Long: `Restore a sample of a backup to a temporary directory of a backup manager, compare it
 with the repository, and keep a report that the node signs.`,
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := make(command.Changes)
 			body.AddFlag(cmd, "files", "files", files)
@@ -153,7 +153,7 @@ with the repository, and keep a report that the node signs.`,
 	f.IntVar(&files, "files", 0, "number of files to restore (default: the cluster's setting)")
 	f.StringVar(&node, "node", "", "backup manager to restore on (default: any)")
 	progress.WaitFlag(cmd, &wait)
-	command.FlagNames(cmd, "node", "backup manager")
+	command.FlagNoun(cmd, "node", "backup manager")
 	r.Flags(cmd)
 
 	return cmd

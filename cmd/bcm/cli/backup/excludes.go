@@ -11,9 +11,9 @@ import (
 	"bcm/fsm"
 )
 
-// WarnOfExcludes prints a warning for each exclude that probably doesn't do what was meant. old is
-// the source before a change, or empty.
-func WarnOfExcludes(cmd *cobra.Command, old, source fsm.Source) {
+// WarnAboutExcludes prints a warning for each exclude that probably doesn't do what was meant. old
+// is the source before a change, or empty.
+func WarnAboutExcludes(cmd *cobra.Command, old, source fsm.Source) {
 	before, now := fullPathExcludes(old), fullPathExcludes(source)
 
 	for _, pattern := range source.Exclude {

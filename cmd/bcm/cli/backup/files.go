@@ -22,7 +22,7 @@ func backupFiles(a *command.App) *cobra.Command {
 		Example: `  bcm backup files kq3… /srv/data
   bcm backup files kq3… /etc/hosts --get -`,
 		Args:        usage.Args("BACKUP", "[PATH]"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/"
 			if len(args) == 2 {

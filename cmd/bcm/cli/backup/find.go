@@ -35,7 +35,7 @@ func (s *searchFlags) flags(cmd *cobra.Command, quiet string) {
 
 // search sends a search request for the client's backups.
 func (s *searchFlags) search(a *command.App, cmd *cobra.Command, what string, query url.Values) ([]byte, error) {
-	if err := usage.NeedFlags(cmd, "client"); err != nil {
+	if err := usage.RequireFlags(cmd, "client"); err != nil {
 		return nil, err
 	}
 	if err := s.addTimeRange(a, query); err != nil {
@@ -85,11 +85,11 @@ the other until it has found --limit files, and says which ones it hasn't search
   bcm backup find '*.kdbx' --client web-1 --from 30d`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if limit < 1 || limit > command.MaxPage {
-				return usage.Errorf("--limit %d: must be between 1 and %d", limit, command.MaxPage)
+			if limit < 1 || limit > command.MaxPageSize {
+				return usage.Errorf("--limit %d: must be between 1 and %d", limit, command.MaxPageSize)
 			}
 			if s.client == "" {
-				return s.findAnywhere(a, cmd, args[0], limit)
+				return s.findInAllClients(a, cmd, args[0], limit)
 			}
 
 			data, err := s.search(a, cmd, "files", url.Values{"name": {args[0]}, "limit": {strconv.Itoa(limit)}})

@@ -178,7 +178,7 @@ func TestDownload(t *testing.T) {
 // An interrupted download leaves no file behind.
 func TestInterruptedDownloadLeavesNoFile(t *testing.T) {
 	w := clitest.New(t)
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		out.Header().Set("Content-Type", "application/gzip")
 		_, _ = out.Write(make([]byte, 100_000))
 		panic(http.ErrAbortHandler)

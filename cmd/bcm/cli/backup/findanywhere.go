@@ -17,8 +17,8 @@ import (
 	"bcm/cmd/bcm/cli/usage"
 )
 
-// findAnywhere searches the backups of all clients until it has found enough files.
-func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name string, limit int) error {
+// findInAllClients searches the backups of all clients until it has found enough files.
+func (s *searchFlags) findInAllClients(a *command.App, cmd *cobra.Command, name string, limit int) error {
 	if s.task != "" {
 		return usage.Errorf("--task: give its client, too: --client CLIENT")
 	}
@@ -54,11 +54,16 @@ func (s *searchFlags) findAnywhere(a *command.App, cmd *cobra.Command, name stri
 		return format.JSON(cmd.OutOrStdout(), all)
 	}
 
-	return s.printAnywhere(a, cmd, all, limit)
+	return s.printClientMatches(a, cmd, all, limit)
 }
 
-// printAnywhere prints the matches, and what was not searched.
-func (s *searchFlags) printAnywhere(a *command.App, cmd *cobra.Command, all client.FoundAnywhere, limit int) error {
+// printClientMatches prints the matches, and what was not searched.
+func (s *searchFlags) printClientMatches(
+	a *command.App,
+	cmd *cobra.Command,
+	all client.FoundAnywhere,
+	limit int,
+) error {
 	out, errs := cmd.OutOrStdout(), cmd.ErrOrStderr()
 	found := all.Items[:min(len(all.Items), limit)]
 	switch {
@@ -69,7 +74,7 @@ func (s *searchFlags) printAnywhere(a *command.App, cmd *cobra.Command, all clie
 	case len(found) == 0:
 		fmt.Fprintln(errs, "no files of that name")
 	default:
-		if err := command.Table(a, cmd, anywhereColumns(a), found); err != nil {
+		if err := command.Table(a, cmd, clientMatchColumns(a), found); err != nil {
 			return err
 		}
 	}
@@ -79,13 +84,13 @@ func (s *searchFlags) printAnywhere(a *command.App, cmd *cobra.Command, all clie
 			format.Plural(int64(len(found)), "file"), all.Searched, format.Plural(all.Clients, "client"))
 	}
 
-	printMissed(errs, all.Missed)
+	printUnsearchedClients(errs, all.Missed)
 	return nil
 }
 
-// printMissed says which clients were not searched. Clients that wait for the same storages share a
-// line.
-func printMissed(out io.Writer, missed []client.MissedClient) {
+// printUnsearchedClients says which clients were not searched. Clients that wait for the same
+// storages share a line.
+func printUnsearchedClients(out io.Writer, missed []client.MissedClient) {
 	waiting := make(map[string]int64)
 	for _, m := range missed {
 		storages := format.Value(m.Unavailable)
@@ -106,8 +111,8 @@ func printMissed(out io.Writer, missed []client.MissedClient) {
 	}
 }
 
-// anywhereColumns returns the columns for the files of one client, after one with the client.
-func anywhereColumns(a *command.App) []format.Column[client.ClientFile] {
+// clientMatchColumns returns the columns for the files of one client, after one with the client.
+func clientMatchColumns(a *command.App) []format.Column[client.ClientFile] {
 	columns := []format.Column[client.ClientFile]{
 		{Title: "client", Cell: func(f client.ClientFile) string { return f.Client }},
 	}

@@ -132,7 +132,7 @@ func jobWatch(a *command.App) *cobra.Command {
 		Short:       "Wait until a job finishes, and show its progress",
 		Long:        "Wait until a job finishes, and show its progress.\nThe exit code is 3 if the job fails.",
 		Args:        usage.Args("JOB"),
-		Annotations: command.Names{"JOB": "active job"},
+		Annotations: command.ArgumentNouns{"JOB": "active job"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g, err := a.Grid()
 			if err != nil {
@@ -141,10 +141,10 @@ func jobWatch(a *command.App) *cobra.Command {
 
 			done := func(j progress.Run) string { return fmt.Sprintf("job %s %s: %s", j.ID, j.Status, j.Summary()) }
 			return progress.Follow(a, cmd, g, progress.Watched{
-				Noun: "job",
-				ID:   args[0],
-				Path: jobPath(args[0]),
-				Done: done,
+				Noun:        "job",
+				ID:          args[0],
+				Path:        jobPath(args[0]),
+				SuccessText: done,
 			}, &r)
 		},
 	}
@@ -161,7 +161,7 @@ func cancelCommand(a *command.App, noun string) *cobra.Command {
 		Use:         "cancel " + argument,
 		Short:       "Cancel a queued or running " + noun,
 		Args:        usage.Args(argument),
-		Annotations: command.Names{argument: "active " + noun},
+		Annotations: command.ArgumentNouns{argument: "active " + noun},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			data, err := a.Send(cmd, "POST", command.Path(noun+"s", args[0], "cancel"), nil)
 			if err != nil {

@@ -21,7 +21,7 @@ func protectionCommands(a *command.App) []*cobra.Command {
 			Done:  done,
 		})
 
-		cmd.Annotations = command.Names{"BACKUP": "restorable backup"}
+		cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
 		return cmd
 	}
 
@@ -44,7 +44,7 @@ func backupAccept(a *command.App) *cobra.Command {
 command far less output. Later backups are compared with this one, and the task's
 retention resumes deleting older ones.`,
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			data, err := a.Send(cmd, "POST", command.Path("backups", args[0], "accept"), nil)
 			if err != nil {
@@ -66,9 +66,9 @@ func backupHold(a *command.App) *cobra.Command {
 		Short:       "Protect a backup from expiry and deletion until a given time",
 		Example:     `  bcm backup hold kq3… --until 2027-01-01 --reason "audit of the year"`,
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := usage.NeedFlags(cmd, "until", "reason"); err != nil {
+			if err := usage.RequireFlags(cmd, "until", "reason"); err != nil {
 				return err
 			}
 

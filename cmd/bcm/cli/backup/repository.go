@@ -30,7 +30,7 @@ func repositories(a *command.App) *cobra.Command {
 					Usage: "filter by storage",
 					Noun:  "storage",
 				},
-				command.ByOrigin,
+				command.OriginFilter,
 			},
 		}),
 		command.Show(a, command.Object[client.Repository]{
@@ -118,7 +118,7 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 	}
 
 	for _, o := range format.Value(r.OldCopies) {
-		fields = append(fields, format.Field{"Old copy on " + o.Storage, a.OldCopies(o)})
+		fields = append(fields, format.Field{"Old copy on " + o.Storage, a.OldCopiesText(o)})
 	}
 
 	return fields
@@ -286,8 +286,8 @@ the deletion with --trim.`,
 	f.StringVar(&from, "from", "", "storage to copy from (default: the one that backups are written to)")
 	f.BoolVar(&trim, "trim", false, "delete blobs that the source no longer has, however many")
 	progress.WaitFlag(cmd, &wait)
-	command.FlagNames(cmd, "to", "storage")
-	command.FlagNames(cmd, "from", "storage")
+	command.FlagNoun(cmd, "to", "storage")
+	command.FlagNoun(cmd, "from", "storage")
 	r.Flags(cmd)
 
 	return cmd

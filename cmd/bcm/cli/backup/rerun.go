@@ -94,7 +94,7 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 		}
 
 		seen[b.Task] = true
-		newer, err := hasNewer(cmd.Context(), g, b.Task, b.CreatedAt)
+		newer, err := hasNewerBackup(cmd.Context(), g, b.Task, b.CreatedAt)
 		if err != nil {
 			return err
 		}
@@ -119,8 +119,8 @@ func rerunFailed(cmd *cobra.Command, g *command.Grid, from string, r *command.Ou
 	return nil
 }
 
-// hasNewer reports whether there is a newer backup of the task than the failed one.
-func hasNewer(ctx context.Context, g *command.Grid, task string, failed time.Time) (bool, error) {
+// hasNewerBackup reports whether there is a newer backup of the task than the failed one.
+func hasNewerBackup(ctx context.Context, g *command.Grid, task string, failed time.Time) (bool, error) {
 	after := failed.Add(time.Second).UTC().Format(time.RFC3339)
 	rows, err := g.Rows(ctx, command.Path("backups"), url.Values{"task": {task}, "from": {after}}, 1)
 	return err == nil && len(rows.Items) > 0, err

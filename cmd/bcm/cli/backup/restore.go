@@ -21,7 +21,7 @@ import (
 type restoreFlags struct {
 	node, target, overwrite, owners string
 	paths                           []string
-	origin, dryRun, exact, yes      bool
+	toOrigin, dryRun, exact, yes    bool
 }
 
 func backupRestore(a *command.App) *cobra.Command {
@@ -47,7 +47,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
   bcm backup restore kq3… --origin --overwrite always --dry-run
   bcm backup restore kq3… --origin --exact --path /srv/wiki`,
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := w.body(cmd)
 			if err != nil {
@@ -80,7 +80,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
 	f.StringVar(&w.node, "node", "",
 		"backup manager to restore on; with --origin, defaults to the node that reads the client now")
 	f.StringVar(&w.target, "target", "", "absolute path of the directory to restore to")
-	f.BoolVar(&w.origin, "origin", false, "restore to the original location instead of --target")
+	f.BoolVar(&w.toOrigin, "origin", false, "restore to the original location instead of --target")
 	f.StringArrayVar(&w.paths, "path", nil,
 		"path to restore, on the client or within the backup; may be repeated (default: everything)")
 	f.StringVar(&w.overwrite, "overwrite", "",
@@ -91,7 +91,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
 	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
 	progress.WaitFlag(cmd, &wait)
-	command.FlagNames(cmd, "node", "backup manager")
+	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
 	r.Flags(cmd)
 
@@ -106,12 +106,12 @@ func ownersFlag(cmd *cobra.Command, owners *string) {
 }
 
 func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
-	if w.origin && w.target != "" {
+	if w.toOrigin && w.target != "" {
 		return nil, usage.Errorf("%s takes --origin or --target, not both", cmd.CommandPath())
 	}
 
-	if !w.origin {
-		if err := usage.NeedFlags(cmd, "node", "target"); err != nil {
+	if !w.toOrigin {
+		if err := usage.RequireFlags(cmd, "node", "target"); err != nil {
 			return nil, err
 		}
 	}
@@ -132,7 +132,7 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 
 	body.AddFlag(cmd, "node", "node", w.node)
 	body.AddFlag(cmd, "target", "target", w.target)
-	body.AddFlag(cmd, "origin", "origin", w.origin)
+	body.AddFlag(cmd, "origin", "origin", w.toOrigin)
 	body.AddFlag(cmd, "overwrite", "overwrite", w.overwrite)
 	body.AddFlag(cmd, "owners", "owners", w.owners)
 	body.AddFlag(cmd, "exact", "exact", w.exact)
@@ -240,9 +240,9 @@ file appears under its name only when it is complete.`,
 		Example: `  bcm backup download kq3… --path /etc -o etc.tar.gz
   bcm backup download kq3… --path /etc -o - | tar xz`,
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "restorable backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := usage.NeedFlags(cmd, "output"); err != nil {
+			if err := usage.RequireFlags(cmd, "output"); err != nil {
 				return err
 			}
 			if format == "" && strings.HasSuffix(to, ".zip") {

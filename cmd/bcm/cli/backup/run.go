@@ -13,8 +13,8 @@ import (
 	"bcm/fsm"
 )
 
-// Run returns a command that starts a backup, for both "task run" and "backup run".
-func Run(a *command.App, use, short string) *cobra.Command {
+// RunCommand returns a command that starts a backup, for both "task run" and "backup run".
+func RunCommand(a *command.App, use, short string) *cobra.Command {
 	var r command.Output
 	var source SourceFlags
 	var commands CommandFlags
@@ -27,7 +27,7 @@ func Run(a *command.App, use, short string) *cobra.Command {
 		Short: short,
 		Args:  usage.Args(strings.Fields(use)[1]),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := runBody(cmd, args, clientName, &source)
+			body, err := backupRequestBody(cmd, args, clientName, &source)
 			if err != nil {
 				return err
 			}
@@ -61,9 +61,14 @@ func completeFlag(cmd *cobra.Command, complete *bool) {
 	cmd.Flags().BoolVar(complete, "complete", false, "like --wait, and exits with 3 also if any file was skipped")
 }
 
-func runBody(cmd *cobra.Command, args []string, clientName string, flags *SourceFlags) (command.Changes, error) {
+func backupRequestBody(
+	cmd *cobra.Command,
+	args []string,
+	clientName string,
+	flags *SourceFlags,
+) (command.Changes, error) {
 	source, given, err := flags.Source(cmd)
-	WarnOfExcludes(cmd, fsm.Source{}, source)
+	WarnAboutExcludes(cmd, fsm.Source{}, source)
 
 	switch {
 	case err != nil:
@@ -100,7 +105,7 @@ func runBackup(a *command.App, cmd *cobra.Command, body command.Changes, wait, c
 	}
 
 	f := watchedBackup(queued.ID)
-	f.Complete = complete
+	f.FailOnWarnings = complete
 	return progress.Follow(a, cmd, g, f, r)
 }
 
@@ -110,7 +115,7 @@ func watchedBackup(id string) progress.Watched {
 		Noun: "backup",
 		ID:   id,
 		Path: backupPath(id),
-		Done: func(r progress.Run) string {
+		SuccessText: func(r progress.Run) string {
 			return fmt.Sprintf("backup %s %s: %s", r.ID, r.Status, r.Summary())
 		},
 	}
@@ -124,7 +129,7 @@ func backupWatch(a *command.App) *cobra.Command {
 		Short:       "Wait until a backup finishes, and show its progress",
 		Long:        "Wait until a backup finishes, and show its progress.\nThe exit code is 3 if the backup fails.",
 		Args:        usage.Args("BACKUP"),
-		Annotations: command.Names{"BACKUP": "active backup"},
+		Annotations: command.ArgumentNouns{"BACKUP": "active backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g, err := a.Grid()
 			if err != nil {
@@ -132,7 +137,7 @@ func backupWatch(a *command.App) *cobra.Command {
 			}
 
 			f := watchedBackup(args[0])
-			f.Complete = complete
+			f.FailOnWarnings = complete
 			return progress.Follow(a, cmd, g, f, &r)
 		},
 	}

@@ -48,7 +48,7 @@ func repositorySnapshots(a *command.App) *cobra.Command {
 		Columns: snapshotColumns,
 	}
 
-	cmd := repositoryReader(a, l, func(args []string, _ url.Values) string {
+	cmd := repositoryListCommand(a, l, func(args []string, _ url.Values) string {
 		return command.Path("repositories", args[0], "snapshots")
 	})
 	cmd.Long = `List the snapshots that a repository contains, even those unknown to the cluster. With
@@ -66,7 +66,7 @@ func repositoryFiles(a *command.App) *cobra.Command {
 		Columns: snapshotFileColumns,
 	}
 
-	cmd := repositoryReader(a, l, func(args []string, query url.Values) string {
+	cmd := repositoryListCommand(a, l, func(args []string, query url.Values) string {
 		query.Set("path", args[2])
 		return command.Path("repositories", args[0], "snapshots", args[1], "files")
 	})
@@ -75,9 +75,9 @@ func repositoryFiles(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// repositoryReader returns a command that reads a repository, now or as of an earlier time.
+// repositoryListCommand returns a command that reads a repository, now or as of an earlier time.
 // request returns the path of the API, and may add to the query.
-func repositoryReader[T any](
+func repositoryListCommand[T any](
 	a *command.App,
 	l command.Listing[T],
 	request func(args []string, query url.Values) string,
@@ -170,7 +170,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 			"backup-1 --target /srv/restore",
 		Args: usage.Args("REPOSITORY", "SNAPSHOT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := usage.NeedFlags(cmd, "node", "target"); err != nil {
+			if err := usage.RequireFlags(cmd, "node", "target"); err != nil {
 				return err
 			}
 
@@ -208,7 +208,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 	ownersFlag(cmd, &owners)
 	p.flags(cmd)
 	progress.WaitFlag(cmd, &wait)
-	command.FlagNames(cmd, "node", "backup manager")
+	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer"})
 	r.Flags(cmd)
 

@@ -13,16 +13,17 @@ import (
 
 // SourceFlags are the flags that select what to back up.
 type SourceFlags struct {
-	paths, as, exclude, command     []string
-	shell, file                     string
-	oneFileSystem, excludeSnapshots bool
+	paths, originalPaths, exclude, command []string
+	shell, outputName                      string
+	oneFileSystem, excludeSnapshots        bool
 }
 
 // Flags adds the flags to a command.
 func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&s.paths, "path", nil, "absolute path to back up, on the backup manager; may be repeated")
-	f.StringArrayVar(&s.as, "as", nil, "original path of a --path that is a snapshot or copy; one for each --path")
+	f.StringArrayVar(&s.originalPaths, "as", nil,
+		"original path of a --path that is a snapshot or copy; one for each --path")
 	f.StringArrayVar(&s.exclude, "exclude", nil, "pattern of files to exclude; may be repeated")
 	f.BoolVar(&s.oneFileSystem, "one-file-system", false, "exclude other file systems mounted below the paths")
 	f.BoolVar(&s.excludeSnapshots, "exclude-snapshots", false,
@@ -30,13 +31,13 @@ func (s *SourceFlags) Flags(cmd *cobra.Command) {
 	f.StringArrayVar(&s.command, "command", nil, "back up the output of this command; repeat for arguments")
 	f.StringVar(&s.shell, "shell", "",
 		"back up the output of this shell script, such as 'pg_dump shop | gzip'; it fails if any part of a pipe fails")
-	f.StringVar(&s.file, "file", "", "file name for the output of --command or --shell")
+	f.StringVar(&s.outputName, "file", "", "file name for the output of --command or --shell")
 }
 
 // PersistentPaths returns the paths that should exist now. A snapshot that --pre creates only
 // exists during a backup, so its original path is returned instead.
 func (s *SourceFlags) PersistentPaths(cmd *cobra.Command) []string {
-	origins := withoutEmpty(s.as)
+	origins := withoutEmpty(s.originalPaths)
 	if len(origins) > 0 && cmd.Flags().Changed("pre") {
 		return origins
 	}
@@ -54,7 +55,7 @@ func (s *SourceFlags) IsSet(cmd *cobra.Command) bool {
 // ReplacesSource reports whether the flags replace an existing source completely.
 func (s *SourceFlags) ReplacesSource() bool {
 	hasCommand := s.shell != "" || len(s.command) > 0
-	return hasCommand && s.file != ""
+	return hasCommand && s.outputName != ""
 }
 
 // Source returns the source that the flags describe, and whether any were set.
@@ -63,13 +64,13 @@ func (s *SourceFlags) Source(cmd *cobra.Command) (fsm.Source, bool, error) {
 		return fsm.Source{}, false, nil
 	}
 
-	source, err := s.Change(cmd, fsm.Source{})
+	source, err := s.ApplyTo(cmd, fsm.Source{})
 
 	return source, err == nil, err
 }
 
-// Change returns a source in which the parts that the flags name are replaced.
-func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, error) {
+// ApplyTo returns a source in which the parts that the flags name are replaced.
+func (s *SourceFlags) ApplyTo(cmd *cobra.Command, old fsm.Source) (fsm.Source, error) {
 	if err := usage.ExclusiveFlags(cmd, "path", "command", "shell"); err != nil {
 		return fsm.Source{}, err
 	}
@@ -93,8 +94,8 @@ func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, er
 	}
 
 	if changed("as") {
-		source.As = withoutEmpty(s.as)
-	} else if lost := lostOrigin(old, source); lost != "" {
+		source.As = withoutEmpty(s.originalPaths)
+	} else if lost := ambiguousOrigin(old, source); lost != "" {
 		return fsm.Source{}, usage.Errorf(`%s: a replaced path stood for %s; give --as for each --path, or --as ""`,
 			cmd.CommandPath(), lost)
 	}
@@ -109,7 +110,7 @@ func (s *SourceFlags) Change(cmd *cobra.Command, old fsm.Source) (fsm.Source, er
 		source.ExcludeSnapshots = s.excludeSnapshots
 	}
 	if changed("file") {
-		source.Name = s.file
+		source.Name = s.outputName
 	}
 
 	if problem := missingFlag(source); problem != "" {
@@ -123,7 +124,8 @@ func withoutEmpty(values []string) []string {
 	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == "" })
 }
 
-// keptOrigins returns the original paths for new paths: those that stay keep theirs.
+// keptOrigins returns the original path (--as) for each of paths. A path that old already has keeps
+// its original path. The result is nil if every path is its own original.
 func keptOrigins(old fsm.Source, paths []string) []string {
 	origins := slices.Clone(paths)
 	for i, p := range paths {
@@ -140,9 +142,9 @@ func keptOrigins(old fsm.Source, paths []string) []string {
 	return origins
 }
 
-// lostOrigin returns an original path that a new path may or may not stand for, or "". A wrong
-// guess would restore files to the wrong place.
-func lostOrigin(old, source fsm.Source) string {
+// ambiguousOrigin returns the original path (--as) of a replaced path, or "". It is unknown whether
+// a new path is a copy of it, too, and a wrong guess would restore files to the wrong place.
+func ambiguousOrigin(old, source fsm.Source) string {
 	isNew := func(p string) bool { return !slices.Contains(old.Paths, path.Clean(p)) }
 	if !slices.ContainsFunc(source.Paths, isNew) {
 		return ""

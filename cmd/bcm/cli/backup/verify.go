@@ -13,7 +13,7 @@ import (
 
 func backupVerify(a *command.App) *cobra.Command {
 	cmd := verifyCommand(a, "backup", "backups")
-	cmd.Annotations = command.Names{"BACKUP": "restorable backup"}
+	cmd.Annotations = command.ArgumentNouns{"BACKUP": "restorable backup"}
 	cmd.Short = "Verify that the data of a backup is readable"
 	return cmd
 }
@@ -60,7 +60,7 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 	f.IntVar(&percent, "percent", 100, "percentage of the file data to read; metadata is always read")
 	f.StringVar(&node, "node", "", "backup manager to verify on (default: any)")
 	progress.WaitFlag(cmd, &wait)
-	command.FlagNames(cmd, "node", "backup manager")
+	command.FlagNoun(cmd, "node", "backup manager")
 	r.Flags(cmd)
 
 	return cmd

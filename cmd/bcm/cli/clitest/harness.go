@@ -31,18 +31,18 @@ var Clock = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 // Harness is a test environment: a fake manager with scripted responses, and the terminal or
 // script that runs the commands.
 type Harness struct {
-	t        *testing.T
-	Server   *httptest.Server
-	Real     http.Handler // serves the requests instead, if set
-	Requests []string     // each with method, path, query and body
-	Env      map[string]string
-	Config   string
+	t         *testing.T
+	Server    *httptest.Server
+	Handler   http.Handler // serves the requests instead, if set
+	Requests  []string     // each with method, path, query and body
+	Env       map[string]string
+	ConfigDir string
 
 	Terminal bool     // whether standard input is a terminal
 	Secrets  []string // typed without echo
 	Stdin    string
 
-	mu        sync.Mutex            // guards answers and Requests
+	mu        sync.Mutex            // guards responses and Requests
 	responses map[string][]response // by method and path; the last one repeats
 }
 
@@ -58,7 +58,7 @@ func New(t *testing.T) *Harness {
 	w := &Harness{
 		t:         t,
 		responses: make(map[string][]response),
-		Config:    t.TempDir(),
+		ConfigDir: t.TempDir(),
 	}
 
 	w.Server = httptest.NewUnstartedServer(http.HandlerFunc(w.serve))
@@ -83,8 +83,8 @@ func (w *Harness) On(request string, status int, body string) *Harness {
 }
 
 func (w *Harness) serve(out http.ResponseWriter, r *http.Request) {
-	if w.Real != nil {
-		w.Real.ServeHTTP(out, r)
+	if w.Handler != nil {
+		w.Handler.ServeHTTP(out, r)
 		return
 	}
 
@@ -138,7 +138,7 @@ func (w *Harness) App() *command.App {
 	return &command.App{
 		Env:        func(name string) string { return w.Env[name] },
 		Now:        func() time.Time { return Clock },
-		ConfigDir:  func() (string, error) { return w.Config, nil },
+		ConfigDir:  func() (string, error) { return w.ConfigDir, nil },
 		IsTerminal: func(any) bool { return w.Terminal },
 		ReadSecret: func(any) ([]byte, error) {
 			if len(w.Secrets) == 0 {
@@ -220,8 +220,8 @@ func SameJSON(t *testing.T, a, b string) bool {
 	return reflect.DeepEqual(x, y)
 }
 
-// Words splits a command line at spaces; | stands for a space within an argument.
-func Words(line string) []string {
+// SplitArgs splits a command line at spaces; | stands for a space within an argument.
+func SplitArgs(line string) []string {
 	list := strings.Fields(line)
 	for i := range list {
 		list[i] = strings.ReplaceAll(list[i], "|", " ")

@@ -98,7 +98,9 @@ func diagnosticRequests(duration time.Duration) []diagnosticRequest {
 	}
 }
 
-const logFile = "log.txt" // endless, so it is read for as long as the CPU profile takes
+// logFile receives the log stream, which never ends. It is read for as long as the CPU profile
+// takes.
+const logFile = "log.txt"
 
 func operatorDebug(a *command.App) *cobra.Command {
 	var duration time.Duration
@@ -125,7 +127,7 @@ included; names of nodes, clients and tasks are.`,
 				return err
 			}
 
-			b := &bundle{files: make(map[string][]byte)}
+			b := &debugBundle{files: make(map[string][]byte)}
 			var requests sync.WaitGroup
 			for _, m := range c.Members {
 				requests.Go(func() { collectDiagnostics(cmd.Context(), a, b, g, m.Name, duration) })
@@ -149,14 +151,14 @@ included; names of nodes, clients and tasks are.`,
 	return cmd
 }
 
-// bundle has the collected files by name, and the errors of those that are missing.
-type bundle struct {
+// debugBundle has the collected files by name, and the errors of those that are missing.
+type debugBundle struct {
 	mu     sync.Mutex
 	files  map[string][]byte
 	failed []error
 }
 
-func (b *bundle) add(name string, data []byte, err error) {
+func (b *debugBundle) add(name string, data []byte, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(data) > 0 {
@@ -171,7 +173,7 @@ func (b *bundle) add(name string, data []byte, err error) {
 func collectDiagnostics(
 	ctx context.Context,
 	a *command.App,
-	b *bundle,
+	b *debugBundle,
 	g *command.Grid,
 	manager string,
 	duration time.Duration,
@@ -182,7 +184,7 @@ func collectDiagnostics(
 		return
 	}
 
-	single.Retry = 0 // don't retry: an unreachable manager is a finding
+	single.RetryFor = 0 // don't retry: the bundle should show that a manager is unreachable
 	if _, err := single.Call(ctx, "GET", "/livez", nil, nil); err != nil {
 		b.add(manager, nil, err)
 		return
@@ -225,7 +227,7 @@ func collectDiagnostics(
 }
 
 // save writes the archive and lists what is missing.
-func (b *bundle) save(cmd *cobra.Command, to string, at time.Time) error {
+func (b *debugBundle) save(cmd *cobra.Command, to string, at time.Time) error {
 	missing := errors.Join(b.failed...)
 	if missing != nil {
 		b.files["missing.txt"] = []byte(missing.Error() + "\n")
@@ -249,7 +251,7 @@ func (b *bundle) save(cmd *cobra.Command, to string, at time.Time) error {
 	return nil
 }
 
-func (b *bundle) write(to io.Writer, at time.Time) error {
+func (b *debugBundle) write(to io.Writer, at time.Time) error {
 	zipped := gzip.NewWriter(to)
 	w := tar.NewWriter(zipped)
 	for _, name := range slices.Sorted(maps.Keys(b.files)) {

@@ -22,7 +22,7 @@ import (
 func TestDebugWithUnavailableManagers(t *testing.T) {
 	w := clitest.New(t)
 	at := map[string]string{"m1": w.Server.URL, "m2": clitest.UnusedAddress(t)}
-	w.Real = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+	w.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		switch path := r.URL.Path; {
 		case path == "/readyz":
 			http.Error(out, "[-]leader term 2", http.StatusServiceUnavailable)

@@ -37,14 +37,14 @@ func impactFields(_ *command.App, i client.Impact) []format.Field {
 		{"Clients", listOrDash(i.Clients)},
 		{"No other backup manager for", listOrDash(i.WithoutRunner)},
 		{"Backups would wait for", listOrDash(i.Waiting)},
-		{"Only complete copy of", listOrDash(onlyCopies(i))},
+		{"Only complete copy of", listOrDash(repositoriesAtRisk(i))},
 		{"Only way to servers", listOrDash(i.Servers)},
 		{"Running", strings.Join(append(i.Backups, i.Jobs...), "\n")},
 	}
 }
 
-// onlyCopies lists the repositories that would be lost, with their clients.
-func onlyCopies(i client.Impact) []string {
+// repositoriesAtRisk lists the repositories that would be lost, with their clients.
+func repositoriesAtRisk(i client.Impact) []string {
 	var all []string
 	for _, o := range i.OnlyCopies {
 		all = append(all, fmt.Sprintf("%s (of %s)", o.Repository, strings.Join(o.Clients, ", ")))

@@ -128,7 +128,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Running", runningText(n, "%d of %d")},
 		{"Backups written at once", format.AtMost(n.Parallel)},
 		{"Storage", storageText(n)},
-		{"Old copies", a.OldCopies(format.Value(n.OldCopies)...)},
+		{"Old copies", a.OldCopiesText(format.Value(n.OldCopies)...)},
 		{"Last seen", lastSeenText(a, n)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
 		{"Certificate", validUntilText(a, format.Value(n.CertificateNotAfter))},
@@ -368,7 +368,7 @@ func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref st
 		return nil
 	}
 
-	lost := format.Line(strings.Join(onlyCopies(i), ", "))
+	lost := format.Line(strings.Join(repositoriesAtRisk(i), ", "))
 	typed, err := a.Ask(cmd, fmt.Sprintf(
 		"Node %s has the only complete copy of: %s\nTo lose this data, type the name of the node: ",
 		format.Line(i.Node), lost))

@@ -51,7 +51,7 @@ If the time runs out, it names the managers that are not ready, and exits with 3
 			}
 
 			if asJSON {
-				return format.JSON(cmd.OutOrStdout(), w.raw)
+				return format.JSON(cmd.OutOrStdout(), w.stateJSON)
 			}
 
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "all managers are healthy; %s may be lost now\n",
@@ -72,10 +72,10 @@ type healthWatch struct {
 	grid     *command.Grid
 	progress io.Writer
 
-	state    client.ClusterState // the last answer
-	raw      json.RawMessage
-	healthy  int    // checks in a row that found no obstacle
-	obstacle string // what the last check found
+	state         client.ClusterState // the last answer
+	stateJSON     json.RawMessage
+	healthyChecks int    // checks in a row that found no obstacle
+	obstacle      string // what the last check found
 }
 
 func (w *healthWatch) wait(ctx context.Context, a *command.App, timeout time.Duration) error {
@@ -97,7 +97,7 @@ func (w *healthWatch) wait(ctx context.Context, a *command.App, timeout time.Dur
 // check asks for the state once, and reports whether the wait is over.
 func (w *healthWatch) check(ctx context.Context) (done bool, err error) {
 	data, err := w.grid.Call(ctx, "GET", command.Path("cluster"), nil, nil)
-	if command.Temporary(err) { // the only known manager may be the one that restarts
+	if command.IsTemporary(err) { // the only known manager may be the one that restarts
 		w.report(format.Line(err.Error()))
 		return false, nil
 	}
@@ -108,21 +108,21 @@ func (w *healthWatch) check(ctx context.Context) (done bool, err error) {
 	}
 
 	if state.Term != w.state.Term {
-		w.healthy = 0
+		w.healthyChecks = 0
 	}
 
-	w.state, w.raw = state, data
+	w.state, w.stateJSON = state, data
 	w.report(format.Line(obstacles(state)))
 
-	return w.healthy >= stableChecks, nil
+	return w.healthyChecks >= stableChecks, nil
 }
 
 // report counts the result of a check, and prints an obstacle if it is new.
 func (w *healthWatch) report(obstacle string) {
 	if obstacle == "" {
-		w.healthy++
+		w.healthyChecks++
 	} else {
-		w.healthy = 0
+		w.healthyChecks = 0
 	}
 
 	if obstacle != "" && obstacle != w.obstacle {

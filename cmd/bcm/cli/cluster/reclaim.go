@@ -54,7 +54,7 @@ wanted copies of the repository are complete and undamaged.`,
 	}
 
 	cmd.Flags().StringVar(&repository, "repository", "", "delete only the old copy of this repository")
-	command.FlagNames(cmd, "repository", "repository")
+	command.FlagNoun(cmd, "repository", "repository")
 	command.YesFlag(cmd, &yes)
 	r.Flags(cmd)
 

@@ -87,9 +87,9 @@ func intervalText(text string) string {
 
 // settingFlags are the flags of "settings set".
 type settingFlags struct {
-	prune, verify, drill, scrub, audit string
-	percent, files, renew              int
-	approval, json                     bool
+	prune, verify, drill, scrub, auditKeep  string
+	verifyPercent, drillFiles, renewPercent int
+	approval, json                          bool
 }
 
 func settingsSet(a *command.App) *cobra.Command {
@@ -112,7 +112,7 @@ func settingsSet(a *command.App) *cobra.Command {
 				{"verify-every", "verify_every", s.verify, maintenance},
 				{"drill-every", "drill_every", s.drill, maintenance},
 				{"scrub-every", "scrub_every", s.scrub, maintenance},
-				{"audit-keep", "keep", s.audit, audit},
+				{"audit-keep", "keep", s.auditKeep, audit},
 			}
 
 			for _, f := range durations {
@@ -128,14 +128,14 @@ func settingsSet(a *command.App) *cobra.Command {
 				f.to[f.name] = d.String()
 			}
 
-			maintenance.AddFlag(cmd, "verify-percent", "verify_percent", s.percent)
-			maintenance.AddFlag(cmd, "drill-files", "drill_files", s.files)
+			maintenance.AddFlag(cmd, "verify-percent", "verify_percent", s.verifyPercent)
+			maintenance.AddFlag(cmd, "drill-files", "drill_files", s.drillFiles)
 			if len(maintenance) > 0 {
 				body["maintenance"] = maintenance
 			}
 
 			body.AddFlag(cmd, "approval-required", "approval", command.Changes{"required": s.approval})
-			body.AddFlag(cmd, "renew-percent", "renewal", command.Changes{"percent": s.renew})
+			body.AddFlag(cmd, "renew-percent", "renewal", command.Changes{"percent": s.renewPercent})
 			if len(audit) > 0 {
 				body["audit"] = audit
 			}
@@ -160,13 +160,13 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&s.prune, "prune-every", "", "how often deleted data is pruned from repositories")
 	f.StringVar(&s.verify, "verify-every", "", "how often each repository is verified")
-	f.IntVar(&s.percent, "verify-percent", 0, "percentage of the data to read in a verification")
+	f.IntVar(&s.verifyPercent, "verify-percent", 0, "percentage of the data to read in a verification")
 	f.StringVar(&s.drill, "drill-every", "", "how often a restore drill tests a sample of each task's newest backup")
-	f.IntVar(&s.files, "drill-files", 0, "number of files that a restore drill restores")
+	f.IntVar(&s.drillFiles, "drill-files", 0, "number of files that a restore drill restores")
 	f.StringVar(&s.scrub, "scrub-every", "", "how often a storage checks all of its data for damage")
 	f.BoolVar(&s.approval, "approval-required", false, "require the approval of a second user for destructive changes")
-	f.IntVar(&s.renew, "renew-percent", 0,
+	f.IntVar(&s.renewPercent, "renew-percent", 0,
 		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")
-	f.StringVar(&s.audit, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
+	f.StringVar(&s.auditKeep, "audit-keep", "", "how long the audit trail keeps the actions of users, such as 400d")
 	command.JSONFlag(cmd, &s.json)
 }

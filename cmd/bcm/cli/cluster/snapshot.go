@@ -62,12 +62,12 @@ that answers, which may lack the newest changes.`,
 
 // snapshotInfo describes a file with the cluster's state.
 type snapshotInfo struct {
-	Cluster string         `json:"cluster"`
-	Index   uint64         `json:"index"`
-	At      time.Time      `json:"at"`
-	Digest  string         `json:"digest"`
-	Rows    map[string]int `json:"rows"`
-	order   []string
+	Cluster    string         `json:"cluster"`
+	Index      uint64         `json:"index"`
+	At         time.Time      `json:"at"`
+	Digest     string         `json:"digest"`
+	Rows       map[string]int `json:"rows"`
+	tableOrder []string
 }
 
 func describeSnapshot(v *fsm.View) snapshotInfo {
@@ -90,7 +90,7 @@ func describeSnapshot(v *fsm.View) snapshotInfo {
 	}
 
 	for _, t := range tables {
-		s.order = append(s.order, t.Name())
+		s.tableOrder = append(s.tableOrder, t.Name())
 		s.Rows[t.Name()] = t.Len()
 	}
 
@@ -136,7 +136,7 @@ func snapshotInspect(a *command.App) *cobra.Command {
 				{"Digest", s.Digest},
 			}
 
-			for _, name := range s.order {
+			for _, name := range s.tableOrder {
 				fields = append(fields, format.Field{name, format.Count(int64(s.Rows[name]))})
 			}
 

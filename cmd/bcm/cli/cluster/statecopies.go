@@ -176,17 +176,18 @@ func stateCopiesOff(a *command.App) *cobra.Command {
 }
 
 func stateCopiesCopy(a *command.App) *cobra.Command {
-	return stateCopiesNow(a, "copy", "Copy the state to the storages now", func(s client.StateCopies) (string, string) {
-		if s.Newest == nil {
-			return "", format.Value(s.CopyError)
-		}
-		return fmt.Sprintf("copy %s is stored on %s",
-			s.Newest.Name, strings.Join(s.Newest.Storages, ", ")), format.Value(s.CopyError)
-	})
+	return stateCopiesAction(a, "copy", "Copy the state to the storages now",
+		func(s client.StateCopies) (string, string) {
+			if s.Newest == nil {
+				return "", format.Value(s.CopyError)
+			}
+			return fmt.Sprintf("copy %s is stored on %s",
+				s.Newest.Name, strings.Join(s.Newest.Storages, ", ")), format.Value(s.CopyError)
+		})
 }
 
 func stateCopiesRehearse(a *command.App) *cobra.Command {
-	return stateCopiesNow(a, "rehearse", "Rehearse a recovery from the newest copy now",
+	return stateCopiesAction(a, "rehearse", "Rehearse a recovery from the newest copy now",
 		func(s client.StateCopies) (string, string) {
 			if s.Rehearsal == nil {
 				return "", ""
@@ -196,9 +197,9 @@ func stateCopiesRehearse(a *command.App) *cobra.Command {
 		})
 }
 
-// stateCopiesNow returns a command that has the leader do something now and waits until it
+// stateCopiesAction returns a command that has the leader do something now and waits until it
 // is done. result returns the message for success, or the error.
-func stateCopiesNow(
+func stateCopiesAction(
 	a *command.App,
 	action, short string,
 	result func(client.StateCopies) (done, failure string),

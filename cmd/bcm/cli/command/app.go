@@ -58,9 +58,9 @@ func (a *App) Time(t time.Time) string {
 	return t.UTC().Format(time.RFC3339) + " (" + a.Ago(t) + ")"
 }
 
-// colours reports whether to use colours: on a terminal, unless NO_COLOR
+// useColours reports whether to use colours: on a terminal, unless NO_COLOR
 // (https://no-color.org) is set.
-func (a *App) colours(stream any) bool {
+func (a *App) useColours(stream any) bool {
 	return a.IsTerminal(stream) && a.Env("NO_COLOR") == "" && a.Env("TERM") != "dumb"
 }
 

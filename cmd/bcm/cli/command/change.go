@@ -87,8 +87,9 @@ type Removal struct {
 	Warn func(cmd *cobra.Command, g *Grid, refs []string) (string, error)
 	// Check is an additional check before each deletion; may be nil.
 	Check func(cmd *cobra.Command, g *Grid, ref string) error
-	// Remains describes what an object leaves behind. It is called before the deletion; may be nil.
-	Remains func(cmd *cobra.Command, g *Grid, ref string) string
+	// Leftovers describes what an object leaves behind. It is called before the deletion; may be
+	// nil.
+	Leftovers func(cmd *cobra.Command, g *Grid, ref string) string
 }
 
 // Remove returns a command that asks for confirmation and deletes objects one after the
@@ -164,8 +165,8 @@ func (m Removal) remove(cmd *cobra.Command, g *Grid, ref string, o Output) error
 	}
 
 	done := cmp.Or(m.Done, "removed")
-	if m.Remains != nil {
-		done = strings.TrimSuffix(done+"; "+m.Remains(cmd, g, ref), "; ")
+	if m.Leftovers != nil {
+		done = strings.TrimSuffix(done+"; "+m.Leftovers(cmd, g, ref), "; ")
 	}
 
 	data, err := g.Call(cmd.Context(), "DELETE", m.Path(ref), query, nil)

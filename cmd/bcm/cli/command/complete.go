@@ -23,7 +23,7 @@ type noun struct {
 // nouns has everything that the command line completes from the grid. The keys are the words
 // of usage lines in lower case: "user" for the argument USER, and "origin" for --take ORIGIN. For
 // a flag that the usage line doesn't mention, the key is the name of the flag. For exceptions,
-// see [Names] and [FlagNames].
+// see [ArgumentNouns] and [FlagNoun].
 var nouns = map[string]noun{
 	"approval":          {path: "approvals", query: "status=pending"},
 	"backup":            {path: "backups"},
@@ -58,13 +58,13 @@ const activeQuery = "status=queued&status=assigned&status=running&status=interru
 // maxSuggestions bounds the number of suggestions.
 const maxSuggestions = "200"
 
-// Names are annotations that set the noun to complete for an argument, if it differs from the
-// word in the usage line: {"BACKUP": "active backup"}.
-type Names = map[string]string
+// ArgumentNouns are annotations that set the noun to complete for an argument, if it differs from
+// the word in the usage line: {"BACKUP": "active backup"}.
+type ArgumentNouns = map[string]string
 
-// FlagNames sets the noun to complete for a flag, if it differs from the flag's name. A noun that
+// FlagNoun sets the noun to complete for a flag, if it differs from the flag's name. A noun that
 // is not in the table, such as "account", turns completion off.
-func FlagNames(cmd *cobra.Command, flag, noun string) {
+func FlagNoun(cmd *cobra.Command, flag, noun string) {
 	must(cmd.Flags().SetAnnotation(flag, nounAnnotation, []string{noun}))
 }
 
@@ -84,7 +84,7 @@ func must(err error) {
 }
 
 // AddCompletion adds completion to a command and its subcommands, for every argument and flag
-// that has none of its own and names something in the table.
+// that has none of its own and names one of the [nouns].
 func (a *App) AddCompletion(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		a.AddCompletion(sub)
@@ -166,7 +166,7 @@ func (a *App) suggestArgument(
 	return a.Suggest(cmd, cmp.Or(cmd.Annotations[word], strings.ToLower(word)), prefix)
 }
 
-// Suggest returns the objects that a noun of the table stands for. It returns none on errors,
+// Suggest returns the names of the objects for one of the [nouns]. It returns none on errors,
 // which a shell can't show.
 func (a *App) Suggest(cmd *cobra.Command, name, prefix string) ([]string, cobra.ShellCompDirective) {
 	n, ok := nouns[name]

@@ -18,7 +18,7 @@ func TestCompletion(t *testing.T) {
 		{
 			args:     []string{"node", "show", ""},
 			on:       "GET /v1/nodes",
-			body:     clitest.ListOf(clitest.NodeRow, clitest.LostRow),
+			body:     clitest.ListOf(clitest.NodeRow, clitest.OfflineNodeRow),
 			want:     "backup-1\tonline\nbackup-2\toffline\n",
 			requests: "GET /v1/nodes?limit=200",
 		},
@@ -47,7 +47,7 @@ func TestCompletion(t *testing.T) {
 		{
 			args:     []string{"backup", "restore", ""},
 			on:       "GET /v1/backups",
-			body:     clitest.ListOf(clitest.DoneRow),
+			body:     clitest.ListOf(clitest.SucceededBackupRow),
 			want:     "b1\tweb-data succeeded\n",
 			requests: "GET /v1/backups?limit=200&status=succeeded&status=warning",
 		},

@@ -8,5 +8,5 @@
 // the table in complete.go says how to list that.
 //
 // The package may import format and usage, and of bcm otherwise only api/client, fsm and
-// textfile. It knows no command.
+// textfile. It defines no specific command.
 package command

@@ -130,14 +130,14 @@ func (r *resumableBody) Read(p []byte) (int, error) {
 // resume requests the rest of the file, with several attempts.
 func (r *resumableBody) resume(cause error) error {
 	for ; r.attempts < maxResumes; r.attempts++ {
-		if err := backoff.Sleep(r.ctx, r.grid.Pause); err != nil {
+		if err := backoff.Sleep(r.ctx, r.grid.RetryPause); err != nil {
 			return err
 		}
 
 		res, err := r.grid.managers.Continue(r.ctx, r.path, r.query, r.offset, r.etag)
 		if err != nil {
 			cause = r.grid.networkError(r.ctx, err)
-			if !Temporary(cause) {
+			if !IsTemporary(cause) {
 				return cause
 			}
 			continue

@@ -64,7 +64,7 @@ func TestDownloadResumes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := clitest.New(t)
-			w.Real = interruptingHandler(content, c.etag, c.ranges)
+			w.Handler = interruptingHandler(content, c.etag, c.ranges)
 			to := filepath.Join(t.TempDir(), "file")
 			got := w.Run("backup", "files", "b1", "/f", "--get", to)
 

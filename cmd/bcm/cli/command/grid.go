@@ -25,8 +25,8 @@ import (
 
 // Grid is a client for the managers of a grid.
 type Grid struct {
-	Retry time.Duration // how long a command retries while there is no leader
-	Pause time.Duration // between attempts
+	RetryFor   time.Duration // how long a command retries while there is no leader
+	RetryPause time.Duration // between attempts
 
 	managers *client.Grid
 	target   target
@@ -48,16 +48,16 @@ func newGrid(t target, pause time.Duration) (*Grid, error) {
 		Addresses: t.addrs,
 		Token:     t.token,
 		CA:        t.ca,
-		Public:    t.public,
+		Public:    t.trustSystemCAs,
 	}
 
-	if t.cert != "" {
-		cert, err := textfile.ReadPEM(t.cert)
+	if t.certFile != "" {
+		cert, err := textfile.ReadPEM(t.certFile)
 		if err != nil {
 			return nil, fmt.Errorf("reading the client certificate: %w", err)
 		}
 
-		key, err := textfile.ReadPEM(t.key)
+		key, err := textfile.ReadPEM(t.keyFile)
 		if err != nil {
 			return nil, fmt.Errorf("reading the key of the client certificate: %w", err)
 		}
@@ -76,10 +76,10 @@ func newGrid(t target, pause time.Duration) (*Grid, error) {
 	}
 
 	return &Grid{
-		Retry:    20 * pause,
-		Pause:    pause,
-		managers: g,
-		target:   t,
+		RetryFor:   20 * pause,
+		RetryPause: pause,
+		managers:   g,
+		target:     t,
 	}, nil
 }
 
@@ -98,7 +98,7 @@ func (g *Grid) Manager(ctx context.Context, ref string) (*Grid, error) {
 		return nil, err
 	}
 
-	return newGrid(t, g.Pause)
+	return newGrid(t, g.RetryPause)
 }
 
 // Node returns a node, and its raw JSON.
@@ -127,7 +127,7 @@ func Path(parts ...string) string {
 // unavailable was not carried out.
 func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
 	_, isStream := body.(io.Reader)
-	for waited := time.Duration(0); ; waited += g.Pause {
+	for waited := time.Duration(0); ; waited += g.RetryPause {
 		res, err := g.managers.Call(ctx, method, path, query, body)
 		if err == nil {
 			return res, nil
@@ -139,12 +139,12 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 		}
 
 		unavailable := fsm.CodeOf(err) == fsm.Unavailable && !errors.Is(err, ctx.Err())
-		mayRetry := !isStream && waited < g.Retry
+		mayRetry := !isStream && waited < g.RetryFor
 		if !unavailable || !mayRetry {
 			return nil, g.networkError(ctx, err)
 		}
 
-		if err := backoff.Sleep(ctx, g.Pause); err != nil {
+		if err := backoff.Sleep(ctx, g.RetryPause); err != nil {
 			return nil, err
 		}
 	}

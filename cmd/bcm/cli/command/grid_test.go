@@ -94,7 +94,7 @@ func TestErrorResponses(t *testing.T) {
 		},
 		{"fault", 500, `{"status":500,"code":"internal","detail":"a fault of ours","request_id":"r5"}`, 1,
 			"bcm: a fault of ours\n  (request r5; see the log of the manager)\n"},
-		{"no leader", 503, clitest.Leaderless, 1,
+		{"no leader", 503, clitest.NoLeaderResponse, 1,
 			"bcm: the managers have no leader at the moment; try again\n  (request r7; see the log of the manager)\n"},
 		{
 			name:   "perhaps done",
@@ -121,8 +121,8 @@ func TestErrorResponses(t *testing.T) {
 
 // Changes are retried during an election.
 func TestRetryDuringElection(t *testing.T) {
-	w := clitest.New(t).On("PATCH /v1/users/ada", 503, clitest.Leaderless).
-		On("PATCH /v1/users/ada", 503, clitest.Leaderless).
+	w := clitest.New(t).On("PATCH /v1/users/ada", 503, clitest.NoLeaderResponse).
+		On("PATCH /v1/users/ada", 503, clitest.NoLeaderResponse).
 		On("PATCH /v1/users/ada", 200, clitest.UserRow)
 	got := w.Run("user", "disable", "ada")
 	if got.Code != 0 || len(w.Requests) != 3 {

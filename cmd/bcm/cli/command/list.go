@@ -22,14 +22,14 @@ import (
 // Listing describes a list command: the source of its rows, its filters and its table
 // columns.
 type Listing[T any] struct {
-	Noun    string // "nodes"
-	Use     string // "list" when empty
-	Short   string
-	Path    string        // %s stands for the argument of a nested listing
-	PathOf  func() string // returns the path if it depends on flags
-	Filters []Filter
-	Columns func(a *App) []format.Column[T]
-	ID      func(row T) string
+	Noun        string // "nodes"
+	Use         string // "list" when empty
+	Short       string
+	Path        string        // %s stands for the argument of a nested listing
+	DynamicPath func() string // returns the path if it depends on flags
+	Filters     []Filter
+	Columns     func(a *App) []format.Column[T]
+	ID          func(row T) string
 	// CheckState, if set, returns an error if the rows are not in the desired state. The
 	// command still prints them, and exits with 3.
 	CheckState func(rows []T) error
@@ -47,12 +47,12 @@ type Filter struct {
 	Time   bool     // takes a time or an age
 }
 
-// ByOrigin filters by origin, because lists include the objects of SEP sesam servers.
-var ByOrigin = Filter{Name: "origin", Usage: "filter by origin: cluster, or the name of a SEP sesam server"}
+// OriginFilter filters by origin, because lists include the objects of SEP sesam servers.
+var OriginFilter = Filter{Name: "origin", Usage: "filter by origin: cluster, or the name of a SEP sesam server"}
 
 const (
-	// MaxPage is the maximum number of rows that the API returns at once.
-	MaxPage = 1000
+	// MaxPageSize is the maximum number of rows that the API returns at once.
+	MaxPageSize = 1000
 	// DefaultLimit is the number of rows that lists show by default.
 	DefaultLimit = 100
 )
@@ -148,8 +148,8 @@ func normalizeSearchFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 
 // requestPath returns the path of the listing, below the object in args if it takes one.
 func (l Listing[T]) requestPath(args []string) string {
-	if l.PathOf != nil {
-		return l.PathOf()
+	if l.DynamicPath != nil {
+		return l.DynamicPath()
 	}
 	if len(args) == 0 {
 		return l.Path
@@ -171,7 +171,7 @@ func (f Filter) add(cmd *cobra.Command) {
 	case len(f.Values) > 0:
 		FlagValues(cmd, f.Name, f.Values)
 	case f.Noun != "":
-		FlagNames(cmd, f.Name, f.Noun)
+		FlagNoun(cmd, f.Name, f.Noun)
 	}
 }
 
@@ -252,9 +252,9 @@ func (g *Grid) forEachPage(
 	visit func(Page) error,
 ) error {
 	for received := 0; ; {
-		pageSize := MaxPage
+		pageSize := MaxPageSize
 		if limit > 0 {
-			pageSize = min(limit-received, MaxPage)
+			pageSize = min(limit-received, MaxPageSize)
 		}
 
 		query.Set("limit", strconv.Itoa(pageSize))

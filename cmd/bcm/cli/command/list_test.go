@@ -9,7 +9,7 @@ import (
 )
 
 func TestListQuiet(t *testing.T) {
-	w := clitest.New(t).On("GET /v1/backups", 200, clitest.ListOf(clitest.DoneRow, clitest.LiveRow))
+	w := clitest.New(t).On("GET /v1/backups", 200, clitest.ListOf(clitest.SucceededBackupRow, clitest.RunningBackupRow))
 	got := w.Run("backup", "list", "-q")
 	if got.Out != "b1\nb2\n" || got.Code != 0 {
 		t.Errorf("%+v", got)
@@ -96,7 +96,7 @@ func TestListFollowsCursors(t *testing.T) {
 	pages := func(t *testing.T) *clitest.Harness {
 		return clitest.New(t).
 			On("GET /v1/nodes", 200, `{"items":[`+clitest.NodeRow+`],"total":3,"next":"p2"}`).
-			On("GET /v1/nodes", 200, `{"items":[`+clitest.LostRow+`],"total":3,"next":"p3"}`).
+			On("GET /v1/nodes", 200, `{"items":[`+clitest.OfflineNodeRow+`],"total":3,"next":"p3"}`).
 			On("GET /v1/nodes", 200, `{"items":[`+clitest.NodeRow+`],"total":3}`)
 	}
 

@@ -20,8 +20,8 @@ type unreachableError struct {
 func (e *unreachableError) Error() string { return e.text }
 func (e *unreachableError) Unwrap() error { return e.err }
 
-// Unreachable reports whether err says that no manager could be reached.
-func Unreachable(err error) bool {
+// IsUnreachable reports whether err says that no manager could be reached.
+func IsUnreachable(err error) bool {
 	_, ok := errors.AsType[*unreachableError](err)
 	return ok
 }
@@ -89,9 +89,9 @@ func certificateHint(err error) string {
 	return ""
 }
 
-// Temporary reports whether a call may succeed a little later: no manager answers at the
+// IsTemporary reports whether a call may succeed a little later: no manager answers at the
 // moment, or there is no leader.
-func Temporary(err error) bool {
-	noAnswer := Unreachable(err) && certificateHint(err) == ""
+func IsTemporary(err error) bool {
+	noAnswer := IsUnreachable(err) && certificateHint(err) == ""
 	return noAnswer || fsm.CodeOf(err) == fsm.Unavailable
 }

@@ -8,8 +8,8 @@ import (
 	"bcm/cmd/bcm/cli/format"
 )
 
-// OldCopies describes how much space old copies take, and when it will be freed.
-func (a *App) OldCopies(all ...client.OldCopies) string {
+// OldCopiesText describes how much space old copies take, and when it will be freed.
+func (a *App) OldCopiesText(all ...client.OldCopies) string {
 	var texts []string
 	for _, o := range all {
 		size := "size not known yet"

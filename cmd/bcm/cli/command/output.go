@@ -62,7 +62,7 @@ func (o Output) Write(cmd *cobra.Command, data []byte, text string, args ...any)
 // Table prints rows as a table.
 func Table[T any](a *App, cmd *cobra.Command, columns []format.Column[T], rows []T) error {
 	out := cmd.OutOrStdout()
-	return format.Table(out, a.colours(out), columns, rows)
+	return format.Table(out, a.useColours(out), columns, rows)
 }
 
 // PrintObject prints an object as fields, or its raw JSON.

@@ -26,7 +26,7 @@ func (a *App) Poll(ctx context.Context, errs io.Writer, check func() (done bool,
 			outageStart = time.Time{}
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case !Temporary(err):
+		case !IsTemporary(err):
 			return err
 		case outageStart.IsZero():
 			outageStart = a.Now()

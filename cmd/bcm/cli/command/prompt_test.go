@@ -19,7 +19,7 @@ func TestDestructiveCommandsNeedTerminal(t *testing.T) {
 		t.Run(line, func(t *testing.T) {
 			w := clitest.New(t)
 			w.Stdin = "y\n"
-			got := w.Run(clitest.Words(line)...)
+			got := w.Run(clitest.SplitArgs(line)...)
 			if got.Code != 2 ||
 				!strings.Contains(got.Err, "there is no terminal to ask on; to confirm, add --yes") ||
 				len(w.Requests) > 0 {

@@ -97,8 +97,8 @@ func (a *App) saveSession(s session) (err error) {
 	return nil
 }
 
-// dropSession deletes the session file.
-func (a *App) dropSession() error {
+// deleteSession deletes the session file.
+func (a *App) deleteSession() error {
 	err := os.Remove(a.sessionFile())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("deleting the session: %w", err)
@@ -129,7 +129,7 @@ func (a *App) LogIn(ctx context.Context, g *Grid, name, password string) (client
 func (a *App) LogOut(ctx context.Context) (bool, error) {
 	stored, err := a.loadSession()
 	if err != nil || stored.Token == "" {
-		return false, errors.Join(err, a.dropSession())
+		return false, errors.Join(err, a.deleteSession())
 	}
 
 	g, err := newGrid(target{
@@ -145,7 +145,7 @@ func (a *App) LogOut(ctx context.Context) (bool, error) {
 	if fsm.CodeOf(err) == fsm.Unauthorized {
 		err = nil // already ended
 	}
-	if err = errors.Join(err, a.dropSession()); err != nil {
+	if err = errors.Join(err, a.deleteSession()); err != nil {
 		return true, fmt.Errorf("the local session is deleted, but it may still be valid on the managers: %w", err)
 	}
 

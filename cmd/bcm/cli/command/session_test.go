@@ -11,7 +11,7 @@ import (
 
 const loggedIn = `{"token":"bcms_secret","expires_at":"2026-03-02T00:00:00Z","user":` + clitest.UserRow + `}`
 
-func sessionPath(w *clitest.Harness) string { return filepath.Join(w.Config, "bcm", "session.json") }
+func sessionPath(w *clitest.Harness) string { return filepath.Join(w.ConfigDir, "bcm", "session.json") }
 
 func TestLoginKeepsTheSession(t *testing.T) {
 	w := clitest.New(t).On("POST /v1/login", 200, loggedIn).On("GET /v1/nodes", 200, clitest.ListOf(clitest.NodeRow)).

@@ -19,13 +19,13 @@ import (
 
 // target is the grid to connect to, and the credentials.
 type target struct {
-	addrs     []string // URLs of managers
-	isDefault bool     // addrs is only the default
-	token     string
-	ca        []byte // PEM; nil for the system's certificate authorities
-	public    bool   // trust the system's certificate authorities as well
-	cert      string // files with a client certificate and its key
-	key       string
+	addrs          []string // URLs of managers
+	isDefault      bool     // no address was given, so addrs is localAddr
+	token          string
+	ca             []byte // PEM; nil for the system's certificate authorities
+	trustSystemCAs bool   // trust the system's certificate authorities as well
+	certFile       string // files with a client certificate and its key
+	keyFile        string
 }
 
 // localAddr is the default address of a manager on this machine.
@@ -39,8 +39,8 @@ func (a *App) target() (target, error) {
 		return target{}, err
 	}
 
-	t := target{cert: a.Env("BCM_CLIENT_CERT"), key: a.Env("BCM_CLIENT_KEY")}
-	if (t.cert == "") != (t.key == "") {
+	t := target{certFile: a.Env("BCM_CLIENT_CERT"), keyFile: a.Env("BCM_CLIENT_KEY")}
+	if (t.certFile == "") != (t.keyFile == "") {
 		return target{}, usage.Errorf("BCM_CLIENT_CERT and BCM_CLIENT_KEY are needed together, but only one is set")
 	}
 	if t.addrs, err = parseAddresses(cmp.Or(a.addr, a.Env("BCM_ADDR"))); err != nil {
@@ -55,7 +55,7 @@ func (a *App) target() (target, error) {
 	if isSubset(t.addrs, stored.Addr) {
 		t.token = cmp.Or(t.token, stored.Token)
 		// since login, a manager may have got a certificate of a public authority
-		t.ca, t.public = []byte(stored.CA), true
+		t.ca, t.trustSystemCAs = []byte(stored.CA), true
 	}
 
 	if len(t.addrs) == 0 {
@@ -66,7 +66,7 @@ func (a *App) target() (target, error) {
 		if t.ca, err = textfile.ReadPEM(file); err != nil {
 			return target{}, fmt.Errorf("reading the certificate authority: %w", err)
 		}
-		t.public = false // an explicit CA is the only one to trust
+		t.trustSystemCAs = false // an explicit CA is the only one to trust
 	}
 
 	return t, nil

@@ -32,9 +32,9 @@ func newDisplay(a *command.App, cmd *cobra.Command, what string, quiet bool) dis
 	}
 
 	return &progressLines{
-		out:  errs,
-		what: what,
-		now:  a.Now,
+		out:   errs,
+		label: what,
+		now:   a.Now,
 	}
 }
 
@@ -47,7 +47,7 @@ func (noProgress) end()       {}
 // progressLines prints a line whenever the state changes, and the progress at intervals.
 type progressLines struct {
 	out       io.Writer
-	what      string
+	label     string
 	now       func() time.Time
 	lastState string
 	printedAt time.Time
@@ -57,7 +57,7 @@ type progressLines struct {
 const lineInterval = 10 * time.Second
 
 func (l *progressLines) update(r Run) {
-	state := stateOf(r)
+	state := stateText(r)
 	p := r.Progress
 	hasProgress := p != nil && r.Status == fsm.Running
 	if hasProgress {
@@ -74,13 +74,13 @@ func (l *progressLines) update(r Run) {
 		state += ": " + Text(r.Progress)
 	}
 
-	fmt.Fprintf(l.out, "%s: %s\n", l.what, state)
+	fmt.Fprintf(l.out, "%s: %s\n", l.label, state)
 }
 
 func (l *progressLines) end() {}
 
-// stateOf describes the state of a run, with its node and attempt.
-func stateOf(r Run) string {
+// stateText describes the state of a run, with its node and attempt.
+func stateText(r Run) string {
 	text := string(r.Status)
 	if r.Node != "" && !r.Status.Ended() {
 		text += " on " + format.Line(r.Node)
@@ -140,7 +140,7 @@ type bar struct {
 
 func (b *bar) update(r Run) {
 	var done, total int64
-	text := stateOf(r)
+	text := stateText(r)
 	p := r.Progress
 	if p != nil && r.Status == fsm.Running {
 		done, total = p.Bytes, p.TotalBytes

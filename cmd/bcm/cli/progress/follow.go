@@ -34,11 +34,11 @@ type Run struct {
 
 // Watched describes a backup or job to wait for.
 type Watched struct {
-	Noun     string // "backup", "restore"
-	ID       string
-	Path     string
-	Done     func(r Run) string // returns the message for success
-	Complete bool               // treat warnings as a failure
+	Noun           string // "backup", "restore"
+	ID             string
+	Path           string
+	SuccessText    func(r Run) string // returns the message for success
+	FailOnWarnings bool               // treat warnings as a failure
 }
 
 // Follow waits until a backup or job finishes, and shows its progress: as a bar on a
@@ -87,17 +87,17 @@ func (f Watched) printResult(out io.Writer, r Run, silent bool) error {
 	switch r.Status {
 	case fsm.Succeeded:
 		if !silent {
-			fmt.Fprintln(out, format.Clean(f.Done(r)))
+			fmt.Fprintln(out, format.Clean(f.SuccessText(r)))
 		}
 		return nil
 	case fsm.Warning:
 		if !silent {
 			fmt.Fprintf(out, "%s\nwith %s: %s%s\n",
-				format.Clean(f.Done(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"),
+				format.Clean(f.SuccessText(r)), format.Plural(max(r.Stats.Warnings, 1), "warning"),
 				format.Line(r.Error), f.logHint(r))
 		}
 
-		if f.Complete {
+		if f.FailOnWarnings {
 			return usage.Unmetf("%s %s is not complete: %s", f.Noun, f.ID, format.Line(r.Error))
 		}
 
@@ -172,10 +172,10 @@ func Start(
 	}
 
 	return Follow(a, cmd, g, Watched{
-		Noun: j.Noun,
-		ID:   started.ID,
-		Path: command.Path(j.Collection, started.ID),
-		Done: done,
+		Noun:        j.Noun,
+		ID:          started.ID,
+		Path:        command.Path(j.Collection, started.ID),
+		SuccessText: done,
 	}, o)
 }
 

@@ -75,7 +75,7 @@ func TestWatch(t *testing.T) {
 func TestWatchSurvivesFailover(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b9", 200, status("running"))
 	for range 30 { // longer than a single call retries
-		w.On("GET /v1/backups/b9", 503, clitest.Leaderless)
+		w.On("GET /v1/backups/b9", 503, clitest.NoLeaderResponse)
 	}
 
 	w.On("GET /v1/backups/b9", 200, status("succeeded"))

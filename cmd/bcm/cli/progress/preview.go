@@ -6,7 +6,7 @@ import (
 	"bcm/cmd/bcm/cli/command"
 )
 
-// Preview runs a job that prepares a question, and returns its result. Like the question, the
+// Preview runs a dry run before a confirmation prompt, and returns its result. Like the prompt, the
 // description goes to standard error, because standard output is for the job that follows.
 func Preview(a *command.App, cmd *cobra.Command, j Job, body command.Changes, describe func(Run) string) (Run, error) {
 	defer cmd.SetOut(cmd.OutOrStdout())

@@ -57,7 +57,7 @@ func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 	for _, c := range all.Items {
 		fmt.Fprintln(out, format.Line(fmt.Sprintf("%s %s (%s)", c.Kind, c.Name, strings.Join(c.Fields, ", "))))
 		for _, s := range c.Sides {
-			text := factsText(c.Kind, s.Facts)
+			text := objectVersionText(c.Kind, s.Facts)
 			if s.Origin != "cluster" && s.Facts != nil {
 				text += "; " + changedText(a, s.ChangedAt, s.ChangedBy)
 			}
@@ -66,8 +66,8 @@ func writeConflicts(a *command.App, cmd *cobra.Command, all client.Conflicts) {
 	}
 }
 
-// factsText describes an object as one origin has it.
-func factsText(kind string, f *client.SyncFact) string {
+// objectVersionText describes an object as one origin has it.
+func objectVersionText(kind string, f *client.SyncFact) string {
 	if f == nil {
 		return "does not have it"
 	}

@@ -17,21 +17,21 @@ import (
 // connectionFlags change how the cluster connects to a SEP sesam server.
 type connectionFlags struct {
 	address, user, passwordFile, fingerprint, via string
-	password, trust, yes                          bool
+	askPassword, trust, yes                       bool
 }
 
 func (in *connectionFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&in.address, "address", "", "URL of a SEP sesam server, such as https://HOST:11401")
 	f.StringVar(&in.user, "user", "", "account on the server; needs all rights")
-	f.BoolVar(&in.password, "password", false, "ask for the account's password")
+	f.BoolVar(&in.askPassword, "password", false, "ask for the account's password")
 	command.PasswordFlag(cmd, &in.passwordFile)
 	f.BoolVar(&in.trust, "trust", false, "show the server's present certificate and ask whether to trust it")
 	f.StringVar(&in.fingerprint, "fingerprint", "", "SHA-256 fingerprint of the trusted certificate")
 	f.StringVar(&in.via, "via", "", "ID or name of the node that connects to the server; '' for any manager")
 	command.YesFlag(cmd, &in.yes)
-	command.FlagNames(cmd, "user", "account")
-	command.FlagNames(cmd, "via", "node")
+	command.FlagNoun(cmd, "user", "account")
+	command.FlagNoun(cmd, "via", "node")
 }
 
 // addTo adds the values of the flags to a request body.
@@ -68,7 +68,7 @@ func (in *connectionFlags) addTo(a *command.App, cmd *cobra.Command, ref string,
 		body["fingerprint"] = fingerprint
 	}
 
-	if in.password || in.passwordFile != "" {
+	if in.askPassword || in.passwordFile != "" {
 		password, err := a.Password(cmd, in.passwordFile, "Password of the account on the server: ", false)
 		if err != nil {
 			return err

@@ -101,7 +101,7 @@ type credentialFlags struct {
 	kind, url, domain, userBase, base, manager, secretFile string
 	rank                                                   int
 	servers                                                []string
-	secret, enabled                                        bool
+	askSecret, enabled                                     bool
 }
 
 func (options *credentialFlags) flags(cmd *cobra.Command) {
@@ -116,11 +116,11 @@ func (options *credentialFlags) flags(cmd *cobra.Command) {
 	f.StringSliceVar(&options.servers, "server", nil,
 		"server that gets the credential; may be repeated; * for all managed servers")
 	f.BoolVar(&options.enabled, "enabled", true, "let users of the directory log in")
-	f.BoolVar(&options.secret, "secret", false, "ask for the secret")
+	f.BoolVar(&options.askSecret, "secret", false, "ask for the secret")
 	f.StringVar(&options.secretFile, "secret-file", "",
 		`file with the secret in its first line; "-" for standard input`)
 	command.FlagValues(cmd, "type", directoryTypes())
-	command.FlagNames(cmd, "manager", "directory entry")
+	command.FlagNoun(cmd, "manager", "directory entry")
 }
 
 func (options *credentialFlags) body(a *command.App, cmd *cobra.Command, name string) (command.Changes, error) {
@@ -135,7 +135,7 @@ func (options *credentialFlags) body(a *command.App, cmd *cobra.Command, name st
 	body.AddFlag(cmd, "server", "servers", append([]string{}, options.servers...))
 	body.AddFlag(cmd, "enabled", "enabled", options.enabled)
 
-	if options.secret || options.secretFile != "" {
+	if options.askSecret || options.secretFile != "" {
 		secret, err := a.Password(cmd, options.secretFile, "Secret of "+format.Line(name)+": ", true)
 		if err != nil {
 			return nil, err

@@ -123,8 +123,8 @@ func parseEntrances(texts []string) ([]client.Entrance, error) {
 
 func parsePort(text string) (int64, error) { return strconv.ParseInt(text, 10, 32) }
 
-// wayTitle returns the label of one way to reach a server.
-func wayTitle(w client.Way, ports []client.Entrance) string {
+// accessPathTitle returns the label of one way to reach a server.
+func accessPathTitle(w client.Way, ports []client.Entrance) string {
 	switch w.Way {
 	case "passthrough":
 		return "Base address"
@@ -142,9 +142,9 @@ func wayTitle(w client.Way, ports []client.Entrance) string {
 	}
 }
 
-// wayText returns the addresses to configure on a client, and the managers where this way
-// is closed.
-func wayText(w client.Way) string {
+// accessPathText returns the addresses to configure on a client, and the managers on which this
+// access path is closed.
+func accessPathText(w client.Way) string {
 	lines := slices.Clone(w.At)
 	switch {
 	case len(lines) == 0:

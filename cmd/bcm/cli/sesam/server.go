@@ -38,7 +38,7 @@ func (in *serverFlags) flags(cmd *cobra.Command) {
 	f.BoolVar(&in.passThrough, "passthrough", false, "let the server's own clients connect through the managers")
 	command.PasswordFlag(cmd, &in.passwordFile)
 	command.YesFlag(cmd, &in.yes)
-	command.FlagNames(cmd, "via", "node")
+	command.FlagNoun(cmd, "via", "node")
 }
 
 // nodeAdd returns the command that adds a SEP sesam server. Other nodes join with a token.
@@ -160,7 +160,7 @@ func ServerFields(n client.Node) []format.Field {
 	}
 
 	for _, w := range s.Ways {
-		fields = append(fields, format.Field{wayTitle(w, s.Entrances), wayText(w)})
+		fields = append(fields, format.Field{accessPathTitle(w, s.Entrances), accessPathText(w)})
 	}
 
 	for _, what := range slices.Sorted(maps.Keys(s.Lacks)) {

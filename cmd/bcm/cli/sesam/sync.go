@@ -145,7 +145,7 @@ func writeDiff(a *command.App, cmd *cobra.Command, d client.SyncDiff) {
 		fmt.Fprintln(out, format.Line(text))
 		if s.Do == "change" {
 			fmt.Fprintf(out, "  server   %s\n  cluster  %s\n",
-				format.Line(factsText(s.Kind, s.Found)), format.Line(factsText(s.Kind, s.Wanted)))
+				format.Line(objectVersionText(s.Kind, s.Found)), format.Line(objectVersionText(s.Kind, s.Wanted)))
 		}
 	}
 

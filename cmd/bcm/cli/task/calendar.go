@@ -81,7 +81,7 @@ func parseRule(words []string) (r fsm.Rule, ok bool) {
 	return r, true
 }
 
-// Midnight has two names. The API only knows the first.
+// Users write midnight as 00:00 or 24:00. The API accepts only 00:00.
 const (
 	startOfDay = "00:00"
 	endOfDay   = "24:00"

@@ -16,7 +16,7 @@ func clients(a *command.App) *cobra.Command {
 			Path:    command.Path("clients"),
 			Columns: clientColumns,
 			ID:      func(c client.Client) string { return c.Id },
-			Filters: []command.Filter{{Name: "repository", Usage: "filter by repository"}, command.ByOrigin},
+			Filters: []command.Filter{{Name: "repository", Usage: "filter by repository"}, command.OriginFilter},
 		}),
 		command.Show(a, command.Object[client.Client]{
 			Noun:   "client",

@@ -58,7 +58,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes,
 	task.AddFlag(cmd, "schedule", "schedule", e.task.schedule)
 
 	for _, k := range e.task.retentionFlags() {
-		task.AddFlag(cmd, k.flag, "retention", e.task.keep)
+		task.AddFlag(cmd, k.flag, "retention", e.task.retention)
 	}
 
 	if e.noTask && len(task) > 0 {
@@ -92,7 +92,7 @@ func (e *enrollFlags) body(a *command.App, cmd *cobra.Command) (command.Changes,
 		return nil, usage.Errorf("%s: --zone can't be combined with --schedule or --no-task", cmd.CommandPath())
 	}
 
-	backup.WarnOfExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
+	backup.WarnAboutExcludes(cmd, fsm.Source{}, fsm.Source{Exclude: e.exclude})
 
 	return body, nil
 }

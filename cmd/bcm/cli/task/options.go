@@ -17,10 +17,10 @@ import (
 
 // taskOptionFlags are the flags for the options of a task.
 type taskOptionFlags struct {
-	labels, limits, pre, post               []string
-	priority                                int8
-	retries                                 int32
-	maxRuntime, retryPause, timeout, maxAge string
+	labels, bandwidthLimits, pre, post             []string
+	priority                                       int8
+	maxAttempts                                    int32
+	maxRuntime, retryPause, commandTimeout, maxAge string
 }
 
 func (c *taskOptionFlags) flags(cmd *cobra.Command) {
@@ -29,10 +29,10 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f.Int8Var(&c.priority, "priority", 0, "queued backups with a higher priority start first; -100 to 100")
 	f.StringVar(&c.maxRuntime, "max-runtime", "",
 		`stop a backup after this time and mark it as failed, such as 6h; "" for no limit`)
-	f.Int32Var(&c.retries, "retry", 0, "maximum number of attempts, including the first one")
+	f.Int32Var(&c.maxAttempts, "retry", 0, "maximum number of attempts, including the first one")
 	f.StringVar(&c.retryPause, "retry-pause", "",
 		"delay before the second attempt; doubles with each further one (default 1m)")
-	f.StringArrayVar(&c.limits, "limit", nil,
+	f.StringArrayVar(&c.bandwidthLimits, "limit", nil,
 		`bandwidth limit per second, optionally for some hours: `+
 			`'10MiB', '10MiB 08:00-18:00 Europe/Berlin'; may be repeated; "" for none`)
 	f.StringArrayVar(&c.pre, "pre", nil,
@@ -40,7 +40,7 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 			`repeat for arguments; "" for none`)
 	f.StringArrayVar(&c.post, "post", nil,
 		`command to run after the backup, even if it failed; repeat for arguments; "" for none`)
-	f.StringVar(&c.timeout, "command-timeout", "", "time limit for each of --pre and --post (default 10m)")
+	f.StringVar(&c.commandTimeout, "command-timeout", "", "time limit for each of --pre and --post (default 10m)")
 	f.StringVar(&c.maxAge, "max-age", "",
 		`raise an alert when the newest good backup is older than this, such as 26h or 8d; `+
 			`"" to derive it from the schedule`)
@@ -61,8 +61,8 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 		return usage.Errorf("%s: --retry-pause needs --retry", cmd.CommandPath())
 	}
 
-	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.retries, Pause: optional(c.retryPause)})
-	limits, err := parseLimits(c.limits)
+	body.AddFlag(cmd, "retry", "retry", client.Retry{Attempts: c.maxAttempts, Pause: nilIfEmpty(c.retryPause)})
+	limits, err := parseLimits(c.bandwidthLimits)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 	body.AddFlag(cmd, "limit", "bandwidth", limits)
 	body.AddFlag(cmd, "pre", "pre", commandArguments(c.pre))
 	body.AddFlag(cmd, "post", "post", commandArguments(c.post))
-	body.AddFlag(cmd, "command-timeout", "command_timeout", c.timeout)
+	body.AddFlag(cmd, "command-timeout", "command_timeout", c.commandTimeout)
 
 	if c.maxAge != "" {
 		age, err := usage.Duration(c.maxAge)
@@ -84,8 +84,8 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 	return nil
 }
 
-// optional returns nil for an empty string.
-func optional(text string) *string {
+// nilIfEmpty returns nil for an empty string.
+func nilIfEmpty(text string) *string {
 	if text == "" {
 		return nil
 	}

@@ -15,8 +15,8 @@ import (
 	"bcm/fsm"
 )
 
-// pathsTimeout is how long "task add" waits for the check of all paths.
-const pathsTimeout = 5 * time.Second
+// pathCheckTimeout is how long "task add" waits for the check of all paths.
+const pathCheckTimeout = 5 * time.Second
 
 // folderListingPath returns the API path that lists the folders available to a task.
 func folderListingPath(client string, nodes []string) string {
@@ -37,10 +37,10 @@ func completePaths(a *command.App, cmd *cobra.Command, from func() string) {
 	}
 }
 
-// warnOfPaths prints a warning for each path of a new task that the agent can't read now. If the
-// agent can't be asked, it prints one warning with the reason.
-func warnOfPaths(a *command.App, cmd *cobra.Command, from string, paths []string) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), pathsTimeout)
+// warnAboutUnreadablePaths prints a warning for each path of a new task that the agent can't read
+// now. If the agent can't be asked, it prints one warning with the reason.
+func warnAboutUnreadablePaths(a *command.App, cmd *cobra.Command, from string, paths []string) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), pathCheckTimeout)
 	defer cancel()
 
 	warn := func(text string, args ...any) {

@@ -27,7 +27,7 @@ func taskRetention(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := make(command.Changes)
 			for _, k := range t.retentionFlags() {
-				body.AddFlag(cmd, k.flag, "retention", t.keep)
+				body.AddFlag(cmd, k.flag, "retention", t.retention)
 			}
 
 			data, err := a.Send(cmd, "POST", command.Path("tasks", args[0], "retention", "preview"), body)

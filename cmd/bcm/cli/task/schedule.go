@@ -26,7 +26,7 @@ func schedules(a *command.App) *cobra.Command {
 					Usage: "true: only enabled schedules; false: only disabled ones",
 					YesNo: true,
 				},
-				command.ByOrigin,
+				command.OriginFilter,
 			},
 		}),
 		command.Show(a, command.Object[client.Schedule]{
@@ -48,7 +48,7 @@ func schedulePath(ref string) string { return command.Path("schedules", ref) }
 func scheduleColumns(a *command.App) []format.Column[client.Schedule] {
 	return []format.Column[client.Schedule]{
 		{Title: "name", Cell: func(s client.Schedule) string { return s.Name }},
-		{Title: "when", Cell: func(s client.Schedule) string { return timesText(s, "; ") }},
+		{Title: "when", Cell: func(s client.Schedule) string { return scheduleText(s, "; ") }},
 		{Title: "zone", Cell: func(s client.Schedule) string { return s.Zone }},
 		{Title: "missed runs", Cell: func(s client.Schedule) string { return s.Missed }},
 		{
@@ -74,8 +74,8 @@ func scheduleState(s client.Schedule) string {
 	return format.Enabled(s.Enabled)
 }
 
-// timesText formats the cron expression or the calendar of a schedule.
-func timesText(s client.Schedule, separator string) string {
+// scheduleText formats the cron expression or the calendar of a schedule.
+func scheduleText(s client.Schedule, separator string) string {
 	texts := make([]string, 0, len(s.Calendar))
 	for _, r := range s.Calendar {
 		texts = append(texts, ruleText(r))
@@ -95,7 +95,7 @@ func scheduleFields(a *command.App, s client.Schedule) []format.Field {
 	return []format.Field{
 		{"Name", s.Name},
 		{"ID", s.Id},
-		{"When", timesText(s, "\n")},
+		{"When", scheduleText(s, "\n")},
 		{"Time zone", s.Zone},
 		{"Window", cmp.Or(s.Window, defaultUnlessRemote(s.SeenAt, "no limit"))},
 		{"Jitter", s.Jitter},
@@ -113,13 +113,13 @@ func scheduleFields(a *command.App, s client.Schedule) []format.Field {
 type scheduleFlags struct {
 	name, cron, zone, missed, window, jitter string
 	enabled                                  bool
-	on                                       []string
+	calendarRules                            []string
 }
 
 func (s *scheduleFlags) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&s.cron, "cron", "", "cron expression: minute, hour, day, month and weekday, such as '30 2 * * 1-5'")
-	f.StringArrayVar(&s.on, "on", nil,
+	f.StringArrayVar(&s.calendarRules, "on", nil,
 		"calendar rule instead of --cron: 'daily 02:30', 'mon,fri 18:00 22:00', 'day 15 02:30', "+
 			"'last day 23:00' or 'first sun 02:30'; may be repeated")
 	f.StringVar(&s.zone, "zone", "", "time zone, such as Europe/Berlin (default UTC)")
@@ -138,8 +138,8 @@ func (s *scheduleFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	}
 
 	body.AddFlag(cmd, "cron", "cron", s.cron)
-	if len(s.on) > 0 {
-		rules, err := parseRules(s.on)
+	if len(s.calendarRules) > 0 {
+		rules, err := parseRules(s.calendarRules)
 		if err != nil {
 			return nil, err
 		}

@@ -53,12 +53,12 @@ func slotColumns(a *command.App) []format.Column[client.Slot] {
 			Cell:       func(s client.Slot) string { return format.NonZero(s.Others, format.Count) },
 			AlignRight: true,
 		},
-		{Title: "started in the same minute", Cell: collisions},
+		{Title: "started in the same minute", Cell: concurrentTasksText},
 	}
 }
 
-// collisions lists the other tasks that start in the same minute.
-func collisions(s client.Slot) string {
+// concurrentTasksText lists the other tasks that start in the same minute.
+func concurrentTasksText(s client.Slot) string {
 	names := strings.Join(s.Tasks, ", ")
 	if more := s.Others - int64(len(s.Tasks)); more > 0 {
 		return fmt.Sprintf("%s and %d more", names, more)

@@ -30,7 +30,7 @@ func tasks(a *command.App) *cobra.Command {
 					Usage: "true: only enabled tasks; false: only disabled ones",
 					YesNo: true,
 				},
-				command.ByOrigin,
+				command.OriginFilter,
 			},
 		}),
 		command.Show(a, command.Object[client.Task]{
@@ -39,7 +39,7 @@ func tasks(a *command.App) *cobra.Command {
 			Fields: taskFields,
 		}),
 		taskAdd(a), taskUpdate(a), taskRetention(a),
-		backup.Run(a, "run TASK", "Run a task now"),
+		backup.RunCommand(a, "run TASK", "Run a task now"),
 		command.Set(a, command.Setter{
 			Use:   "enable TASK",
 			Short: "Let a task's schedule start it again",
@@ -134,7 +134,7 @@ type taskFlags struct {
 	source                backup.SourceFlags
 	options               taskOptionFlags
 	commands              backup.CommandFlags
-	keep                  fsm.Retention
+	retention             fsm.Retention
 	nodes                 []string
 }
 
@@ -147,29 +147,29 @@ func (t *taskFlags) flags(cmd *cobra.Command) {
 	t.addRetentionFlags(cmd)
 	t.options.flags(cmd)
 	t.commands.Flags(cmd)
-	command.FlagNames(cmd, "node", "backup manager")
+	command.FlagNoun(cmd, "node", "backup manager")
 }
 
 func (t *taskFlags) addRetentionFlags(cmd *cobra.Command) {
 	for _, k := range t.retentionFlags() {
-		cmd.Flags().IntVar(k.n, k.flag, 0, "number of backups to keep: "+k.usage)
+		cmd.Flags().IntVar(k.count, k.flag, 0, "number of backups to keep: "+k.usage)
 	}
 }
 
-// keepFlag is the flag for one number of a retention.
-type keepFlag struct {
+// retentionFlag is the flag for one number of a retention.
+type retentionFlag struct {
 	flag, usage string
-	n           *int
+	count       *int
 }
 
-func (t *taskFlags) retentionFlags() []keepFlag {
-	return []keepFlag{
-		{"keep-last", "the last ones", &t.keep.Last},
-		{"keep-hourly", "the last of each hour", &t.keep.Hourly},
-		{"keep-daily", "the last of each day", &t.keep.Daily},
-		{"keep-weekly", "the last of each week", &t.keep.Weekly},
-		{"keep-monthly", "the last of each month", &t.keep.Monthly},
-		{"keep-yearly", "the last of each year", &t.keep.Yearly},
+func (t *taskFlags) retentionFlags() []retentionFlag {
+	return []retentionFlag{
+		{"keep-last", "the last ones", &t.retention.Last},
+		{"keep-hourly", "the last of each hour", &t.retention.Hourly},
+		{"keep-daily", "the last of each day", &t.retention.Daily},
+		{"keep-weekly", "the last of each week", &t.retention.Weekly},
+		{"keep-monthly", "the last of each month", &t.retention.Monthly},
+		{"keep-yearly", "the last of each year", &t.retention.Yearly},
 	}
 }
 
@@ -177,12 +177,12 @@ func (t *taskFlags) retentionFlags() []keepFlag {
 func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (command.Changes, error) {
 	body := make(command.Changes)
 	if t.source.IsSet(cmd) {
-		source, err := t.source.Change(cmd, old)
+		source, err := t.source.ApplyTo(cmd, old)
 		if err != nil {
 			return nil, err
 		}
 
-		backup.WarnOfExcludes(cmd, old, source)
+		backup.WarnAboutExcludes(cmd, old, source)
 		body["source"] = source
 	}
 
@@ -191,7 +191,7 @@ func (t *taskFlags) body(a *command.App, cmd *cobra.Command, old fsm.Source) (co
 	body.AddFlag(cmd, "node", "nodes", append([]string{}, t.nodes...))
 
 	for _, k := range t.retentionFlags() {
-		body.AddFlag(cmd, k.flag, "retention", t.keep)
+		body.AddFlag(cmd, k.flag, "retention", t.retention)
 	}
 
 	if err := t.options.body(cmd, body); err != nil {
@@ -215,7 +215,7 @@ func taskAdd(a *command.App) *cobra.Command {
   bcm task add db --client db-1 --shell 'pg_dump shop | gzip' --file shop.sql.gz`,
 		Args: usage.Args("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := usage.NeedFlags(cmd, "client"); err != nil {
+			if err := usage.RequireFlags(cmd, "client"); err != nil {
 				return err
 			}
 
@@ -239,7 +239,7 @@ func taskAdd(a *command.App) *cobra.Command {
 				return err
 			}
 
-			warnOfPaths(a, cmd, folderListingPath(client, t.nodes), t.source.PersistentPaths(cmd))
+			warnAboutUnreadablePaths(a, cmd, folderListingPath(client, t.nodes), t.source.PersistentPaths(cmd))
 			return nil
 		},
 	}
@@ -269,15 +269,15 @@ func changedRetention(a *command.App, cmd *cobra.Command, task string, t *taskFl
 		return fsm.Retention{}, err
 	}
 
-	given := (&taskFlags{keep: t.keep}).retentionFlags()
-	t.keep = current.Retention
+	given := (&taskFlags{retention: t.retention}).retentionFlags()
+	t.retention = current.Retention
 	for i, k := range t.retentionFlags() {
 		if cmd.Flags().Changed(k.flag) {
-			*k.n = *given[i].n
+			*k.count = *given[i].count
 		}
 	}
 
-	return t.keep, nil
+	return t.retention, nil
 }
 
 func taskUpdate(a *command.App) *cobra.Command {

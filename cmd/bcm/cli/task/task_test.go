@@ -16,7 +16,7 @@ func TestUpdateOneRetentionNumber(t *testing.T) {
 	got := w.Run(strings.Fields("task update web --keep-daily 14 --keep-last 0")...)
 
 	last := w.Requests[len(w.Requests)-1]
-	if got.Code != usage.ExitDone || !strings.Contains(last, `{"retention":{"daily":14,"yearly":2}}`) {
+	if got.Code != usage.ExitOK || !strings.Contains(last, `{"retention":{"daily":14,"yearly":2}}`) {
 		t.Errorf("%+v, asked %s", got, last)
 	}
 }
@@ -70,7 +70,7 @@ func TestAddWarnsOfPaths(t *testing.T) {
 	} {
 		w := clitest.New(t).On("POST /v1/tasks", 201, `{"id":"t1"}`).On("GET /v1/"+c.from, c.status, c.body)
 		got := w.Run(strings.Fields(c.args)...)
-		if got.Code != usage.ExitDone || got.Out != "task web is added\n" || got.Err != c.want {
+		if got.Code != usage.ExitOK || got.Out != "task web is added\n" || got.Err != c.want {
 			t.Errorf("%s: %+v", c.name, got)
 		}
 	}

@@ -13,11 +13,11 @@ import (
 
 func taskRemove(a *command.App) *cobra.Command {
 	return command.Remove(a, command.Removal{
-		Noun:     "task",
-		Path:     taskPath,
-		Short:    "Remove a task; its backups stay",
-		Question: "remove task %s (its backups stay)",
-		Remains:  remainingBackups,
+		Noun:      "task",
+		Path:      taskPath,
+		Short:     "Remove a task; its backups stay",
+		Question:  "remove task %s (its backups stay)",
+		Leftovers: remainingBackups,
 	})
 }
 

@@ -36,8 +36,8 @@ func Args(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// NeedFlags returns an error if one of the flags is missing.
-func NeedFlags(cmd *cobra.Command, flags ...string) error {
+// RequireFlags returns an error if one of the flags is missing.
+func RequireFlags(cmd *cobra.Command, flags ...string) error {
 	for _, name := range flags {
 		if !cmd.Flags().Changed(name) {
 			return Errorf("%s needs --%s\nUsage: %s", cmd.CommandPath(), name, cmd.UseLine())

@@ -14,7 +14,7 @@ import (
 
 // Exit codes of bcm.
 const (
-	ExitDone   = 0
+	ExitOK     = 0
 	ExitFailed = 1
 	ExitUsage  = 2 // the command line or a value in it is invalid
 	ExitUnmet  = 3 // the command worked, but its object is not in the desired state
@@ -47,7 +47,7 @@ func Unmetf(text string, args ...any) error {
 // the command or the API found that; otherwise 1.
 func ExitCode(err error) int {
 	if err == nil {
-		return ExitDone
+		return ExitOK
 	}
 	if _, ok := errors.AsType[*unmetError](err); ok {
 		return ExitUnmet

@@ -12,7 +12,7 @@ import (
 type Users struct {
 	Admin            string // name of the superuser, who can't be removed
 	ComplexPasswords bool   // refuse simple passwords
-	Endpoint         bool   // provide the calls for users
+	HasEndpoint      bool   // provide the calls for users
 }
 
 // Tables returns the tables of the area. Each comes before those that refer to it.

@@ -1,3 +1,3 @@
-// Package account has the resources that decide who may do what: users, groups, roles, external
+// Package account has the resources for access control: users, groups, roles, external
 // groups, access lists and credentials.
 package account

@@ -41,7 +41,9 @@ func externalGroups() *table.Schema {
 			}
 			return nil
 		},
-		Show: func(t *table.Tx, r table.Row, out map[string]any) { out["relation"] = relations(t, r.Int("id")) },
+		Show: func(t *table.Tx, r table.Row, out map[string]any) {
+			out["relation"] = relationsOfExternalGroup(t, r.Int("id"))
+		},
 	}
 }
 
@@ -70,7 +72,7 @@ func externalGroupRelations() *table.Schema {
 	}
 }
 
-func relations(t *table.Tx, external int64) []any {
+func relationsOfExternalGroup(t *table.Tx, external int64) []any {
 	out := []any{}
 	for _, r := range t.All("externalGroupRelations") {
 		if r.Int("externalGroupId") == external {
@@ -86,10 +88,10 @@ func externalGroupRoutes(d, rel *table.Schema) []api.Route {
 	old := api.V1 + "externalGroups"
 	routes := append(api.StandardRoutes(d, access.Monitor, access.ManageAccess),
 		api.Get(base+"/{id}/groups", access.Monitor, func(c *api.Call) (any, error) {
-			return externalGroupGroups(c, d)
+			return listMappedGroups(c, d)
 		}),
 		api.Post(base+"/{id}/groups", access.ManageAccess, func(c *api.Call) (any, error) {
-			return bindExternalGroup(c, d, rel)
+			return setMappedGroups(c, d, rel)
 		}),
 		api.Get(old, access.Monitor, func(c *api.Call) (any, error) { return c.List(d, nil) }),
 		api.Get(old+"/{id}", access.Monitor, func(c *api.Call) (any, error) { return c.Get(d, c.Params[0]) }),
@@ -101,19 +103,19 @@ func externalGroupRoutes(d, rel *table.Schema) []api.Route {
 	return append(routes, relationRoutes(rel)...)
 }
 
-func externalGroupGroups(c *api.Call, d *table.Schema) (any, error) {
+func listMappedGroups(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
-		r, err := c.Target(t, d)
+		r, err := c.RowFromPath(t, d)
 		if err != nil {
 			return nil, err
 		}
-		return groupsOfExternal(t, r.Int("id")), nil
+		return mappedGroups(t, r.Int("id")), nil
 	})
 }
 
-// groupsOfExternal returns the groups sorted by id. It isn't known whether the real server
+// mappedGroups returns the groups sorted by id. It isn't known whether the real server
 // keeps the order of the request.
-func groupsOfExternal(t *table.Tx, external int64) []any {
+func mappedGroups(t *table.Tx, external int64) []any {
 	var have []table.Row
 	for _, rel := range t.All("externalGroupRelations") {
 		if rel.Int("externalGroupId") == external {
@@ -130,9 +132,9 @@ func groupsOfExternal(t *table.Tx, external int64) []any {
 	return out
 }
 
-// bindExternalGroup replaces the groups, given by name or id.
-func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
-	wanted, err := c.Elements()
+// setMappedGroups replaces the groups, given by name or id.
+func setMappedGroups(c *api.Call, d, rel *table.Schema) (any, error) {
+	wanted, err := c.BodyList()
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +146,7 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 	}
 
 	return c.Change(func(t *table.Tx) (any, error) {
-		r, err := c.Target(t, d)
+		r, err := c.RowFromPath(t, d)
 		if err != nil {
 			return nil, err
 		}
@@ -166,6 +168,6 @@ func bindExternalGroup(c *api.Call, d, rel *table.Schema) (any, error) {
 			}
 		}
 
-		return groupsOfExternal(t, r.Int("id")), nil
+		return mappedGroups(t, r.Int("id")), nil
 	})
 }

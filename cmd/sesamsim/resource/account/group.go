@@ -41,7 +41,7 @@ func groups() *table.Schema {
 			}
 			return nil
 		},
-		Created: func(t *table.Tx, r table.Row) error {
+		AfterCreate: func(t *table.Tx, r table.Row) error {
 			l, _ := r["rolesList"].([]any)
 			for _, v := range l {
 				if err := assignRole(t, r.Int("id"), v); err != nil {
@@ -94,7 +94,7 @@ func groupRoutes(d *table.Schema) []api.Route {
 
 func rolesOfGroup(c *api.Call, d *table.Schema) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
-		g, err := c.Target(t, d)
+		g, err := c.RowFromPath(t, d)
 		if err != nil {
 			return nil, err
 		}

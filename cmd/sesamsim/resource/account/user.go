@@ -102,7 +102,7 @@ func (u Users) check(t *table.Tx, before, r table.Row) error {
 }
 
 func (u Users) routes(d *table.Schema, accounts *access.Accounts) []api.Route {
-	if !u.Endpoint {
+	if !u.HasEndpoint {
 		return nil
 	}
 

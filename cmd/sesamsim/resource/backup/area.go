@@ -38,7 +38,7 @@ func Resume(t *table.Tx) error {
 	cancelRunning(t)
 
 	for _, task := range t.All("tasks") {
-		if err := implyGroup(t, task.Text("groupName")); err != nil {
+		if err := createImpliedGroup(t, task.Text("groupName")); err != nil {
 			return err
 		}
 	}

@@ -10,11 +10,11 @@ import (
 // clients are the machines that are backed up; 0 is the server itself.
 func clients() *table.Schema {
 	return &table.Schema{
-		Name:   "clients",
-		Key:    "id",
-		Label:  "name",
-		Origin: "Clients",
-		Unique: []string{"name"},
+		Name:      "clients",
+		Key:       "id",
+		Label:     "name",
+		ACLOrigin: "Clients",
+		Unique:    []string{"name"},
 		Fields: []table.Field{
 			{
 				Name:      "name",

@@ -158,7 +158,7 @@ func commandEventRoutes(d *table.Schema) []api.Route {
 
 // updateCommandEvent requires the id, the name and the client, even if they don't change.
 func updateCommandEvent(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}

@@ -12,11 +12,11 @@ import (
 // locations form a tree of places for clients; 0 is LOCAL.
 func locations() *table.Schema {
 	return &table.Schema{
-		Name:   "locations",
-		Key:    "id",
-		Label:  "name",
-		Origin: "Locations",
-		Unique: []string{"name", "parentId"},
+		Name:      "locations",
+		Key:       "id",
+		Label:     "name",
+		ACLOrigin: "Locations",
+		Unique:    []string{"name", "parentId"},
 		Fields: []table.Field{
 			{
 				Name:      "name",

@@ -15,18 +15,18 @@ import (
 
 // Results are the running and finished backups of a server.
 type Results struct {
-	zone    *time.Location
-	renamed map[string]string // members of results, by their assumed names
-	runner  *runner
+	zone        *time.Location
+	actualNames map[string]string // the profile's names for members of results, by assumed name
+	runner      *runner
 }
 
 // NewResults returns the results of a server in a time zone. renamed has other names for their
 // members, and random returns a random number below n.
 func NewResults(zone *time.Location, renamed map[string]string, runs Runs, random func(n int) int) *Results {
 	return &Results{
-		zone:    zone,
-		renamed: renamed,
-		runner:  &runner{random: random, opts: runs},
+		zone:        zone,
+		actualNames: renamed,
+		runner:      &runner{random: random, opts: runs},
 	}
 }
 
@@ -42,10 +42,10 @@ func (s *Results) SetRuns(r Runs) { s.runner.set(r) }
 // schema describes results. The names of their members are assumptions, except savesetId.
 func (s *Results) schema() *table.Schema {
 	return &table.Schema{
-		Name:     "backups",
-		Key:      "savesetId",
-		Wrappers: []string{"result"},
-		Ordered:  true,
+		Name:            "backups",
+		Key:             "savesetId",
+		Wrappers:        []string{"result"},
+		OrderByCreation: true,
 		Fields: []table.Field{
 			{Name: "savesetId", MaxLength: 128},
 			{Name: "name"},
@@ -122,7 +122,7 @@ func (s *Results) schema() *table.Schema {
 				out["dataSize"], out["blocks"] = size, size/1024
 			}
 
-			for assumed, actual := range s.renamed {
+			for assumed, actual := range s.actualNames {
 				if v, ok := out[assumed]; ok {
 					delete(out, assumed)
 					out[actual] = v
@@ -161,7 +161,7 @@ func (s *Results) check(t *table.Tx, before, r table.Row) error {
 
 	if r["endAt"] != nil && isFinal(state) { // a client has ended a running backup
 		r["stopTime"] = cmp.Or(r.Int("stopTime"), t.Now.UnixMilli())
-		endRun(r)
+		clearPlannedTimes(r)
 	}
 
 	if isNewest(t, r) {
@@ -260,7 +260,7 @@ func canSeeResult(c *api.Call, t *table.Tx, r table.Row) bool {
 
 // toAssumedNames renames the members of a request's body according to the profile.
 func (s *Results) toAssumedNames(body map[string]any) map[string]any {
-	for assumed, actual := range s.renamed {
+	for assumed, actual := range s.actualNames {
 		if v, ok := body[actual]; ok {
 			delete(body, actual)
 			body[assumed] = v
@@ -281,7 +281,7 @@ func getResult(c *api.Call, d *table.Schema) (any, error) {
 }
 
 func (s *Results) matchingResults(c *api.Call, t *table.Tx, d *table.Schema) ([]any, error) {
-	filter, err := c.Object()
+	filter, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -320,7 +320,7 @@ func (s *Results) findResultsV1(c *api.Call, d *table.Schema) (any, error) {
 }
 
 func (s *Results) createResult(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -328,7 +328,7 @@ func (s *Results) createResult(c *api.Call, d *table.Schema) (any, error) {
 }
 
 func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}

@@ -18,16 +18,17 @@ import (
 type Runs struct {
 	QueueTime api.Duration `json:"queue_time"`
 	RunTime   api.Duration `json:"run_time"`
-	// Ends has the weights of the final states: {"SUCCESSFUL": 9, "ERROR": 1}. If it is empty,
-	// all backups succeed.
-	Ends map[string]int `json:"ends"`
-	// Next has the final states of the next backups, which take precedence over Ends.
-	Next []string `json:"next"`
+	// FinalStateWeights has the weights of the final states: {"SUCCESSFUL": 9, "ERROR": 1}. If it
+	// is empty, all backups succeed.
+	FinalStateWeights map[string]int `json:"ends"`
+	// NextFinalStates has the final states of the next backups, which take precedence over the
+	// weights.
+	NextFinalStates []string `json:"next"`
 }
 
 // Validate returns an error for an unknown final state, and for a weight or a time out of range.
 func (r *Runs) Validate() error {
-	ends := slices.Concat(slices.Collect(maps.Keys(r.Ends)), r.Next)
+	ends := slices.Concat(slices.Collect(maps.Keys(r.FinalStateWeights)), r.NextFinalStates)
 	for _, e := range ends {
 		state, known := longState(e)
 		if !known || !isFinal(state) {
@@ -35,7 +36,7 @@ func (r *Runs) Validate() error {
 		}
 	}
 
-	for _, weight := range r.Ends {
+	for _, weight := range r.FinalStateWeights {
 		if weight < 0 || weight > 1_000_000 {
 			return errors.New("the weight of a final state must be between 0 and 1000000")
 		}
@@ -68,7 +69,7 @@ func (n *runner) get() Runs {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	opts := n.opts
-	opts.Next = slices.Clone(opts.Next)
+	opts.NextFinalStates = slices.Clone(opts.NextFinalStates)
 	return opts
 }
 
@@ -77,14 +78,14 @@ func (n *runner) nextFinalState() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	if len(n.opts.Next) > 0 {
-		e := n.opts.Next[0]
-		n.opts.Next = n.opts.Next[1:]
+	if len(n.opts.NextFinalStates) > 0 {
+		e := n.opts.NextFinalStates[0]
+		n.opts.NextFinalStates = n.opts.NextFinalStates[1:]
 		return e
 	}
 
 	sum := 0
-	for _, weight := range n.opts.Ends {
+	for _, weight := range n.opts.FinalStateWeights {
 		sum += weight
 	}
 
@@ -93,8 +94,8 @@ func (n *runner) nextFinalState() string {
 	}
 
 	at := n.random(sum)
-	for _, e := range slices.Sorted(maps.Keys(n.opts.Ends)) {
-		if at -= n.opts.Ends[e]; at < 0 {
+	for _, e := range slices.Sorted(maps.Keys(n.opts.FinalStateWeights)) {
+		if at -= n.opts.FinalStateWeights[e]; at < 0 {
 			return e
 		}
 	}
@@ -104,7 +105,7 @@ func (n *runner) nextFinalState() string {
 
 // startBackups starts a backup for each element of the body and returns the started backups.
 func (s *Results) startBackups(c *api.Call, d *table.Schema) (any, error) {
-	l, err := c.Elements()
+	l, err := c.BodyList()
 	if err != nil {
 		return nil, err
 	}
@@ -251,7 +252,7 @@ func (n *runner) advance(db *table.DB, now time.Time) error {
 	}
 
 	return db.Change(now, func(t *table.Tx) error {
-		n.nextStep.Store(0) // inside the lock, like every wake by a start
+		n.nextStep.Store(0) // under the lock of the data, so that no new backup loses its step
 		d := t.Schema("backups")
 		for r := range t.Rows(d.Name) {
 			if r["endAt"] != nil {
@@ -301,13 +302,13 @@ func finish(t *table.Tx, d *table.Schema, r table.Row, state string, at int64, m
 	r["mtime"] = t.Now.UnixMilli()
 	r["dataSize"] = size
 	r["blocks"], r["throughput"] = size/1024, size/1024/seconds
-	endRun(r)
+	clearPlannedTimes(r)
 	t.Put(d, r)
 	setTaskState(t, r.Text("task"), state)
 }
 
-// endRun removes the plan from the row of a running backup.
-func endRun(r table.Row) {
+// clearPlannedTimes removes the planned times and final state from the row of a backup that ends.
+func clearPlannedTimes(r table.Row) {
 	for _, name := range []string{"activeAt", "endAt", "endState"} {
 		r[name] = nil
 	}

@@ -34,9 +34,9 @@ func schedules() *table.Schema {
 	}
 
 	return &table.Schema{
-		Name:   "schedules",
-		Key:    "name",
-		Origin: "Schedules",
+		Name:      "schedules",
+		Key:       "name",
+		ACLOrigin: "Schedules",
 		Fields: append(fields, []table.Field{
 			{
 				Name:    "absFlag",

@@ -11,10 +11,10 @@ import (
 // object, and is returned as an object.
 func tasks() *table.Schema {
 	return &table.Schema{
-		Name:     "tasks",
-		Key:      "name",
-		Origin:   "Tasks",
-		Wrappers: []string{"backupTask"},
+		Name:      "tasks",
+		Key:       "name",
+		ACLOrigin: "Tasks",
+		Wrappers:  []string{"backupTask"},
 		Fields: []table.Field{
 			{
 				Name:      "name",
@@ -58,8 +58,8 @@ func tasks() *table.Schema {
 			},
 		},
 		Check: checkTask,
-		Dropped: func(t *table.Tx, r table.Row) error {
-			if err := leaveGroup(t, r); err != nil {
+		AfterRemove: func(t *table.Tx, r table.Row) error {
+			if err := removeEmptyImpliedGroup(t, r); err != nil {
 				return err
 			}
 			return dropEventsOf(t, r.Text("name"))
@@ -70,12 +70,12 @@ func tasks() *table.Schema {
 // checkTask keeps the implied task groups up to date.
 func checkTask(t *table.Tx, before, r table.Row) error {
 	if before != nil && before["groupName"] != r["groupName"] {
-		if err := leaveGroup(t, before); err != nil {
+		if err := removeEmptyImpliedGroup(t, before); err != nil {
 			return err
 		}
 	}
 
-	return implyGroup(t, r.Text("groupName"))
+	return createImpliedGroup(t, r.Text("groupName"))
 }
 
 // dropEventsOf removes the events of a removed task or task group. They stay if the other kind

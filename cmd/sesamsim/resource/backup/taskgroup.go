@@ -14,10 +14,10 @@ import (
 // with the uniform calls.
 func taskGroups() *table.Schema {
 	return &table.Schema{
-		Name:     "backupgroups",
-		Key:      "name",
-		Origin:   "TaskGroups",
-		Wrappers: []string{"taskGroup"},
+		Name:      "backupgroups",
+		Key:       "name",
+		ACLOrigin: "TaskGroups",
+		Wrappers:  []string{"taskGroup"},
 		Fields: []table.Field{
 			{
 				Name:      "name",
@@ -37,7 +37,7 @@ func taskGroups() *table.Schema {
 				ReadOnly: true,
 			},
 		},
-		Dropped: dissolveGroup,
+		AfterRemove: dissolveGroup,
 		Show: func(t *table.Tx, group table.Row, out map[string]any) {
 			out["resultsSts"] = groupState(t, group)
 		},
@@ -77,8 +77,8 @@ func groupState(t *table.Tx, group table.Row) string {
 	return worst
 }
 
-// implyGroup creates the group that a task names, unless it exists.
-func implyGroup(t *table.Tx, name string) error {
+// createImpliedGroup creates the group that a task names, unless it exists.
+func createImpliedGroup(t *table.Tx, name string) error {
 	d := t.Schema("backupgroups")
 	if name == "" || t.Get(d.Name, name) != nil {
 		return nil
@@ -96,8 +96,8 @@ func implyGroup(t *table.Tx, name string) error {
 	return nil
 }
 
-// leaveGroup removes the implied group of a task if it has no other tasks.
-func leaveGroup(t *table.Tx, task table.Row) error {
+// removeEmptyImpliedGroup removes the implied group of a task if it has no other tasks.
+func removeEmptyImpliedGroup(t *table.Tx, task table.Row) error {
 	d := t.Schema("backupgroups")
 	group := t.Get(d.Name, task.Text("groupName"))
 	if !group.Bool("implied") {

@@ -13,9 +13,9 @@ import (
 // dataStores are disks for backups. Each one has a drive group ds-NAME with one drive.
 func dataStores() *table.Schema {
 	return &table.Schema{
-		Name:   "datastores",
-		Key:    "name",
-		Origin: "Datastores",
+		Name:      "datastores",
+		Key:       "name",
+		ACLOrigin: "Datastores",
 		Fields: []table.Field{
 			{
 				Name:      "name",
@@ -61,7 +61,7 @@ func dataStores() *table.Schema {
 			r["free"] = r.Int("total") - r.Int("used")
 			return nil
 		},
-		Created: func(t *table.Tx, r table.Row) error {
+		AfterCreate: func(t *table.Tx, r table.Row) error {
 			name := "ds-" + r.Text("name")
 			g, err := t.Create(t.Schema("drivegroups"), map[string]any{"name": name})
 			if err != nil {
@@ -71,7 +71,7 @@ func dataStores() *table.Schema {
 			_, err = t.Create(t.Schema("drives"), map[string]any{"name": name, "driveGroupId": g["id"]})
 			return err
 		},
-		Dropped: func(t *table.Tx, r table.Row) error {
+		AfterRemove: func(t *table.Tx, r table.Row) error {
 			d := t.Schema("drivegroups")
 			if g := storeDriveGroup(t, r); g != nil {
 				t.Drop(d, g)

@@ -29,14 +29,14 @@ func driveGroups() *table.Schema {
 			if before == nil || before["name"] == r["name"] {
 				return nil
 			}
-			return checkWithoutStore(t, before)
+			return checkNotOwnedByStore(t, before)
 		},
-		Dropped: checkWithoutStore,
+		AfterRemove: checkNotOwnedByStore,
 	}
 }
 
-// checkWithoutStore returns an error if a drive group belongs to a data store.
-func checkWithoutStore(t *table.Tx, group table.Row) error {
+// checkNotOwnedByStore returns an error if a drive group belongs to a data store.
+func checkNotOwnedByStore(t *table.Tx, group table.Row) error {
 	store, ok := strings.CutPrefix(group.Text("name"), "ds-")
 	if ok && t.Get("datastores", store) != nil {
 		return apierror.InUse("drivegroups", group["id"], "datastores "+store)
@@ -104,7 +104,7 @@ func driveRoutes(d *table.Schema) []api.Route {
 // executeDrive accepts any action, since none is documented, and only checks that the drive
 // exists.
 func executeDrive(c *api.Call, d *table.Schema) (any, error) {
-	body, err := c.Object()
+	body, err := c.BodyObject()
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func executeDrive(c *api.Call, d *table.Schema) (any, error) {
 	}
 
 	return c.View(func(t *table.Tx) (any, error) {
-		r, err := c.Target(t, d)
+		r, err := c.RowFromPath(t, d)
 		if err != nil {
 			return nil, err
 		}

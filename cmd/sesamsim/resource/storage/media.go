@@ -12,9 +12,9 @@ import (
 // mediaPools are sets of media that keep data for eol days.
 func mediaPools() *table.Schema {
 	return &table.Schema{
-		Name:   "mediapools",
-		Key:    "name",
-		Origin: "MediaPools",
+		Name:      "mediapools",
+		Key:       "name",
+		ACLOrigin: "MediaPools",
 		Fields: []table.Field{
 			{
 				Name:      "name",
@@ -88,7 +88,7 @@ func checkMedium(t *table.Tx, before, r table.Row) error {
 func mediumRoutes(d *table.Schema) []api.Route {
 	return append(api.StandardRoutes(d, access.Monitor, access.Edit),
 		api.Post(api.V2+"media/{name}/deleteForced", access.Edit, func(c *api.Call) (any, error) {
-			body, err := c.Object()
+			body, err := c.BodyObject()
 			if err != nil {
 				return nil, err
 			}

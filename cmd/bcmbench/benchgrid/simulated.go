@@ -20,18 +20,18 @@ import (
 	"bcm/cmd/bcmbench/process"
 )
 
-// Crowd is a grid with simulated nodes, which run in separate processes, and a client for their
-// backups.
-type Crowd struct {
-	Leader     *Manager
-	Managers   []*Manager
-	grid       *Grid
-	bcm        string
-	simulation Simulation
-	nodes      int // backup managers
-	dir        string
-	procs      []*exec.Cmd
-	logs       []*bytes.Buffer
+// SimulatedGrid is a grid with simulated nodes, which run in separate processes, and a client for
+// their backups.
+type SimulatedGrid struct {
+	Leader         *Manager
+	Managers       []*Manager
+	grid           *Grid
+	bcmPath        string
+	simulation     Simulation
+	simulatedNodes int // without the storages
+	dir            string
+	procs          []*exec.Cmd
+	logs           []*bytes.Buffer
 }
 
 // Simulation configures the simulated nodes.
@@ -42,26 +42,26 @@ type Simulation struct {
 	Size  int64 // of each backup
 }
 
-// simStep is the interval of progress reports. It is long, because all simulated nodes share
-// one machine.
+// simProgressInterval is the interval of progress reports. It is long, because all simulated nodes
+// share one machine.
 const (
-	simStep            = 30 * time.Second
-	joinLimit          = 15 * time.Minute
-	simStorages        = 2
-	maxNodesPerProcess = 2500 // nodes in a process: each needs several open files
+	simProgressInterval = 30 * time.Second
+	joinTimeout         = 15 * time.Minute
+	simStorages         = 2
+	maxNodesPerProcess  = 2500 // each node needs several open files
 )
 
-// StartCrowd starts a grid with simulated nodes and waits until all are online.
-func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
+// StartSimulated starts a grid with simulated nodes and waits until all are online.
+func StartSimulated(ctx context.Context, bcm string, s Simulation) (*SimulatedGrid, error) {
 	g, err := Start(ctx, bcm, Shape{Managers: 3})
 	if err != nil {
 		return nil, err
 	}
 
-	c := &Crowd{
+	c := &SimulatedGrid{
 		grid:       g,
 		Managers:   g.Managers,
-		bcm:        bcm,
+		bcmPath:    bcm,
 		simulation: s,
 	}
 	if c.dir, err = os.MkdirTemp(MemoryDir(), "bcmbench-"); err != nil {
@@ -89,7 +89,7 @@ func StartCrowd(ctx context.Context, bcm string, s Simulation) (*Crowd, error) {
 }
 
 // Grow adds simulated nodes until there are as many as requested, and waits until all are online.
-func (c *Crowd) Grow(ctx context.Context, nodes int) error {
+func (c *SimulatedGrid) Grow(ctx context.Context, nodes int) error {
 	return c.grow(ctx, nodes, "backup-manager", func(more int) ([]string, error) {
 		token, err := c.joinToken(ctx, "backup-manager", more)
 		return []string{token}, err
@@ -98,9 +98,14 @@ func (c *Crowd) Grow(ctx context.Context, nodes int) error {
 
 // grow starts processes with simulated nodes of a role. tokens returns the join tokens for a number
 // of them.
-func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(more int) ([]string, error)) error {
-	for c.nodes < nodes {
-		more := min(nodes-c.nodes, maxNodesPerProcess)
+func (c *SimulatedGrid) grow(
+	ctx context.Context,
+	nodes int,
+	role string,
+	tokens func(more int) ([]string, error),
+) error {
+	for c.simulatedNodes < nodes {
+		more := min(nodes-c.simulatedNodes, maxNodesPerProcess)
 		all, err := tokens(more)
 		if err == nil {
 			err = c.start(ctx, fmt.Sprintf("run%d", len(c.procs)), more, role, all...)
@@ -109,10 +114,10 @@ func (c *Crowd) grow(ctx context.Context, nodes int, role string, tokens func(mo
 			return err
 		}
 
-		c.nodes += more
+		c.simulatedNodes += more
 	}
 
-	return c.awaitOnline(ctx, c.nodes+simStorages)
+	return c.awaitOnline(ctx, c.simulatedNodes+simStorages)
 }
 
 // MemoryDir returns a directory in memory, "" if there is none. Real nodes have a disk each for
@@ -128,7 +133,7 @@ func MemoryDir() string {
 }
 
 // joinToken returns a join token for a number of nodes.
-func (c *Crowd) joinToken(ctx context.Context, role string, nodes int) (string, error) {
+func (c *SimulatedGrid) joinToken(ctx context.Context, role string, nodes int) (string, error) {
 	var created struct{ Token string }
 	err := c.Leader.Call(ctx, http.MethodPost, "/v1/join-tokens",
 		map[string]any{"roles": []string{role}, "uses": nodes, "ttl": "1h"}, &created)
@@ -137,7 +142,7 @@ func (c *Crowd) joinToken(ctx context.Context, role string, nodes int) (string, 
 
 // start starts a process that simulates a number of nodes. They share one join token, or have one
 // each.
-func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, tokens ...string) error {
+func (c *SimulatedGrid) start(ctx context.Context, name string, nodes int, role string, tokens ...string) error {
 	args := []string{"agent", "--join", c.Leader.Host}
 	for _, t := range tokens {
 		args = append(args, "--join", t)
@@ -154,17 +159,17 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 		"--sim-size", strconv.FormatInt(c.simulation.Size, 10),
 		"--sim-spread", "0",
 		"--sim-failures", "0",
-		"--sim-step", simStep.String(),
+		"--sim-step", simProgressInterval.String(),
 	)
 
-	cmd := exec.CommandContext(ctx, c.bcm, args...)
+	cmd := exec.CommandContext(ctx, c.bcmPath, args...)
 
 	log := &bytes.Buffer{}
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = process.StopLimit
+	cmd.WaitDelay = process.StopTimeout
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("starting %s: %w", c.bcm, err)
+		return fmt.Errorf("starting %s: %w", c.bcmPath, err)
 	}
 
 	c.procs, c.logs = append(c.procs, cmd), append(c.logs, log)
@@ -172,8 +177,8 @@ func (c *Crowd) start(ctx context.Context, name string, nodes int, role string, 
 }
 
 // awaitOnline waits until that many nodes, in addition to the managers, are online.
-func (c *Crowd) awaitOnline(ctx context.Context, nodes int) error {
-	ctx, cancel := context.WithTimeout(ctx, joinLimit)
+func (c *SimulatedGrid) awaitOnline(ctx context.Context, nodes int) error {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	for {
 		var list struct{ Total int }
@@ -191,7 +196,7 @@ func (c *Crowd) awaitOnline(ctx context.Context, nodes int) error {
 }
 
 // Stop kills the simulated nodes and stops the grid.
-func (c *Crowd) Stop() error {
+func (c *SimulatedGrid) Stop() error {
 	var errs []error
 	for _, p := range c.procs {
 		err := p.Process.Kill()
@@ -221,7 +226,7 @@ type BackupTimes struct {
 func (b BackupTimes) Finished() bool { return b.FinishedAt != nil }
 
 // backups returns all backups.
-func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
+func (c *SimulatedGrid) backups(ctx context.Context) (all []BackupTimes, err error) {
 	next := ""
 	for {
 		var page struct {
@@ -245,7 +250,7 @@ func (c *Crowd) backups(ctx context.Context) (all []BackupTimes, err error) {
 }
 
 // AwaitBackups waits until there are n backups and done accepts all of them, and returns them.
-func (c *Crowd) AwaitBackups(
+func (c *SimulatedGrid) AwaitBackups(
 	ctx context.Context,
 	n int,
 	limit time.Duration,
