@@ -54,15 +54,15 @@ type Config struct {
 
 // Periods of the agent's loops.
 const (
-	minRetry         = 100 * time.Millisecond // after the first failed request for orders
-	maxRetry         = 3 * time.Second        // between failed requests, see [Config]
-	pollTimeout      = time.Minute            // for one request, at all managers together
-	staleFor         = time.Minute            // how long answers older than the newest one are ignored
-	repeatAfter      = 15 * time.Second       // when to repeat a result whose order the cluster still sends
-	compactEvery     = 24 * time.Hour
-	stopGrace        = 10 * time.Second // for roles to stop
-	cleanupGrace     = time.Minute      // in addition, for their cleanups
-	lastReportsGrace = 5 * time.Second  // for the last reports
+	minRetry             = 100 * time.Millisecond // after the first failed request for orders
+	maxRetry             = 3 * time.Second        // between failed requests, see [Config]
+	pollTimeout          = time.Minute            // for one request, at all managers together
+	ignoreOlderOrdersFor = time.Minute            // how long answers older than the newest one are ignored
+	repeatResultAfter    = 15 * time.Second       // when to repeat a result whose order the cluster still sends
+	compactEvery         = 24 * time.Hour
+	stopGrace            = 10 * time.Second // for roles to stop
+	cleanupGrace         = time.Minute      // in addition, for their cleanups
+	lastReportsGrace     = 5 * time.Second  // for the last reports
 )
 
 // Agent runs the orders of one node.
@@ -74,18 +74,19 @@ type Agent struct {
 	progress  *progressReporter
 	startedAt time.Time
 
-	// Only the goroutine that asks for orders uses these two.
-	standing map[string]fsm.Order // standing orders of the last answer, without their content
-	folders  map[string]bool      // requests for folders in the last answer, by id
+	// Only pollOrders uses the next two fields. An "answer" is a manager's response to a request
+	// for orders.
+	standingOrders     map[string]fsm.Order // standing orders of the last answer, without their content
+	seenFolderRequests map[string]bool      // requests for folders in the last answer, by id
 
 	reconcileMu sync.Mutex // held while attempts are started; locked before mu
 
-	mu       sync.Mutex
-	journal  *journal
-	jobs     map[string]*job // running attempts by run id
-	newest   fsm.Orders      // the newest answer that was accepted
-	newestAt time.Time       // when newest arrived
-	failed   chan error      // receives the first journal write error
+	mu             sync.Mutex
+	journal        *journal
+	jobs           map[string]*job // running attempts by run id
+	newestOrders   fsm.Orders      // the newest answer that was accepted
+	newestOrdersAt time.Time       // when newest arrived
+	journalErr     chan error      // receives the first journal write error
 }
 
 // New opens the journal and returns an agent. Attempts that an earlier process left unfinished
@@ -93,12 +94,12 @@ type Agent struct {
 func New(cfg Config) (*Agent, error) {
 	cfg.RetryMax = cmp.Or(cfg.RetryMax, maxRetry)
 	a := &Agent{
-		cfg:       cfg,
-		roles:     make(map[string]Role),
-		log:       cfg.Log,
-		startedAt: time.Now(),
-		jobs:      make(map[string]*job),
-		failed:    make(chan error, 1),
+		cfg:        cfg,
+		roles:      make(map[string]Role),
+		log:        cfg.Log,
+		startedAt:  time.Now(),
+		jobs:       make(map[string]*job),
+		journalErr: make(chan error, 1),
 	}
 
 	for _, r := range cfg.Roles {
@@ -116,14 +117,14 @@ func New(cfg Config) (*Agent, error) {
 	}
 
 	a.journal = j
-	for _, leftover := range j.filter(func(at *attempt) bool { return at.Event == started }) {
+	for _, leftover := range j.filter(func(at *attempt) bool { return at.Event == eventStarted }) {
 		if a.cleanerOf(leftover) != nil {
 			continue // Run cleans up first
 		}
 
 		a.log.Warn("run interrupted by the end of the agent", "run", leftover.ID, "attempt", leftover.Number)
 		err := j.write(record{
-			Event:   lost,
+			Event:   eventInterrupted,
 			At:      fsm.At(time.Now()),
 			ID:      leftover.ID,
 			Attempt: leftover.Number,
@@ -141,33 +142,33 @@ func New(cfg Config) (*Agent, error) {
 // configured, that the node is leaving. It returns an error if the journal can't be written,
 // because the node could then repeat or lose work.
 func (a *Agent) Run(ctx context.Context) error {
-	work, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	workCtx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
 
-	reporting, endReporting := context.WithCancel(context.WithoutCancel(ctx))
+	reportCtx, endReporting := context.WithCancel(context.WithoutCancel(ctx))
 	defer endReporting()
 
 	for _, leftover := range a.unreported() { // new attempts report themselves
-		a.outbox.add(reporting, leftover)
+		a.outbox.addResult(reportCtx, leftover)
 	}
 
-	a.resumeCleanups(work, reporting)
+	a.resumeCleanups(workCtx, reportCtx)
 	var loops errgroup.Group
-	asking, endAsking := context.WithCancel(ctx)
-	defer endAsking()
+	loopCtx, stopLoops := context.WithCancel(ctx)
+	defer stopLoops()
 
-	loops.Go(func() error { return a.pollOrders(asking, work, reporting) })
-	loops.Go(func() error { return a.progress.run(asking) })
-	loops.Go(func() error { return a.reportFacts(asking) })
-	loops.Go(func() error { return a.compactJournal(asking) })
+	loops.Go(func() error { return a.pollOrders(loopCtx, workCtx, reportCtx) })
+	loops.Go(func() error { return a.progress.run(loopCtx) })
+	loops.Go(func() error { return a.reportFacts(loopCtx) })
+	loops.Go(func() error { return a.compactJournal(loopCtx) })
 
 	var err error
 	select {
 	case <-ctx.Done():
-	case err = <-a.failed:
+	case err = <-a.journalErr:
 	}
 
-	endAsking()
+	stopLoops()
 	err = errors.Join(err, loops.Wait())
 	a.reconcileMu.Lock()
 	stop(ErrStopping)
@@ -186,16 +187,17 @@ func (a *Agent) Run(ctx context.Context) error {
 	return errors.Join(err, a.journal.close())
 }
 
-// pollOrders requests the node's orders in a loop and acts on them.
-func (a *Agent) pollOrders(ctx, work, reporting context.Context) error {
+// pollOrders requests the node's orders until ctx ends, and acts on them. The runs that it starts
+// use workCtx, and their reports use reportCtx; both outlive ctx during a shutdown.
+func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	var listing sync.WaitGroup
 	defer listing.Wait()
 
-	var after uint64
+	var knownVersion uint64
 	failures := 0
 	for ctx.Err() == nil {
 		callCtx, cancel := context.WithTimeout(ctx, pollTimeout)
-		orders, err := a.cfg.Cluster.Orders(callCtx, a.cfg.Node, after)
+		orders, err := a.cfg.Cluster.Orders(callCtx, a.cfg.Node, knownVersion)
 		cancel()
 
 		if err != nil {
@@ -208,9 +210,9 @@ func (a *Agent) pollOrders(ctx, work, reporting context.Context) error {
 			a.log.Info("a manager answers again")
 		}
 
-		failures, after = 0, orders.Version
+		failures, knownVersion = 0, orders.Version
 		a.listFolders(ctx, &listing, orders.Folders)
-		a.reconcile(work, reporting, orders)
+		a.reconcile(workCtx, reportCtx, orders)
 	}
 
 	return nil
@@ -256,8 +258,8 @@ func (a *Agent) compactJournal(ctx context.Context) error {
 	return nil
 }
 
-// record writes to the journal. If that fails, the agent stops.
-func (a *Agent) record(records ...record) error {
+// writeJournal writes to the journal. If that fails, the agent stops.
+func (a *Agent) writeJournal(records ...record) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
@@ -276,7 +278,7 @@ func (a *Agent) record(records ...record) error {
 
 func (a *Agent) fail(err error) {
 	select {
-	case a.failed <- err:
+	case a.journalErr <- err:
 	default: // only the first error is reported
 	}
 }

@@ -177,7 +177,7 @@ func TestRestoredCluster(t *testing.T) {
 		advance(5 * time.Second)
 		w.set(func() { w.index = 20 })
 		w.order()
-		advance(2 * staleFor)
+		advance(2 * ignoreOlderOrdersFor)
 
 		if n := len(a.runningJobs()); n != 0 {
 			t.Errorf("%d runs that the restored cluster does not know", n)

@@ -21,29 +21,29 @@ type job struct {
 
 // startAttempt records the start of an attempt and runs it. If this node doesn't have the role, the
 // attempt fails.
-func (a *Agent) startAttempt(work, reporting context.Context, o fsm.Order, before ...record) {
+func (a *Agent) startAttempt(workCtx, reportCtx context.Context, o fsm.Order, before ...record) {
 	entry := record{ID: o.ID, Attempt: o.Attempt}
 	role, ok := a.roles[o.Role]
 	switch {
 	case !ok:
-		entry.Event = finished
+		entry.Event = eventFinished
 		entry.Outcome = &fsm.Outcome{Status: fsm.Failed, Error: "this node runs without the role " + o.Role}
 	case o.Cancel:
-		entry.Event = finished
+		entry.Event = eventFinished
 		entry.Outcome = &fsm.Outcome{Status: fsm.Cancelled}
 	default:
-		entry.Event = started
+		entry.Event = eventStarted
 		if c, ok := role.(Cleaner); ok {
 			entry.Cleanup = c.CleanupOf(o)
 		}
 	}
 
-	if err := a.record(append(before, entry)...); err != nil {
+	if err := a.writeJournal(append(before, entry)...); err != nil {
 		return // the agent stops
 	}
 
-	if entry.Event == finished {
-		a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
+	if entry.Event == eventFinished {
+		a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
 		return
 	}
 
@@ -53,14 +53,14 @@ func (a *Agent) startAttempt(work, reporting context.Context, o fsm.Order, befor
 		hasCleanup: entry.Cleanup != nil,
 	}
 
-	ctx := a.register(work, j)
-	a.outbox.addStart(reporting, attemptKey{o.ID, o.Attempt})
-	go a.runJob(ctx, work, reporting, j)
+	ctx := a.register(workCtx, j)
+	a.outbox.addStart(reportCtx, attemptKey{o.ID, o.Attempt})
+	go a.runJob(ctx, workCtx, reportCtx, j)
 }
 
 // register adds a job to the running ones and returns its context.
-func (a *Agent) register(work context.Context, j *job) context.Context {
-	ctx, cancel := context.WithCancelCause(work)
+func (a *Agent) register(workCtx context.Context, j *job) context.Context {
+	ctx, cancel := context.WithCancelCause(workCtx)
 	j.cancel, j.done = cancel, make(chan struct{})
 
 	a.mu.Lock()
@@ -72,29 +72,29 @@ func (a *Agent) register(work context.Context, j *job) context.Context {
 }
 
 // runJob runs a job, and then starts the orders that have waited for it.
-func (a *Agent) runJob(ctx, work, reporting context.Context, j *job) {
-	a.runAttempt(ctx, reporting, j)
+func (a *Agent) runJob(ctx, workCtx, reportCtx context.Context, j *job) {
+	a.runAttempt(ctx, reportCtx, j)
 
 	a.reconcileMu.Lock()
 	defer a.reconcileMu.Unlock()
 
-	if !j.awaited || work.Err() != nil {
+	if !j.awaited || workCtx.Err() != nil {
 		return
 	}
 
 	a.mu.Lock()
-	orders := a.newest.Items
+	orders := a.newestOrders.Items
 	a.mu.Unlock()
 
 	for _, o := range orders {
 		if !o.Kind.Standing() {
-			a.reconcileOrder(work, reporting, o)
+			a.reconcileOrder(workCtx, reportCtx, o)
 		}
 	}
 }
 
 // runAttempt runs the order's role, records the result and reports it.
-func (a *Agent) runAttempt(ctx, reporting context.Context, j *job) {
+func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 	defer close(j.done)
 
 	o := j.order
@@ -104,16 +104,16 @@ func (a *Agent) runAttempt(ctx, reporting context.Context, j *job) {
 	end := finalRecord(context.Cause(ctx), outcome, err)
 	end.ID = o.ID
 	end.Attempt = o.Attempt
-	end.Cleaned = outcome.Cleanup
+	end.CleanupResult = outcome.Cleanup
 	j.cancel(nil)
 	a.progress.drop(o.ID)
 
-	if end.Cleaned != nil && end.Cleaned.Error != "" {
-		log.Error("cleanup failed", "error", end.Cleaned.Error)
+	if end.CleanupResult != nil && end.CleanupResult.Error != "" {
+		log.Error("cleanup failed", "error", end.CleanupResult.Error)
 	}
 
 	switch {
-	case end.Event == lost:
+	case end.Event == eventInterrupted:
 		log.Warn("run interrupted", "reason", end.Reason)
 	case end.Outcome.Status == fsm.Failed:
 		log.Error("run failed", "status", end.Outcome.Status, "error", end.Outcome.Error)
@@ -121,14 +121,14 @@ func (a *Agent) runAttempt(ctx, reporting context.Context, j *job) {
 		log.Info("run ended", "status", end.Outcome.Status)
 	}
 
-	if err := a.record(end); err != nil {
+	if err := a.writeJournal(end); err != nil {
 		return // the agent stops, and the next process finds the attempt unfinished
 	}
 
 	a.mu.Lock()
 	delete(a.jobs, o.ID)
 	a.mu.Unlock()
-	a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
+	a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
 }
 
 // callRole calls the role and turns a panic into an error, so that one run can't crash the
@@ -152,19 +152,19 @@ func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
 // role's result. Work that was completed counts even if the context ended meanwhile.
 func finalRecord(cause error, out fsm.Outcome, err error) record {
 	if err == nil && resolveStatus(&out) {
-		return record{Event: finished, Outcome: &out}
+		return record{Event: eventFinished, Outcome: &out}
 	}
 
 	switch {
 	case errors.Is(err, errAgentEnded):
-		return record{Event: lost, Reason: err.Error()}
+		return record{Event: eventInterrupted, Reason: err.Error()}
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
-		return record{Event: lost, Reason: cause.Error()}
+		return record{Event: eventInterrupted, Reason: cause.Error()}
 	case errors.Is(cause, ErrCancelled):
 		out.Status = fsm.Cancelled
 		out.Error = ""
 		out.Snapshot = ""
-		return record{Event: finished, Outcome: &out}
+		return record{Event: eventFinished, Outcome: &out}
 	}
 
 	out.Status = fsm.Failed
@@ -172,7 +172,7 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 		out.Error = err.Error()
 	}
 
-	return record{Event: finished, Outcome: &out}
+	return record{Event: eventFinished, Outcome: &out}
 }
 
 // resolveStatus fills in the status of an outcome without an error and reports whether it is a

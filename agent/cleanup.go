@@ -21,8 +21,9 @@ type Cleaner interface {
 	CleanUp(ctx context.Context, o fsm.Order) *result.Cleanup
 }
 
-// cleanupSince is the version of the stored formats that introduced [catalogcmd.ReportCleanup].
-const cleanupSince = 6
+// cleanupFormatVersion is the version of the stored formats that introduced
+// [catalogcmd.ReportCleanup].
+const cleanupFormatVersion = 6
 
 // errAgentEnded is the reason for attempts that an earlier process left unfinished.
 var errAgentEnded = errors.New("the agent ended during the run")
@@ -45,7 +46,7 @@ func (a *Agent) cleanerOf(at *attempt) Cleaner {
 }
 
 // resumeCleanups starts the cleanups that an earlier process left.
-func (a *Agent) resumeCleanups(work, reporting context.Context) {
+func (a *Agent) resumeCleanups(workCtx, reportCtx context.Context) {
 	a.mu.Lock()
 	leftovers := a.journal.filter(func(at *attempt) bool { return a.cleanerOf(at) != nil })
 	a.mu.Unlock()
@@ -58,7 +59,7 @@ func (a *Agent) resumeCleanups(work, reporting context.Context) {
 			hasCleanup: true,
 		}
 
-		go a.runJob(a.register(work, j), work, reporting, j)
+		go a.runJob(a.register(workCtx, j), workCtx, reportCtx, j)
 	}
 }
 
@@ -82,10 +83,10 @@ func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 	a.mu.Lock()
 	at := a.journal.get(p.ID, p.Attempt)
 	if at != nil && !p.isStart {
-		cleaned = at.Cleaned
+		cleaned = at.CleanupResult
 	}
 
-	oldManagers := !a.newestAt.IsZero() && a.newest.Formats < cleanupSince
+	oldManagers := !a.newestOrdersAt.IsZero() && a.newestOrders.Formats < cleanupFormatVersion
 	a.mu.Unlock()
 
 	if cleaned == nil || oldManagers {
@@ -98,7 +99,7 @@ func (a *Agent) reportCleanup(ctx context.Context, p pendingReport) error {
 		Error:   cleaned.Error,
 	})
 
-	if err != nil && Definitive(fsm.CodeOf(err)) {
+	if err != nil && IsFinalCode(fsm.CodeOf(err)) {
 		a.log.Info("report refused", "run", p.ID, "attempt", p.Attempt, "reason", err)
 		return nil
 	}

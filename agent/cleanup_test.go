@@ -60,7 +60,7 @@ func TestStoppingAgentWaitsForCleanup(t *testing.T) {
 		want    []string
 	}{
 		{time.Minute, fsm.Version, []string{"backup.start", "backup.cleanup", "backup.interrupt"}},
-		{time.Minute, cleanupSince - 1, []string{"backup.start", "backup.interrupt"}},
+		{time.Minute, cleanupFormatVersion - 1, []string{"backup.start", "backup.interrupt"}},
 		{time.Hour, fsm.Version, []string{"backup.start", "backup.cleanup"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -25,15 +25,15 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 	var reportedAt time.Time
 	var reportedEpoch uint64
 	for {
-		now, epoch := a.cfg.Facts(), a.epoch()
-		now.ID = a.cfg.Node
-		if epoch != reportedEpoch || worthReporting(reported, now, time.Since(reportedAt)) {
+		current, epoch := a.cfg.Facts(), a.epoch()
+		current.ID = a.cfg.Node
+		if epoch != reportedEpoch || worthReporting(reported, current, time.Since(reportedAt)) {
 			callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
-			err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, &now)
+			err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, &current)
 			cancel()
 
 			if err == nil {
-				reported = now
+				reported = current
 				reportedAt = time.Now()
 				reportedEpoch = epoch
 			} else if ctx.Err() == nil {
@@ -51,27 +51,27 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 func (a *Agent) epoch() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.newest.Epoch
+	return a.newestOrders.Epoch
 }
 
-// worthReporting reports whether now differs enough from the last report. Each report is an entry
+// worthReporting reports whether the facts have changed enough for a report. Each one is an entry
 // in the replicated log, so a disk that fills slowly must not cause one for every byte.
-func worthReporting(reported, now gridcmd.ReportNode, age time.Duration) bool {
-	before, after := reported.Capacity, now.Capacity
+func worthReporting(reported, current gridcmd.ReportNode, age time.Duration) bool {
+	before, after := reported.Capacity, current.Capacity
 	reported.Capacity = fsm.Capacity{}
-	now.Capacity = fsm.Capacity{}
-	if reported != now || before.Total != after.Total || before.Lost != after.Lost {
+	current.Capacity = fsm.Capacity{}
+	if reported != current || before.Total != after.Total || before.Lost != after.Lost {
 		return true
 	}
 	if before == after {
 		return false
 	}
 
-	files := max(before.FreeFiles-after.FreeFiles, after.FreeFiles-before.FreeFiles)
-	if before.Files != after.Files || files > after.Files/100 {
+	filesChange := max(before.FreeFiles-after.FreeFiles, after.FreeFiles-before.FreeFiles)
+	if before.Files != after.Files || filesChange > after.Files/100 {
 		return true
 	}
 
-	moved := max(before.Used-after.Used, after.Used-before.Used, before.Free-after.Free, after.Free-before.Free)
-	return age > factsMaxAge || moved > after.Total/100
+	bytesChange := max(before.Used-after.Used, after.Used-before.Used, before.Free-after.Free, after.Free-before.Free)
+	return age > factsMaxAge || bytesChange > after.Total/100
 }

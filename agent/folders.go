@@ -9,10 +9,10 @@ import (
 
 // listFolders answers the requests for folders that came with the orders, each once.
 func (a *Agent) listFolders(ctx context.Context, running *sync.WaitGroup, requests []fsm.FolderRequest) {
-	known := a.folders
-	a.folders = make(map[string]bool, len(requests))
+	known := a.seenFolderRequests
+	a.seenFolderRequests = make(map[string]bool, len(requests))
 	for _, r := range requests {
-		a.folders[r.ID] = true
+		a.seenFolderRequests[r.ID] = true
 		if !known[r.ID] {
 			running.Go(func() { a.listFolder(ctx, r) })
 		}

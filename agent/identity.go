@@ -44,8 +44,8 @@ type nodeFile struct {
 	Cluster  string     `json:"cluster,omitempty"` // "" until admitted
 	Managers []fsm.Peer `json:"managers,omitempty"`
 	// host names to look managers up by when their addresses have changed
-	Names []string `json:"manager_names,omitempty"`
-	Token string   `json:"token,omitempty"` // id of the join token last used
+	ManagerNames []string `json:"manager_names,omitempty"`
+	Token        string   `json:"token,omitempty"` // id of the join token last used
 }
 
 const nodeFormat = 1
@@ -63,7 +63,7 @@ func OpenIdentity(dir, name string) (*Identity, error) {
 
 	i := &Identity{Holder: &pki.Holder{}, dir: dir}
 	var err error
-	i.file, err = i.onDisk().Read()
+	i.file, err = i.nodeJSON().Read()
 	if errors.Is(err, fs.ErrNotExist) {
 		return i, i.generate(name)
 	}
@@ -149,7 +149,7 @@ func (i *Identity) install(cert, ca []byte, cluster string) error {
 
 func (i *Identity) path(name string) string { return filepath.Join(i.dir, name) }
 
-func (i *Identity) onDisk() jsonfile.File[nodeFile] {
+func (i *Identity) nodeJSON() jsonfile.File[nodeFile] {
 	return jsonfile.File[nodeFile]{
 		Path:   i.path("node.json"),
 		Mode:   0o600,
@@ -158,7 +158,7 @@ func (i *Identity) onDisk() jsonfile.File[nodeFile] {
 }
 
 func (i *Identity) save() error {
-	if err := i.onDisk().Write(i.file); err != nil {
+	if err := i.nodeJSON().Write(i.file); err != nil {
 		return fmt.Errorf("identity: %w", err)
 	}
 	return nil
@@ -251,7 +251,7 @@ func (i *Identity) SetManagers(managers []fsm.Peer) error {
 func (i *Identity) ManagerNames() []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Clone(i.file.Names)
+	return slices.Clone(i.file.ManagerNames)
 }
 
 // SetManagerNames stores host names of managers, for when their addresses change.
@@ -259,11 +259,11 @@ func (i *Identity) SetManagerNames(names []string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 
-	if len(names) == 0 || slices.Equal(names, i.file.Names) {
+	if len(names) == 0 || slices.Equal(names, i.file.ManagerNames) {
 		return nil
 	}
 
-	i.file.Names = slices.Clone(names)
+	i.file.ManagerNames = slices.Clone(names)
 	return i.save()
 }
 
@@ -274,7 +274,7 @@ func (i *Identity) Token() string {
 	return i.file.Token
 }
 
-// SetToken stores the id of the join token that the node used.
+// SetJoinTokenID stores the id of the join token that the node used.
 func (i *Identity) SetToken(id string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -30,30 +30,30 @@ type attempt struct {
 	Reason  string       // if lost
 	Refused fsm.Code     // if a manager refused the result
 
-	Cleanup *fsm.Order      // while its cleanup is pending
-	Cleaned *result.Cleanup // until the result is acknowledged
+	Cleanup       *fsm.Order      // while its cleanup is pending
+	CleanupResult *result.Cleanup // until the result is acknowledged
 }
 
 // hasResult reports whether the attempt has a result.
 func (a *attempt) hasResult() bool {
-	return a.Event == finished || a.Event == lost || a.Event == acknowledged
+	return a.Event == eventFinished || a.Event == eventInterrupted || a.Event == eventAcknowledged
 }
 
 // report returns the command that reports the attempt's result.
 func (a *attempt) report() fsm.Command {
 	if a.Outcome != nil && a.Refused == fsm.Invalid {
 		// Without a readable result the run would stay open and be requested again and again.
-		return commandsOf(a.Kind).finish(a.ID, a.Number, fsm.Outcome{
+		return reportCommandsFor(a.Kind).finish(a.ID, a.Number, fsm.Outcome{
 			Status: fsm.Failed,
 			Error:  "the managers can't read the result that the node reports: upgrade them",
 		})
 	}
 
 	if a.Outcome != nil {
-		return commandsOf(a.Kind).finish(a.ID, a.Number, *a.Outcome)
+		return reportCommandsFor(a.Kind).finish(a.ID, a.Number, *a.Outcome)
 	}
 
-	return commandsOf(a.Kind).interrupt(a.ID, a.Number, a.Reason)
+	return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, a.Reason)
 }
 
 // journal records the node's attempts. Records are on disk before the agent acts on them. It
@@ -144,12 +144,12 @@ func (j *journal) write(records ...record) error {
 
 // applyRecord applies a record to the state in memory.
 func (j *journal) applyRecord(r record) error {
-	if !slices.Contains(events, r.Event) {
+	if !slices.Contains(knownEvents, r.Event) {
 		return nil // written by a newer version; one that older versions must not skip comes with a new format
 	}
 
 	a := j.get(r.ID, r.Attempt)
-	if r.Event == accepted {
+	if r.Event == eventAccepted {
 		if a != nil || r.Fence == nil {
 			return fmt.Errorf("run %s attempt %d is accepted twice or without a fence", r.ID, r.Attempt)
 		}
@@ -169,21 +169,21 @@ func (j *journal) applyRecord(r record) error {
 	}
 
 	switch r.Event {
-	case accepted, started:
-	case finished:
+	case eventAccepted, eventStarted:
+	case eventFinished:
 		if r.Outcome == nil {
 			return fmt.Errorf("run %s attempt %d is finished without an outcome", r.ID, r.Attempt)
 		}
 		a.Outcome = r.Outcome
-	case lost:
+	case eventInterrupted:
 		a.Reason = r.Reason
-	case acknowledged:
+	case eventAcknowledged:
 		a.Refused = r.Refused
 		a.Outcome = withoutAllWarnings(a.Outcome)
 	}
 
 	a.Event, a.At = r.Event, r.At
-	a.Cleanup, a.Cleaned = r.Cleanup, r.Cleaned
+	a.Cleanup, a.CleanupResult = r.Cleanup, r.CleanupResult
 	return nil
 }
 
@@ -238,7 +238,7 @@ func (j *journal) dropExpired(now time.Time) int {
 	n := 0
 	for id, attempts := range j.runs {
 		old := !slices.ContainsFunc(attempts, func(a *attempt) bool {
-			return a.Event != acknowledged || fsm.At(now).Sub(a.At) < journalRetention
+			return a.Event != eventAcknowledged || fsm.At(now).Sub(a.At) < journalRetention
 		})
 		if old {
 			n += len(attempts)

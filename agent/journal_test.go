@@ -19,7 +19,7 @@ func testJournal(t testing.TB) []byte {
 	b := []byte(journalFormat)
 	for _, r := range []record{
 		{
-			Event:   accepted,
+			Event:   eventAccepted,
 			At:      1,
 			ID:      "b1",
 			Attempt: 1,
@@ -27,26 +27,26 @@ func testJournal(t testing.TB) []byte {
 			Fence:   &fsm.Fence{Index: 7},
 		},
 		{
-			Event:   started,
+			Event:   eventStarted,
 			At:      2,
 			ID:      "b1",
 			Attempt: 1,
 		},
 		{
-			Event:   finished,
+			Event:   eventFinished,
 			At:      3,
 			ID:      "b1",
 			Attempt: 1,
 			Outcome: &fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"},
 		},
 		{
-			Event:   acknowledged,
+			Event:   eventAcknowledged,
 			At:      4,
 			ID:      "b1",
 			Attempt: 1,
 		},
 		{
-			Event:   accepted,
+			Event:   eventAccepted,
 			At:      5,
 			ID:      "b2",
 			Attempt: 3,
@@ -155,7 +155,7 @@ func TestWritingAfterATornTail(t *testing.T) {
 	}
 
 	err = j.write(record{
-		Event:   accepted,
+		Event:   eventAccepted,
 		At:      6,
 		ID:      "b3",
 		Attempt: 1,
@@ -238,7 +238,7 @@ func TestRecordsOfNewerVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := j.get("b2", 3)
-	if a == nil || a.Event != started || j.get("b1", 1) != nil {
+	if a == nil || a.Event != eventStarted || j.get("b1", 1) != nil {
 		t.Errorf("read: %+v", a)
 	}
 	if err := j.close(); err != nil {
@@ -319,7 +319,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 	out := fsm.Outcome{Status: fsm.Warning, AllWarnings: &warninglist.List{Count: 1, Packed: make([]byte, maxPayload)}}
 	if err := j.write(
 		record{
-			Event:   accepted,
+			Event:   eventAccepted,
 			At:      now,
 			ID:      "b",
 			Attempt: 1,
@@ -327,7 +327,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 			Fence:   &fsm.Fence{Index: 1},
 		},
 		record{
-			Event:   finished,
+			Event:   eventFinished,
 			At:      now,
 			ID:      "b",
 			Attempt: 1,
@@ -343,7 +343,7 @@ func TestJournalOmitsWarningLists(t *testing.T) {
 	}
 
 	if err := j.write(record{
-		Event:   acknowledged,
+		Event:   eventAcknowledged,
 		At:      now,
 		ID:      "b",
 		Attempt: 1,

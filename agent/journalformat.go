@@ -14,15 +14,15 @@ import (
 type event string
 
 const (
-	accepted     event = "accepted"     // the order has arrived
-	started      event = "started"      // the role is about to start
-	finished     event = "finished"     // the role has returned; Outcome is its result
-	lost         event = "lost"         // interrupted; Reason says why
-	acknowledged event = "acknowledged" // a manager has accepted the result, or refused it with the code Refused
+	eventAccepted     event = "accepted"     // the order has arrived
+	eventStarted      event = "started"      // the role is about to start
+	eventFinished     event = "finished"     // the role has returned; Outcome is its result
+	eventInterrupted  event = "lost"         // interrupted; Reason says why
+	eventAcknowledged event = "acknowledged" // a manager has accepted the result, or refused it with the code Refused
 )
 
-// events lists the kinds known to this version.
-var events = []event{accepted, started, finished, lost, acknowledged}
+// knownEvents lists the kinds known to this version.
+var knownEvents = []event{eventAccepted, eventStarted, eventFinished, eventInterrupted, eventAcknowledged}
 
 // record is one record of the journal. It never contains the secrets of an order.
 type record struct {
@@ -36,8 +36,8 @@ type record struct {
 	Reason  string        `cbor:"reason,omitempty"`  // lost only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
 
-	Cleanup *fsm.Order      `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
-	Cleaned *result.Cleanup `cbor:"cleaned,omitempty"` // finished and lost only
+	Cleanup       *fsm.Order      `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
+	CleanupResult *result.Cleanup `cbor:"cleaned,omitempty"` // finished and lost only
 }
 
 // forDisk returns the record as it is written to disk.

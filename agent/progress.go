@@ -33,7 +33,7 @@ type progressReporter struct {
 type runProgress struct {
 	fsm.Progress
 	unsent       bool // not sent yet
-	at           time.Time
+	measuredAt   time.Time
 	files, bytes rateMeter
 }
 
@@ -62,16 +62,16 @@ func (b *progressReporter) update(p fsm.Progress) {
 	r := b.runs[p.Run]
 	if r == nil || r.Attempt != p.Attempt {
 		r = &runProgress{
-			at:    now,
-			files: rateMeter{done: p.Files},
-			bytes: rateMeter{done: p.Bytes},
+			measuredAt: now,
+			files:      rateMeter{done: p.Files},
+			bytes:      rateMeter{done: p.Bytes},
 		}
 
 		b.runs[p.Run] = r
 	}
 
-	if passed := now.Sub(r.at); passed >= progressEvery { // longer intervals smooth out bursts
-		r.at = now
+	if passed := now.Sub(r.measuredAt); passed >= progressEvery { // longer intervals smooth out bursts
+		r.measuredAt = now
 		r.files.measure(p.Files, passed)
 		r.bytes.measure(p.Bytes, passed)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // reconcile starts and stops work so that it matches the node's orders.
-func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
+func (a *Agent) reconcile(workCtx, reportCtx context.Context, orders fsm.Orders) {
 	a.reconcileMu.Lock()
 	defer a.reconcileMu.Unlock()
 
@@ -32,16 +32,16 @@ func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
 		}
 
 		wanted[o.ID] = true
-		a.reconcileOrder(work, reporting, o)
+		a.reconcileOrder(workCtx, reportCtx, o)
 	}
 
-	for id, o := range a.standing {
+	for id, o := range a.standingOrders {
 		if _, still := standing[id]; !still {
 			a.passStandingOrder(o, orders.At()) // the order was removed
 		}
 	}
 
-	a.standing = standing
+	a.standingOrders = standing
 	for _, j := range a.runningJobs() {
 		if !wanted[j.order.ID] {
 			j.cancel(ErrWithdrawn)
@@ -50,18 +50,18 @@ func (a *Agent) reconcile(work, reporting context.Context, orders fsm.Orders) {
 }
 
 // acceptOrders reports whether an answer may be acted on. A manager that lags behind doesn't know
-// the newest orders yet, and what it omits must not be stopped. If only older answers arrive
-// for longer than staleFor, the cluster was restored from an older state, and they count.
+// the newest orders yet, and what it omits must not be stopped. If only older answers arrive for
+// longer than ignoreOlderOrdersFor, the cluster was restored from an older state, and they count.
 func (a *Agent) acceptOrders(orders fsm.Orders) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	if orders.At().Less(a.newest.At()) && time.Since(a.newestAt) < staleFor {
+	if orders.At().Less(a.newestOrders.At()) && time.Since(a.newestOrdersAt) < ignoreOlderOrdersFor {
 		return false
 	}
 
-	a.newest, a.newestAt = orders, time.Now()
-	a.outbox.nudge(orders.Index)
+	a.newestOrders, a.newestOrdersAt = orders, time.Now()
+	a.outbox.retryEarly(orders.Index)
 	return true
 }
 
@@ -75,11 +75,11 @@ func (a *Agent) passStandingOrder(o fsm.Order, at fsm.Fence) {
 }
 
 // reconcileOrder starts, cancels or reports the attempt of one order, as needed.
-func (a *Agent) reconcileOrder(work, reporting context.Context, o fsm.Order) {
+func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) {
 	a.mu.Lock()
 	known := a.journal.get(o.ID, o.Attempt)
 	highest := a.journal.highestFence(o.ID)
-	live := a.jobs[o.ID]
+	running := a.jobs[o.ID]
 	a.mu.Unlock()
 
 	cleaning := a.pendingCleanup(o.Task)
@@ -87,29 +87,29 @@ func (a *Agent) reconcileOrder(work, reporting context.Context, o fsm.Order) {
 	case known == nil && o.Fence.Less(highest):
 		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt",
 			o.Attempt, "fence", o.Fence, "seen", highest)
-	case live != nil && live.order.Attempt == o.Attempt:
+	case running != nil && running.order.Attempt == o.Attempt:
 		if o.Cancel {
-			live.cancel(ErrCancelled)
-		} else if storageMoved(live.order, o) {
-			live.cancel(errStorageMoved)
+			running.cancel(ErrCancelled)
+		} else if storageMoved(running.order, o) {
+			running.cancel(errStorageMoved)
 		}
-	case live != nil:
-		live.awaited = true
-		live.cancel(ErrWithdrawn)
+	case running != nil:
+		running.awaited = true
+		running.cancel(ErrWithdrawn)
 	case known == nil && cleaning != nil && !o.Cancel:
 		cleaning.awaited = true
 	case known == nil:
-		a.startAttempt(work, reporting, o, record{
-			Event:   accepted,
+		a.startAttempt(workCtx, reportCtx, o, record{
+			Event:   eventAccepted,
 			ID:      o.ID,
 			Attempt: o.Attempt,
 			Kind:    o.Kind,
 			Fence:   &o.Fence,
 		})
-	case known.Event == accepted:
-		a.startAttempt(work, reporting, o)
-	case known.Event == acknowledged && time.Since(known.At.Time()) > repeatAfter:
+	case known.Event == eventAccepted:
+		a.startAttempt(workCtx, reportCtx, o)
+	case known.Event == eventAcknowledged && time.Since(known.At.Time()) > repeatResultAfter:
 		a.log.Info("the order is still open; reporting the result again", "run", o.ID, "attempt", o.Attempt)
-		a.outbox.add(reporting, attemptKey{o.ID, o.Attempt})
+		a.outbox.addResult(reportCtx, attemptKey{o.ID, o.Attempt})
 	}
 }

@@ -27,7 +27,7 @@ const (
 	maxRenewPause = 10 * time.Minute
 	renewMaxSleep = 5 * time.Minute
 	// the longest wait once the certificate has expired: the node can't work without one
-	renewMaxExpired = 10 * time.Second
+	maxPauseWhenExpired = 10 * time.Second
 )
 
 // RunRenewal renews the certificate until ctx ends: at a random time in the second half of its
@@ -67,7 +67,7 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 
 		limit := maxRenewPause
 		if !i.Holder.Valid(time.Now()) && !isFinalRenewalError(err) {
-			limit = renewMaxExpired
+			limit = maxPauseWhenExpired
 		}
 
 		wait = backoff.Delay(wait, limit, 2) // doubles the last pause, as the limit varies

@@ -14,10 +14,10 @@ import (
 
 // Waits between attempts to report.
 const (
-	minReportPause = 200 * time.Millisecond
-	maxReportPause = 5 * time.Minute
-	reportTimeout  = 15 * time.Second
-	minNudgedPause = time.Second // a nudge shortens no pause below this
+	minReportPause     = 200 * time.Millisecond
+	maxReportPause     = 5 * time.Minute
+	reportTimeout      = 15 * time.Second
+	minEarlyRetryPause = time.Second // retryEarly shortens no pause below this
 )
 
 // attemptKey identifies an attempt.
@@ -34,13 +34,13 @@ type pendingReport struct {
 
 // outbox repeats each report until a manager answers it, with one goroutine per report.
 type outbox struct {
-	deliver func(context.Context, pendingReport) error // nil: delivered, or refused for good
+	deliver func(context.Context, pendingReport) error // returns nil if no retry is needed
 	log     hclog.Logger
 
 	mu       sync.Mutex
 	inFlight map[pendingReport]bool
-	wake     chan struct{} // closed by nudge, to retry early
-	index    uint64        // of the state when wake was created
+	wake     chan struct{} // closed by retryEarly, to retry early
+	index    uint64        // raft index at which wake was created
 	pending  sync.WaitGroup
 }
 
@@ -53,8 +53,10 @@ func newOutbox(deliver func(context.Context, pendingReport) error, log hclog.Log
 	}
 }
 
-// add reports the result of an attempt, unless that is already in progress.
-func (b *outbox) add(ctx context.Context, k attemptKey) { b.enqueue(ctx, pendingReport{k, false}) }
+// addResult reports the result of an attempt, unless that is already in progress.
+func (b *outbox) addResult(ctx context.Context, k attemptKey) {
+	b.enqueue(ctx, pendingReport{k, false})
+}
 
 // addStart reports that an attempt has started.
 func (b *outbox) addStart(ctx context.Context, k attemptKey) { b.enqueue(ctx, pendingReport{k, true}) }
@@ -92,17 +94,17 @@ func (b *outbox) send(ctx context.Context, p pendingReport) {
 	delete(b.inFlight, p)
 }
 
-// pause waits for d, or less if nudge is called.
+// pause waits for d, or less if retryEarly is called.
 func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	b.mu.Lock()
 	wake := b.wake
 	b.mu.Unlock()
 
-	if d > minNudgedPause {
-		if backoff.Sleep(ctx, jitter(minNudgedPause)) != nil {
+	if d > minEarlyRetryPause {
+		if backoff.Sleep(ctx, jitter(minEarlyRetryPause)) != nil {
 			return false
 		}
-		d -= minNudgedPause
+		d -= minEarlyRetryPause
 	} else {
 		wake = nil
 	}
@@ -120,9 +122,9 @@ func (b *outbox) pause(ctx context.Context, d time.Duration) bool {
 	return true
 }
 
-// nudge triggers a retry of all waiting reports if the state's index has changed, because then
+// retryEarly triggers a retry of all waiting reports if the state's index has changed, because then
 // there is a leader.
-func (b *outbox) nudge(index uint64) {
+func (b *outbox) retryEarly(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -157,7 +159,7 @@ func (a *Agent) unreported() []attemptKey {
 	defer a.mu.Unlock()
 
 	var keys []attemptKey
-	unanswered := func(at *attempt) bool { return at.hasResult() && at.Event != acknowledged }
+	unanswered := func(at *attempt) bool { return at.hasResult() && at.Event != eventAcknowledged }
 	for _, at := range a.journal.filter(unanswered) {
 		keys = append(keys, attemptKey{at.ID, at.Number})
 	}
@@ -175,7 +177,7 @@ func (a *Agent) deliver(ctx context.Context, p pendingReport) error {
 	case !p.isStart && at.hasResult():
 		cmd = at.report()
 	case p.isStart && !at.hasResult():
-		cmd = commandsOf(at.Kind).start(p.ID, p.Attempt)
+		cmd = reportCommandsFor(at.Kind).start(p.ID, p.Attempt)
 	}
 
 	a.mu.Unlock()
@@ -192,7 +194,7 @@ func (a *Agent) deliver(ctx context.Context, p pendingReport) error {
 
 	err := a.cfg.Cluster.Report(callCtx, a.cfg.Node, cmd)
 	var refused *fsm.Error
-	if errors.As(err, &refused) && Definitive(refused.Code) {
+	if errors.As(err, &refused) && IsFinalCode(refused.Code) {
 		a.log.Info("report refused", "run", p.ID, "attempt", p.Attempt, "reason", refused.Message)
 		if p.isStart {
 			a.withdraw(p.attemptKey) // the order was outdated: the attempt has ended or belongs to another node
@@ -222,8 +224,8 @@ func (a *Agent) acknowledge(p pendingReport, code fsm.Code) error {
 		return nil
 	}
 
-	return a.record(record{
-		Event:   acknowledged,
+	return a.writeJournal(record{
+		Event:   eventAcknowledged,
 		ID:      p.ID,
 		Attempt: p.Attempt,
 		Refused: code,

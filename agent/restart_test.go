@@ -109,8 +109,12 @@ func TestJournalIsWrittenBeforeTheStart(t *testing.T) {
 			if err != nil {
 				return fsm.Outcome{}, err
 			}
+
 			records, _, err := readJournal(data)
-			if err != nil || len(records) != 2 || records[0].Event != accepted || records[1].Event != started {
+			if err != nil ||
+				len(records) != 2 ||
+				records[0].Event != eventAccepted ||
+				records[1].Event != eventStarted {
 				t.Errorf("journal at the start: %+v %v", records, err)
 			}
 

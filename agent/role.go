@@ -16,7 +16,7 @@ type Cluster interface {
 	// serve as the node's heartbeat.
 	Orders(ctx context.Context, node string, after uint64) (fsm.Orders, error)
 	// Report submits a command of the node. It returns nil once the command is committed. An
-	// [*fsm.Error] whose code is [Definitive] is final; after any other error the same command
+	// [*fsm.Error] whose code is [IsFinalCode] is final; after any other error the same command
 	// may be sent again.
 	Report(ctx context.Context, node string, cmd fsm.Command) error
 	// Progress reports how far runs are. Messages may be lost.
@@ -53,9 +53,9 @@ type Keeper interface {
 	Keep(o fsm.Order, at fsm.Fence)
 }
 
-// Definitive reports whether an error with that code is final, so that a retry would get the
+// IsFinalCode reports whether an error with that code is final, so that a retry would get the
 // same answer.
-func Definitive(code fsm.Code) bool {
+func IsFinalCode(code fsm.Code) bool {
 	switch code {
 	case fsm.Conflict, fsm.NotFound, fsm.Denied, fsm.Invalid, fsm.Precondition, fsm.Mismatch:
 		return true
@@ -71,7 +71,7 @@ type reportCommands struct {
 	interrupt func(id string, attempt int32, reason string) fsm.Command
 }
 
-func commandsOf(kind fsm.OrderKind) reportCommands {
+func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 	if kind == fsm.BackupOrder {
 		return reportCommands{
 			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },

@@ -25,7 +25,7 @@ func (a *Agent) Stats() Stats {
 		Running:      make(map[fsm.OrderKind]int),
 		Unreported:   a.outbox.count(),
 		Journal:      a.journal.size,
-		LastAnswerAt: a.newestAt,
+		LastAnswerAt: a.newestOrdersAt,
 		StartedAt:    a.startedAt,
 	}
 

@@ -139,16 +139,16 @@ func (c *Command) Run() error {
 	return c.Wait()
 }
 
-// maxLines is how many lines of a command's output are kept in the log of its run.
-const maxLines = 20
+// maxLogLines is how many lines of a command's output are kept in the log of its run.
+const maxLogLines = 20
 
-// Lines returns the last lines of the command's output for the log of the run.
-func (c *Command) Lines(tails ...*Tail) (log []string) {
+// LogLines returns the last lines of the command's output for the log of the run.
+func (c *Command) LogLines(tails ...*Tail) (log []string) {
 	for _, tail := range tails {
 		for _, line := range tail.lines() {
 			log = append(log, truncateWarning(c.Name+": "+line))
 		}
 	}
 
-	return log[max(len(log)-maxLines, 0):]
+	return log[max(len(log)-maxLogLines, 0):]
 }

@@ -12,14 +12,14 @@ import (
 // errNoStorageAddress is returned for a repository without a storage address.
 var errNoStorageAddress = errors.New("no storage has the repository")
 
-// Connector opens access to repositories on the storage nodes. Create it with [NewConnector]; it may be
-// copied.
+// Connector opens access to repositories on the storage nodes. Create it with [NewConnector]; it
+// may be copied.
 type Connector struct {
 	peers    *agent.Peers
 	cacheDir string
 }
 
-// NewConnector returns a Reach that authenticates with the node's identity. Repository data is
+// NewConnector returns a Connector that authenticates with the node's identity. Repository data is
 // cached in cacheDir, or not at all if cacheDir is empty.
 func NewConnector(identity *pki.Holder, cacheDir string) Connector {
 	return Connector{peers: agent.NewPeers(identity), cacheDir: cacheDir}

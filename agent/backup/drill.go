@@ -28,14 +28,14 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 	if o.Snapshot == "" || o.Files < 1 {
 		return out, fmt.Errorf("%w: no snapshot, or no number of files", errIncompleteOrder)
 	}
-	if r.scratch == "" {
+	if r.scratchDir == "" {
 		return out, fmt.Errorf("%w: this node has no scratch directory for restore drills", ErrTarget)
 	}
-	if err := os.MkdirAll(r.scratch, 0o700); err != nil {
+	if err := os.MkdirAll(r.scratchDir, 0o700); err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
 
-	dir, err := os.MkdirTemp(r.scratch, "drill-")
+	dir, err := os.MkdirTemp(r.scratchDir, "drill-")
 	if err != nil {
 		return out, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
@@ -124,13 +124,13 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 
 		remaining -= entry.Size
 		d.meter.AddTotal(1, entry.Size)
-		d.meter.Item(name)
+		d.meter.SetItem(name)
 
 		if err := d.checkFile(ctx, name, filepath.Join(d.dir, fmt.Sprint(i))); err != nil {
 			return err
 		}
 
-		d.meter.Done(1, entry.Size)
+		d.meter.AddDone(1, entry.Size)
 		if d.files+int64(len(d.mismatches)) == int64(wanted) {
 			break
 		}

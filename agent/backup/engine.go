@@ -152,7 +152,7 @@ type Snapshot struct {
 	NewFiles           int64 // not in the previous snapshot
 	NewBytes           int64 // uploaded; set only in the result of Backup
 
-	Missing      int // source paths that didn't exist; set only in the result of Backup
+	MissingPaths int // source paths that didn't exist; set only in the result of Backup
 	WarningCount int64
 	Warnings     []Warning // limited in number
 	// files left out on purpose, and what a command wrote to stderr; set only in the result of
@@ -230,8 +230,8 @@ type Lease interface {
 
 // PruneStats is the result of a Prune.
 type PruneStats struct {
-	Deleted int64 // deleted blobs
-	Young   int64 // unused blobs that the storage keeps until they are old enough
+	Deleted  int64 // deleted blobs
+	TooYoung int64 // unused blobs that the storage keeps until they are old enough
 }
 
 // Event reports the progress of an operation.

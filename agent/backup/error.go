@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// OnNode adds the node's name to an error about the node's own disk.
+// WithNodeName adds the node's name to an error about the node's own disk.
 func OnNode(err error, node string) error {
 	if node == "" || !errors.Is(err, ErrDisk) {
 		return err

@@ -130,5 +130,5 @@ func (h *hooks) logResult(label string, cmd *Command, took time.Duration, err er
 	}
 
 	h.log = append(h.log, fmt.Sprintf("%s, %s, %s after %s", label, cmd.Name, end, took))
-	h.log = append(h.log, cmd.Lines(tails...)...)
+	h.log = append(h.log, cmd.LogLines(tails...)...)
 }

@@ -19,17 +19,17 @@ type Meter struct {
 	errors                         atomic.Int64
 	phase, item                    atomic.Pointer[string]
 
-	events  Events
-	stop    chan struct{}
-	stopped sync.WaitGroup
-	failure error // a panic of ev
+	events   Events
+	stop     chan struct{}
+	stopped  sync.WaitGroup
+	panicErr error // a recovered panic of the events callback
 }
 
 // NewMeter returns a meter that reports to ev until [Meter.Stop]. ev may be nil.
 func NewMeter(phase string, ev Events) *Meter {
 	m := &Meter{events: ev, stop: make(chan struct{})}
-	m.Phase(phase)
-	m.Item("")
+	m.SetPhase(phase)
+	m.SetItem("")
 
 	if ev != nil {
 		m.stopped.Go(m.reportLoop)
@@ -38,23 +38,23 @@ func NewMeter(phase string, ev Events) *Meter {
 	return m
 }
 
-// Done adds processed files and bytes.
-func (m *Meter) Done(files, bytes int64) {
+// AddDone adds processed files and bytes.
+func (m *Meter) AddDone(files, bytes int64) {
 	m.files.Add(files)
 	m.bytes.Add(bytes)
 }
 
-// Cached adds a processed file that is unchanged since the previous snapshot.
-func (m *Meter) Cached(bytes int64) {
+// AddUnchanged adds a processed file that is unchanged since the previous snapshot.
+func (m *Meter) AddUnchanged(bytes int64) {
 	m.cached.Add(1)
-	m.Done(1, bytes)
+	m.AddDone(1, bytes)
 }
 
-// Uploaded adds bytes sent to the storage.
-func (m *Meter) Uploaded(bytes int64) { m.uploaded.Add(bytes) }
+// AddUploaded adds bytes sent to the storage.
+func (m *Meter) AddUploaded(bytes int64) { m.uploaded.Add(bytes) }
 
-// Error counts a file that couldn't be processed.
-func (m *Meter) Error() { m.errors.Add(1) }
+// CountError counts a file that couldn't be processed.
+func (m *Meter) CountError() { m.errors.Add(1) }
 
 // Total sets the expected number of files and bytes.
 func (m *Meter) Total(files, bytes int64) {
@@ -68,26 +68,26 @@ func (m *Meter) AddTotal(files, bytes int64) {
 	m.totalBytes.Add(bytes)
 }
 
-// Phase sets the current phase.
-func (m *Meter) Phase(name string) { m.phase.Store(&name) }
+// SetPhase sets the current phase.
+func (m *Meter) SetPhase(name string) { m.phase.Store(&name) }
 
-// Item sets what is being processed.
-func (m *Meter) Item(name string) { m.item.Store(&name) }
+// SetItem sets what is being processed.
+func (m *Meter) SetItem(name string) { m.item.Store(&name) }
 
-// Written returns the number of bytes sent to the storage so far.
-func (m *Meter) Written() int64 { return m.uploaded.Load() }
+// UploadedBytes returns the number of bytes sent to the storage so far.
+func (m *Meter) UploadedBytes() int64 { return m.uploaded.Load() }
 
 // Stop reports the progress a last time and ends the reports. It must be called exactly once.
 func (m *Meter) Stop() {
 	close(m.stop)
 	m.stopped.Wait()
-	if m.failure != nil {
-		panic(m.failure) // on the goroutine of the run, where the agent recovers
+	if m.panicErr != nil {
+		panic(m.panicErr) // on the goroutine of the run, where the agent recovers
 	}
 }
 
 func (m *Meter) reportLoop() {
-	defer panics.Recover(func(err error) { m.failure = err })
+	defer panics.Recover(func(err error) { m.panicErr = err })
 
 	ticker := time.NewTicker(meterPeriod)
 	defer ticker.Stop()

@@ -17,10 +17,10 @@ func TestMeterReportsRegularly(t *testing.T) {
 			var all sync.WaitGroup
 			for range 2 {
 				all.Go(func() {
-					m.Item("a")
-					m.Done(0, 100)
-					m.Done(0, 100)
-					m.Done(1, 0)
+					m.SetItem("a")
+					m.AddDone(0, 100)
+					m.AddDone(0, 100)
+					m.AddDone(1, 0)
 				})
 			}
 
@@ -31,9 +31,9 @@ func TestMeterReportsRegularly(t *testing.T) {
 			}
 		}
 
-		m.Error()
+		m.CountError()
 		m.Stop()
-		m.Done(1, 1)
+		m.AddDone(1, 1)
 		synctest.Wait()
 
 		if len(events) != 10 && len(events) != 11 { // 5 s with two events per second, and the last one
@@ -54,16 +54,16 @@ func TestMeterReportsRegularly(t *testing.T) {
 
 func TestMeterWithoutListener(*testing.T) {
 	m := NewMeter("upload", nil)
-	m.Done(1, 1)
+	m.AddDone(1, 1)
 	m.Stop()
 }
 
 func TestMeterWithLowEstimate(t *testing.T) {
 	m := &Meter{}
-	m.Phase("x")
-	m.Item("")
+	m.SetPhase("x")
+	m.SetItem("")
 	m.Total(10, 100)
-	m.Done(12, 300)
+	m.AddDone(12, 300)
 
 	e := m.event()
 	if e.TotalFiles != 12 || e.TotalBytes != 300 {

@@ -34,19 +34,19 @@ type Config struct {
 	Recheck  float64 // percentage of the unchanged files that each backup reads again
 	Log      hclog.Logger
 
-	RestoreFolders []string // see [Confinement]; may be empty
+	RestoreFolders []string // where confined restores may write; see [Confinement]
 }
 
 // Role implements the roles backup-manager and backup-client of an agent.
 type Role struct {
-	name     string
-	node     string
-	engine   Engine
-	identity *pki.Holder
-	reach    Connector
-	scratch  string
-	recheck  float64
-	log      hclog.Logger
+	name           string
+	node           string
+	engine         Engine
+	identity       *pki.Holder
+	connector      Connector
+	scratchDir     string
+	recheckPercent float64
+	log            hclog.Logger
 
 	confinement Confinement
 }
@@ -56,19 +56,19 @@ var _ agent.Role = (*Role)(nil)
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
 	r := &Role{
-		name:     cmp.Or(cfg.Role, grid.RoleBackupManager),
-		node:     cfg.Node,
-		engine:   cfg.Engine,
-		identity: cfg.Identity,
-		reach:    NewConnector(cfg.Identity, cfg.CacheDir),
-		scratch:  cfg.Scratch,
-		recheck:  cfg.Recheck,
-		log:      cfg.Log,
+		name:           cmp.Or(cfg.Role, grid.RoleBackupManager),
+		node:           cfg.Node,
+		engine:         cfg.Engine,
+		identity:       cfg.Identity,
+		connector:      NewConnector(cfg.Identity, cfg.CacheDir),
+		scratchDir:     cfg.Scratch,
+		recheckPercent: cfg.Recheck,
+		log:            cfg.Log,
 	}
 
 	r.confinement.Folders = cfg.RestoreFolders
-	if r.scratch != "" {
-		if err := os.RemoveAll(r.scratch); err != nil { // left by a process that was killed
+	if r.scratchDir != "" {
+		if err := os.RemoveAll(r.scratchDir); err != nil { // left by a process that was killed
 			r.log.Warn("can't remove the samples of earlier restore drills", "error", err)
 		}
 	}
@@ -96,7 +96,7 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 		return fsm.Outcome{}, fmt.Errorf("%w: no repository", errIncompleteOrder)
 	}
 
-	repo, err := r.reach.Repo(*o.Repository)
+	repo, err := r.connector.Repo(*o.Repository)
 	if err != nil {
 		return fsm.Outcome{}, err
 	}
@@ -161,7 +161,7 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		Attempt:  o.Attempt,
 		Fence:    o.Fence,
 		Full:     o.Level == fsm.Full,
-		Recheck:  r.recheck,
+		Recheck:  r.recheckPercent,
 		Commands: runnerOf(o),
 		Warn:     r.warningLogger(o),
 	}
@@ -191,7 +191,7 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 			Warnings: snap.WarningCount,
 		},
 		Warnings: warningTexts(snap.Warnings),
-		Missing:  snap.Missing,
+		Missing:  snap.MissingPaths,
 		Log:      snap.Notes,
 	}
 	if err == nil {
@@ -209,7 +209,7 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 
 	target := Target{
 		Dir:          o.Restore.Target,
-		Origin:       o.Restore.Origin,
+		ToOrigin:     o.Restore.Origin,
 		Only:         o.Restore.Only,
 		Overwrite:    o.Restore.Overwrite,
 		Stamp:        o.Restore.At.Time().UTC().Format("20060102T150405Z"),
@@ -303,7 +303,7 @@ func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		err = nil
 	}
 
-	return fsm.Outcome{Stats: fsm.Stats{Deleted: stats.Deleted, Young: stats.Young}}, err
+	return fsm.Outcome{Stats: fsm.Stats{Deleted: stats.Deleted, Young: stats.TooYoung}}, err
 }
 
 // orderLease is the lease for deletions during an order. It is valid until the order's context

@@ -98,10 +98,10 @@ func TestRoleContract(t *testing.T) {
 	roletest.Run(t, func(t *testing.T) roletest.Subject {
 		r := newTestEnv(t)
 		return roletest.Subject{
-			Role:     r.role,
-			Progress: true,
-			Order:    func(t *testing.T, id string) fsm.Order { return r.backupOf(id, tree(t)) },
-			Long: func(_ *testing.T, id string) fsm.Order {
+			Role:            r.role,
+			ReportsProgress: true,
+			Order:           func(t *testing.T, id string) fsm.Order { return r.backupOf(id, tree(t)) },
+			LongOrder: func(_ *testing.T, id string) fsm.Order {
 				o := r.order(fsm.BackupOrder, id)
 				o.Source = &fsm.Source{Command: []string{"sleep", "60"}, Name: "nothing"}
 				return o

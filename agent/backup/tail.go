@@ -10,8 +10,8 @@ import (
 // maxTail is how many bytes of a command's output are kept.
 const maxTail = 2 << 10
 
-// masked replaces each byte of a secret. It never occurs in UTF-8 text.
-const masked = 0xff
+// maskByte replaces each byte of a secret. It never occurs in UTF-8 text.
+const maskByte = 0xff
 
 // Tail keeps the last bytes written to it and masks secrets in them.
 type Tail struct {
@@ -49,7 +49,7 @@ func (t *Tail) Write(p []byte) (int, error) {
 func (t *Tail) String() string {
 	text := t.last
 	for _, s := range t.secrets { // the replacement has the same length, so the cut below stays correct
-		text = bytes.ReplaceAll(text, []byte(s), bytes.Repeat([]byte{masked}, len(s)))
+		text = bytes.ReplaceAll(text, []byte(s), bytes.Repeat([]byte{maskByte}, len(s)))
 	}
 
 	text = text[max(len(text)-maxTail, 0):]
@@ -60,9 +60,9 @@ func (t *Tail) String() string {
 	var out strings.Builder
 	for i, c := range text {
 		switch {
-		case c != masked:
+		case c != maskByte:
 			out.WriteByte(c)
-		case i == 0 || text[i-1] != masked:
+		case i == 0 || text[i-1] != maskByte:
 			out.WriteString("***")
 		}
 	}

@@ -3,8 +3,8 @@ package backup
 // Target says where and how to restore.
 type Target struct {
 	Dir string // absolute; created if missing
-	// Origin restores each file to its original path instead of to Dir.
-	Origin bool
+	// ToOrigin restores each file to its original path instead of to Dir.
+	ToOrigin bool
 	// Only lists paths below the restored one. Only these and their parent directories are
 	// restored; everything if empty.
 	Only []string
@@ -41,7 +41,7 @@ type RestoreStats struct {
 	Files, Dirs, Links int64 // restored
 	Bytes              int64
 	Skipped            int64 // they exist and differ
-	Same               int64 // they exist and are equal
+	Unchanged          int64 // they exist and are equal
 	Failed             int64
 	Changes            []Change  // by kind, without empty ones
 	Problems           []Warning // what failed or couldn't be restored exactly; limited in number

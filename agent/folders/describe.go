@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxTarget is the length up to which targets of links are listed.
-const maxTarget = 1024
+// maxLinkTargetBytes is the length up to which targets of links are listed.
+const maxLinkTargetBytes = 1024
 
 // describe describes an entry of a directory without opening it: a pipe would block, and a device
 // could do anything. The type is empty if there is no such entry.
@@ -65,9 +65,9 @@ func describeAt(dir int, name string) (e fsm.FolderEntry) {
 
 // targetOf returns the target of a link, or "" if it is unreadable or too long.
 func targetOf(dir int, name string) string {
-	buf := make([]byte, maxTarget+1)
+	buf := make([]byte, maxLinkTargetBytes+1)
 	n, err := unix.Readlinkat(dir, name, buf)
-	if err != nil || n > maxTarget {
+	if err != nil || n > maxLinkTargetBytes {
 		return ""
 	}
 

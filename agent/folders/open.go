@@ -127,7 +127,7 @@ func (o *openedPath) read(parent *os.File, name string) error {
 	}
 
 	slices.SortFunc(o.names, func(a, b os.DirEntry) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name(), b.Name()))
+		return cmp.Or(cmp.Compare(foldersFirstRank(a), foldersFirstRank(b)), cmp.Compare(a.Name(), b.Name()))
 	})
 	o.names = slices.Clone(o.names[:min(len(o.names), maxEntries)])
 	o.dir = dir
@@ -135,8 +135,8 @@ func (o *openedPath) read(parent *os.File, name string) error {
 	return nil
 }
 
-// rank puts folders first.
-func rank(e os.DirEntry) int {
+// foldersFirstRank puts folders first.
+func foldersFirstRank(e os.DirEntry) int {
 	if e.IsDir() {
 		return 0
 	}

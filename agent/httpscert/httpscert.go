@@ -22,9 +22,9 @@ import (
 // Selector selects the certificate for connections to a manager's HTTPS port. It is safe for
 // concurrent use.
 type Selector struct {
-	cfg        Config
-	current    atomic.Pointer[keyPair]
-	installing chan struct{} // semaphore for installations
+	cfg         Config
+	current     atomic.Pointer[keyPair]
+	installLock chan struct{} // semaphore for installations
 }
 
 // Config configures a [Selector].
@@ -56,7 +56,7 @@ type keyPair struct {
 // Open loads the installed certificate, if there is one. After an error the returned Selector
 // still works, without an additional certificate until one is installed.
 func Open(cfg Config) (*Selector, error) {
-	f := &Selector{cfg: cfg, installing: make(chan struct{}, 1)}
+	f := &Selector{cfg: cfg, installLock: make(chan struct{}, 1)}
 	pemData, err := os.ReadFile(f.path(currentFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
@@ -124,8 +124,8 @@ func (f *Selector) Install(ctx context.Context, p *fsm.KeyPair, progress func(fs
 	}
 
 	select {
-	case f.installing <- struct{}{}:
-		defer func() { <-f.installing }()
+	case f.installLock <- struct{}{}:
+		defer func() { <-f.installLock }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

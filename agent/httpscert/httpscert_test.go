@@ -300,10 +300,10 @@ func TestRole(t *testing.T) {
 		}
 
 		return roletest.Subject{
-			Role:     httpscert.NewRole(p.front),
-			Order:    order("backup.example.org"),
-			Long:     order("hang.example"),
-			Progress: true,
+			Role:            httpscert.NewRole(p.front),
+			Order:           order("backup.example.org"),
+			LongOrder:       order("hang.example"),
+			ReportsProgress: true,
 		}
 	})
 

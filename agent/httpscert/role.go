@@ -10,7 +10,7 @@ import (
 )
 
 // Role installs HTTPS certificates on a manager.
-type Role struct{ front *Selector }
+type Role struct{ selector *Selector }
 
 var _ agent.Role = (*Role)(nil)
 
@@ -28,5 +28,5 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 			o.Kind)
 	}
 
-	return fsm.Outcome{}, r.front.Install(ctx, o.Pair, progress)
+	return fsm.Outcome{}, r.selector.Install(ctx, o.Pair, progress)
 }

@@ -19,10 +19,10 @@ type Subject struct {
 	// Order returns an order with the given id that succeeds. Orders with different ids must
 	// not affect one another.
 	Order func(t *testing.T, id string) fsm.Order
-	// Long returns an order that runs for at least 10 seconds unless it is stopped.
-	Long func(t *testing.T, id string) fsm.Order
-	// Progress requires the role to report progress for orders returned by Order.
-	Progress bool
+	// LongOrder returns an order that runs for at least 10 seconds unless it is stopped.
+	LongOrder func(t *testing.T, id string) fsm.Order
+	// ReportsProgress requires the role to report progress for orders returned by Order.
+	ReportsProgress bool
 }
 
 // stepTimeout is the limit for steps that should be short. It is generous because test machines
@@ -52,10 +52,10 @@ func testName(t *testing.T, s Subject) {
 
 // progressRecorder collects progress and counts calls after the end.
 type progressRecorder struct {
-	mu    sync.Mutex
-	all   []fsm.Progress
-	ended bool
-	late  int
+	mu        sync.Mutex
+	all       []fsm.Progress
+	ended     bool
+	lateCalls int
 }
 
 func (l *progressRecorder) record(p fsm.Progress) {
@@ -63,7 +63,7 @@ func (l *progressRecorder) record(p fsm.Progress) {
 	defer l.mu.Unlock()
 	l.all = append(l.all, p)
 	if l.ended {
-		l.late++
+		l.lateCalls++
 	}
 }
 
@@ -90,8 +90,8 @@ func runOrder(ctx context.Context, t *testing.T, r agent.Role, o fsm.Order) (fsm
 	t.Cleanup(func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.late > 0 {
-			t.Errorf("order %s: %d progress calls after Do returned", o.ID, l.late)
+		if l.lateCalls > 0 {
+			t.Errorf("order %s: %d progress calls after Do returned", o.ID, l.lateCalls)
 		}
 	})
 
@@ -108,7 +108,7 @@ func checkSucceeded(t *testing.T, out fsm.Outcome, err error) {
 func testSuccess(t *testing.T, s Subject) {
 	out, progress, err := runOrder(t.Context(), t, s.Role, s.Order(t, "roletest-1"))
 	checkSucceeded(t, out, err)
-	if s.Progress && len(progress) == 0 {
+	if s.ReportsProgress && len(progress) == 0 {
 		t.Error("the role reported no progress")
 	}
 
@@ -142,7 +142,7 @@ func testEndedBefore(t *testing.T, s Subject) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(agent.ErrCancelled)
 	begin := time.Now()
-	out, _, err := runOrder(ctx, t, s.Role, s.Long(t, "roletest-1"))
+	out, _, err := runOrder(ctx, t, s.Role, s.LongOrder(t, "roletest-1"))
 	if err == nil && out.Status != fsm.Cancelled {
 		t.Errorf("status %q without an error", out.Status)
 	}
@@ -154,7 +154,7 @@ func testEndedBefore(t *testing.T, s Subject) {
 // A role stops soon after its context ends, and can carry out the next order.
 func testEndedInTheMiddle(t *testing.T, s Subject) {
 	ctx, cancel := context.WithCancelCause(t.Context())
-	o := s.Long(t, "roletest-1")
+	o := s.LongOrder(t, "roletest-1")
 	ended := make(chan error, 1)
 	begun := make(chan struct{})
 	signalStart := sync.OnceFunc(func() { close(begun) })

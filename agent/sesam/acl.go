@@ -27,7 +27,7 @@ var aclKinds = []struct {
 // subjectKinds maps the types of subjects on access lists to kinds.
 var subjectKinds = map[string]fsm.RemoteKind{"GROUP": fsm.ServerGroup, "USER": fsm.ServerUser}
 
-// daoSuffix is the suffix of origins in the alternative spelling.
+// usesDaoSuffix is the suffix of origins in the alternative spelling.
 const daoSuffix = "Dao"
 
 // fullPermission is the permission for everything. The meaning of the other letters isn't known.
@@ -35,8 +35,8 @@ const fullPermission = "f---"
 
 // Limits for unknown kinds in the list of missing capabilities.
 const (
-	maxNoun  = 40
-	maxLacks = 32
+	maxNounLength          = 40
+	maxMissingCapabilities = 32
 )
 
 // allObjects is the object id of a list that applies to all objects of its origin.
@@ -66,13 +66,14 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 		noun := nounOf(o.Text("origin"))
 		name := names[noun][o.Text("object")]
 		switch {
-		case noun == "" || len(noun) > maxNoun:
-		case names[noun] == nil && len(s.lacks) < maxLacks:
-			s.lacks[sesamstate.ACLCapability(noun)] = fmt.Sprintf(
+		case noun == "" || len(noun) > maxNounLength:
+		case names[noun] == nil && len(s.missingCapabilities) < maxMissingCapabilities:
+			s.missingCapabilities[sesamstate.ACLCapability(noun)] = fmt.Sprintf(
 				"the cluster does not manage access lists of %s: those on the server stay unchanged",
 				strings.ReplaceAll(noun, "-", " "))
 		case o.Text("object") == allObjects:
-			s.lacks[sesamstate.ACLCapability("defaults")] = "the cluster does not manage default access " +
+			s.missingCapabilities[sesamstate.ACLCapability("defaults")] = "the cluster does not " +
+				"manage default access " +
 				"lists: those on the server stay unchanged"
 		case name != "":
 			all = append(all, withDocument(o, fsm.Observed{
@@ -109,7 +110,7 @@ func (s *serverState) noteUnsupportedACLs() {
 	}
 
 	for _, noun := range []string{"tasks", "schedules"} {
-		s.lacks[sesamstate.ACLCapability(noun)] = "release " + s.release +
+		s.missingCapabilities[sesamstate.ACLCapability(noun)] = "release " + s.release +
 			" has access lists of clients and locations only"
 	}
 }
@@ -191,10 +192,10 @@ func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
 		if g.noun != noun {
 			continue
 		}
-		if object = n.keys[g.kind][name]; object == "" {
+		if object = n.aclKeys[g.kind][name]; object == "" {
 			return "", "", fmt.Errorf("the server has no %s for an access list", list)
 		}
-		if n.daoSuffix {
+		if n.usesDaoSuffix {
 			return object, g.origin + daoSuffix, nil
 		}
 
@@ -208,7 +209,7 @@ func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
 // members of existing entries are kept.
 func (n *nameIndex) aclValue(s *fsm.Step) (string, error) {
 	var old []map[string]any
-	if json.Unmarshal([]byte(n.values[s.Name]), &old) != nil {
+	if json.Unmarshal([]byte(n.aclValues[s.Name]), &old) != nil {
 		old = nil // unreadable, so nothing of it can be kept
 	}
 

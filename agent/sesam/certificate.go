@@ -37,10 +37,10 @@ const (
 // Names below the directory "ini": the server's certificate and key, the files that were
 // replaced while new ones are tried, and the backup of the previous files.
 const (
-	certFile  = "sesam.https.crt"
-	keyFile   = "sesam.https.key"
-	beforeDir = "bcm-before"
-	oldDir    = "bcm-previous"
+	certFile    = "sesam.https.crt"
+	keyFile     = "sesam.https.key"
+	rollbackDir = "bcm-before"
+	previousDir = "bcm-previous"
 )
 
 // whyCannotInstall returns why no certificate can be installed, "" if it is possible.
@@ -59,9 +59,9 @@ func (h *Host) whyCannotInstall() string {
 	return ""
 }
 
-// certify installs a certificate for a server. The server's watch accepts it from the moment of
-// installation.
-func (r *Role) certify(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
+// installCertificate installs a certificate for a server. The server's watch accepts it from the
+// moment of installation.
+func (r *Role) installCertificate(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
 	if why := r.cfg.Host.whyCannotInstall(); why != "" {
 		return fsm.Outcome{}, errors.New(why)
 	}
@@ -158,7 +158,7 @@ func (h *Host) chownToServer(path string) error {
 	return nil
 }
 
-// backUpFiles copies the current files to beforeDir. If that exists, an earlier attempt was
+// backUpFiles copies the current files to rollbackDir. If that exists, an earlier attempt was
 // interrupted, and the current files may be incomplete ones of that attempt, so the existing
 // copy is kept.
 func (h *Host) backUpFiles() error {
@@ -169,11 +169,11 @@ func (h *Host) backUpFiles() error {
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	if _, err := os.Stat(h.path(beforeDir)); err == nil {
+	if _, err := os.Stat(h.path(rollbackDir)); err == nil {
 		return nil
 	}
 
-	dir, err := os.MkdirTemp(h.path(), "."+beforeDir+"-*")
+	dir, err := os.MkdirTemp(h.path(), "."+rollbackDir+"-*")
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (h *Host) backUpFiles() error {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 
-	return os.Rename(dir, h.path(beforeDir))
+	return os.Rename(dir, h.path(rollbackDir))
 }
 
 // copyTo copies the current files to a directory beside them, owned by the server's user, as
@@ -204,14 +204,15 @@ func (h *Host) copyTo(dir string) error {
 }
 
 // finishBackup turns the copy of the replaced files into the permanent backup. If that fails, it
-// removes the copy, because the next attempt would take it for its own.
+// removes the copy, because the next attempt would mistake it for the copy of an interrupted
+// attempt.
 func (h *Host) finishBackup() error {
-	err := os.RemoveAll(h.path(oldDir))
+	err := os.RemoveAll(h.path(previousDir))
 	if err == nil {
-		err = os.Rename(h.path(beforeDir), h.path(oldDir))
+		err = os.Rename(h.path(rollbackDir), h.path(previousDir))
 	}
 	if err != nil {
-		err = errors.Join(err, os.RemoveAll(h.path(beforeDir)))
+		err = errors.Join(err, os.RemoveAll(h.path(rollbackDir)))
 	}
 
 	return err
@@ -270,7 +271,7 @@ func (h *Host) awaitCertificate(ctx context.Context, address, fingerprint string
 func (h *Host) undo(ctx context.Context, address, previous string) string {
 	had, err := h.restoreFiles()
 	if err != nil {
-		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(beforeDir), err)
+		return fmt.Sprintf("the old certificate could not be restored and is in %s: %v", h.path(rollbackDir), err)
 	}
 
 	presented, err := rest.Probe(ctx, address)
@@ -287,7 +288,7 @@ func (h *Host) undo(ctx context.Context, address, previous string) string {
 // restoreFiles restores the previous files. had reports whether there were any.
 func (h *Host) restoreFiles() (had bool, err error) {
 	for _, name := range slices.Backward([]string{certFile, keyFile}) {
-		data, err := os.ReadFile(h.path(beforeDir, name))
+		data, err := os.ReadFile(h.path(rollbackDir, name))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			if err = os.Remove(h.path(name)); errors.Is(err, fs.ErrNotExist) {
@@ -302,5 +303,5 @@ func (h *Host) restoreFiles() (had bool, err error) {
 		}
 	}
 
-	return had, os.RemoveAll(h.path(beforeDir))
+	return had, os.RemoveAll(h.path(rollbackDir))
 }

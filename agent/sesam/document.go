@@ -32,7 +32,7 @@ func lastChange(o rest.Object) (at fsm.Time, by string) {
 		}
 	}
 
-	return at, by[:min(len(by), maxAuthor)]
+	return at, by[:min(len(by), maxAuthorLength)]
 }
 
 // withDocument returns observed with the object's JSON and its last change.
@@ -42,8 +42,8 @@ func withDocument(o rest.Object, observed fsm.Observed) fsm.Observed {
 	return observed
 }
 
-// maxAuthor is the maximum length of the name in ChangedBy.
-const maxAuthor = 128
+// maxAuthorLength is the maximum length of the name in ChangedBy.
+const maxAuthorLength = 128
 
 // secretNames are substrings of the names of members that may hold secrets.
 var secretNames = []string{"password", "secret", "privatekey", "hash", "token"}

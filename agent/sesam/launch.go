@@ -46,10 +46,10 @@ func (r *Role) launch(ctx context.Context, o fsm.Order, progress func(fsm.Progre
 
 // startedBackup has what is needed to find a started backup among the results of its task.
 type startedBackup struct {
-	task        string
-	before      map[string]rest.Object // results before the start, by id
-	announcedID string                 // id in the answer to the start; "" if it had none
-	id          string                 // id of the result, once it has appeared
+	task           string
+	earlierResults map[string]rest.Object // results before the start, by id
+	announcedID    string                 // id in the answer to the start; "" if it had none
+	id             string                 // id of the result, once it has appeared
 }
 
 // startBackup starts a task. If the response is lost, the start isn't repeated, because the server
@@ -71,9 +71,9 @@ func startBackup(ctx context.Context, c *rest.Client, l *catalog.Launch) (*start
 	}
 
 	return &startedBackup{
-		task:        l.Task,
-		before:      before,
-		announcedID: answer.Object().Text("savesetId"),
+		task:           l.Task,
+		earlierResults: before,
+		announcedID:    answer.Object().Text("savesetId"),
 	}, nil
 }
 
@@ -87,7 +87,7 @@ func (s *startedBackup) find(results map[string]rest.Object) rest.Object {
 
 	var added []string
 	for id := range results {
-		if s.before[id] == nil {
+		if s.earlierResults[id] == nil {
 			added = append(added, id)
 		}
 	}

@@ -14,16 +14,16 @@ import (
 
 // serverState is the result of reading a server's state.
 type serverState struct {
-	release string
-	zone    string // time zone of its times; "" if unknown
-	lacks   map[string]string
-	objects map[fsm.RemoteKind][]fsm.Observed
+	release             string
+	zone                string // time zone of its times; "" if unknown
+	missingCapabilities map[string]string
+	objects             map[fsm.RemoteKind][]fsm.Observed
 }
 
-// readState reads everything that the cluster tracks of a server. Unsupported parts are recorded in
-// lacks; any other error is returned.
+// readState reads everything that the cluster tracks of a server. Unsupported parts are recorded as
+// missing capabilities; any other error is returned.
 func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
-	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+	s := &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	info, err := c.Get(ctx, rest.PathV2+"server/info")
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func readState(ctx context.Context, c *rest.Client) (*serverState, error) {
 	s.release = info.Object().Text("release")
 	s.zone = info.Object().Text("timezone")
 	if _, err := c.Get(ctx, rest.PathExtension+"cluster-mode"); err != nil {
-		s.lacks[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
+		s.missingCapabilities[sesamstate.CanClusterMode] = "the server has no cluster mode: " +
 			"only the cluster records that it is managed"
 	}
 
@@ -56,9 +56,9 @@ func readKind(ctx context.Context, c *rest.Client, s *serverState, k fsm.RemoteK
 	}
 
 	lacking := capabilityByKind[k]
-	if errors.Is(err, rest.ErrMissing) || errors.Is(err, rest.ErrDenied) {
+	if errors.Is(err, rest.ErrUnsupported) || errors.Is(err, rest.ErrDenied) {
 		if lacking != "" {
-			s.lacks[lacking] = err.Error()
+			s.missingCapabilities[lacking] = err.Error()
 		}
 		return nil
 	}

@@ -48,8 +48,8 @@ type Config struct {
 	Host         Host          // the server on this host, if there is one
 	Log          hclog.Logger
 
-	// Call connects to a manager that needs a tunnel to the servers that only this node, Node,
-	// can reach. Without it no tunnels are opened.
+	// Node is the id of this node. DialManager connects to a manager that needs a tunnel to the
+	// servers that only this node can reach; if it is nil, no tunnels are opened.
 	Node        string
 	DialManager func(ctx context.Context, manager fsm.Peer) (net.Conn, error)
 }
@@ -166,7 +166,7 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	case o.Kind == fsm.LaunchOrder && o.Launch != nil:
 		return r.launch(ctx, o, progress)
 	case o.Kind == fsm.CertifyOrder:
-		return r.certify(ctx, o, progress)
+		return r.installCertificate(ctx, o, progress)
 	}
 
 	return fsm.Outcome{}, fmt.Errorf(

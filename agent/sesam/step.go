@@ -16,19 +16,19 @@ import (
 
 // nameIndex has what the steps need to know of a server's objects, by name.
 type nameIndex struct {
-	ids       map[fsm.RemoteKind]map[string]string
-	keys      map[fsm.RemoteKind]map[string]string // ids by which access lists refer to objects
-	values    map[string]string                    // the raw values of access lists
-	daoSuffix bool                                 // origins of access lists end in "Dao"
+	ids           map[fsm.RemoteKind]map[string]string
+	aclKeys       map[fsm.RemoteKind]map[string]string // ids by which access lists refer to objects
+	aclValues     map[string]string                    // the raw values of access lists
+	usesDaoSuffix bool                                 // origins of access lists end in "Dao"
 }
 
 // readNameIndex reads the ids that the steps need. They differ between servers and may have changed
 // since the order was created.
 func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*nameIndex, error) {
 	n := &nameIndex{
-		ids:    make(map[fsm.RemoteKind]map[string]string),
-		keys:   make(map[fsm.RemoteKind]map[string]string),
-		values: make(map[string]string),
+		ids:       make(map[fsm.RemoteKind]map[string]string),
+		aclKeys:   make(map[fsm.RemoteKind]map[string]string),
+		aclValues: make(map[string]string),
 	}
 
 	kinds := []fsm.RemoteKind{fsm.ServerGroup, fsm.ServerUser}
@@ -46,25 +46,25 @@ func readNameIndex(ctx context.Context, c *rest.Client, steps []fsm.Step) (*name
 		kinds = append(kinds, k)
 	}
 
-	s := &serverState{lacks: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
+	s := &serverState{missingCapabilities: make(map[string]string), objects: make(map[fsm.RemoteKind][]fsm.Observed)}
 	for _, k := range kinds {
 		if err := readKind(ctx, c, s, k); err != nil {
 			return nil, fmt.Errorf("%ss: %w", k, err)
 		}
 
 		n.ids[k] = make(map[string]string)
-		n.keys[k] = make(map[string]string)
+		n.aclKeys[k] = make(map[string]string)
 		for i := range s.objects[k] {
 			o := &s.objects[k][i]
-			n.ids[k][o.Name], n.keys[k][o.Name] = o.Remote, aclKeyOf(o)
+			n.ids[k][o.Name], n.aclKeys[k][o.Name] = o.Remote, aclKeyOf(o)
 		}
 	}
 
 	for _, o := range s.objects[fsm.ServerACL] {
 		var shown struct{ Origin, Value string }
 		if json.Unmarshal(o.Doc, &shown) == nil {
-			n.values[o.Name] = shown.Value
-			n.daoSuffix = n.daoSuffix || strings.HasSuffix(shown.Origin, daoSuffix)
+			n.aclValues[o.Name] = shown.Value
+			n.usesDaoSuffix = n.usesDaoSuffix || strings.HasSuffix(shown.Origin, daoSuffix)
 		}
 	}
 

@@ -113,7 +113,7 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 	if failure != nil {
 		state.Error = failure.Error()
 	} else {
-		state.Release, state.Lacks = s.release, s.lacks
+		state.Release, state.Lacks = s.release, s.missingCapabilities
 		if why := w.cfg.Host.whyCannotInstall(); why != "" {
 			state.Lacks[sesamstate.CanCertificates] = why
 		}
@@ -144,8 +144,8 @@ func (w *watch) resetReported(err error) {
 
 // Limits of one report in bytes. An entry of the replicated log may have 2 MiB.
 const (
-	maxReported = 384 << 10  // for objects and the names of removed objects
-	maxKeep     = 1536 << 10 // for the names of objects in later parts
+	maxObjectBytes   = 384 << 10  // for objects and the names of removed objects
+	maxKeptNameBytes = 1536 << 10 // for the names of objects in later parts
 )
 
 func (w *watch) reportObjects(ctx context.Context, s *serverState) error {
@@ -191,8 +191,8 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 	}
 
 	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Whole, cmd.Keep = false, nil {
-		cmd.Objects, objects = takeFitting(objects, maxReported)
-		cmd.Gone, gone = takeFitting(gone, maxReported)
+		cmd.Objects, objects = takeFitting(objects, maxObjectBytes)
+		cmd.Gone, gone = takeFitting(gone, maxObjectBytes)
 		if first {
 			cmd.Whole, first = true, false
 			names := make([]string, len(objects))
@@ -200,7 +200,7 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 				names[i] = objects[i].Name
 			}
 
-			cmd.Keep, _ = takeFitting(names, maxKeep)
+			cmd.Keep, _ = takeFitting(names, maxKeptNameBytes)
 		}
 
 		part := cmd

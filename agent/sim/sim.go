@@ -16,29 +16,29 @@ import (
 
 // Config sets the parameters of the simulation.
 type Config struct {
-	Seed     uint64
-	Speed    int64         // bytes per second of one run
-	Size     int64         // average size of a backup in bytes
-	Spread   float64       // how far sizes differ from the average, as a share from 0 to 1
-	FileSize int64         // average size of a file in bytes
-	Failures float64       // share of attempts that fail, 0 to 1
-	Warnings float64       // share of backups with a warning, 0 to 1
-	Step     time.Duration // interval of progress reports
-	Capacity int64         // of a storage, in bytes
+	Seed        uint64
+	Speed       int64         // bytes per second of one run
+	Size        int64         // average size of a backup in bytes
+	Spread      float64       // how far sizes differ from the average, as a share from 0 to 1
+	FileSize    int64         // average size of a file in bytes
+	Failures    float64       // share of attempts that fail, 0 to 1
+	WarningRate float64       // share of backups with a warning, 0 to 1
+	Step        time.Duration // interval of progress reports
+	Capacity    int64         // of a storage, in bytes
 }
 
 // DefaultConfig returns the parameters of small backups on a network of average speed.
 func DefaultConfig() Config {
 	return Config{
-		Seed:     1,
-		Speed:    100 << 20,
-		Size:     500 << 20,
-		Spread:   0.5,
-		FileSize: 100 << 10,
-		Failures: 0.01,
-		Warnings: 0.03,
-		Step:     500 * time.Millisecond,
-		Capacity: 10 << 40,
+		Seed:        1,
+		Speed:       100 << 20,
+		Size:        500 << 20,
+		Spread:      0.5,
+		FileSize:    100 << 10,
+		Failures:    0.01,
+		WarningRate: 0.03,
+		Step:        500 * time.Millisecond,
+		Capacity:    10 << 40,
 	}
 }
 
@@ -48,7 +48,7 @@ func (c Config) Validate() error {
 		return errors.New("the simulation's speed, sizes, step and capacity must be greater than 0")
 	}
 
-	for _, share := range []float64{c.Failures, c.Warnings, c.Spread} {
+	for _, share := range []float64{c.Failures, c.WarningRate, c.Spread} {
 		if !(share >= 0 && share <= 1) {
 			return errors.New("the simulation's shares of failures and warnings and its spread must be between 0 and 1")
 		}
@@ -102,7 +102,7 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 		out.Snapshot = fmt.Sprintf("sim-%016x", random.Uint64())
 		out.Stats.NewBytes = bytes / 20
 		out.Stats.NewFiles = 1 + total.TotalFiles/20
-		if random.Float64() < b.cfg.Warnings {
+		if random.Float64() < b.cfg.WarningRate {
 			out.Warnings = []string{"/srv/data/locked.db: permission denied (simulated)"}
 			out.Stats.Warnings = 1
 		}
@@ -191,14 +191,14 @@ func (b *Backup) randomFor(o fsm.Order) *rand.Rand {
 type Storage struct {
 	cfg Config
 
-	mu      sync.Mutex
-	used    int64
-	writers int
-	at      time.Time
+	mu        sync.Mutex
+	used      int64
+	writers   int
+	updatedAt time.Time
 }
 
 // NewStorage returns a simulated storage.
-func NewStorage(cfg Config) *Storage { return &Storage{cfg: cfg, at: time.Now()} }
+func NewStorage(cfg Config) *Storage { return &Storage{cfg: cfg, updatedAt: time.Now()} }
 
 // Name returns the role's name.
 func (s *Storage) Name() string { return grid.RoleStorage }
@@ -229,9 +229,9 @@ func (s *Storage) Keep(o fsm.Order, _ fsm.Fence) {
 
 // grow adds what was written since the last call. 5 % of the data backed up is new.
 func (s *Storage) grow(now time.Time) {
-	passed := now.Sub(s.at).Seconds()
+	passed := now.Sub(s.updatedAt).Seconds()
 	s.used = min(s.used+int64(float64(s.writers)*passed*float64(s.cfg.Speed)/20), s.cfg.Capacity)
-	s.at = now
+	s.updatedAt = now
 }
 
 // Usage returns the simulated capacity.

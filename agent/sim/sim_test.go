@@ -39,10 +39,10 @@ func TestContract(t *testing.T) {
 		}
 
 		return roletest.Subject{
-			Role:     NewBackup(grid.RoleBackupManager, cfg),
-			Order:    order,
-			Long:     long,
-			Progress: true,
+			Role:            NewBackup(grid.RoleBackupManager, cfg),
+			Order:           order,
+			LongOrder:       long,
+			ReportsProgress: true,
 		}
 	})
 }
@@ -127,7 +127,7 @@ func TestSpread(t *testing.T) {
 func TestConfig(t *testing.T) {
 	for _, bad := range []func(*Config){
 		func(c *Config) { c.Speed = 0 }, func(c *Config) { c.Size = -1 }, func(c *Config) { c.Failures = 1.5 },
-		func(c *Config) { c.Warnings = -1 }, func(c *Config) { c.Spread = 2 }, func(c *Config) { c.Step = 0 },
+		func(c *Config) { c.WarningRate = -1 }, func(c *Config) { c.Spread = 2 }, func(c *Config) { c.Step = 0 },
 	} {
 		c := DefaultConfig()
 		bad(&c)

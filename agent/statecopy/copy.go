@@ -66,7 +66,7 @@ func (k *Keeper) writeCopy(v *fsm.View, s fsm.StateCopies) (file fileBody, state
 	}
 
 	c.Proof = key.Proof()
-	stateCopy = fsm.StateCopy{Name: nameOf(c.CreatedAt, c.Index), Index: c.Index}
+	stateCopy = fsm.StateCopy{Name: copyName(c.CreatedAt, c.Index), Index: c.Index}
 	f, err := os.CreateTemp(k.cfg.Dir, "copy-*")
 	if err != nil {
 		return file, stateCopy, err
@@ -195,14 +195,14 @@ func (k *Keeper) prune(ctx context.Context, v *fsm.View, s fsm.StateCopies, newe
 			continue
 		}
 
-		err = k.pruneAt(ctx, c, s, slices.Contains(newest.Storages, n.ID))
-		if err != nil && !errors.Is(err, blob.ErrYoung) && ctx.Err() == nil {
+		err = k.pruneStorage(ctx, c, s, slices.Contains(newest.Storages, n.ID))
+		if err != nil && !errors.Is(err, blob.ErrTooYoung) && ctx.Err() == nil {
 			k.cfg.Log.Warn("old copies of the state can't be deleted", "storage", n.Name, "error", err)
 		}
 	}
 }
 
-func (k *Keeper) pruneAt(ctx context.Context, c *blob.Client, s fsm.StateCopies, current bool) error {
+func (k *Keeper) pruneStorage(ctx context.Context, c *blob.Client, s fsm.StateCopies, current bool) error {
 	all, err := c.ListAll(ctx)
 	if err != nil {
 		return err
@@ -232,7 +232,7 @@ const nameTimeFormat = "20060102T150405Z"
 // Suffix is the suffix of the copies' names. The names sort by time of creation.
 const Suffix = ".bcmkit"
 
-func nameOf(at time.Time, index uint64) string {
+func copyName(at time.Time, index uint64) string {
 	return at.UTC().Format(nameTimeFormat) + "-" + strconv.FormatUint(index, 10) + Suffix
 }
 

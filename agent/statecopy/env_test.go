@@ -89,7 +89,7 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 			s = storagetest.Start(t, disk.Options{MinAge: time.Nanosecond})
 			id = s.ID
 		} else {
-			s = w.storages[0].Beside(id, disk.Options{MinAge: time.Nanosecond})
+			s = w.storages[0].StartAnother(id, disk.Options{MinAge: time.Nanosecond})
 		}
 
 		s.Allow("m1", fsm.StateNamespace, storage.Read|storage.Write|storage.Delete)
@@ -132,12 +132,12 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 	}
 
 	w.keeper = New(Config{
-		Cluster:  w,
-		Key:      pki.Key{1},
-		Peers:    agent.NewPeers(holder),
-		Dir:      t.TempDir(),
-		Contents: w.contents,
-		Wait:     2 * time.Second,
+		Cluster:        w,
+		Key:            pki.Key{1},
+		Peers:          agent.NewPeers(holder),
+		Dir:            t.TempDir(),
+		Contents:       w.contents,
+		StorageTimeout: 2 * time.Second,
 		Recover: func(ctx context.Context, file string, key *kit.Key, dir string) error {
 			return w.recover(ctx, file, key, dir)
 		},

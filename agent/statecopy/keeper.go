@@ -36,9 +36,9 @@ type Config struct {
 	// one named in the kit.
 	Recover func(ctx context.Context, file string, key *kit.Key, dir string) error
 	// Free returns how many bytes can be written to the disk of Dir.
-	Free func() (int64, error)
-	Wait time.Duration // how long a call waits for a storage that doesn't answer; 0 means 1 minute
-	Log  hclog.Logger
+	Free           func() (int64, error)
+	StorageTimeout time.Duration // how long a call waits for a storage that doesn't answer; 0 means 1 minute
+	Log            hclog.Logger
 }
 
 // Keeper makes copies of the state and rehearses recoveries while its manager leads.
@@ -47,8 +47,8 @@ type Keeper struct{ cfg Config }
 // New returns a keeper. It deletes [Config.Dir], where an earlier process may have left parts
 // of copies and recovered managers with the cluster's secrets.
 func New(cfg Config) *Keeper {
-	if cfg.Wait == 0 {
-		cfg.Wait = time.Minute
+	if cfg.StorageTimeout == 0 {
+		cfg.StorageTimeout = time.Minute
 	}
 
 	k := &Keeper{cfg}
@@ -183,7 +183,7 @@ func (k *Keeper) checkSpace(need int64) error {
 // know the leader's rights yet answers "try again" instead of refusing.
 func (k *Keeper) client(ctx context.Context, v *fsm.View, n *grid.Node) (context.Context, *blob.Client, error) {
 	c, err := blob.NewClient(k.cfg.Peers.Client(n.ID), []string{"https://" + n.Addresses.Storage}, fsm.StateNamespace,
-		blob.Options{Wait: k.cfg.Wait, Log: k.cfg.Log.With("storage", n.Name)})
+		blob.Options{OutageTimeout: k.cfg.StorageTimeout, Log: k.cfg.Log.With("storage", n.Name)})
 	fence := blob.Fence{Epoch: v.Epoch()}
 	if row, ok := v.Settings.Get(fsm.StateCopiesSetting); ok {
 		fence.Index = row.Index

@@ -84,7 +84,7 @@ func TestClientAgainstServer(t *testing.T) {
 	check("take the mark away", c.Delete(ctx, "s1"), nil)
 	check("take it away again", c.Delete(ctx, "s1"), nil)
 	gc := w.client("gc", "ns", blob.Options{})
-	check("delete a young one", gc.Delete(ctx, "p1"), blob.ErrYoung)
+	check("delete a young one", gc.Delete(ctx, "p1"), blob.ErrTooYoung)
 
 	for _, text := range []string{"one", "two"} {
 		_, err = gc.Put(ctx, "kopia.maintenance", bodyOf(text), true)
@@ -102,7 +102,7 @@ func TestClientWaitsForTheStorage(t *testing.T) {
 	stop := w.serve(testenv.Listen(t, testenv.ReserveAddress(t)))
 	addr := strings.TrimPrefix(w.url, "https://")
 
-	c := w.client("n1", "ns", blob.Options{Wait: time.Minute})
+	c := w.client("n1", "ns", blob.Options{OutageTimeout: time.Minute})
 	if _, err := c.Put(t.Context(), "p1", bodyOf("one"), false); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestClientTriesEveryAddress(t *testing.T) {
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read})
 	dead := testenv.ReserveAddress(t)
 	c, err := blob.NewClient(w.httpClient("n1"), []string{"https://" + dead, w.url}, "ns",
-		blob.Options{MinBackoff: time.Millisecond, Wait: time.Minute})
+		blob.Options{MinBackoff: time.Millisecond, OutageTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +151,7 @@ func TestClientTriesEveryAddress(t *testing.T) {
 func TestClientEndsWithItsContext(t *testing.T) {
 	w := newTestEnv(t, Config{}, disk.Options{}) // without grants every request is answered with "try again"
 	ctx, cancel := context.WithCancelCause(t.Context())
-	c := w.client("n1", "ns", blob.Options{Wait: time.Hour})
+	c := w.client("n1", "ns", blob.Options{OutageTimeout: time.Hour})
 	done := make(chan error, 1)
 	go func() { done <- c.Get(ctx, "p1", 0, -1, bodyOf("")) }()
 	cause := errors.New("enough")
@@ -182,7 +182,7 @@ func TestClientRetriesCutConnections(t *testing.T) {
 		&http.Client{Transport: tr},
 		[]string{w.url},
 		"ns",
-		blob.Options{MinBackoff: time.Millisecond, Wait: time.Minute},
+		blob.Options{MinBackoff: time.Millisecond, OutageTimeout: time.Minute},
 	)
 	if err != nil {
 		t.Fatal(err)

@@ -37,30 +37,30 @@ func isLost(err error) bool {
 const (
 	// parallelFetches is the number of blobs fetched in parallel.
 	parallelFetches = 4
-	// trimShare limits an unconfirmed trim to 1/trimShare of the copy's bytes.
-	trimShare = 4
-	// keepShare is the share (1/keepShare) of the bytes of each kind of blob that must stay
-	// after an unconfirmed trim. Indexes and directories are small compared with data, but
+	// maxTrimDivisor limits an unconfirmed trim to 1/maxTrimDivisor of the copy's bytes.
+	maxTrimDivisor = 4
+	// minKeepDivisor is the share (1/minKeepDivisor) of the bytes of each kind of blob that must
+	// stay after an unconfirmed trim. Indexes and directories are small compared with data, but
 	// nothing can be read without them. The limit is in bytes, not blobs, because the engine
 	// replaces twenty index blobs by one of the same total size.
-	keepShare = 4
+	minKeepDivisor = 4
 )
 
 // copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
 // interrupted copy continues where it stopped.
 type copyRun struct {
-	store    backend.Backend
-	source   *blob.Client
-	ns       string
-	repair   bool
-	doubted  bool // the blobs here may belong to an earlier repository
-	trim     catalog.Trim
-	quota    int64
-	throttle backend.Throttle
-	progress func(fsm.Progress)
+	store                backend.Backend
+	source               *blob.Client
+	ns                   string
+	repairOnly           bool
+	mayBeOtherRepository bool // the blobs here may belong to an earlier repository
+	trim                 catalog.Trim
+	quota                int64
+	throttle             backend.Throttle
+	progress             func(fsm.Progress)
 
 	mu       sync.Mutex
-	done     fsm.Progress
+	copied   fsm.Progress
 	report   fsm.CopyReport
 	problems []string
 }
@@ -89,7 +89,7 @@ func (c *copyRun) run(ctx context.Context) error {
 	if c.report.Refused > 0 {
 		return fmt.Errorf("%w: %d blobs of the source are damaged", blob.ErrDamaged, c.report.Refused)
 	}
-	if c.repair {
+	if c.repairOnly {
 		return nil
 	}
 
@@ -102,9 +102,10 @@ const keysBlob = "kopia.repository"
 var errOtherRepository = errors.New("this storage has an old copy from before the repository was created anew, " +
 	"and mixing the two would damage both; choose another storage")
 
-// checkSameRepository returns an error if a doubted copy has other keys than the source.
+// checkSameRepository returns an error if a copy that may belong to an earlier repository has other
+// keys than the source.
 func (c *copyRun) checkSameRepository(ctx context.Context) error {
-	if !c.doubted {
+	if !c.mayBeOtherRepository {
 		return nil
 	}
 
@@ -144,13 +145,13 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 		differs := local.Size != info.Size || !local.Created.Equal(info.Created)
 
 		switch {
-		case info.Lost || blob.Ephemeral(info.Name):
-		case exists && !c.repair && differs:
+		case info.Lost || blob.IsSessionMarker(info.Name):
+		case exists && !c.repairOnly && differs:
 			differing = append(differing, info)
-		case !exists && (lost[info.Name] || !c.repair):
+		case !exists && (lost[info.Name] || !c.repairOnly):
 			wanted = append(wanted, info)
-			c.done.TotalFiles++
-			c.done.TotalBytes += info.Size
+			c.copied.TotalFiles++
+			c.copied.TotalBytes += info.Size
 		}
 	}
 
@@ -194,7 +195,7 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 	var size int64
 	err := c.source.Fetch(ctx, name, func(info blob.Info, body io.Reader) error {
 		size = info.Size
-		_, err := c.store.Put(backend.Offer{
+		_, err := c.store.Put(backend.Upload{
 			Namespace: c.ns,
 			Name:      name,
 			Size:      info.Size,
@@ -224,11 +225,11 @@ func (c *copyRun) fetch(ctx context.Context, name string, replace bool) error {
 		return err
 	}
 
-	c.done.Phase, c.done.Item = "copy", name
-	c.done.Files++
-	c.done.Bytes += size
-	c.done.Uploaded += size
-	c.progress(c.done)
+	c.copied.Phase, c.copied.Item = "copy", name
+	c.copied.Files++
+	c.copied.Bytes += size
+	c.copied.Uploaded += size
+	c.progress(c.copied)
 
 	return nil
 }
@@ -253,7 +254,7 @@ func (c *copyRun) resolveDifferences(ctx context.Context, differing []blob.Info)
 		case err != nil:
 			return err
 		case mine.Sum == theirs.Sum:
-		case blob.Replaceable(info.Name):
+		case blob.IsReplaceable(info.Name):
 			if err := c.fetch(ctx, info.Name, true); err != nil {
 				return err
 			}
@@ -286,7 +287,8 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 	}
 
 	if c.trim != catalog.TrimNone && len(theirs) > 0 {
-		// Lost blobs that the source doesn't have or miss either were pruned or given up there.
+		// If the source lists a lost blob neither as stored nor as lost, it has pruned it or given
+		// it up.
 		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return atSource[name] })
 		if _, err := c.store.GiveUp(ctx, c.ns, gone, c.throttle); err != nil {
 			return err
@@ -297,7 +299,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 	var all, bytes int64
 	for _, info := range mine {
 		all += info.Size
-		if !atSource[info.Name] && !blob.Ephemeral(info.Name) && !strings.HasPrefix(info.Name, "kopia.") {
+		if !atSource[info.Name] && !blob.IsSessionMarker(info.Name) && !strings.HasPrefix(info.Name, "kopia.") {
 			extra = append(extra, info)
 			bytes += info.Size
 		}
@@ -308,7 +310,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 		return nil
 	}
 
-	if c.trim == catalog.TrimBounded && (bytes > all/trimShare || len(theirs) == 0) {
+	if c.trim == catalog.TrimBounded && (bytes > all/maxTrimDivisor || len(theirs) == 0) {
 		c.addProblem(c.ns, fmt.Sprintf(
 			"the source has lost or pruned %d blobs with %d of %d bytes; "+
 				"they are kept here until a user confirms their removal",
@@ -327,7 +329,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 
 	for _, info := range extra {
 		err := c.store.Delete(c.ns, info.Name, false)
-		if errors.Is(err, blob.ErrYoung) || errors.Is(err, blob.ErrMissing) {
+		if errors.Is(err, blob.ErrTooYoung) || errors.Is(err, blob.ErrMissing) {
 			continue
 		}
 		if err != nil {
@@ -357,7 +359,7 @@ func depletedKind(all, without []blob.Info) (kind string, left int64) {
 
 	for _, kind := range []string{"data", "directory", "index"} {
 		emptied := before[kind] > 0 && stays[kind] == 0
-		if emptied || stays[kind] < before[kind]/keepShare {
+		if emptied || stays[kind] < before[kind]/minKeepDivisor {
 			return kind, stays[kind]
 		}
 	}

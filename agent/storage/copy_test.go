@@ -30,7 +30,7 @@ func twoStorages(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 	t.Helper()
 	opt.MinAge = time.Nanosecond
 	a = storagetest.Start(t, opt)
-	b = a.Beside("storage2", opt)
+	b = a.StartAnother("storage2", opt)
 
 	for i := range 8 {
 		put(t, a, fmt.Sprint("p", i), bytes.Repeat([]byte{byte(i)}, 10_000))
@@ -45,7 +45,7 @@ func twoStorages(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 
 func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 	t.Helper()
-	_, err := s.Store.Put(backend.Offer{
+	_, err := s.Store.Put(backend.Upload{
 		Namespace: ns,
 		Name:      name,
 		Size:      int64(len(data)),

@@ -100,8 +100,8 @@ func (w *testEnv) client(node, ns string, opt blob.Options) *blob.Client {
 	w.t.Helper()
 	opt.MinBackoff = time.Millisecond
 	opt.MaxBackoff = 10 * time.Millisecond
-	if opt.Wait == 0 {
-		opt.Wait = 100 * time.Millisecond
+	if opt.OutageTimeout == 0 {
+		opt.OutageTimeout = 100 * time.Millisecond
 	}
 
 	c, err := blob.NewClient(w.httpClient(node), []string{w.url}, ns, opt)

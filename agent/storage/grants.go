@@ -13,7 +13,7 @@ type Rights uint8
 const (
 	// Read allows listing and reading.
 	Read Rights = 1 << iota
-	// Write allows storing new blobs and deleting session marks.
+	// Write allows storing new blobs and deleting session markers.
 	Write
 	// Delete allows deleting blobs of the minimum age and replacing the one replaceable blob.
 	// Only the holder of the repository's maintenance lease has it.
@@ -52,10 +52,10 @@ type Grants struct {
 
 // confirmedTable is an indexed [Table] with the time of its last confirmation.
 type confirmedTable struct {
-	version blob.Fence
-	at      time.Time
-	grants  map[grantee]Grant
-	quotas  map[string]int64
+	version     blob.Fence
+	confirmedAt time.Time
+	grants      map[grantee]Grant
+	quotas      map[string]int64
 }
 
 type grantee struct{ peer, namespace string }
@@ -72,10 +72,10 @@ func (c *confirmedTable) grantFor(peer, ns string) (grant Grant, known bool) {
 // the current one: after a recovery of the cluster its version may be smaller.
 func (g *Grants) Set(t Table, at time.Time) {
 	next := &confirmedTable{
-		version: t.Version,
-		at:      at,
-		grants:  map[grantee]Grant{},
-		quotas:  map[string]int64{},
+		version:     t.Version,
+		confirmedAt: at,
+		grants:      map[grantee]Grant{},
+		quotas:      map[string]int64{},
 	}
 
 	for _, grant := range t.Grants {
@@ -105,7 +105,7 @@ func (g *Grants) Confirm(version blob.Fence, at time.Time) {
 	}
 
 	next := *now
-	next.version, next.at = version, at
+	next.version, next.confirmedAt = version, at
 	g.current.Store(&next)
 }
 
@@ -132,9 +132,9 @@ func (g *Grants) decide(
 	switch {
 	case table == nil:
 		return undecided, "this storage has not received its access rights yet"
-	case now.Sub(table.at) > stale:
+	case now.Sub(table.confirmedAt) > stale:
 		return undecided, "this storage has had no contact with the cluster since " +
-			table.at.UTC().Format(time.RFC3339)
+			table.confirmedAt.UTC().Format(time.RFC3339)
 	}
 
 	grant, known := table.grantFor(peer, ns)

@@ -42,7 +42,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 // put stores a blob.
 func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	exclusive := r.Header.Get("If-None-Match") != ""
-	offer := backend.Offer{
+	offer := backend.Upload{
 		Namespace: c.ns,
 		Name:      c.name,
 		Size:      r.ContentLength,
@@ -55,13 +55,13 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	case r.ContentLength < 0:
 		s.refuse(w, http.StatusLengthRequired, blob.CodeInvalid, "Content-Length is required")
 		return
-	case r.ContentLength > s.cfg.MaxBlob:
+	case r.ContentLength > s.cfg.MaxBlobSize:
 		s.refuse(w, http.StatusRequestEntityTooLarge, blob.CodeInvalid,
-			"a blob may have at most "+strconv.FormatInt(s.cfg.MaxBlob, 10)+" bytes")
+			"a blob may have at most "+strconv.FormatInt(s.cfg.MaxBlobSize, 10)+" bytes")
 		return
 	}
 
-	n, err := hex.Decode(offer.Sum[:], []byte(withLength(r.Header.Get(blob.HeaderSum), 64)))
+	n, err := hex.Decode(offer.Sum[:], []byte(emptyUnlessLength(r.Header.Get(blob.HeaderSum), 64)))
 	if err != nil || n != 32 {
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, blob.HeaderSum+" is required: 64 hexadecimal digits")
 		return
@@ -69,7 +69,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	rights := s.cfg.Grants.rights(c.peer, c.ns)
 	offer.Quota = s.cfg.Grants.quota(c.ns, rights)
-	offer.Replace = !exclusive && rights.has(Delete) && blob.Replaceable(c.name)
+	offer.Replace = !exclusive && rights.has(Delete) && blob.IsReplaceable(c.name)
 	info, err := s.cfg.Store.Put(offer, &deadlineReader{r.Body, w, s})
 	s.extendDeadline(w) // receiving and syncing may have used up the deadline
 
@@ -87,10 +87,10 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// delete deletes a blob. Writers may delete session marks; everything else needs the right to
+// delete deletes a blob. Writers may delete session markers; everything else needs the right to
 // delete.
 func (s *Server) delete(w http.ResponseWriter, _ *http.Request, c blobRequest) {
-	mark := blob.Ephemeral(c.name)
+	mark := blob.IsSessionMarker(c.name)
 	if !mark && !s.authorize(w, c, Delete) {
 		return
 	}
@@ -139,7 +139,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	out := bufio.NewWriterSize(&deadlineWriter{w, s, new(atomic.Int64)}, 64<<10)
 	enc := json.NewEncoder(out)
 	for _, info := range all {
-		line := blob.Line{
+		line := blob.ListingLine{
 			Name:    info.Name,
 			Size:    info.Size,
 			Created: info.Created.UnixNano(),
@@ -152,14 +152,14 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, c blobRequest) {
 	n := len(all)
 	if query.Has("lost") {
 		for _, name := range s.cfg.Store.Lost(c.ns) {
-			if enc.Encode(blob.Line{Name: name, Lost: true}) != nil {
+			if enc.Encode(blob.ListingLine{Name: name, Lost: true}) != nil {
 				return
 			}
 			n++
 		}
 	}
 
-	if enc.Encode(blob.Line{End: true, Count: n}) == nil {
+	if enc.Encode(blob.ListingLine{End: true, Count: n}) == nil {
 		_ = out.Flush() // an error means that the client has disconnected
 	}
 }
@@ -178,7 +178,7 @@ func (s *Server) fail(w http.ResponseWriter, c blobRequest, err error, info blob
 		s.refuse(w, http.StatusNotFound, blob.CodeMissing, err.Error())
 	case errors.Is(err, blob.ErrExists):
 		s.refuseExisting(w, http.StatusConflict, info)
-	case errors.Is(err, blob.ErrYoung):
+	case errors.Is(err, blob.ErrTooYoung):
 		s.refuse(w, http.StatusConflict, blob.CodeYoung, err.Error())
 	case errors.Is(err, blob.ErrName), errors.Is(err, blob.ErrInvalid):
 		s.refuse(w, http.StatusBadRequest, blob.CodeInvalid, err.Error())
@@ -203,8 +203,8 @@ func setBlobHeaders(w http.ResponseWriter, info blob.Info) {
 	w.Header().Set("ETag", `"`+hex.EncodeToString(info.Sum[:])+`"`)
 }
 
-// withLength returns s if it has n bytes, otherwise "".
-func withLength(s string, n int) string {
+// emptyUnlessLength returns s if it has n bytes, otherwise "".
+func emptyUnlessLength(s string, n int) string {
 	if len(s) != n {
 		return ""
 	}
@@ -215,7 +215,7 @@ func withLength(s string, n int) string {
 // deadlines, as in tests, are left as they are.
 func (s *Server) extendDeadline(w http.ResponseWriter) {
 	control := http.NewResponseController(w)
-	end := time.Now().Add(s.cfg.Stall)
+	end := time.Now().Add(s.cfg.StallTimeout)
 	err := errors.Join(control.SetReadDeadline(end), control.SetWriteDeadline(end))
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {
 		s.cfg.Log.Debug("setting a deadline", "error", err)

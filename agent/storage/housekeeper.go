@@ -25,11 +25,11 @@ const (
 // Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
 // old copies that the cluster has released; see package usage.
 type Housekeeper struct {
-	store  backend.Purger
-	log    hclog.Logger
-	send   func(context.Context, fsm.Command) error
-	orders atomic.Pointer[releases]
-	wake   chan struct{}
+	store    backend.Purger
+	log      hclog.Logger
+	send     func(context.Context, fsm.Command) error
+	released atomic.Pointer[releases]
+	wake     chan struct{}
 
 	// Only Run uses these.
 	epoch      uint64
@@ -63,7 +63,7 @@ func NewHousekeeper(
 
 // setReleases replaces the releases.
 func (h *Housekeeper) setReleases(items []usage.Release, epoch uint64) {
-	before := h.orders.Swap(&releases{epoch, items})
+	before := h.released.Swap(&releases{epoch, items})
 	if before != nil && before.epoch == epoch && slices.Equal(before.items, items) {
 		return
 	}
@@ -88,7 +88,7 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 		}
 
 		pause := checkEvery
-		if orders := h.orders.Load(); orders != nil {
+		if orders := h.released.Load(); orders != nil {
 			h.updateCountdowns(orders.items)
 			h.purgeDue(ctx, orders.items)
 

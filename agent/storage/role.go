@@ -27,12 +27,12 @@ type Rates struct{ Scrub, Copy int64 }
 
 // RoleConfig configures a [Role]. Store and Grants are required; Peers is needed for copies.
 type RoleConfig struct {
-	Store  backend.Backend
-	Grants *Grants
-	Peers  *agent.Peers
-	Rates  Rates
-	Wait   time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
-	Log    hclog.Logger
+	Store         backend.Backend
+	Grants        *Grants
+	Peers         *agent.Peers
+	Rates         Rates
+	SourceTimeout time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
+	Log           hclog.Logger
 
 	Housekeeper *Housekeeper // of Store; without one, old copies stay
 }
@@ -40,10 +40,11 @@ type RoleConfig struct {
 // Role implements the role backup-storage. Its standing order sets the grants, by which a
 // [Server] serves the blobs. Other orders copy a namespace from another storage or scrub one.
 type Role struct {
-	cfg         RoleConfig
-	scrub, copy backend.Throttle // shared by all running orders
-	lastGrants  []fsm.Grant      // the grants last passed to Keep; used only by the goroutine that calls Keep
-	hasGrants   bool
+	cfg                         RoleConfig
+	scrubThrottle, copyThrottle backend.Throttle // shared by all running orders
+	// the grants last passed to Keep; used only by the goroutine that calls Keep
+	lastGrants []fsm.Grant
+	hasGrants  bool
 }
 
 var _ agent.Keeper = (*Role)(nil)
@@ -55,9 +56,9 @@ func New(cfg RoleConfig) *Role {
 	}
 
 	return &Role{
-		cfg:   cfg,
-		scrub: backend.NewThrottle(cfg.Rates.Scrub),
-		copy:  backend.NewThrottle(cfg.Rates.Copy),
+		cfg:           cfg,
+		scrubThrottle: backend.NewThrottle(cfg.Rates.Scrub),
+		copyThrottle:  backend.NewThrottle(cfg.Rates.Copy),
 	}
 }
 
@@ -101,30 +102,37 @@ func (r *Role) doScrub(
 	progress func(fsm.Progress),
 ) (fsm.CopyReport, error) {
 	if o.GiveUp {
-		n, err := r.cfg.Store.GiveUp(ctx, o.Repository.Namespace, r.cfg.Store.Lost(o.Repository.Namespace), r.scrub)
+		n, err := r.cfg.Store.GiveUp(ctx, o.Repository.Namespace,
+			r.cfg.Store.Lost(o.Repository.Namespace), r.scrubThrottle)
 		out.Stats = fsm.Stats{Deleted: n}
 		return fsm.CopyReport{}, err
 	}
 
-	found, err := r.cfg.Store.Scrub(ctx, o.Repository.Namespace, o.ID, r.scrub, func(done, all backend.ScrubReport) {
-		progress(fsm.Progress{
-			Phase:      "scrub",
-			Files:      done.Blobs + done.Found,
-			Bytes:      done.Bytes,
-			TotalFiles: all.Blobs,
-			TotalBytes: all.Bytes,
-			Errors:     done.Found,
-		})
-	})
+	found, err := r.cfg.Store.Scrub(
+		ctx,
+		o.Repository.Namespace,
+		o.ID,
+		r.scrubThrottle,
+		func(done, all backend.ScrubReport) {
+			progress(fsm.Progress{
+				Phase:      "scrub",
+				Files:      done.Blobs + done.Damaged,
+				Bytes:      done.Bytes,
+				TotalFiles: all.Blobs,
+				TotalBytes: all.Bytes,
+				Errors:     done.Damaged,
+			})
+		},
+	)
 
 	out.Stats = fsm.Stats{
 		Files:    found.Blobs,
 		Bytes:    found.Bytes,
-		Warnings: found.Found + found.Strays,
+		Warnings: found.Damaged + found.Strays,
 	}
 
 	out.Warnings = found.Problems
-	return fsm.CopyReport{Found: found.Found}, err
+	return fsm.CopyReport{Found: found.Damaged}, err
 }
 
 // doCopy copies a namespace from another storage.
@@ -148,21 +156,21 @@ func (r *Role) doCopy(
 	}
 
 	source, err := blob.NewClient(r.cfg.Peers.Client(sources[0].ID), []string{"https://" + sources[0].Address}, ns,
-		blob.Options{Wait: r.cfg.Wait, Log: r.cfg.Log.With("run", o.ID)})
+		blob.Options{OutageTimeout: r.cfg.SourceTimeout, Log: r.cfg.Log.With("run", o.ID)})
 	if err != nil {
 		return fsm.CopyReport{}, err
 	}
 
 	c := &copyRun{
-		store:    r.cfg.Store,
-		source:   source,
-		ns:       ns,
-		repair:   o.Repair,
-		trim:     o.Trim,
-		throttle: r.copy,
-		quota:    r.cfg.Grants.quota(ns, Delete),
-		progress: progress,
-		doubted:  o.Doubted,
+		store:                r.cfg.Store,
+		source:               source,
+		ns:                   ns,
+		repairOnly:           o.Repair,
+		trim:                 o.Trim,
+		throttle:             r.copyThrottle,
+		quota:                r.cfg.Grants.quota(ns, Delete),
+		progress:             progress,
+		mayBeOtherRepository: o.Doubted,
 	}
 
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))
@@ -172,10 +180,10 @@ func (r *Role) doCopy(
 	}
 
 	out.Stats = fsm.Stats{
-		Files:    c.done.Files,
-		Bytes:    c.done.Bytes,
-		NewFiles: c.done.Files,
-		NewBytes: c.done.Bytes,
+		Files:    c.copied.Files,
+		Bytes:    c.copied.Bytes,
+		NewFiles: c.copied.Files,
+		NewBytes: c.copied.Bytes,
 		Warnings: int64(len(c.problems)),
 	}
 

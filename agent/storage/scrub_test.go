@@ -178,7 +178,7 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 	const note = "kopia.maintenance"
 
 	write := func(text string) {
-		offer := backend.Offer{
+		offer := backend.Upload{
 			Namespace: ns,
 			Name:      note,
 			Size:      int64(len(text)),
@@ -262,7 +262,7 @@ func TestDeletedBlobsAreKept(t *testing.T) {
 		s.Reopen()
 	}
 
-	offer := backend.Offer{
+	offer := backend.Upload{
 		Namespace: ns,
 		Name:      "p2",
 		Size:      1,

@@ -23,10 +23,10 @@ type Config struct {
 	Peer func(tls.ConnectionState) (nodeID string, err error)
 	Log  hclog.Logger
 
-	Stale   time.Duration // maximum age of the grants' confirmation; 0 means 10 minutes
-	Stall   time.Duration // how long a transfer may make no progress; 0 means 1 minute
-	Drain   time.Duration // how long requests may continue during shutdown; 0 means 30 seconds
-	MaxBlob int64         // maximum size of a blob; 0 means 1 GiB
+	MaxGrantAge  time.Duration // maximum age of the grants' confirmation; 0 means 10 minutes
+	StallTimeout time.Duration // how long a transfer may make no progress; 0 means 1 minute
+	DrainTimeout time.Duration // how long requests may continue during shutdown; 0 means 30 seconds
+	MaxBlobSize  int64         // maximum size of a blob; 0 means 1 GiB
 }
 
 // Server serves a store over TLS to the nodes that have grants.
@@ -50,12 +50,12 @@ func NewServer(cfg Config) *Server {
 		}
 	}
 
-	setDefault(&cfg.Stale, 10*time.Minute)
-	setDefault(&cfg.Stall, time.Minute)
-	setDefault(&cfg.Drain, 30*time.Second)
+	setDefault(&cfg.MaxGrantAge, 10*time.Minute)
+	setDefault(&cfg.StallTimeout, time.Minute)
+	setDefault(&cfg.DrainTimeout, 30*time.Second)
 
-	if cfg.MaxBlob == 0 {
-		cfg.MaxBlob = 1 << 30
+	if cfg.MaxBlobSize == 0 {
+		cfg.MaxBlobSize = 1 << 30
 	}
 
 	s := &Server{cfg: cfg, mux: http.NewServeMux()}
@@ -73,8 +73,8 @@ func NewServer(cfg Config) *Server {
 // Traffic returns the live counters.
 func (s *Server) Traffic() *Traffic { return &s.traffic }
 
-// Serve serves requests on the listener until ctx ends, then waits up to Config.Drain for those
-// in progress. conf must verify client certificates. Serve panics if it is nil, because blobs
+// Serve serves requests on the listener until ctx ends, then waits up to Config.DrainTimeout for
+// those in progress. conf must verify client certificates. Serve panics if it is nil, because blobs
 // are never served without TLS.
 func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) error {
 	if conf == nil {
@@ -100,7 +100,7 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener, conf *tls.Config) e
 	case <-ctx.Done():
 	}
 
-	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.Drain)
+	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.DrainTimeout)
 	defer cancel()
 
 	err := srv.Shutdown(drain)
@@ -165,7 +165,7 @@ func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Re
 
 // authorize reports whether the grants allow the request. If not, it writes the response.
 func (s *Server) authorize(w http.ResponseWriter, c blobRequest, need Rights) bool {
-	switch v, why := s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.Stale, time.Now()); v {
+	switch v, why := s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.MaxGrantAge, time.Now()); v {
 	case allowed:
 		return true
 	case undecided:

@@ -441,7 +441,7 @@ func TestServerShutdown(t *testing.T) {
 }
 
 func TestServerStalledUpload(t *testing.T) {
-	w := newTestEnv(t, Config{Stall: 50 * time.Millisecond}, disk.Options{})
+	w := newTestEnv(t, Config{StallTimeout: 50 * time.Millisecond}, disk.Options{})
 	w.setGrants(Grant{Peer: "n1", Namespace: "ns", Rights: Read | Write})
 	body, feed := io.Pipe()
 	t.Cleanup(func() { _ = feed.Close() })

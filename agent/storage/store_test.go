@@ -23,8 +23,8 @@ func openStore(t testing.TB, dir string, opt disk.Options) *disk.Store {
 	return s
 }
 
-func offer(ns, name string, data []byte) backend.Offer {
-	return backend.Offer{
+func offer(ns, name string, data []byte) backend.Upload {
+	return backend.Upload{
 		Namespace: ns,
 		Name:      name,
 		Size:      int64(len(data)),

@@ -67,7 +67,7 @@ func copyBothWays(a, b halfCloser) {
 	for _, way := range [][2]halfCloser{{a, b}, {b, a}} {
 		both.Go(func() {
 			to, from := way[0], way[1]
-			_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, make([]byte, copyBuffer))
+			_, err := io.CopyBuffer(struct{ io.Writer }{to}, struct{ io.Reader }{from}, make([]byte, copyBufferSize))
 			if err == nil {
 				err = to.CloseWrite()
 			}

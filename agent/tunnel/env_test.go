@@ -54,9 +54,9 @@ func newTestEnv(t testing.TB, idle time.Duration, ln net.Listener) *testEnv {
 
 	w.peer.Address = ln.Addr().String()
 	w.hub = NewHub(HubConfig{
-		Idle:     idle,
-		OnChange: w.tell,
-		Log:      hclog.NewNullLogger(),
+		IdleTimeout: idle,
+		OnChange:    w.tell,
+		Log:         hclog.NewNullLogger(),
 		Peer: func(s tls.ConnectionState) (string, error) {
 			id, err := pki.PeerOf(s)
 			return id.ID, err

@@ -24,11 +24,11 @@ type HubConfig struct {
 	// Peer returns the node at the other end of a connection.
 	Peer func(tls.ConnectionState) (string, error)
 	// OnChange is called when the set of wanted or open tunnels changes. The map has the nodes from
-	// which a tunnel is wanted, and whether it is open. Tell must return quickly and must not
+	// which a tunnel is wanted, and whether it is open. OnChange must return quickly and must not
 	// call the Hub.
-	OnChange func(map[string]bool)
-	Idle     time.Duration // how long an unused tunnel stays open; 0 means 2 minutes
-	Log      hclog.Logger
+	OnChange    func(map[string]bool)
+	IdleTimeout time.Duration // how long an unused tunnel stays open; 0 means 2 minutes
+	Log         hclog.Logger
 }
 
 // Hub opens streams through the tunnels of nodes. It requests a tunnel when the first stream is
@@ -36,21 +36,21 @@ type HubConfig struct {
 type Hub struct {
 	cfg HubConfig
 
-	mu     sync.Mutex
-	closed bool
-	links  map[string]*link // by node id; kept for their counters
+	mu      sync.Mutex
+	closed  bool
+	tunnels map[string]*nodeTunnel // by node id; kept for their counters
 }
 
-// link is the state of one node's tunnel.
-type link struct {
+// nodeTunnel is the state of one node's tunnel.
+type nodeTunnel struct {
 	traffic traffic
 
 	// Guarded by the hub:
-	wanted  bool
-	users   int            // streams and callers that wait for the tunnel
-	idle    *time.Timer    // expires the tunnel; nil while there are users
-	session *yamux.Session // nil if there is no tunnel
-	opened  chan struct{}  // closed when the tunnel opens
+	wanted    bool
+	users     int            // streams and callers that wait for the tunnel
+	idleTimer *time.Timer    // expires the tunnel; nil while there are users
+	session   *yamux.Session // nil if there is no tunnel
+	opened    chan struct{}  // closed when the tunnel opens
 }
 
 // Stat has the state and the counters of a node's tunnel.
@@ -63,10 +63,10 @@ type Stat struct {
 
 // NewHub returns a Hub without tunnels.
 func NewHub(cfg HubConfig) *Hub {
-	if cfg.Idle == 0 {
-		cfg.Idle = idleTimeout
+	if cfg.IdleTimeout == 0 {
+		cfg.IdleTimeout = idleTimeout
 	}
-	return &Hub{cfg: cfg, links: make(map[string]*link)}
+	return &Hub{cfg: cfg, tunnels: make(map[string]*nodeTunnel)}
 }
 
 // Serve accepts tunnels until the listener is closed. The listener must return TLS connections
@@ -104,7 +104,7 @@ func (h *Hub) acceptTunnel(raw net.Conn) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	l := h.links[node]
+	l := h.tunnels[node]
 	if l == nil || !l.wanted || h.closed {
 		return fmt.Errorf("no tunnel from node %s was requested", node)
 	}
@@ -135,15 +135,15 @@ func (h *Hub) acceptTunnel(raw net.Conn) error {
 func (h *Hub) sessionClosed(node string, session *yamux.Session) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if l := h.links[node]; l.session == session {
+	if l := h.tunnels[node]; l.session == session {
 		h.clearSession(l)
 	}
 
 	h.cfg.Log.Info("tunnel closed", "node", node)
 }
 
-// clearSession marks a link as having no tunnel.
-func (h *Hub) clearSession(l *link) {
+// clearSession records that a node's tunnel is no longer open.
+func (h *Hub) clearSession(l *nodeTunnel) {
 	l.session, l.opened = nil, make(chan struct{})
 	h.notifyChange()
 }
@@ -220,14 +220,14 @@ func requestStream(ctx context.Context, s *yamux.Stream, want request) error {
 }
 
 // acquire registers a user of the node's tunnel and requests the tunnel if needed.
-func (h *Hub) acquire(node string) (*link, error) {
+func (h *Hub) acquire(node string) (*nodeTunnel, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	l := h.links[node]
+	l := h.tunnels[node]
 	if l == nil {
-		l = &link{opened: make(chan struct{})}
-		h.links[node] = l
+		l = &nodeTunnel{opened: make(chan struct{})}
+		h.tunnels[node] = l
 	}
 
 	switch {
@@ -238,9 +238,9 @@ func (h *Hub) acquire(node string) (*link, error) {
 	}
 
 	l.users++
-	if l.idle != nil {
-		l.idle.Stop()
-		l.idle = nil
+	if l.idleTimer != nil {
+		l.idleTimer.Stop()
+		l.idleTimer = nil
 	}
 
 	if !l.wanted {
@@ -252,7 +252,7 @@ func (h *Hub) acquire(node string) (*link, error) {
 }
 
 // awaitSession returns the tunnel once it is open.
-func (h *Hub) awaitSession(ctx context.Context, l *link) (*yamux.Session, error) {
+func (h *Hub) awaitSession(ctx context.Context, l *nodeTunnel) (*yamux.Session, error) {
 	limit := time.NewTimer(openTimeout)
 	defer limit.Stop()
 	for {
@@ -278,19 +278,19 @@ func (h *Hub) awaitSession(ctx context.Context, l *link) (*yamux.Session, error)
 }
 
 // release removes a user. After the last one has left, the tunnel is kept for a while.
-func (h *Hub) release(node string, l *link) {
+func (h *Hub) release(node string, l *nodeTunnel) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.users--
 
 	if l.users == 0 && !h.closed {
-		l.idle = time.AfterFunc(h.cfg.Idle, func() { h.expire(node, l) })
+		l.idleTimer = time.AfterFunc(h.cfg.IdleTimeout, func() { h.expire(node, l) })
 	}
 }
 
 // expire closes an unused tunnel. It first withdraws the request, so that the node doesn't open
 // the tunnel again.
-func (h *Hub) expire(node string, l *link) {
+func (h *Hub) expire(node string, l *nodeTunnel) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -312,7 +312,7 @@ func (h *Hub) expire(node string, l *link) {
 // notifyChange reports the wanted and open tunnels.
 func (h *Hub) notifyChange() {
 	all := make(map[string]bool)
-	for node, l := range h.links {
+	for node, l := range h.tunnels {
 		if l.wanted {
 			all[node] = l.session != nil
 		}
@@ -326,8 +326,8 @@ func (h *Hub) Stats() []Stat {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	all := make([]Stat, 0, len(h.links))
-	for node, l := range h.links {
+	all := make([]Stat, 0, len(h.tunnels))
+	for node, l := range h.tunnels {
 		all = append(all, Stat{
 			Node:    node,
 			Open:    l.session != nil,
@@ -345,10 +345,10 @@ func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true
 	var open []*yamux.Session
-	for _, l := range h.links {
+	for _, l := range h.tunnels {
 		l.wanted = false
-		if l.idle != nil {
-			l.idle.Stop()
+		if l.idleTimer != nil {
+			l.idleTimer.Stop()
 		}
 		if l.session != nil {
 			open = append(open, l.session)

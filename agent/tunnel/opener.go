@@ -43,11 +43,11 @@ type Opener struct {
 	tasks sync.WaitGroup
 
 	mu      sync.Mutex
-	targets map[fsm.Peer]*target
+	targets map[fsm.Peer]*managerTunnel
 }
 
-// target is the connection to one manager.
-type target struct {
+// managerTunnel is the connection to one manager.
+type managerTunnel struct {
 	wanted bool
 	wake   chan struct{} // signals a change of wanted
 }
@@ -59,7 +59,7 @@ func NewOpener(cfg OpenerConfig) *Opener {
 		cfg:     cfg,
 		ctx:     ctx,
 		stop:    stop,
-		targets: make(map[fsm.Peer]*target),
+		targets: make(map[fsm.Peer]*managerTunnel),
 	}
 }
 
@@ -75,7 +75,7 @@ func (o *Opener) Keep(managers []fsm.Peer) {
 
 	for _, m := range managers {
 		if o.targets[m] == nil {
-			l := &target{wanted: true, wake: make(chan struct{}, 1)}
+			l := &managerTunnel{wanted: true, wake: make(chan struct{}, 1)}
 			o.targets[m] = l
 			o.tasks.Go(func() { o.keepOpen(m, l) })
 		}
@@ -101,7 +101,7 @@ func (o *Opener) Close() {
 }
 
 // keepOpen keeps a tunnel open to a manager while it is wanted.
-func (o *Opener) keepOpen(m fsm.Peer, l *target) {
+func (o *Opener) keepOpen(m fsm.Peer, l *managerTunnel) {
 	pauses := backoff.New(minRetry, maxRetry)
 	for o.stillWanted(m, l) {
 		startedAt := time.Now()
@@ -125,7 +125,7 @@ func (o *Opener) keepOpen(m fsm.Peer, l *target) {
 }
 
 // stillWanted reports whether the tunnel is still wanted, and removes its target if not.
-func (o *Opener) stillWanted(m fsm.Peer, l *target) bool {
+func (o *Opener) stillWanted(m fsm.Peer, l *managerTunnel) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 

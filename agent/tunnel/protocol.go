@@ -22,7 +22,7 @@ const (
 	initialWindow     = 512 << 10 // initial flow-control window of a stream, in bytes
 	maxWindow         = 4 << 20   // maximum window, for connections with a long round-trip time and a fast reader
 	maxMessage        = 4 << 10
-	copyBuffer        = 64 << 10
+	copyBufferSize    = 64 << 10
 )
 
 // request is the manager's first message on a stream.
@@ -85,7 +85,7 @@ func yamuxConfig(log hclog.Logger) *yamux.Config {
 	c.ConnectionWriteTimeout = keepAliveTimeout
 	c.InitialStreamWindowSize = initialWindow
 	c.MaxStreamWindowSize = maxWindow
-	c.MaxMessageSize, c.ReadBufSize = 2*copyBuffer, copyBuffer
+	c.MaxMessageSize, c.ReadBufSize = 2*copyBufferSize, copyBufferSize
 
 	c.LogOutput = log.StandardWriter(&hclog.StandardLoggerOptions{
 		ForceLevel:               hclog.Debug,

@@ -14,10 +14,11 @@ var (
 )
 
 var (
-	// token matches one element of a pattern: an escaped character, stars, a set or a character.
-	token = regexp.MustCompile(`(?s)\\.|\*+|\[(?:\[:\w+:\]|\\.|[^\]\\])*\]|.`)
-	// member matches one element of a set: a class, a range or a character.
-	member = regexp.MustCompile(`(?s)\[:(\w+):\]|\\?(.)(?:-\\?(.))?`)
+	// tokenRegexp matches one element of a pattern: an escaped character, stars, a set or a
+	// character.
+	tokenRegexp = regexp.MustCompile(`(?s)\\.|\*+|\[(?:\[:\w+:\]|\\.|[^\]\\])*\]|.`)
+	// setMemberRegexp matches one element of a set: a class, a range or a character.
+	setMemberRegexp = regexp.MustCompile(`(?s)\[:(\w+):\]|\\?(.)(?:-\\?(.))?`)
 )
 
 // glob is a compiled text with wildcards.
@@ -34,14 +35,14 @@ func (g *glob) match(text string) bool {
 type dialect int
 
 const (
-	strict dialect = iota // a star stops at slashes, and brackets are a set only if isUsefulSet says so
+	strict dialect = iota // a star stops at slashes, and brackets are a set only if isIntendedSet says so
 	loose                 // as in some other programs: a star also matches slashes, and brackets are always sets
 )
 
 // compile translates a text with wildcards.
 func compile(text string, d dialect) (*glob, error) {
-	tokens := token.FindAllString(text, -1)
-	sets := d == loose || slices.ContainsFunc(tokens, isUsefulSet)
+	tokens := tokenRegexp.FindAllString(text, -1)
+	sets := d == loose || slices.ContainsFunc(tokens, isIntendedSet)
 
 	var expression, literal, longest string
 	for i := 0; i < len(tokens); i++ {
@@ -120,7 +121,7 @@ func translateSet(text string) (string, error) {
 		set, text = "^/", text[1:]
 	}
 
-	for _, m := range member.FindAllStringSubmatch(text, -1) {
+	for _, m := range setMemberRegexp.FindAllStringSubmatch(text, -1) {
 		class := m[1]
 		from := []rune(m[2])
 		to := []rune(m[3])
@@ -140,10 +141,10 @@ func translateSet(text string) (string, error) {
 	return "[" + set + "]", nil
 }
 
-// isUsefulSet reports whether a token is meant as a set, such as [Dd]. Brackets around one
+// isIntendedSet reports whether a token is meant as a set, such as [Dd]. Brackets around one
 // character or around repeated ones are part of a name: as a set, "Draft [2]" would match "Draft
 // 2".
-func isUsefulSet(token string) bool {
+func isIntendedSet(token string) bool {
 	if token[0] != '[' || len(token) < len("[ab]") {
 		return false
 	}

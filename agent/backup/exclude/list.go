@@ -12,13 +12,14 @@ type Root struct {
 	// Aliases are its other paths: the snapshot that is read in its place, and the targets of
 	// links.
 	Aliases []string `json:"aliases,omitempty"`
-	// Repeats has the first names of these paths that also exist in the root, as "var" does in
-	// /var/chroot. There, "/var/*/cache" is not taken for a whole path.
-	Repeats []string `json:"repeats,omitempty"`
+	// RepeatedNames lists those first elements of Path and Aliases that are also directories inside
+	// the root. For the root /var/chroot, it has "var" if /var/chroot/var exists. The pattern
+	// "/var/*/cache" is then read as relative to the root.
+	RepeatedNames []string `json:"repeats,omitempty"`
 }
 
-// Names returns the path and its aliases.
-func (r Root) Names() []string { return append([]string{r.Path}, r.Aliases...) }
+// AllPaths returns the path and its aliases.
+func (r Root) AllPaths() []string { return append([]string{r.Path}, r.Aliases...) }
 
 // List is the excludes of a source. It is safe for concurrent use.
 type List struct {
@@ -58,7 +59,7 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 		}
 
 		if last != nil || !p.exception {
-			p.matched.CompareAndSwap(nil, &fullPath)
+			p.firstMatch.CompareAndSwap(nil, &fullPath)
 			last = p
 		}
 	}
@@ -75,14 +76,14 @@ func (l *List) Excludes(root, rel string, dir bool) bool {
 func (l *List) recordMisses(root, rel, fullPath string, dir bool) {
 	for _, p := range l.patterns {
 		wrongType := p.dirOnly && !dir
-		if p.foreign == nil || wrongType {
+		if p.otherProgramsGlob == nil || wrongType {
 			continue
 		}
-		if p.missed.Load() != nil || !p.foreign.match(fullPath) {
+		if p.firstMiss.Load() != nil || !p.otherProgramsGlob.match(fullPath) {
 			continue
 		}
 		if !p.matchesParent(root, rel) { // otherwise an exception has kept the folder on purpose
-			p.missed.Store(&fullPath)
+			p.firstMiss.Store(&fullPath)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 func TestWholeAndRelativePatterns(t *testing.T) {
 	srv := Root{Path: "/srv", Aliases: []string{"/srv/.bcm", "/disk/srv"}}
-	chroot := Root{Path: "/var/chroot", Repeats: []string{"var"}}
+	chroot := Root{Path: "/var/chroot", RepeatedNames: []string{"var"}}
 
 	for _, c := range []struct {
 		root                    Root

@@ -54,7 +54,7 @@ func (l *List) Notes() []string {
 		switch {
 		case note != "" && len(notes) < maxExplained:
 			notes = append(notes, fmt.Sprintf("exclude %q %s", p.original, note))
-		case p.matched.Load() == nil:
+		case p.firstMatch.Load() == nil:
 			unused = append(unused, p.original)
 		case note != "":
 			different = append(different, p.original)
@@ -70,7 +70,7 @@ func (l *List) Notes() []string {
 
 // explain says why a pattern may not have done what was meant, or returns "".
 func (l *List) explain(p *pattern) string {
-	matched, missed := p.matched.Load(), p.missed.Load()
+	matched, missed := p.firstMatch.Load(), p.firstMiss.Load()
 
 	switch {
 	case matched == nil && Advice(p.original) != "":
@@ -87,9 +87,9 @@ func (l *List) explain(p *pattern) string {
 	case missed == nil:
 		return ""
 	case matched == nil:
-		return fmt.Sprintf("left out nothing, not even %s: %s", *missed, p.difference())
+		return fmt.Sprintf("left out nothing, not even %s: %s", *missed, p.explainDifference())
 	default:
-		return fmt.Sprintf("did not leave out %s: %s", *missed, p.difference())
+		return fmt.Sprintf("did not leave out %s: %s", *missed, p.explainDifference())
 	}
 }
 
@@ -100,12 +100,12 @@ func (l *List) coversRoot(p *pattern) bool {
 			return p.name.match(path.Base(r.Path))
 		}
 
-		return r.Path != "/" && p.foreign != nil && p.foreign.match(r.Path)
+		return r.Path != "/" && p.otherProgramsGlob != nil && p.otherProgramsGlob.match(r.Path)
 	})
 }
 
-// difference says why a pattern matches less than in other programs.
-func (p *pattern) difference() string {
+// explainDifference says why a pattern matches less than in other programs.
+func (p *pattern) explainDifference() string {
 	switch {
 	case p.name != nil:
 		return "brackets around one character or repeated ones are part of the name"

@@ -16,17 +16,17 @@ var slashes = regexp.MustCompile(`//+`)
 // pattern is an exclude, and what it has matched so far.
 type pattern struct {
 	original  string
-	text      string // without the marks for the next two fields
+	text      string // without a leading ! and a trailing /
 	exception bool   // it includes files again
 	dirOnly   bool
 
-	name       *glob                     // if it has no slash
-	relative   *glob                     // if it begins in each root
-	wholePaths map[string][]prefixedGlob // if it is a whole path; by the path of the root
-	foreign    *glob                     // the whole paths that other programs may match; nil if they are the same
+	name              *glob                     // if it has no slash
+	relative          *glob                     // if it begins in each root
+	wholePaths        map[string][]prefixedGlob // if it is a whole path; by the path of the root
+	otherProgramsGlob *glob                     // as rsync, restic or borg read it; nil if that is the same
 
-	matched atomic.Pointer[string] // the first path
-	missed  atomic.Pointer[string] // the first path in the backup that only foreign matches
+	firstMatch atomic.Pointer[string] // the first path
+	firstMiss  atomic.Pointer[string] // the first path that only otherProgramsGlob matches
 }
 
 // prefixedGlob matches the paths below a root, each with a prefix.
@@ -59,14 +59,14 @@ func parse(original string, roots []Root) (*pattern, error) {
 	}
 
 	if !explicit && !p.exception && strings.ContainsAny(p.text, "/[") {
-		p.foreign = foreignReading(p.text)
+		p.otherProgramsGlob = globOfOtherPrograms(p.text)
 	}
 
 	return p, err
 }
 
-// foreignReading returns the widest meaning that a pattern has in rsync, restic or borg.
-func foreignReading(text string) *glob {
+// globOfOtherPrograms returns the widest meaning that a pattern has in rsync, restic or borg.
+func globOfOtherPrograms(text string) *glob {
 	if !path.IsAbs(text) {
 		text = "**/" + text
 	}
@@ -93,17 +93,17 @@ func trim(text string) string {
 // same.
 func normalize(text string) string { return norm.NFC.String(text) }
 
-// addWholePaths reads the pattern as a whole path, and adds a glob for each name of the root that
-// it leads into.
+// addWholePaths reads the pattern as a whole path, and adds a glob for each path or alias of the
+// root below which it can match.
 func (p *pattern) addWholePaths(root Root) error {
-	for _, folder := range root.Names() {
+	for _, folder := range root.AllPaths() {
 		prefix := strings.TrimSuffix(normalize(folder), "/") + "/"
 		text, literal := strings.CutPrefix(p.text, prefix)
 
 		switch {
 		case literal && folder == root.Path:
 			prefix = ""
-		case !p.exception && slices.Contains(root.Repeats, FirstName(p.text)):
+		case !p.exception && slices.Contains(root.RepeatedNames, FirstElement(p.text)):
 			continue // it also makes sense as a relative pattern
 		case literal:
 			prefix = ""
@@ -124,17 +124,17 @@ func (p *pattern) addWholePaths(root Root) error {
 	return nil
 }
 
-// FirstName returns the first element of an absolute path.
-func FirstName(absolute string) string {
+// FirstElement returns the first element of an absolute path.
+func FirstElement(absolute string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(absolute, "/"), "/")
 
 	return name
 }
 
-// leadsInto reports whether a whole path with wildcards chooses among the files below a folder.
-// Its first name must be spelt out, because "/*/cache" is a common relative pattern.
+// leadsInto reports whether an absolute pattern can match files below a folder. Its first element
+// must be spelt out, because "/*/cache" is a common relative pattern.
 func leadsInto(text, folder string) bool {
-	if !path.IsAbs(text) || FirstName(text) != FirstName(folder) {
+	if !path.IsAbs(text) || FirstElement(text) != FirstElement(folder) {
 		return false
 	}
 

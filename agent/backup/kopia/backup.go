@@ -51,7 +51,7 @@ func (e *Engine) backup(
 	}
 	defer src.Close()
 
-	op, inner, end := provider.Start(ctx, r, e.opt.Grace)
+	op, inner, end := provider.Start(ctx, r, e.opt.CancelGrace)
 	defer end()
 
 	inner = withLogger(blob.WithPacer(inner, o.Throttle.Take), e.opt.Log)
@@ -64,9 +64,9 @@ func (e *Engine) backup(
 	// Other nodes may have stored something since, or the storage may have been restored from
 	// an older copy and lack data that this node has seen there.
 	if err := h.rep.Refresh(inner); err != nil {
-		return backup.Snapshot{}, errors.Join(op.Failed(), provider.ClassifyRead(err))
+		return backup.Snapshot{}, errors.Join(op.Err(), provider.ClassifyRead(err))
 	}
-	if err := h.keepForever(inner); err != nil {
+	if err := h.ensureKeepAllPolicy(inner); err != nil {
 		return backup.Snapshot{}, err
 	}
 
@@ -107,35 +107,39 @@ func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo 
 
 // backupRun is a running backup.
 type backupRun struct {
-	engine   *Engine
-	op       *provider.Operation
-	source   backup.Source
-	src      *source.Source
-	opt      backup.BackupOptions
-	info     snapshot.SourceInfo
-	meter    *backup.Meter
-	warnings backup.WarningList
-	healer   *healer // nil if the storage has lost no data
+	engine       *Engine
+	op           *provider.Operation
+	source       backup.Source
+	src          *source.Source
+	opt          backup.BackupOptions
+	info         snapshot.SourceInfo
+	meter        *backup.Meter
+	warnings     backup.WarningList
+	repairWriter *repairWriter // nil if the storage has lost no data
 }
 
 // run makes the snapshot and stores it.
 func (b *backupRun) run(ctx context.Context, h *handle) (backup.Snapshot, error) {
 	var manifest *snapshot.Manifest
-	err := repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.Uploaded},
+	err := repo.DirectWriteSession(
+		ctx,
+		h.rep,
+		repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded},
 		func(ctx context.Context, direct repo.DirectRepositoryWriter) error {
 			w, err := b.chooseWriter(ctx, direct)
 			if err != nil {
 				return err
 			}
 			if b.opt.Attempt > 1 {
-				w = provider.FlushEarly(w, b.meter.Written)
+				w = provider.FlushEarly(w, b.meter.UploadedBytes)
 			}
 
 			manifest, err = b.upload(ctx, w)
 			return err
-		})
+		},
+	)
 
-	b.reportHealing()
+	b.reportRepairs()
 	err = classifyWrite(ctx, err)
 	if manifest == nil {
 		if err == nil {
@@ -145,9 +149,9 @@ func (b *backupRun) run(ctx context.Context, h *handle) (backup.Snapshot, error)
 	}
 
 	snap := manifests.Describe(manifest)
-	snap.NewBytes = b.meter.Written()
+	snap.NewBytes = b.meter.UploadedBytes()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
-	snap.Missing = len(b.src.Missing)
+	snap.MissingPaths = len(b.src.Missing)
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if err != nil { // nothing was stored, or only a part
@@ -176,7 +180,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	tags := manifests.Tags(b.opt)
 	manifest, err := b.readSource(ctx, w, previous)
 	for pass := 1; err == nil && manifest.IncompleteReason == ""; pass++ {
-		folder, moved := b.src.Moved(ctx)
+		folder, moved := b.src.FindMoved(ctx)
 		if !moved {
 			break
 		}
@@ -193,8 +197,8 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		manifest, err = b.readSource(ctx, w, append([]*tree.Entry{tree.Root(manifest)}, previous...))
 	}
 
-	switch failure := b.op.Failed(); {
-	case failure != nil: // takes precedence over what kopia made of it
+	switch failure := b.op.Err(); {
+	case failure != nil: // kopia may have replaced this error with a vaguer one
 		return nil, failure
 	case err != nil && ctx.Err() != nil:
 		return nil, provider.Classify(context.Cause(ctx))
@@ -204,7 +208,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
 	case manifest.IncompleteReason != "" && !b.op.Stopping():
 		return nil, fmt.Errorf("%w: %s", errStopped, manifest.IncompleteReason)
-	case manifest.IncompleteReason != "" && b.src.Stream:
+	case manifest.IncompleteReason != "" && b.src.IsCommand:
 		return nil, nil
 	}
 
@@ -214,7 +218,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		return nil, err
 	}
 
-	b.meter.Phase("save")
+	b.meter.SetPhase("save")
 	return manifest, b.save(ctx, w, manifest)
 }
 
@@ -228,18 +232,18 @@ func (b *backupRun) readSource(
 	previous []*tree.Entry,
 ) (*snapshot.Manifest, error) {
 	o := source.Options{
-		Previous: previous,
-		Full:     b.opt.Full,
-		Recheck:  b.opt.Recheck,
-		Tick:     b.engine.opt.tick,
-		Meter:    b.meter,
-		Warn:     b.warnings.Add,
-		Stopping: b.op.Stopping,
-		Step:     b.engine.opt.step,
-		Warnings: b.warnings.All,
+		Previous:        previous,
+		Full:            b.opt.Full,
+		RecheckPercent:  b.opt.Recheck,
+		CtimeResolution: b.engine.opt.ctimeResolution,
+		Meter:           b.meter,
+		Warn:            b.warnings.Add,
+		Stopping:        b.op.Stopping,
+		TestHook:        b.engine.opt.testHook,
+		Warnings:        b.warnings.All,
 	}
-	if b.healer != nil {
-		o.Intact = b.healer.isIntact
+	if b.repairWriter != nil {
+		o.IsIntact = b.repairWriter.isIntact
 	}
 
 	root, into, err := b.src.Begin(ctx, w, o)
@@ -253,7 +257,7 @@ func (b *backupRun) readSource(
 		op:       b.op,
 		meter:    b.meter,
 		warnings: &b.warnings,
-		stream:   b.src.Stream,
+		stream:   b.src.IsCommand,
 	}
 
 	u.ParallelUploads = b.engine.opt.Parallel
@@ -261,13 +265,13 @@ func (b *backupRun) readSource(
 		u.ParallelUploads = runtime.NumCPU()
 	}
 
-	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.Checkpoint, b.opt.Attempt)
+	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.CheckpointInterval, b.opt.Attempt)
 	u.CheckpointLabels = manifests.Tags(b.opt)
 	u.EnableActions = false     // never run commands found in a source
 	u.DisableIgnoreRules = true // the source applies the excludes
 	b.op.OnStop(u.Cancel)
 
-	return u.Upload(ctx, provider.Guard(root), source.Policies(), b.info)
+	return u.Upload(ctx, provider.WithPanicRecovery(root), source.Policies(), b.info)
 }
 
 // estimate sets the expected size of the backup: that of the previous one, or else the result
@@ -281,7 +285,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 		}
 	}
 
-	if b.src.Stream {
+	if b.src.IsCommand {
 		return func() {}
 	}
 
@@ -303,11 +307,11 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 // correctStats replaces kopia's statistics with those of this package: kopia doesn't know which
 // files are unchanged, and counts deleted ones as errors.
 func (b *backupRun) correctStats(manifest *snapshot.Manifest) {
-	if b.src.Stream || manifest.RootEntry == nil || manifest.RootEntry.DirSummary == nil {
+	if b.src.IsCommand || manifest.RootEntry == nil || manifest.RootEntry.DirSummary == nil {
 		return
 	}
 
-	stored, unchanged := b.src.Files()
+	stored, unchanged := b.src.FileCounts()
 	manifest.Stats.NonCachedFiles = int32(stored)
 	manifest.Stats.CachedFiles = int32(unchanged)
 	list, count := b.warnings.All()

@@ -39,7 +39,7 @@ func TestPseudoFileSystemsAreEmpty(t *testing.T) {
 
 // A file system that doesn't respond doesn't block the end of a cancelled backup.
 func TestCancelBackupWithBlockedSource(t *testing.T) {
-	w := newRepository(t, Options{Grace: 100 * time.Millisecond})
+	w := newRepository(t, Options{CancelGrace: 100 * time.Millisecond})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"file": "f", "mute/file": "f"})
 	hear := silence(t, filepath.Join(dir, "mute"))
@@ -67,7 +67,7 @@ func TestCancelBackupWithBlockedSource(t *testing.T) {
 
 // The same applies to the target of a restore.
 func TestCancelRestoreWithBlockedTarget(t *testing.T) {
-	w := newRepository(t, Options{Grace: 100 * time.Millisecond})
+	w := newRepository(t, Options{CancelGrace: 100 * time.Millisecond})
 	from := t.TempDir()
 	writeFiles(t, from, map[string]string{"file": "f"})
 	snap := w.backup(from)
@@ -90,7 +90,7 @@ func TestCancelRestoreWithBlockedTarget(t *testing.T) {
 
 // A named pipe isn't a directory, and opening it doesn't block.
 func TestDryRunIntoNamedPipe(t *testing.T) {
-	w := newRepository(t, Options{Grace: 100 * time.Millisecond})
+	w := newRepository(t, Options{CancelGrace: 100 * time.Millisecond})
 	from := t.TempDir()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	writeFiles(t, from, map[string]string{"file": "f"})

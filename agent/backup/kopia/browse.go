@@ -88,7 +88,7 @@ func sourceOrigins(m *snapshot.Manifest) backup.Origins {
 	var all backup.Origins
 
 	paths := manifests.SourcePaths(m)
-	for i, name := range source.Names(paths) {
+	for i, name := range source.RootEntryNames(paths) {
 		if m.RootEntry.Name != tree.VirtualRoot {
 			name = "" // the source is the root itself
 		}
@@ -148,7 +148,7 @@ func (e *Engine) Open(
 	f.Reader, err = openSnapshotFile(inner, h, id, path)
 	if err != nil {
 		f.close()
-		if failure := op.Failed(); failure != nil {
+		if failure := op.Err(); failure != nil {
 			return nil, failure
 		}
 		return nil, err
@@ -191,7 +191,7 @@ func (f *openFile) Read(p []byte) (int, error) {
 	if err == nil || errors.Is(err, io.EOF) {
 		return n, err
 	}
-	if failure := f.op.Failed(); failure != nil {
+	if failure := f.op.Err(); failure != nil {
 		return n, failure
 	}
 
@@ -223,7 +223,7 @@ func (e *Engine) Walk(ctx context.Context, r backup.Repo, id backup.SnapshotID, 
 
 func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, visit backup.Visit) error {
 	b := toEntry(e)
-	perm := e.Attributes.PlainMode(uint32(b.Mode.Perm())) // archives have no access control lists
+	perm := e.Attributes.ModeWithoutACLs(uint32(b.Mode.Perm())) // archives have no access control lists
 	b.Mode = b.Mode&^fs.ModePerm | fs.FileMode(perm)
 	if e.Type == snapshot.EntryTypeSymlink {
 		var err error

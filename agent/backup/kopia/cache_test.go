@@ -202,7 +202,7 @@ func TestUnusedRepositoriesAreClosed(t *testing.T) {
 		repo := w.repo
 		repo.Namespace = fmt.Sprintf("many%d", i)
 		w.Allow("n1", repo.Namespace, storage.Read|storage.Write)
-		_, err := w.Store.Put(backend.Offer{
+		_, err := w.Store.Put(backend.Upload{
 			Namespace: repo.Namespace,
 			Name:      "kopia.repository",
 			Size:      int64(len(head)),

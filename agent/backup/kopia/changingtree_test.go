@@ -166,7 +166,7 @@ func TestBackupOfChangingTree(t *testing.T) {
 				files:      map[uint64]map[string]bool{},
 			}
 
-			w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: s.step})
+			w := newRepository(t, Options{Parallel: 1, ctimeResolution: 20 * time.Millisecond, testHook: s.step})
 			for range 50 {
 				s.grow()
 			}

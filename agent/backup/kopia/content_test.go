@@ -68,11 +68,11 @@ func TestReadContents(t *testing.T) {
 // contentSizes returns the sizes to test. The default run has the largest ones only with the cipher
 // and the compression of new repositories.
 func contentSizes(algorithm string, by compression.Name) []int {
-	sizes := []int{1, 100, filedata.LargeFile - 1, filedata.LargeFile}
+	sizes := []int{1, 100, filedata.LargeFileSize - 1, filedata.LargeFileSize}
 
 	usual := algorithm == encryptionAlgorithm && by == "zstd-fastest"
 	if usual || testenv.All() {
-		return append(sizes, filedata.LargestPart+1, 3*filedata.LargestPart)
+		return append(sizes, filedata.MaxPartSize+1, 3*filedata.MaxPartSize)
 	}
 
 	return sizes

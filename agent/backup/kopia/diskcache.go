@@ -30,19 +30,26 @@ func (e *Engine) dropIndexes(dir string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	if e.caches[dir] {
+	if e.usedCacheDirs[dir] {
 		return nil
 	}
 
-	e.caches[dir] = true
+	e.usedCacheDirs[dir] = true
 	return os.RemoveAll(filepath.Join(cachePath(dir), "indexes"))
 }
 
-// reopen opens a repository again with an empty cache if the first attempt failed and the cache
-// may be the cause.
-func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode, dir string, openErr error) error {
+// retryWithEmptyCache opens a repository again with an empty cache if the first attempt failed and
+// the cache may be the cause.
+func (e *Engine) retryWithEmptyCache(
+	ctx context.Context,
+	h *handle,
+	r backup.Repo,
+	mode mode,
+	dir string,
+	openErr error,
+) error {
 	usesCache := r.CacheDir != "" && mode != modeUncached
-	if !usesCache || provider.OperationOf(ctx).Failed() != nil {
+	if !usesCache || provider.OperationOf(ctx).Err() != nil {
 		return openErr
 	}
 	if !errors.Is(provider.ClassifyRead(openErr), backup.ErrCorrupt) {
@@ -59,13 +66,13 @@ func (e *Engine) reopen(ctx context.Context, h *handle, r backup.Repo, mode mode
 		return errors.Join(openErr, err)
 	}
 
-	return e.openOn(ctx, h, h.store, r, mode, dir)
+	return e.openWithStorage(ctx, h, h.store, r, mode, dir)
 }
 
 // cacheDropper returns a function that deletes the cached data of an open repository the first time
 // that it is called, or nil if there is no cache.
 func (e *Engine) cacheDropper(h *handle, namespace string) func(cause error) {
-	dir := h.cache
+	dir := h.cacheDir
 	if dir == "" {
 		return nil
 	}
@@ -90,8 +97,8 @@ func (e *Engine) cacheDropper(h *handle, namespace string) func(cause error) {
 func trimCache(dir string, limit int64) error {
 	return errors.Join(
 		trimDir(filepath.Join(dir, "contents"), limit),
-		trimDir(filepath.Join(dir, "metadata"), metadataShare*limit),
-		trimDir(filepath.Join(dir, "index-blobs"), metadataShare*limit),
+		trimDir(filepath.Join(dir, "metadata"), metadataCacheFactor*limit),
+		trimDir(filepath.Join(dir, "index-blobs"), metadataCacheFactor*limit),
 	)
 }
 
@@ -132,16 +139,16 @@ func trimDir(dir string, limit int64) error {
 }
 
 const (
-	// unusedAfter is how long an unused cache is kept. The caches of deleted repositories are
-	// never used again.
-	unusedAfter  = 14 * 24 * time.Hour
-	tidyInterval = 24 * time.Hour
+	// unusedCacheRetention is how long an unused cache is kept. The caches of deleted repositories
+	// are never used again.
+	unusedCacheRetention = 14 * 24 * time.Hour
+	cacheSweepInterval   = 24 * time.Hour
 	// removedCachePrefix is the name prefix of caches that are being removed.
 	removedCachePrefix = ".unused-"
 )
 
-// tidy removes unused caches, now and every day until the engine is closed.
-func (e *Engine) tidy() {
+// sweepCaches removes unused caches, now and every day until the engine is closed.
+func (e *Engine) sweepCaches() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
@@ -152,12 +159,12 @@ func (e *Engine) tidy() {
 	e.background.Go(func() {
 		defer panics.Recover(e.logPanic)
 
-		if err := e.removeUnused(e.opt.Caches, time.Now().Add(-unusedAfter)); err != nil {
+		if err := e.removeUnused(e.opt.Caches, time.Now().Add(-unusedCacheRetention)); err != nil {
 			e.opt.Log.Warn("can't remove unused repository caches", "error", err)
 		}
 	})
 
-	e.tidyTimer = time.AfterFunc(tidyInterval, e.tidy)
+	e.sweepTimer = time.AfterFunc(cacheSweepInterval, e.sweepCaches)
 }
 
 // removeUnused removes the caches below a directory whose repositories were last opened before
@@ -208,7 +215,7 @@ func (e *Engine) setAside(dir string, before time.Time) (aside string, err error
 		return "", err
 	}
 
-	delete(e.caches, dir)
+	delete(e.usedCacheDirs, dir)
 	aside = filepath.Join(filepath.Dir(dir), removedCachePrefix+filepath.Base(dir))
 	return aside, os.Rename(dir, aside)
 }

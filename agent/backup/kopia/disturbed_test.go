@@ -115,9 +115,9 @@ func TestFileKeepsChanging(t *testing.T) {
 	i := 0
 	still := false
 	w := newRepository(t, Options{
-		Parallel: 1,
-		tick:     20 * time.Millisecond,
-		step: func() {
+		Parallel:        1,
+		ctimeResolution: 20 * time.Millisecond,
+		testHook: func() {
 			if i++; !still {
 				overwrite(t, filepath.Join(dir, "d00", "f00000"), byte(i))
 			}

@@ -44,7 +44,7 @@ func drilled(t *testing.T) (w *testEnv, second *storagetest.Storage) {
 		t.Fatal(err)
 	}
 
-	offer := backend.Offer{
+	offer := backend.Upload{
 		Namespace: ns,
 		Name:      "kopia.repository",
 		Size:      int64(len(data)),
@@ -54,7 +54,7 @@ func drilled(t *testing.T) (w *testEnv, second *storagetest.Storage) {
 		t.Fatal(err)
 	}
 
-	return w, w.Beside("storage2", opt)
+	return w, w.StartAnother("storage2", opt)
 }
 
 // on returns an environment that reads from another storage, as another node.
@@ -62,7 +62,7 @@ func (w *testEnv) on(s *storagetest.Storage, node string, asOf time.Time) *testE
 	w.t.Helper()
 	s.Allow(node, ns, storage.Read)
 	other := *w
-	other.engine = newEngine(w.t, Options{Storage: blob.Options{Wait: time.Second}})
+	other.engine = newEngine(w.t, Options{Storage: blob.Options{OutageTimeout: time.Second}})
 	other.repo.URLs = []string{s.URL}
 	other.repo.HTTP = s.Client(node)
 	other.repo.CacheDir = w.t.TempDir()
@@ -122,7 +122,7 @@ func TestRansomwareDrill(t *testing.T) {
 func (w *testEnv) attack(rights storage.Rights) (deleted, overwritten int) {
 	w.t.Helper()
 	w.Allow("n1", ns, rights)
-	c, err := blob.NewClient(w.Client("n1"), []string{w.URL}, ns, blob.Options{Wait: time.Second})
+	c, err := blob.NewClient(w.Client("n1"), []string{w.URL}, ns, blob.Options{OutageTimeout: time.Second})
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -22,12 +22,13 @@ import (
 type Options struct {
 	Log hclog.Logger
 
-	Parallel   int           // files read or written at once; default: the number of CPUs, at least 8 for restores
-	Checkpoint time.Duration // interval at which a running backup is saved; default 5 minutes, at most 45
-	Grace      time.Duration // how long a cancelled backup may take to save its state; default 8 seconds
-	MaxOpen    int           // number of repositories kept open; default 16
-	Idle       time.Duration // how long an unused repository is kept open; default 10 minutes
-	Pieces     int           // MiB of packs kept in memory per open repository; default 32
+	// files read or written at once; default: the number of CPUs, at least 8 for restores
+	Parallel           int
+	CheckpointInterval time.Duration // interval at which a running backup is saved; default 5 minutes, at most 45
+	CancelGrace        time.Duration // how long a cancelled backup may take to save its state; default 8 seconds
+	MaxOpen            int           // number of repositories kept open; default 16
+	Idle               time.Duration // how long an unused repository is kept open; default 10 minutes
+	Pieces             int           // MiB of packs kept in memory per open repository; default 32
 	// maximum size of each repository's data cache on disk; the caches for directories and indexes
 	// may each be four times as large; default 256 MiB
 	CacheBytes int64
@@ -35,20 +36,20 @@ type Options struct {
 
 	Storage blob.Options // timeouts and retries of the storage client
 
-	now  func() time.Time // kopia's clock, for tests
-	tick time.Duration    // resolution of the change times of files; default 20 ms
-	step func()           // called repeatedly while a source is read, for tests
+	now             func() time.Time // kopia's clock, for tests
+	ctimeResolution time.Duration    // resolution of the change times of files; default 20 ms
+	testHook        func()           // called repeatedly while a source is read, for tests
 }
 
 func (o Options) withDefaults() Options {
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
-	if o.Checkpoint <= 0 {
-		o.Checkpoint = 5 * time.Minute
+	if o.CheckpointInterval <= 0 {
+		o.CheckpointInterval = 5 * time.Minute
 	}
-	if o.Grace <= 0 {
-		o.Grace = 8 * time.Second // an agent that stops gives its roles 10
+	if o.CancelGrace <= 0 {
+		o.CancelGrace = 8 * time.Second // an agent that stops waits 10 seconds for its roles
 	}
 	if o.MaxOpen <= 0 {
 		o.MaxOpen = 16
@@ -62,14 +63,14 @@ func (o Options) withDefaults() Options {
 	if o.CacheBytes <= 0 {
 		o.CacheBytes = 256 << 20
 	}
-	if o.step == nil {
-		o.step = func() {}
+	if o.testHook == nil {
+		o.testHook = func() {}
 	}
-	if o.tick <= 0 {
-		o.tick = 20 * time.Millisecond
+	if o.ctimeResolution <= 0 {
+		o.ctimeResolution = 20 * time.Millisecond
 	}
 
-	o.Checkpoint = min(o.Checkpoint, 45*time.Minute)
+	o.CheckpointInterval = min(o.CheckpointInterval, 45*time.Minute)
 	o.Storage.Log = o.Log
 	return o
 }
@@ -80,14 +81,14 @@ type Engine struct {
 
 	derivationSlot chan struct{} // semaphore for deriving a repository's key from its password
 
-	mu         sync.Mutex
-	open       map[handleKey]*handle
-	opened     int            // how many times a repository was opened
-	idleTimer  *time.Timer    // closes unused repositories; nil if none are open
-	background sync.WaitGroup // closing of repositories and removal of caches
-	tidyTimer  *time.Timer    // removes unused caches
-	closed     bool
-	caches     map[string]bool // cache directories that this engine has used
+	mu            sync.Mutex
+	open          map[handleKey]*handle
+	openCount     int            // how many times a repository was opened
+	idleTimer     *time.Timer    // closes unused repositories; nil if none are open
+	background    sync.WaitGroup // closing of repositories and removal of caches
+	sweepTimer    *time.Timer    // removes unused caches
+	closed        bool
+	usedCacheDirs map[string]bool // cache directories that this engine has used
 }
 
 var _ backup.Engine = (*Engine)(nil)
@@ -98,10 +99,10 @@ func New(opt Options) *Engine {
 		opt:            opt.withDefaults(),
 		open:           map[handleKey]*handle{},
 		derivationSlot: make(chan struct{}, 1),
-		caches:         map[string]bool{},
+		usedCacheDirs:  map[string]bool{},
 	}
 	if opt.Caches != "" {
-		e.tidy()
+		e.sweepCaches()
 	}
 
 	return e
@@ -115,7 +116,7 @@ func (e *Engine) Close() error {
 	defer e.mu.Unlock()
 
 	e.closed = true
-	for _, timer := range []*time.Timer{e.idleTimer, e.tidyTimer} {
+	for _, timer := range []*time.Timer{e.idleTimer, e.sweepTimer} {
 		if timer != nil {
 			timer.Stop()
 		}
@@ -146,7 +147,7 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
 	}
 	if err != nil {
-		return errors.Join(op.Failed(), provider.Classify(err))
+		return errors.Join(op.Err(), provider.Classify(err))
 	}
 
 	h, err := e.acquire(inner, r, modeWritable)
@@ -155,7 +156,7 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	}
 	defer e.release(h)
 
-	return h.keepForever(inner)
+	return h.ensureKeepAllPolicy(inner)
 }
 
 // singleBlobInit makes kopia create a repository with a single blob. kopia would first write
@@ -176,8 +177,8 @@ func (a singleBlobInit) PutBlob(
 	return a.Storage.PutBlob(ctx, id, data, opts)
 }
 
-// abortTime is how long an operation may take to return after it was aborted.
-const abortTime = time.Second
+// abortTimeout is how long an operation may take to return after it was aborted.
+const abortTimeout = time.Second
 
 // runAbandonable runs an operation that a source or target may block forever, such as a network
 // mount whose server is gone. A blocked system call can't be interrupted. So when ctx has ended
@@ -202,7 +203,7 @@ func runAbandonable[T any](ctx context.Context, e *Engine, blocker string, work 
 	case <-ctx.Done():
 		select {
 		case r = <-done:
-		case <-time.After(e.opt.Grace + abortTime):
+		case <-time.After(e.opt.CancelGrace + abortTimeout):
 			e.opt.Log.Warn("a cancelled run was left behind because its " + blocker + " doesn't respond")
 			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, blocker)
 		}

@@ -94,7 +94,7 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *testEnv
 // create makes the repository from a template.
 func (w *testEnv) create(template []byte) {
 	w.t.Helper()
-	offer := backend.Offer{
+	offer := backend.Upload{
 		Namespace: ns,
 		Name:      "kopia.repository",
 		Size:      int64(len(template)),
@@ -141,11 +141,11 @@ func newTemplate(algorithm string) ([]byte, error) {
 
 func newEngine(t *testing.T, opt Options) *Engine {
 	t.Helper()
-	if opt.tick == 0 {
-		opt.tick = 1 // the tests back up files that they have just created
+	if opt.ctimeResolution == 0 {
+		opt.ctimeResolution = 1 // the tests back up files that they have just created
 	}
-	if opt.Storage.Wait == 0 {
-		opt.Storage.Wait = time.Minute
+	if opt.Storage.OutageTimeout == 0 {
+		opt.Storage.OutageTimeout = time.Minute
 	}
 
 	opt.Storage.MinBackoff = 2 * time.Millisecond

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var exactly = backup.Target{Origin: true, Exact: true, Overwrite: fsm.Always}
+var exactly = backup.Target{ToOrigin: true, Exact: true, Overwrite: fsm.Always}
 
 // addLater creates files. The returned function checks that only those marked "stays" still exist.
 func addLater(t *testing.T, dir string, files map[string]string) (check func()) {
@@ -50,7 +50,7 @@ func TestExactRestore(t *testing.T) {
 
 			if name == "target" {
 				at = dir
-				to.Origin = false
+				to.ToOrigin = false
 				to.Dir = dir
 			}
 
@@ -116,7 +116,7 @@ func TestExactRestoreKeepsUnreadFolders(t *testing.T) {
 	steps := 0
 	w := newRepository(t, Options{
 		Parallel: 1,
-		step: func() {
+		testHook: func() {
 			if steps++; steps == 3 { // the file is about to be opened; even root can't read it then
 				noError(t, os.Remove(dir+"/sub/f"), os.Mkdir(dir+"/sub/f", 0o755))
 			}
@@ -191,7 +191,7 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 		writeFiles(t, outside, map[string]string{fmt.Sprint(i): ""})
 	}
 
-	newRepository(t, Options{tick: 20 * time.Millisecond}).backup(outside) // the files are old after that
+	newRepository(t, Options{ctimeResolution: 20 * time.Millisecond}).backup(outside) // the files are old after that
 
 	var moved atomic.Int32
 	moveOne := func() {
@@ -201,7 +201,7 @@ func TestExactRestoreRefusesBackupThatMayLackMovedFiles(t *testing.T) {
 		}
 	}
 
-	w := newRepository(t, Options{Parallel: 1, tick: 20 * time.Millisecond, step: moveOne})
+	w := newRepository(t, Options{Parallel: 1, ctimeResolution: 20 * time.Millisecond, testHook: moveOne})
 
 	_, err := w.engine.Restore(t.Context(), w.repo, w.backup(dir).ID, "/", exactly, nil)
 	want(t, "exact restore", err, restore.ErrFilesMoved)

@@ -52,10 +52,10 @@ func TestRestoreToNewDisk(t *testing.T) {
 
 			mountNew(t, dir+"/eva", "mode=755")
 			noError(t, os.Mkdir(dir+"/eva/lost+found", 0o700))
-			w.restoreTo(id, c.at, backup.Target{Origin: true, DryRun: true})
+			w.restoreTo(id, c.at, backup.Target{ToOrigin: true, DryRun: true})
 			wantRights(t, dir+"/eva", "755 0:0")
 
-			w.restoreTo(id, c.at, backup.Target{Origin: true})
+			w.restoreTo(id, c.at, backup.Target{ToOrigin: true})
 			wantRights(t, dir+"/eva", "700 1000:1000")
 		})
 	}
@@ -63,7 +63,7 @@ func TestRestoreToNewDisk(t *testing.T) {
 
 // A backup of a snapshot has only the empty directories on which other file systems are mounted.
 func TestMountedFileSystemKeepsItsRights(t *testing.T) {
-	for _, to := range []backup.Target{exactly, {Origin: true, Overwrite: fsm.Always}} {
+	for _, to := range []backup.Target{exactly, {ToOrigin: true, Overwrite: fsm.Always}} {
 		w, dir := newRepository(t, Options{}), t.TempDir()
 		noError(t, os.Mkdir(dir+"/later", 0o755))
 		mountNew(t, dir+"/read", "mode=700")
@@ -100,7 +100,7 @@ func TestPartialRestoreKeepsLinkAboveIt(t *testing.T) {
 	id := w.backup(dir).ID
 	noError(t, os.Rename(dir+"/lib", moved), os.Symlink(moved, dir+"/lib"))
 
-	always := backup.Target{Origin: true, Overwrite: fsm.Always}
+	always := backup.Target{ToOrigin: true, Overwrite: fsm.Always}
 	for _, to := range []backup.Target{exactly, always} {
 		_, err := w.engine.Restore(t.Context(), w.repo, id, "/lib/wiki", to, nil)
 		if err == nil || !strings.Contains(err.Error(), "name the real folder") {
@@ -137,7 +137,7 @@ func TestSourceThatIsLinkToFile(t *testing.T) {
 	wantText("/real/v1", "good")
 
 	noError(t, os.Remove(dir+"/real/v1"))
-	w.restoreTo(id, "/", backup.Target{Origin: true})
+	w.restoreTo(id, "/", backup.Target{ToOrigin: true})
 	wantText("/real/v1", "good")
 
 	noError(t, os.Remove(dir+"/current"), os.Symlink("real/v2", dir+"/current"))
@@ -158,7 +158,7 @@ func TestAmbiguousPathIsReported(t *testing.T) {
 		dir + "/outer": "",
 		"/both":        "",
 	} {
-		stats, err := w.engine.Restore(t.Context(), w.repo, id, at, backup.Target{Origin: true}, nil)
+		stats, err := w.engine.Restore(t.Context(), w.repo, id, at, backup.Target{ToOrigin: true}, nil)
 		noError(t, err)
 
 		got := ""

@@ -111,7 +111,7 @@ func TestStorageIsAwayForAMoment(t *testing.T) {
 }
 
 func TestStorageStaysAway(t *testing.T) {
-	w := newRepository(t, Options{Storage: blob.Options{Wait: 100 * time.Millisecond}})
+	w := newRepository(t, Options{Storage: blob.Options{OutageTimeout: 100 * time.Millisecond}})
 	dir := t.TempDir()
 	writeRandomFiles(t, dir, 400, 3_000)
 	var gone sync.Once
@@ -139,9 +139,9 @@ func TestStorageStaysAway(t *testing.T) {
 
 func TestContinueFromCheckpoint(t *testing.T) {
 	w := newRepository(t, Options{
-		Checkpoint: 20 * time.Millisecond,
-		Parallel:   1,
-		Storage:    blob.Options{Wait: time.Millisecond},
+		CheckpointInterval: 20 * time.Millisecond,
+		Parallel:           1,
+		Storage:            blob.Options{OutageTimeout: time.Millisecond},
 	})
 
 	dir := t.TempDir()

@@ -78,10 +78,10 @@ type search struct {
 	partial       bool
 }
 
-// branch contains the matches in a directory and below.
+// branch is a node of the tree of search results: the matches in a directory and below.
 type branch struct {
-	hits  []*tree.Entry
-	below []subdirectory
+	matches []*tree.Entry
+	subdirs []subdirectory
 }
 
 type subdirectory struct {
@@ -148,7 +148,7 @@ func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error
 	found := &branch{}
 	for _, e := range entries {
 		if s.match(e.Name) {
-			found.hits = append(found.hits, e)
+			found.matches = append(found.matches, e)
 			s.cachedEntries++
 		}
 
@@ -162,12 +162,12 @@ func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error
 		}
 
 		if below != nil {
-			found.below = append(found.below, subdirectory{e.Name, below})
+			found.subdirs = append(found.subdirs, subdirectory{e.Name, below})
 			s.cachedEntries++
 		}
 	}
 
-	if len(found.hits)+len(found.below) == 0 {
+	if len(found.matches)+len(found.subdirs) == 0 {
 		found = nil
 	}
 
@@ -185,7 +185,7 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 		return
 	}
 
-	for _, e := range b.hits {
+	for _, e := range b.matches {
 		at := matchKey{path: path.Join(dir, e.Name)}
 		if e.Type != snapshot.EntryTypeDirectory {
 			at.object = e.ObjectID
@@ -209,7 +209,7 @@ func (s *search) addFindings(b *branch, dir string, in backup.SnapshotID) {
 		}
 	}
 
-	for _, l := range b.below {
+	for _, l := range b.subdirs {
 		s.addFindings(l.branch, path.Join(dir, l.name), in)
 	}
 }

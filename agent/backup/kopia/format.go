@@ -51,9 +51,9 @@ func newFormat() *repo.NewRepositoryOptions {
 // one user.
 const maintainer = "bcm"
 
-// keepForever stores a policy that keeps all snapshots in a repository that has none. kopia
+// ensureKeepAllPolicy stores a policy that keeps all snapshots in a repository that has none. kopia
 // applies the stored policy at each checkpoint, and its default would delete snapshots.
-func (h *handle) keepForever(ctx context.Context) error {
+func (h *handle) ensureKeepAllPolicy(ctx context.Context) error {
 	missing, err := provider.Retry(ctx, func() (bool, error) {
 		_, err := policy.GetDefinedPolicy(ctx, h.rep, policy.GlobalPolicySourceInfo)
 		if errors.Is(err, policy.ErrPolicyNotFound) {
@@ -74,7 +74,7 @@ func (h *handle) keepForever(ctx context.Context) error {
 // classifyWrite classifies an error from a write session. The error that ended the run takes
 // precedence, as kopia may have turned it into another one.
 func classifyWrite(ctx context.Context, err error) error {
-	if failure := provider.OperationOf(ctx).Failed(); failure != nil {
+	if failure := provider.OperationOf(ctx).Err(); failure != nil {
 		return failure
 	}
 	return provider.Classify(err)

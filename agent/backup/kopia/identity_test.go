@@ -125,7 +125,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 
 			f.decorate(f.root)
 
-			w := newRepository(t, Options{tick: 20 * time.Millisecond})
+			w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond})
 			exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
 			for range 3 {
 				source := backup.Source{Paths: []string{f.root}}
@@ -196,9 +196,9 @@ func checkReusedInode(t *testing.T, content, between string) {
 	noError(t, unix.Stat(dir+"/a/f", &was))
 	steps := 0
 	w := newRepository(t, Options{
-		Parallel: 1,
-		tick:     20 * time.Millisecond,
-		step: func() {
+		Parallel:        1,
+		ctimeResolution: 20 * time.Millisecond,
+		testHook: func() {
 			if steps++; steps != 6 { // after one for a, and two for each name in it
 				return
 			}

@@ -16,7 +16,7 @@ func TestPanicWhileReadingFailsTheBackup(t *testing.T) {
 	var left atomic.Int32
 	w := newRepository(t, Options{
 		Parallel: 4,
-		step: func() {
+		testHook: func() {
 			if left.Add(-1) < 0 {
 				panic("a bug")
 			}

@@ -57,11 +57,11 @@ func keyOf(r backup.Repo, mode mode) handleKey {
 // handle is a repository that is open or being opened.
 type handle struct {
 	key           handleKey
-	busy          chan struct{} // semaphore for opening and closing it
+	openLock      chan struct{} // semaphore for opening and closing it
 	rep           repo.DirectRepository
 	store         *provider.Namespace
-	scratch       string      // its directory if there is no cache
-	cache         string      // kopia's cache directory; empty for none
+	tempDir       string      // its directory if there is no cache
+	cacheDir      string      // kopia's cache directory; empty for none
 	maxCacheBytes int64       // maximum size of the cached data in bytes
 	dir           string      // directory of all its files; protected by the engine's lock
 	broken        atomic.Bool // kopia reported a fatal error: it must not be used again
@@ -71,18 +71,18 @@ type handle struct {
 	lastUsed time.Time
 }
 
-func newHandle(key handleKey) *handle { return &handle{key: key, busy: make(chan struct{}, 1)} }
+func newHandle(key handleKey) *handle { return &handle{key: key, openLock: make(chan struct{}, 1)} }
 
 // acquire returns the open repository. The caller must call release when done.
 func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle, error) {
 	h := e.addUser(keyOf(r, mode))
 	var err error
 	select {
-	case h.busy <- struct{}{}:
+	case h.openLock <- struct{}{}:
 		if h.rep == nil {
 			err = e.openRepository(ctx, h, r, mode)
 		}
-		<-h.busy
+		<-h.openLock
 	case <-ctx.Done(): // another call is opening it, which can take long
 		err = provider.Classify(context.Cause(ctx))
 	}
@@ -153,13 +153,13 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 
 	h.store = st
 	e.mu.Lock()
-	e.opened++
+	e.openCount++
 	e.mu.Unlock()
 
-	dir, err := e.directory(h, r, mode)
+	dir, err := e.makeHandleDir(h, r, mode)
 	if err == nil && r.CacheDir != "" {
 		if mode != modeUncached {
-			h.cache, h.maxCacheBytes = cachePath(dir), e.opt.CacheBytes
+			h.cacheDir, h.maxCacheBytes = cachePath(dir), e.opt.CacheBytes
 		}
 		err = e.dropIndexes(dir)
 	}
@@ -167,21 +167,21 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
-	if err = e.openOn(ctx, h, st, r, mode, dir); err != nil {
-		err = e.reopen(ctx, h, r, mode, dir, err)
+	if err = e.openWithStorage(ctx, h, st, r, mode, dir); err != nil {
+		err = e.retryWithEmptyCache(ctx, h, r, mode, dir, err)
 	}
 	if errors.Is(err, kopiablob.ErrBlobNotFound) {
 		return errors.Join(fmt.Errorf("%w: %s", backup.ErrNoRepository, r.Namespace), os.RemoveAll(cachePath(dir)))
 	}
-	if failure := provider.OperationOf(ctx).Failed(); failure != nil {
+	if failure := provider.OperationOf(ctx).Err(); failure != nil {
 		return failure
 	}
 
 	return provider.ClassifyRead(err)
 }
 
-// openOn opens the repository with the given storage and directory.
-func (e *Engine) openOn(
+// openWithStorage opens the repository with the given storage and directory.
+func (e *Engine) openWithStorage(
 	ctx context.Context,
 	h *handle,
 	storage kopiablob.Storage,
@@ -220,11 +220,11 @@ func (e *Engine) openOn(
 	return nil
 }
 
-// directory returns the directory for the handle's files.
-func (e *Engine) directory(h *handle, r backup.Repo, mode mode) (string, error) {
+// makeHandleDir returns the directory for the handle's files.
+func (e *Engine) makeHandleDir(h *handle, r backup.Repo, mode mode) (string, error) {
 	if r.CacheDir == "" {
 		dir, err := os.MkdirTemp("", "bcm-kopia-")
-		h.scratch = dir
+		h.tempDir = dir
 		return dir, err
 	}
 
@@ -240,9 +240,9 @@ func (e *Engine) directory(h *handle, r backup.Repo, mode mode) (string, error) 
 	return dir, os.MkdirAll(dir, 0o700)
 }
 
-// metadataShare is how many times larger the cache for directories may be than the one for
+// metadataCacheFactor is how many times larger the cache for directories may be than the one for
 // data.
-const metadataShare = 4
+const metadataCacheFactor = 4
 
 // writeConfig writes the configuration file that kopia reads to open a repository. It is the
 // same as kopia's own function writes, which would open the repository a second time.
@@ -265,8 +265,8 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 			CacheDirectory:              cachePath(filepath.Dir(path)),
 			ContentCacheSizeBytes:       cacheBytes,
 			ContentCacheSizeLimitBytes:  cacheBytes,
-			MetadataCacheSizeBytes:      metadataShare * cacheBytes,
-			MetadataCacheSizeLimitBytes: metadataShare * cacheBytes,
+			MetadataCacheSizeBytes:      metadataCacheFactor * cacheBytes,
+			MetadataCacheSizeLimitBytes: metadataCacheFactor * cacheBytes,
 			MinMetadataSweepAge:         1, // in seconds; it is the only limit for kopia's index cache
 		}
 	}
@@ -281,20 +281,20 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 
 // close closes the repository if it is open.
 func (h *handle) close(ctx context.Context) error {
-	h.busy <- struct{}{}
-	defer func() { <-h.busy }()
+	h.openLock <- struct{}{}
+	defer func() { <-h.openLock }()
 
 	var errs []error
 	if h.rep != nil {
 		errs = append(errs, h.rep.Close(ctx))
 		h.rep = nil
-		if h.cache != "" {
-			errs = append(errs, trimCache(h.cache, h.maxCacheBytes))
+		if h.cacheDir != "" {
+			errs = append(errs, trimCache(h.cacheDir, h.maxCacheBytes))
 		}
 	}
 
-	if h.scratch != "" {
-		errs = append(errs, os.RemoveAll(h.scratch))
+	if h.tempDir != "" {
+		errs = append(errs, os.RemoveAll(h.tempDir))
 	}
 
 	return errors.Join(errs...)

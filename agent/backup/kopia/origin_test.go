@@ -154,7 +154,7 @@ func TestRestoreByClientPath(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		_, err = w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{Origin: true, Only: only}, nil)
+		_, err = w.engine.Restore(t.Context(), w.repo, c.in.ID, at, backup.Target{ToOrigin: true, Only: only}, nil)
 		_, missing := os.Stat(given[0])
 		if err != nil || missing != nil {
 			t.Errorf("%v to the origin: %v, %v", c.paths, err, missing)

@@ -136,7 +136,7 @@ func TestRestoreBeside(t *testing.T) {
 	assertSameTree(t, filepath.Join(dir, "sub"), filepath.Join(target, "sub.restored-T"))
 	before := listTree(t, target)
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", to, nil) // repeated
-	if err != nil || stats.Same != 5 || stats.Files+stats.Links != 0 {
+	if err != nil || stats.Unchanged != 5 || stats.Files+stats.Links != 0 {
 		t.Errorf("again: %+v, %v", stats, err)
 	}
 
@@ -221,7 +221,10 @@ func TestContinueRestore(t *testing.T) {
 
 	stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: target, Overwrite: fsm.Always}, nil)
-	if err != nil || stats.Same != int64(cut) || stats.Files != int64(300-cut) || stats.Bytes != int64(300-cut)*20_000 {
+	if err != nil ||
+		stats.Unchanged != int64(cut) ||
+		stats.Files != int64(300-cut) ||
+		stats.Bytes != int64(300-cut)*20_000 {
 		t.Errorf("after %d: %+v, %v", cut, stats, err)
 	}
 
@@ -232,7 +235,7 @@ func TestContinueRestore(t *testing.T) {
 
 	stats, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 		backup.Target{Dir: target, Overwrite: fsm.Never}, nil)
-	if err != nil || stats.Same != 300 || stats.Bytes != 0 {
+	if err != nil || stats.Unchanged != 300 || stats.Bytes != 0 {
 		t.Errorf("once more: %+v, %v, %d requests", stats, err, fetched.Load()-before)
 	}
 }
@@ -326,7 +329,7 @@ func TestRestoreToOrigin(t *testing.T) {
 
 	writeFiles(t, base, map[string]string{"x/data/a": "changed since"})
 	stats, err := w.engine.Restore(t.Context(), w.repo, all.ID, "/",
-		backup.Target{Origin: true, Overwrite: fsm.Always}, nil)
+		backup.Target{ToOrigin: true, Overwrite: fsm.Always}, nil)
 	if err != nil || !strings.Contains(told(stats), "replaced 1 "+sources[0]+"/a") {
 		t.Errorf("%s, %v", told(stats), err)
 	}
@@ -342,7 +345,7 @@ func TestRestoreToOrigin(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	stats, err = w.engine.Restore(t.Context(), w.repo, one.ID, "/sub", backup.Target{Origin: true}, nil)
+	stats, err = w.engine.Restore(t.Context(), w.repo, one.ID, "/sub", backup.Target{ToOrigin: true}, nil)
 	got := told(stats)
 	if err != nil || got != "new 1 "+sources[0]+"/sub/b" {
 		t.Errorf("a folder of one source: %s, %v", got, err)
@@ -359,7 +362,7 @@ func TestRestoreCommandToOrigin(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{Origin: true}, nil)
+	_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, "/", backup.Target{ToOrigin: true}, nil)
 	want(t, "of a command", err, backup.ErrTarget)
 }
 
@@ -424,7 +427,7 @@ func TestOverwriteComparesContent(t *testing.T) {
 		stats, err := w.engine.Restore(t.Context(), w.repo, snap.ID, "/",
 			backup.Target{Dir: target, Overwrite: rule}, nil)
 		got, readErr := os.ReadFile(filepath.Join(target, "f"))
-		if err != nil || readErr != nil || string(got) != want || stats.Same == 0 {
+		if err != nil || readErr != nil || string(got) != want || stats.Unchanged == 0 {
 			t.Errorf("%s: %q, %+v, %v, %v", rule, got, stats, err, readErr)
 		}
 	}

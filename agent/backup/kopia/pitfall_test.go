@@ -150,7 +150,7 @@ func TestPitfall04FatalErrorsAreSurvived(t *testing.T) {
 	engine := New(Options{now: func() time.Time { return time.Now().Add(time.Duration(later.Load())) }})
 	open := func() *handle {
 		h := newHandle(handleKey{})
-		err := engine.openOn(
+		err := engine.openWithStorage(
 			ctx,
 			h,
 			st,
@@ -234,8 +234,8 @@ func TestPitfall05NoSecretsOnDisk(t *testing.T) {
 		w.list(backup.Filter{})
 	}
 
-	if w.engine.opened != 2 { // once for writing and once for reading
-		t.Errorf("the repository was opened %d times", w.engine.opened)
+	if w.engine.openCount != 2 { // once for writing and once for reading
+		t.Errorf("the repository was opened %d times", w.engine.openCount)
 	}
 
 	err := filepath.WalkDir(w.repo.CacheDir, func(path string, d fs.DirEntry, err error) error {

@@ -24,15 +24,15 @@ type progress struct {
 var _ upload.Progress = (*progress)(nil)
 
 // HashingFile is called before a file is read.
-func (p *progress) HashingFile(path string) { p.meter.Item(path) }
+func (p *progress) HashingFile(path string) { p.meter.SetItem(path) }
 
 // HashedBytes is called for each block that was read.
-func (p *progress) HashedBytes(n int64) { p.meter.Done(0, n) }
+func (p *progress) HashedBytes(n int64) { p.meter.AddDone(0, n) }
 
 // FinishedHashingFile is called after a file was read.
 func (p *progress) FinishedHashingFile(string, int64) {
 	if p.stream {
-		p.meter.Done(1, 0)
+		p.meter.AddDone(1, 0)
 	}
 }
 
@@ -45,7 +45,7 @@ func (p *progress) Error(path string, err error, _ bool) {
 		return
 	}
 
-	p.meter.Error()
+	p.meter.CountError()
 	p.warnings.AddWarning(backup.Warning{
 		Path:    path,
 		Reason:  provider.Reason(err),

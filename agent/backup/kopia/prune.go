@@ -68,22 +68,26 @@ func (e *Engine) prune(
 		meter := backup.NewMeter("prune", ev)
 		defer meter.Stop()
 
-		err = repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.Uploaded},
+		err = repo.DirectWriteSession(
+			ctx,
+			h.rep,
+			repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded},
 			func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 				lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 				if err != nil {
 					return err
 				}
 
-				err = snapshotmaintenance.Run(ctx, pruner{w, lost}, maintenance.ModeFull, true, safety)
+				err = snapshotmaintenance.Run(ctx, maintenanceWriter{w, lost}, maintenance.ModeFull, true, safety)
 				if err != nil {
 					return err
 				}
 
 				return forgetLost(ctx, h, w)
-			})
+			},
+		)
 
-		stats.Deleted, stats.Young = op.Deletions()
+		stats.Deleted, stats.TooYoung = op.Deletions()
 		return classifyWrite(ctx, err)
 	})
 

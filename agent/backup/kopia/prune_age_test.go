@@ -60,7 +60,7 @@ func TestPruneAfterMinimumAge(t *testing.T) {
 	for _, wait := range []time.Duration{0, 58 * time.Minute} {
 		c.advance(wait)
 		stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-		if err != nil || stats.Deleted != 0 || stats.Young == 0 || w.used() < size {
+		if err != nil || stats.Deleted != 0 || stats.TooYoung == 0 || w.used() < size {
 			t.Errorf("before the minimum age: %d bytes became %d: %+v, %v", size, w.used(), stats, err)
 		}
 	}
@@ -84,7 +84,7 @@ func TestPruneWithSafetyMargins(t *testing.T) {
 	var freed time.Duration
 	for passed := time.Duration(0); passed <= 5*24*time.Hour; passed += 12 * time.Hour {
 		stats, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
-		if err != nil || stats.Young != 0 {
+		if err != nil || stats.TooYoung != 0 {
 			t.Fatalf("after %v: %+v, %v", passed, stats, err)
 		}
 		if freed == 0 && w.used() < size*2/3 {

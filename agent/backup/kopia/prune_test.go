@@ -117,7 +117,7 @@ func TestPruneFreesSpace(t *testing.T) {
 	}
 
 	stats, err = w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-	if err != nil || stats.Deleted == 0 || stats.Young != 0 || w.used() > size*2/3 {
+	if err != nil || stats.Deleted == 0 || stats.TooYoung != 0 || w.used() > size*2/3 {
 		t.Errorf("%d bytes became %d: %+v, %v", size, w.used(), stats, err)
 	}
 
@@ -170,7 +170,7 @@ func TestPruneKeepsYoungBlobs(t *testing.T) {
 	})
 
 	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone)
-	if err != nil || stats.Deleted != 0 || stats.Young == 0 {
+	if err != nil || stats.Deleted != 0 || stats.TooYoung == 0 {
 		t.Errorf("%+v, %v", stats, err)
 	}
 

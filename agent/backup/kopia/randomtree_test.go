@@ -169,7 +169,7 @@ func (f *randomTree) xattrs(path string, dir bool) {
 
 	for name, value := range values {
 		err := unix.Setxattr(path, name, value, 0)
-		if err != nil && !attributes.Unsupported(err) {
+		if err != nil && !attributes.IsUnsupported(err) {
 			f.t.Fatalf("%s: %v", name, err)
 		}
 	}
@@ -263,7 +263,7 @@ func TestRandomTrees(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := newRandomTree(t, seed)
-			w := newRepository(t, Options{tick: 20 * time.Millisecond})
+			w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond})
 
 			for range 60 {
 				f.grow()

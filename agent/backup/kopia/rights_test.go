@@ -95,7 +95,7 @@ func TestOldLinkKeys(t *testing.T) {
 	devices := map[string]string{"clone": "7", "clone2": "7", "moved2": "8"}
 	id := w.rewriteRoot(w.backup(dir).ID, func(root *tree.Directory) {
 		for _, e := range root.Entries {
-			e.Attributes = attributes.Attributes{Inode: 12, Changed: 1, Links: devices[e.Name] + "01.c"}
+			e.Attributes = attributes.Attributes{Inode: 12, ChangeTime: 1, LinkKey: devices[e.Name] + "01.c"}
 		}
 	})
 
@@ -117,7 +117,7 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 
 	noError(t, os.RemoveAll(home))
 	elsewhere := t.TempDir() + "/new"
-	w.restoreTo(id, "/docs/a", backup.Target{Origin: true})
+	w.restoreTo(id, "/docs/a", backup.Target{ToOrigin: true})
 	w.restoreTo(id, "/notes", backup.Target{Dir: elsewhere})
 
 	for _, dir := range []string{home, work, elsewhere} {
@@ -129,11 +129,11 @@ func TestRightsOfCreatedFolders(t *testing.T) {
 	}
 
 	noError(t, os.Chmod(work+"/docs", os.ModeSticky|0o700)) // as a killed restore leaves it
-	w.restoreTo(id, "/", backup.Target{Origin: true})
+	w.restoreTo(id, "/", backup.Target{ToOrigin: true})
 	assertSameListing(t, before, listTree(t, work))
 
 	noError(t, os.Chown(work, 0, 0), os.Chmod(work, 0o755))
-	w.restoreTo(id, "/", backup.Target{Origin: true, Overwrite: fsm.Always})
+	w.restoreTo(id, "/", backup.Target{ToOrigin: true, Overwrite: fsm.Always})
 	assertSameListing(t, before, listTree(t, work))
 }
 

@@ -27,11 +27,11 @@ func (e *Engine) withRepository(
 	defer e.release(h)
 
 	if err := h.rep.Refresh(inner); err != nil {
-		return errors.Join(op.Failed(), provider.ClassifyRead(err))
+		return errors.Join(op.Err(), provider.ClassifyRead(err))
 	}
 
 	if err := work(inner, h); err != nil {
-		if failure := op.Failed(); failure != nil {
+		if failure := op.Err(); failure != nil {
 			return failure
 		}
 		return provider.ClassifyRead(err)

@@ -121,8 +121,8 @@ func TestPathsInsideOthers(t *testing.T) {
 			Exclude:       excludes,
 			OneFileSystem: true,
 		}, "etc/f f home/f mnt/disk/data/f", "/usb: left out")
-		if snap.Missing != 1 {
-			t.Errorf("got %d missing paths, want 1", snap.Missing)
+		if snap.MissingPaths != 1 {
+			t.Errorf("got %d missing paths, want 1", snap.MissingPaths)
 		}
 	}
 
@@ -149,7 +149,7 @@ func TestSourceStandsForAnotherPath(t *testing.T) {
 			t.Errorf("got the versions %v and %v, want one", versions, err)
 		}
 
-		_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, report, backup.Target{Origin: true}, nil)
+		_, err = w.engine.Restore(t.Context(), w.repo, snap.ID, report, backup.Target{ToOrigin: true}, nil)
 		if err := errors.Join(err, os.Remove(report)); err != nil {
 			t.Errorf("got %v, want the file at its original path", err)
 		}
@@ -161,7 +161,7 @@ func TestPanicFailsOneBackup(t *testing.T) {
 	var left atomic.Int64
 	w := newRepository(t, Options{
 		Parallel: 4,
-		step: func() {
+		testHook: func() {
 			if left.Add(-1) == 0 {
 				panic("a bug")
 			}

@@ -59,7 +59,7 @@ func TestRestoreWithoutChown(t *testing.T) {
 	if err := syscall.Setresuid(-1, 0, -1); err != nil {
 		t.Fatal(err)
 	}
-	if againErr != nil || again.Same != 3 {
+	if againErr != nil || again.Unchanged != 3 {
 		t.Errorf("the second restore didn't recognise the files of the first: %+v, %v", again, againErr)
 	}
 

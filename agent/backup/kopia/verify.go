@@ -51,16 +51,16 @@ func (e *Engine) Verify(
 		defer meter.Stop()
 
 		v := &verification{
-			h:        h,
-			percent:  o.Percent,
-			packs:    packs,
-			meter:    meter,
-			seen:     map[object.ID]bool{},
-			damaged:  map[object.ID]bool{},
-			clean:    map[object.ID]bool{},
-			queue:    make(chan verifyItem, 256),
-			content:  filedata.NewReader(h.rep),
-			problems: backup.WarningList{OnAdd: o.Warn},
+			repository: h,
+			percent:    o.Percent,
+			packs:      packs,
+			meter:      meter,
+			seen:       map[object.ID]bool{},
+			damaged:    map[object.ID]bool{},
+			intactDirs: map[object.ID]bool{},
+			queue:      make(chan verifyItem, 256),
+			content:    filedata.NewReader(h.rep),
+			problems:   backup.WarningList{OnAdd: o.Warn},
 		}
 
 		gone := v.reportMissing(roots, o.Expected)
@@ -81,7 +81,7 @@ func (v *verification) reportMissing(
 ) (gone []backup.SnapshotID) {
 	for _, id := range expected {
 		if roots[id] == nil {
-			v.meter.Error()
+			v.meter.CountError()
 			v.problems.Add(string(id), "this snapshot is missing in the repository")
 			gone = append(gone, id)
 		}
@@ -119,13 +119,13 @@ func rootsToVerify(ctx context.Context, h *handle, ids []backup.SnapshotID) (map
 
 // verification is a running verification.
 type verification struct {
-	h       *handle
-	percent float64
-	packs   map[kopiablob.ID]kopiablob.Metadata // packs in the storage
-	meter   *backup.Meter
-	seen    map[object.ID]bool // used only by the goroutine that walks the directories
-	queue   chan verifyItem
-	content *filedata.Reader
+	repository *handle
+	percent    float64
+	packs      map[kopiablob.ID]kopiablob.Metadata // packs in the storage
+	meter      *backup.Meter
+	seen       map[object.ID]bool // used only by the goroutine that walks the directories
+	queue      chan verifyItem
+	content    *filedata.Reader
 
 	checkedFiles, readFiles, readBytes atomic.Int64
 	problems                           backup.WarningList
@@ -133,7 +133,7 @@ type verification struct {
 	mu      sync.Mutex
 	damaged map[object.ID]bool // damaged files and directories
 
-	clean map[object.ID]bool // for each checked directory, whether everything in it is intact
+	intactDirs map[object.ID]bool // for each checked directory, whether everything in it is intact
 }
 
 // verifyItem is a file or directory to verify.
@@ -193,7 +193,7 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 
 	if v.seen[item.entry.ObjectID] {
 		files, _, bytes := item.entry.TreeSize()
-		v.meter.Done(files, bytes)
+		v.meter.AddDone(files, bytes)
 		return
 	}
 
@@ -203,7 +203,7 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 		return
 	}
 
-	entries, err := tree.ReadDir(ctx, v.h.rep, item.entry)
+	entries, err := tree.ReadDir(ctx, v.repository.rep, item.entry)
 	if err != nil {
 		v.recordDamage(ctx, item, err)
 		return
@@ -221,7 +221,7 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 // checkFile reads a random selection of files completely. For all others, it checks that the
 // storage has all their data.
 func (v *verification) checkFile(ctx context.Context, item verifyItem) {
-	v.meter.Item(item.path)
+	v.meter.SetItem(item.path)
 	v.checkedFiles.Add(1)
 	var err error
 	if 100*rand.Float64() < v.percent {
@@ -235,18 +235,18 @@ func (v *verification) checkFile(ctx context.Context, item verifyItem) {
 	}
 
 	files, _, bytes := item.entry.TreeSize()
-	v.meter.Done(files, bytes)
+	v.meter.AddDone(files, bytes)
 }
 
 // checkPacks checks that all packs with data of an object exist and are long enough.
 func (v *verification) checkPacks(ctx context.Context, id object.ID) error {
-	contents, err := v.h.rep.VerifyObject(ctx, id)
+	contents, err := v.repository.rep.VerifyObject(ctx, id)
 	if err != nil {
 		return err
 	}
 
 	for _, c := range contents {
-		info, err := v.h.rep.ContentInfo(ctx, c)
+		info, err := v.repository.rep.ContentInfo(ctx, c)
 		if err != nil {
 			return err
 		}
@@ -285,11 +285,11 @@ func (v *verification) read(ctx context.Context, e *tree.Entry) error {
 
 // recordDamage records damage. It ignores errors caused by the end of the verification.
 func (v *verification) recordDamage(ctx context.Context, item verifyItem, err error) {
-	if ctx.Err() != nil || provider.OperationOf(ctx).Failed() != nil {
+	if ctx.Err() != nil || provider.OperationOf(ctx).Err() != nil {
 		return
 	}
 
-	v.meter.Error()
+	v.meter.CountError()
 	v.problems.Add(item.path, provider.Reason(err))
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -322,13 +322,13 @@ func (v *verification) containsDamage(ctx context.Context, e *tree.Entry) bool {
 	if v.damaged[e.ObjectID] || e.Type != snapshot.EntryTypeDirectory {
 		return v.damaged[e.ObjectID]
 	}
-	if clean, known := v.clean[e.ObjectID]; known {
+	if clean, known := v.intactDirs[e.ObjectID]; known {
 		return !clean
 	}
 
-	entries, err := tree.ReadDir(ctx, v.h.rep, e)
+	entries, err := tree.ReadDir(ctx, v.repository.rep, e)
 	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.containsDamage(ctx, in) })
-	v.clean[e.ObjectID] = !found
+	v.intactDirs[e.ObjectID] = !found
 
 	return found
 }

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// buffered returns the number of unread bytes in a pipe.
-func buffered(pipe *os.File) int64 {
+// unreadBytes returns the number of unread bytes in a pipe.
+func unreadBytes(pipe *os.File) int64 {
 	conn, err := pipe.SyscallConn()
 	if err != nil {
 		return 0

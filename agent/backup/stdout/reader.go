@@ -29,14 +29,14 @@ type Leftover struct {
 type Reader struct {
 	pipe     *os.File
 	exited   func() bool
-	stopped  func() error
+	ctxErr   func() error
 	interval time.Duration
 
 	bytesRead    int64 // bytes so far
 	bytesAtExit  int64 // bytes that were written until the command exited; -1 while it runs
 	bytesAtReset int64 // the value of bytesRead when the count of polls began
 	polls        int
-	spent        time.Duration // waiting since the last poll was counted
+	waited       time.Duration // waiting since the last poll was counted
 	leftover     *Leftover
 }
 
@@ -46,7 +46,7 @@ func NewReader(ctx context.Context, pipe *os.File, exited func() bool) *Reader {
 	return &Reader{
 		pipe:        pipe,
 		exited:      exited,
-		stopped:     ctx.Err,
+		ctxErr:      ctx.Err,
 		interval:    pollInterval,
 		bytesAtExit: -1,
 	}
@@ -56,11 +56,11 @@ func NewReader(ctx context.Context, pipe *os.File, exited func() bool) *Reader {
 func (r *Reader) Read(p []byte) (int, error) {
 	for r.leftover == nil {
 		if r.bytesAtExit < 0 && r.exited() {
-			r.bytesAtExit = r.bytesRead + buffered(r.pipe)
+			r.bytesAtExit = r.bytesRead + unreadBytes(r.pipe)
 		}
 
 		begin := time.Now()
-		if err := errors.Join(r.stopped(), r.pipe.SetReadDeadline(begin.Add(r.interval))); err != nil {
+		if err := errors.Join(r.ctxErr(), r.pipe.SetReadDeadline(begin.Add(r.interval))); err != nil {
 			return 0, err
 		}
 
@@ -84,22 +84,22 @@ func (r *Reader) recordWait(d time.Duration) {
 	if r.bytesAtExit < 0 || r.bytesRead < r.bytesAtExit || r.bytesRead-r.bytesAtReset >= progressBytes {
 		r.bytesAtReset = r.bytesRead
 		r.polls = 0
-		r.spent = 0
+		r.waited = 0
 		return
 	}
 
-	if r.spent += d; r.spent < r.interval {
+	if r.waited += d; r.waited < r.interval {
 		return
 	}
 
-	r.spent = 0
+	r.waited = 0
 	r.polls++
 	if r.polls%idlePolls != 0 {
 		return
 	}
 
 	names, busy := pipeHolders(r.pipe)
-	active := busy || r.bytesRead > r.bytesAtExit || r.bytesRead == 0 || buffered(r.pipe) > 0
+	active := busy || r.bytesRead > r.bytesAtExit || r.bytesRead == 0 || unreadBytes(r.pipe) > 0
 	if !active || r.polls >= activePolls {
 		r.leftover = &Leftover{Processes: names, Active: active}
 	}

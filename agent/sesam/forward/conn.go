@@ -15,8 +15,8 @@ import (
 
 // Limits for responses.
 const (
-	maxHeaderSize = 1 << 20                // bytes of the response header
-	watchAfter    = 100 * time.Millisecond // responses that start sooner need no watch for a cancelled request
+	maxHeaderSize    = 1 << 20                // bytes of the response header
+	cancelWatchDelay = 100 * time.Millisecond // responses that start sooner need no watch for a cancelled request
 )
 
 // directConn is a connection to a server. It serves one request at a time.
@@ -30,7 +30,7 @@ type directConn struct {
 	// State of the current request:
 	ctx             context.Context //nolint:containedctx // lives exactly as long as the request
 	responseTimeout time.Duration   // limit for the start of the response
-	stop            func() bool     // stops the watch that closes the connection when ctx ends; nil if there is none
+	stopCancelWatch func() bool     // stops the watch that closes the connection when ctx ends; nil if there is none
 	readLimit       int64           // bytes that may still be received
 }
 
@@ -45,9 +45,9 @@ func newDirectConn(conn *tls.Conn, pool *directTransport) *directConn {
 func (w *directConn) roundTrip(req *http.Request, timeout time.Duration) (*http.Response, error) {
 	w.ctx = req.Context()
 	w.responseTimeout = timeout
-	w.stop = nil
+	w.stopCancelWatch = nil
 	w.readLimit = maxHeaderSize
-	if err := w.SetReadDeadline(time.Now().Add(watchAfter)); err != nil {
+	if err := w.SetReadDeadline(time.Now().Add(cancelWatchDelay)); err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 	if err := req.Write(w.out); err != nil {
@@ -103,7 +103,7 @@ func (w *directConn) Read(p []byte) (int, error) {
 	}
 
 	n, err := w.Conn.Read(p[:min(int64(len(p)), w.readLimit)])
-	if n == 0 && w.stop == nil && isTimeout(err) {
+	if n == 0 && w.stopCancelWatch == nil && isTimeout(err) {
 		w.watchCancel(time.Now().Add(w.responseTimeout))
 		n, err = w.Conn.Read(p[:min(int64(len(p)), w.readLimit)])
 	}
@@ -132,8 +132,8 @@ func (w *directConn) watchCancel(until time.Time) {
 	if err := w.SetReadDeadline(until); err != nil {
 		return // the connection is closed; the next read reports that
 	}
-	if w.stop == nil {
-		w.stop = context.AfterFunc(w.ctx, w.abort)
+	if w.stopCancelWatch == nil {
+		w.stopCancelWatch = context.AfterFunc(w.ctx, w.abort)
 	}
 }
 
@@ -146,7 +146,7 @@ func (w *directConn) abort() { _ = w.NetConn().Close() }
 
 // release returns the connection to the pool if it can be used again.
 func (w *directConn) release(last bool) {
-	stopped := w.stop == nil || w.stop()
+	stopped := w.stopCancelWatch == nil || w.stopCancelWatch()
 	if !stopped || last || w.in.Buffered() > 0 {
 		w.discard()
 		return
@@ -179,8 +179,8 @@ func (r *responseBody) Close() error {
 		return nil
 	}
 	defer func() { r.directConn = nil }()
-	if r.directConn.stop != nil {
-		r.directConn.stop()
+	if r.directConn.stopCancelWatch != nil {
+		r.directConn.stopCancelWatch()
 	}
 
 	return r.directConn.Close()

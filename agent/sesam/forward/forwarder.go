@@ -19,10 +19,10 @@ import (
 // pools connections per server and keeps one session per account. Its methods are safe for
 // concurrent use.
 type Forwarder struct {
-	self    string
-	tunnels TunnelDialer
-	mu      sync.Mutex
-	pools   map[poolKey]*serverPool
+	managerID string
+	tunnels   TunnelDialer
+	mu        sync.Mutex
+	pools     map[poolKey]*serverPool
 }
 
 // TunnelDialer connects to a port of a server through another node.
@@ -45,9 +45,9 @@ const (
 // node to servers that only that node can reach.
 func NewForwarder(self string, tunnels TunnelDialer) *Forwarder {
 	return &Forwarder{
-		self:    self,
-		tunnels: tunnels,
-		pools:   make(map[poolKey]*serverPool),
+		managerID: self,
+		tunnels:   tunnels,
+		pools:     make(map[poolKey]*serverPool),
 	}
 }
 
@@ -104,7 +104,7 @@ func (c *Forwarder) poolFor(access fsm.ServerAccess) *serverPool {
 // Dial connects to host:port. If the server is reached through another node, the host must be
 // the one in the server's registration.
 func (c *Forwarder) Dial(ctx context.Context, access fsm.ServerAccess, address string) (net.Conn, error) {
-	if access.Via == "" || access.Via == c.self {
+	if access.Via == "" || access.Via == c.managerID {
 		return rest.Dial(ctx, "tcp", address)
 	}
 
@@ -144,25 +144,25 @@ func (c *Forwarder) Close(ctx context.Context) {
 	}
 }
 
-// serverPool holds the connections to one server. client manages the sessions. Forwarded requests
-// have connections of their own, so neither delays the other.
+// serverPool holds the connections to one server. The embedded Client manages the sessions.
+// Forwarded requests have connections of their own, so neither delays the other.
 type serverPool struct {
 	*rest.Client
 	transport *directTransport
-	busy      sync.RWMutex // read-locked by requests in progress
+	inUse     sync.RWMutex // read-locked by requests in progress
 }
 
 // logout logs out after the pool was replaced and its requests have ended.
 func (l *serverPool) logout() {
-	l.busy.Lock()
-	defer l.busy.Unlock()
+	l.inUse.Lock()
+	defer l.inUse.Unlock()
 	l.Close(context.Background())
 }
 
 // RoundTrip forwards one request in the account's session.
 func (l *serverPool) RoundTrip(req *http.Request) (*http.Response, error) {
-	l.busy.RLock()
-	defer l.busy.RUnlock()
+	l.inUse.RLock()
+	defer l.inUse.RUnlock()
 
 	body, err := bufferBody(req)
 	if err != nil {

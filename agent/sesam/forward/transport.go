@@ -12,17 +12,17 @@ import (
 	"time"
 )
 
-// directTransport sends requests that only read, and readOnly and writes the connection in the
+// directTransport sends GET and HEAD requests, and reads and writes the connection in the
 // caller's goroutine. http.Transport passes each request and response between goroutines, which
 // costs a fifth of the time of a small request. Requests with a body and upgrades use the embedded
 // http.Transport, which also has the settings for connections.
 type directTransport struct {
 	*http.Transport
 
-	mu      sync.Mutex
-	idle    []*directConn // most recently used last
-	pruning bool
-	closed  bool // keeps no connections any more
+	mu             sync.Mutex
+	idle           []*directConn // most recently used last
+	pruneScheduled bool
+	closed         bool // keeps no connections any more
 }
 
 // errNoResponse says that a connection ended before an answer began.
@@ -110,8 +110,8 @@ func (s *directTransport) putIdle(w *directConn) {
 
 	w.idleSince = time.Now()
 	s.idle = append(s.idle, w)
-	if !s.pruning {
-		s.pruning = true
+	if !s.pruneScheduled {
+		s.pruneScheduled = true
 		time.AfterFunc(s.IdleConnTimeout, s.prune)
 	}
 }
@@ -133,8 +133,8 @@ func (s *directTransport) prune() {
 	}
 
 	s.idle = slices.Delete(s.idle, 0, expired)
-	s.pruning = len(s.idle) > 0
-	if s.pruning {
+	s.pruneScheduled = len(s.idle) > 0
+	if s.pruneScheduled {
 		time.AfterFunc(s.IdleConnTimeout-time.Since(s.idle[0].idleSince), s.prune)
 	}
 }

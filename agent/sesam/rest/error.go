@@ -20,8 +20,8 @@ var (
 	ErrDenied = errors.New("the account has no permission for this on the server")
 	// ErrProtocol means that the response isn't that of a SEP sesam server.
 	ErrProtocol = errors.New("the response is not that of a SEP sesam server")
-	// ErrMissing means that the server doesn't support the call.
-	ErrMissing = errors.New("the server does not support this call")
+	// ErrUnsupported means that the server doesn't support the call.
+	ErrUnsupported = errors.New("the server does not support this call")
 )
 
 // unreachableError wraps a connection error in ErrUnreachable. It explains the usual causes in

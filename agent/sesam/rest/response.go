@@ -106,7 +106,7 @@ func parseResponse(resp *http.Response, data []byte) (Value, error) {
 		return v, errSessionExpired
 	case err != nil && resp.StatusCode == http.StatusNotFound,
 		resp.StatusCode == http.StatusMethodNotAllowed && v.Object().Text("type") != "NOT_EDITABLE":
-		return v, ErrMissing
+		return v, ErrUnsupported
 	case err != nil:
 		return v, fmt.Errorf("%w: status %d, %s", ErrProtocol, resp.StatusCode, Excerpt(data))
 	case resp.StatusCode < 300:
@@ -124,7 +124,7 @@ func parseResponse(resp *http.Response, data []byte) (Value, error) {
 	case resp.StatusCode == http.StatusForbidden:
 		return v, fmt.Errorf("%w: %w", ErrDenied, r)
 	case resp.StatusCode == http.StatusNotFound && r.Code == "CLIENT_ERROR_NOT_FOUND":
-		return v, ErrMissing
+		return v, ErrUnsupported
 	}
 
 	return v, r

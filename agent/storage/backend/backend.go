@@ -13,24 +13,25 @@ import (
 // any.
 //
 // A blob that Put has accepted is durable. It is visible as a whole or not at all, and never
-// changes, except for [Offer.Replace]. Errors wrap those of package blob. All methods are safe
+// changes, except for [Upload.Replace]. Errors wrap those of package blob. All methods are safe
 // for concurrent use.
 type Backend interface {
 	// Put stores a blob of exactly o.Size bytes.
-	Put(o Offer, body io.Reader) (blob.Info, error)
+	Put(o Upload, body io.Reader) (blob.Info, error)
 	// GetAsOf opens a blob as it was at a time, or as it is now if that is zero.
 	GetAsOf(ns, name string, asOf time.Time) (*Reader, error)
 	// List returns the blobs whose names begin with prefix, sorted by name, as of a time.
 	List(ns, prefix string, asOf time.Time) ([]blob.Info, error)
-	// Delete removes a blob that has reached the minimum age, or any with anyAge.
+	// Delete removes a blob that has reached the minimum age, or a blob of any age if anyAge is
+	// set.
 	Delete(ns, name string, anyAge bool) error
 
 	// Stored returns the space that a namespace uses.
 	Stored(ns string) NamespaceUsage
 	// Lost returns the sorted names of blobs that should exist but can't be read.
 	Lost(ns string) []string
-	// GiveUp makes the backend no longer expect the given lost blobs. It skips those that are
-	// back, and returns the number of the others.
+	// GiveUp makes the backend no longer expect the given lost blobs. It skips those whose files
+	// were restored, and returns how many it gave up.
 	GiveUp(ctx context.Context, ns string, names []string, t Throttle) (int64, error)
 	// Scrub reads all blobs of a namespace and compares them with their checksums. Damaged and
 	// missing ones count as lost afterwards. An interrupted scrub continues where it stopped
@@ -44,14 +45,14 @@ type Reader struct {
 	blob.Info
 }
 
-// Offer describes a blob to store.
-type Offer struct {
+// Upload describes a blob to store.
+type Upload struct {
 	Namespace, Name string
 	Size            int64
 	Sum             [32]byte // SHA-256 of the content
 	Replace         bool     // replace an existing blob of that name
 	Quota           int64    // maximum size of the namespace in bytes; 0 means unlimited
-	// Created is when the copied storage stored the blob; zero means now.
+	// Created is when the source of a copy stored the blob; zero means now.
 	Created time.Time
 }
 
@@ -59,7 +60,7 @@ type Offer struct {
 type ScrubReport struct {
 	Blobs    int64    `json:"blobs"` // read
 	Bytes    int64    `json:"bytes"`
-	Found    int64    `json:"found"`   // damaged or missing blobs
+	Damaged  int64    `json:"found"`   // damaged or missing blobs
 	Strays   int64    `json:"strays"`  // files that aren't blobs
 	Problems []string `json:"problem"` // describes the first damaged blobs and stray files
 }

@@ -19,8 +19,8 @@ type Purger interface {
 	// in the namespace takes the release back.
 	StartCountdown(ns string, fence fsm.Fence) error
 
-	// Retain takes back a release. When it returns, the namespace is either purged already, or
-	// stays.
+	// Retain takes back a release. When it returns, the namespace is either purged already, or will
+	// be kept.
 	Retain(ns string) error
 
 	// Purge deletes all blobs of a released namespace. It fails unless the countdown has ended.

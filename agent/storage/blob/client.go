@@ -20,10 +20,10 @@ import (
 type Options struct {
 	AsOf time.Time // if set, the namespace is read as of that time
 
-	Wait       time.Duration // how long a call waits for an unavailable storage; default 15 minutes
-	Stall      time.Duration // how long a transfer may make no progress before it is retried; default 1 minute
-	MinBackoff time.Duration // wait after the first failure, doubled after each further one; default 200 ms
-	MaxBackoff time.Duration // default 10 s
+	OutageTimeout time.Duration // how long a call waits for an unavailable storage; default 15 minutes
+	StallTimeout  time.Duration // how long a transfer may make no progress before it is retried; default 1 minute
+	MinBackoff    time.Duration // wait after the first failure, doubled after each further one; default 200 ms
+	MaxBackoff    time.Duration // default 10 s
 
 	Log hclog.Logger // logs when the storage becomes unavailable and when it is back
 }
@@ -35,8 +35,8 @@ func (o Options) withDefaults() Options {
 		}
 	}
 
-	setDefault(&o.Wait, 15*time.Minute)
-	setDefault(&o.Stall, time.Minute)
+	setDefault(&o.OutageTimeout, 15*time.Minute)
+	setDefault(&o.StallTimeout, time.Minute)
 	setDefault(&o.MinBackoff, 200*time.Millisecond)
 	setDefault(&o.MaxBackoff, 10*time.Second)
 
@@ -208,7 +208,7 @@ func (c *Client) Stat(ctx context.Context, name string) (Info, error) {
 }
 
 // Put stores a blob. It succeeds if the blob already exists with the same content, and returns
-// [ErrExists] if the content differs, unless replace is set and the name is [Replaceable].
+// [ErrExists] if the content differs, unless replace is set and the name is [IsReplaceable].
 func (c *Client) Put(ctx context.Context, name string, body Body, replace bool) (Info, error) {
 	sum, err := checksum(body)
 	if err != nil {

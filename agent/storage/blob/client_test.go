@@ -57,17 +57,21 @@ func TestClientErrors(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var tries atomic.Int32
-			client := clientOf(t, Options{Wait: 20 * time.Millisecond}, func(w http.ResponseWriter, _ *http.Request) {
-				tries.Add(1)
-				if c.code != "" {
-					w.Header().Set(HeaderError, c.code)
-				}
-				w.WriteHeader(c.status)
-			})
+			client := clientOf(
+				t,
+				Options{OutageTimeout: 20 * time.Millisecond},
+				func(w http.ResponseWriter, _ *http.Request) {
+					tries.Add(1)
+					if c.code != "" {
+						w.Header().Set(HeaderError, c.code)
+					}
+					w.WriteHeader(c.status)
+				},
+			)
 
 			err := client.Get(t.Context(), "p1", 0, -1, &memory{})
-			if !errors.Is(err, c.want) || Final(err) != c.final {
-				t.Errorf("%v, final %v", err, Final(err))
+			if !errors.Is(err, c.want) || IsFinal(err) != c.final {
+				t.Errorf("%v, final %v", err, IsFinal(err))
 			}
 			if again := tries.Load() > 1; again != errors.Is(c.want, ErrUnavailable) {
 				t.Errorf("tried %d times", tries.Load())
@@ -80,7 +84,7 @@ func TestClientRetriesStalledTransfer(t *testing.T) {
 	var tries atomic.Int32
 	client := clientOf(
 		t,
-		Options{Stall: 20 * time.Millisecond, Wait: time.Minute},
+		Options{StallTimeout: 20 * time.Millisecond, OutageTimeout: time.Minute},
 		func(w http.ResponseWriter, r *http.Request) {
 			if tries.Add(1) < 3 {
 				_, _ = w.Write([]byte("par"))

@@ -16,7 +16,7 @@
 // visible before. Blobs are never overwritten: a PUT for an existing name is answered with 412
 // if it has "If-None-Match: *", otherwise with 409. Both responses carry the checksum of the
 // existing blob, so a client that missed the first response can tell that its upload succeeded.
-// The only exception is the name for which [Replaceable] is true: a peer with the right to
+// The only exception is the name for which [IsReplaceable] is true: a peer with the right to
 // delete may replace it.
 //
 // The last line of a listing has the number of names. A listing without it is incomplete and

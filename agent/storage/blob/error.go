@@ -20,8 +20,8 @@ var (
 	ErrNoRoom = errors.New("storage refused: no space left")
 	// ErrQuota comes with ErrNoRoom if the limit is the quota.
 	ErrQuota = errors.New("the data does not fit into the quota of the repository; raise the quota")
-	// ErrYoung means that the blob can't be deleted yet.
-	ErrYoung = errors.New("storage refused: blob has not reached the minimum age for deletion")
+	// ErrTooYoung means that the blob can't be deleted yet.
+	ErrTooYoung = errors.New("storage refused: blob has not reached the minimum age for deletion")
 	// ErrDamaged means that the content doesn't match the checksum sent by the storage.
 	ErrDamaged = errors.New("the storage sent a damaged blob")
 	// ErrUnavailable means that the storage didn't serve the request within the client's time
@@ -31,9 +31,9 @@ var (
 	ErrInvalid = errors.New("storage refused: invalid request")
 )
 
-// Final reports whether repeating the request can't succeed, so that further writes to the
+// IsFinal reports whether repeating the request can't succeed, so that further writes to the
 // namespace are pointless.
-func Final(err error) bool {
+func IsFinal(err error) bool {
 	return errors.Is(err, ErrForbidden) || errors.Is(err, ErrNoRoom) || errors.Is(err, ErrInvalid)
 }
 
@@ -67,7 +67,7 @@ func (r *refusal) Unwrap() error {
 	case r.code == CodeExists:
 		return ErrExists
 	case r.code == CodeYoung:
-		return ErrYoung
+		return ErrTooYoung
 	case r.code == CodeQuota, r.code == CodeFull, r.status == http.StatusInsufficientStorage:
 		return ErrNoRoom
 	case r.code == CodeForbidden, r.status == http.StatusForbidden, r.status == http.StatusUnauthorized:

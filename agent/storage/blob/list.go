@@ -60,7 +60,7 @@ func readListing(r io.Reader) ([]Info, error) {
 	var all []Info
 	dec := json.NewDecoder(bufio.NewReaderSize(r, 64<<10))
 	for {
-		var l Line
+		var l ListingLine
 		if err := dec.Decode(&l); err != nil {
 			return nil, fmt.Errorf("listing ended after %d blobs: %w", len(all), err)
 		}

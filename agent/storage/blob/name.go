@@ -81,14 +81,13 @@ func isLower(c byte) bool { return c >= 'a' && c <= 'z' }
 func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// Replaceable reports whether a peer with the right to delete may replace the blob. This is
+// IsReplaceable reports whether a peer with the right to delete may replace the blob. This is
 // true for one name, the engine's record of the last maintenance.
-func Replaceable(name string) bool { return name == "kopia.maintenance" }
+func IsReplaceable(name string) bool { return name == "kopia.maintenance" }
 
-// Ephemeral reports whether a peer with the right to write may delete the blob. This is true
-// for the marks of the engine's running sessions, which the engine removes at the end. No
-// backup needs them to be read.
-func Ephemeral(name string) bool { return strings.HasPrefix(name, "s") }
+// IsSessionMarker reports whether a blob marks a running session of the engine, which removes it at
+// the end. No backup depends on such a blob, so a peer with the right to write may delete it.
+func IsSessionMarker(name string) bool { return strings.HasPrefix(name, "s") }
 
 // Info is the metadata of a blob.
 type Info struct {
@@ -135,8 +134,8 @@ func ParseFence(s string) (Fence, error) {
 	return Fence{Epoch: e, Index: i}, nil
 }
 
-// Line is one line of a listing: a blob, or the end mark.
-type Line struct {
+// ListingLine is one line of a listing: a blob, or the end mark.
+type ListingLine struct {
 	Name    string `json:"name,omitempty"`
 	Size    int64  `json:"size,omitempty"`
 	Created int64  `json:"created,omitempty"` // nanoseconds since 1970

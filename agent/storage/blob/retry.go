@@ -16,7 +16,7 @@ import (
 )
 
 // retry calls try until it succeeds, fails with a final error, or the storage has been
-// unavailable for longer than Options.Wait. Each attempt uses the next URL.
+// unavailable for longer than Options.OutageTimeout. Each attempt uses the next URL.
 func (c *Client) retry(ctx context.Context, operation string, try func(ctx context.Context, base string) error) error {
 	var failed time.Time // time of the first failure
 	for attempt := 0; ; attempt++ {
@@ -36,8 +36,8 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 		c.outageLog.unavailable(operation, err)
 		if failed.IsZero() {
 			failed = time.Now()
-		} else if time.Since(failed) > c.opt.Wait {
-			return fmt.Errorf("%s: %w for %v: %w", operation, ErrUnavailable, c.opt.Wait, err)
+		} else if time.Since(failed) > c.opt.OutageTimeout {
+			return fmt.Errorf("%s: %w for %v: %w", operation, ErrUnavailable, c.opt.OutageTimeout, err)
 		}
 
 		round := attempt/len(c.urls) + 1 // the pause grows once all URLs have failed
@@ -52,7 +52,7 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 // temporary.
 func isTemporary(err error) bool {
 	for _, answer := range []error{
-		ErrMissing, ErrExists, ErrRange, ErrForbidden, ErrNoRoom, ErrYoung, ErrInvalid, ErrDamaged,
+		ErrMissing, ErrExists, ErrRange, ErrForbidden, ErrNoRoom, ErrTooYoung, ErrInvalid, ErrDamaged,
 	} {
 		if errors.Is(err, answer) {
 			return false
@@ -62,14 +62,14 @@ func isTemporary(err error) bool {
 	return true
 }
 
-// exchange sends a request and cancels it if no bytes are transferred for Options.Stall. It
+// exchange sends a request and cancels it if no bytes are transferred for Options.StallTimeout. It
 // passes the response to read if it has the wanted status; otherwise it returns an error.
 func (c *Client) exchange(req *http.Request, want int, read func(*http.Response) error) (err error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	defer cancel(nil)
 
-	watchdog := time.AfterFunc(c.opt.Stall, func() {
-		cancel(fmt.Errorf("%w: no data transferred for %v", ErrUnavailable, c.opt.Stall))
+	watchdog := time.AfterFunc(c.opt.StallTimeout, func() {
+		cancel(fmt.Errorf("%w: no data transferred for %v", ErrUnavailable, c.opt.StallTimeout))
 	})
 	defer watchdog.Stop()
 	defer func() {
@@ -79,7 +79,7 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 		}
 	}()
 
-	onProgress := func() { watchdog.Reset(c.opt.Stall) }
+	onProgress := func() { watchdog.Reset(c.opt.StallTimeout) }
 	if req.Body != nil && req.Body != http.NoBody {
 		req.Body = &progressReader{req.Body, onProgress}
 	}

@@ -19,9 +19,9 @@ const (
 	// maxClockDrift is the difference between the host's clock and the elapsed time from which the
 	// clock counts as changed.
 	maxClockDrift = time.Minute
-	// maxClosed is how long a store may have been closed before its time is no longer trusted.
-	// An open store records the time every hour.
-	maxClosed = 2 * sampleEvery
+	// maxTrustedDowntime is how long a store may have been closed before its time is no longer
+	// trusted. An open store records the time every hour.
+	maxTrustedDowntime = 2 * sampleEvery
 	// maxPeriods is how many earlier periods are kept: those of a storage that was off every night
 	// for a year.
 	maxPeriods = 366
@@ -37,7 +37,7 @@ type clock struct {
 	log     hclog.Logger
 
 	mu               sync.Mutex
-	began            time.Time // estimated time at which passed was 0
+	began            time.Time // estimated time at which elapsed returned 0
 	lastJump         int64     // time of the last jump; 0 if there was none
 	latestBeforeJump int64     // latest time used before it
 	earlier          []period  // the periods before it, oldest first
@@ -48,18 +48,18 @@ type clock struct {
 type period struct{ from, to int64 }
 
 // newClock returns the clock of the store in dir.
-func newClock(dir string, hostNow func() time.Time, passed func() time.Duration, log hclog.Logger) *clock {
+func newClock(dir string, hostNow func() time.Time, elapsed func() time.Duration, log hclog.Logger) *clock {
 	return &clock{
 		hostNow: hostNow,
-		elapsed: passed,
+		elapsed: elapsed,
 		path:    filepath.Join(dir, "clock"),
 		log:     log,
-		began:   hostNow().Round(0).Add(-passed()),
+		began:   hostNow().Round(0).Add(-elapsed()),
 	}
 }
 
 // hostClock returns the host's clock and a monotonic one, or a test's replacement for both.
-func hostClock(now func() time.Time) (hostNow func() time.Time, passed func() time.Duration) {
+func hostClock(now func() time.Time) (hostNow func() time.Time, elapsed func() time.Duration) {
 	if now == nil {
 		now = time.Now // its values include a monotonic reading until they are rounded
 	}
@@ -76,12 +76,12 @@ func (c *clock) open(newest time.Time) error {
 	}
 
 	last := newest
-	var since, until, noted int64
+	var lastJump, latestBeforeJump, savedAt int64
 	text := bytes.NewReader(data)
-	if _, scanErr := fmt.Fscan(text, &since, &until, &noted); scanErr == nil {
-		last = time.Unix(0, noted)
-		c.lastJump = since
-		c.latestBeforeJump = until
+	if _, scanErr := fmt.Fscan(text, &lastJump, &latestBeforeJump, &savedAt); scanErr == nil {
+		last = time.Unix(0, savedAt)
+		c.lastJump = lastJump
+		c.latestBeforeJump = latestBeforeJump
 		for {
 			var p period
 			if _, end := fmt.Fscan(text, &p.from, &p.to); end != nil {
@@ -95,11 +95,11 @@ func (c *clock) open(newest time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	away := now.Sub(last)
-	if !last.IsZero() && (away < -maxClockDrift || away > maxClosed) {
+	downtime := now.Sub(last)
+	if !last.IsZero() && (downtime < -maxClockDrift || downtime > maxTrustedDowntime) {
 		c.log.Info(
 			"the storage was off for long or this host's clock was changed: blobs don't age by the difference",
-			"difference", away)
+			"difference", downtime)
 		c.recordJump(now, last)
 	}
 

@@ -70,7 +70,7 @@ func TestClockChanges(t *testing.T) {
 				tell("clock right", 0)
 			case 2:
 				by := time.Duration(random.Int64N(int64(20*time.Hour))) - 10*time.Hour
-				if by < 0 || by > maxClosed {
+				if by < 0 || by > maxTrustedDowntime {
 					h.off += by // a smaller lead looks the same as having been off
 				}
 

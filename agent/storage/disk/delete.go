@@ -7,7 +7,7 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// Delete deletes a blob. The error wraps [blob.ErrYoung] if the blob hasn't reached the minimum
+// Delete deletes a blob. The error wraps [blob.ErrTooYoung] if the blob hasn't reached the minimum
 // age and anyAge is false, and [blob.ErrMissing] if it doesn't exist. Deleting a lost blob
 // gives it up.
 func (s *Store) Delete(ns, name string, anyAge bool) error {
@@ -27,7 +27,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 	age := s.clock.age(s.now(), e.created)
 	if age < s.opt.MinAge && !anyAge {
 		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
-			blob.ErrYoung, name, age.Round(time.Second), s.opt.MinAge)
+			blob.ErrTooYoung, name, age.Round(time.Second), s.opt.MinAge)
 	}
 
 	s.ledger.record('-', ns, name)

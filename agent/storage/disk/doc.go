@@ -36,13 +36,13 @@
 //
 // # Guarantees
 //
-// An acknowledged blob survives a power loss. A blob is either listed and readable as a whole
-// or not at all. Blobs are never overwritten, except the one that is [blob.Replaceable], whose
-// old content is kept like a deleted blob. Only a peer with the right to delete may delete
-// blobs, and only once they have reached the minimum age; session marks ([blob.Ephemeral]) are
-// exempt. Changing the host's clock makes no blob older, and neither does the time for which the
-// storage was off, because the two can't be told apart. Space is reserved before a body is read,
-// so that parallel uploads can't exceed the quota or the disk's reserve.
+// An acknowledged blob survives a power loss. A blob is either listed and readable as a whole or
+// not at all. Blobs are never overwritten, except the one that is [blob.IsReplaceable], whose old
+// content is kept like a deleted blob. Only a peer with the right to delete may delete blobs, and
+// only once they have reached the minimum age; session markers ([blob.IsSessionMarker]) are exempt.
+// Changing the host's clock makes no blob older, and neither does the time for which the storage
+// was off, because the two can't be told apart. Space is reserved before a body is read, so that
+// parallel uploads can't exceed the quota or the disk's reserve.
 //
 // # Damage
 //

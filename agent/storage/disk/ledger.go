@@ -114,9 +114,9 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 	return &ledger{file: f}, nil
 }
 
-// record records that a blob was added ('+') or deleted ('-'). Session marks aren't recorded.
+// record records that a blob was added ('+') or deleted ('-'). Session markers aren't recorded.
 func (l *ledger) record(sign byte, ns, name string) {
-	if blob.Ephemeral(name) {
+	if blob.IsSessionMarker(name) {
 		return
 	}
 

@@ -37,7 +37,7 @@ func (s *Store) load() error {
 	clear(names)
 	for ns, sp := range s.namespaces {
 		for name := range sp.blobs {
-			if !blob.Ephemeral(name) {
+			if !blob.IsSessionMarker(name) {
 				names[blobKey{ns, name}] = true
 			}
 		}
@@ -101,8 +101,8 @@ func (s *Store) loadShard(ns, dir string) error {
 
 		s.mu.Lock()
 		if err != nil {
-			s.namespaces[ns].damaged++
-			if !errors.Is(err, errMisplaced) && !blob.Ephemeral(file.Name()) {
+			s.namespaces[ns].damagedFiles++
+			if !errors.Is(err, errMisplaced) && !blob.IsSessionMarker(file.Name()) {
 				s.namespaces[ns].lost[file.Name()] = reasonDamagedInPlace
 			}
 		} else {
@@ -122,7 +122,7 @@ const reasonDamagedInPlace = "damaged"
 // the store's lock.
 func (sp *namespace) removeDamagedFile(name string) {
 	if sp.lost[name] == reasonDamagedInPlace {
-		sp.damaged = max(0, sp.damaged-1)
+		sp.damagedFiles = max(0, sp.damagedFiles-1)
 	}
 }
 

@@ -13,17 +13,17 @@ import (
 	"bcm/agent"
 )
 
-// Mark tells how recent a store's content is. Each mark is later than all before, and is on
-// disk before it is reported. If a directory has an older mark than was reported, it was
-// restored from an older image or is another directory.
+// Mark is a high-water mark: a timestamp on disk that tells how recent a store's content is. Each
+// mark is later than all before, and is on disk before it is reported. If a directory has an older
+// mark than was reported, it was restored from an older image or is another directory.
 type Mark struct {
 	Found time.Time // read when the store was opened; zero if there was none
 	Began time.Time // written when the store was opened
 	Last  time.Time // written after the latest upload at the time of the call to Mark
 }
 
-// marks holds the current mark of a store.
-type marks struct {
+// markState holds the current mark of a store.
+type markState struct {
 	mu            sync.Mutex
 	mark          Mark
 	uploadsAtMark uint64 // number of uploads at the last mark
@@ -46,49 +46,49 @@ func (s *Store) loadMark() error {
 	}
 
 	if found > 0 {
-		s.marks.mark.Found = time.Unix(0, found)
-		s.marks.mark.Last = s.marks.mark.Found
+		s.markState.mark.Found = time.Unix(0, found)
+		s.markState.mark.Last = s.markState.mark.Found
 	}
 
-	s.marks.mark.Began, err = s.nextMark()
+	s.markState.mark.Began, err = s.nextMark()
 	return err
 }
 
 // nextMark writes a new mark. The caller holds s.marks.mu, except at start.
 func (s *Store) nextMark() (time.Time, error) {
 	next := s.now()
-	if last := s.marks.mark.Last; !next.After(last) {
+	if last := s.markState.mark.Last; !next.After(last) {
 		next = last.Add(1)
 	}
 	if err := agent.WriteFile(s.markPath(), fmt.Appendf(nil, "%d\n", next.UnixNano()), 0o600); err != nil {
 		return time.Time{}, fmt.Errorf("storage: %w", err)
 	}
 
-	s.marks.mark.Last = next
+	s.markState.mark.Last = next
 	return next, nil
 }
 
 // Mark returns the store's mark. It writes a new one if there were uploads since the last, and
 // once more on the next call.
 func (s *Store) Mark() (Mark, error) {
-	s.marks.mu.Lock()
-	defer s.marks.mu.Unlock()
+	s.markState.mu.Lock()
+	defer s.markState.mu.Unlock()
 
 	var err error
-	uploads := s.uploads.Load()
-	if uploads != s.marks.uploadsAtMark || s.marks.needsAnother {
+	uploads := s.uploadCount.Load()
+	if uploads != s.markState.uploadsAtMark || s.markState.needsAnother {
 		if _, err = s.nextMark(); err == nil {
-			s.marks.uploadsAtMark, s.marks.needsAnother = uploads, uploads != s.marks.uploadsAtMark
+			s.markState.uploadsAtMark, s.markState.needsAnother = uploads, uploads != s.markState.uploadsAtMark
 		}
 	}
 
-	return s.marks.mark, err
+	return s.markState.mark, err
 }
 
 // closeMark writes the final mark of the store.
 func (s *Store) closeMark() error {
-	s.marks.mu.Lock()
-	defer s.marks.mu.Unlock()
+	s.markState.mu.Lock()
+	defer s.markState.mu.Unlock()
 
 	_, err := s.nextMark()
 	if errors.Is(err, os.ErrNotExist) {

@@ -22,7 +22,7 @@ func TestOpenFile(t *testing.T) {
 	}
 
 	data := []byte("the content")
-	_, err = store.Put(backend.Offer{
+	_, err = store.Put(backend.Upload{
 		Namespace: "ns",
 		Name:      "b1",
 		Size:      int64(len(data)),

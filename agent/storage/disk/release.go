@@ -66,8 +66,9 @@ func (s *Store) releaseOf(ns string) *release {
 	return nil
 }
 
-// freeze stops all blobs from appearing and disappearing until thaw is called.
-func (s *Store) freeze() (thaw func()) {
+// lockAllCommits takes all commit locks, so that no blob appears or disappears until the returned
+// function is called.
+func (s *Store) lockAllCommits() (thaw func()) {
 	for i := range s.commitLocks {
 		s.commitLocks[i].Lock()
 	}
@@ -90,7 +91,7 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 		return nil
 	}
 
-	thaw := s.freeze()
+	thaw := s.lockAllCommits()
 	defer thaw()
 
 	r = &release{
@@ -189,7 +190,7 @@ func (s *Store) Purge(ns string) error {
 // detach takes all blobs of a namespace out of the store in one step. If a crash left some of them,
 // a repository that moves back could find indexes of data that is gone.
 func (s *Store) detach(ns string) error {
-	thaw := s.freeze()
+	thaw := s.lockAllCommits()
 	defer thaw()
 
 	if !s.countdown(s.releaseOf(ns), s.now()).Due {
@@ -218,7 +219,7 @@ func (s *Store) detach(ns string) error {
 	s.mu.Lock()
 	sp := s.namespaces[ns]
 	sp.blobs, sp.lost = map[string]entry{}, map[string]string{}
-	sp.used, sp.damaged = 0, 0
+	sp.used, sp.damagedFiles = 0, 0
 	sp.tombstone = sp.release.fence()
 	s.mu.Unlock()
 

@@ -24,15 +24,15 @@ const maxUnreadable = 16
 // scrubRun is a running scrub. The exported fields are saved to disk so that it can be
 // resumed.
 type scrubRun struct {
-	Run    string              `json:"run"`
-	After  string              `json:"after"` // last name that was checked
-	Report backend.ScrubReport `json:"report"`
+	Run         string              `json:"run"`
+	LastChecked string              `json:"after"` // last name that was checked
+	Report      backend.ScrubReport `json:"report"`
 
 	store      *Store
 	ns         string
 	throttle   backend.Throttle
 	unreadable int
-	saved      time.Time
+	savedAt    time.Time
 }
 
 // Scrub implements [backend.Backend]. Damaged files move to the quarantine.
@@ -49,16 +49,16 @@ func (s *Store) Scrub(
 
 	names, all := sc.plan()
 	for _, name := range names {
-		if name <= sc.After {
+		if name <= sc.LastChecked {
 			continue
 		}
 		if err := sc.check(ctx, name); err != nil {
 			return sc.Report, errors.Join(err, sc.save())
 		}
 
-		sc.After = name
+		sc.LastChecked = name
 		progress(sc.Report, all)
-		if time.Since(sc.saved) > 10*time.Second {
+		if time.Since(sc.savedAt) > 10*time.Second {
 			if err := sc.save(); err != nil {
 				return sc.Report, err
 			}
@@ -89,7 +89,7 @@ func (sc *scrubRun) resume(run string) error {
 
 	if err != nil || json.Unmarshal(data, sc) != nil || sc.Run != run {
 		sc.Run = run
-		sc.After = ""
+		sc.LastChecked = ""
 		sc.Report = backend.ScrubReport{}
 	}
 
@@ -97,7 +97,7 @@ func (sc *scrubRun) resume(run string) error {
 }
 
 func (sc *scrubRun) save() error {
-	sc.saved = time.Now()
+	sc.savedAt = time.Now()
 	data, err := json.Marshal(sc)
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
@@ -118,7 +118,7 @@ func (sc *scrubRun) plan() (names []string, all backend.ScrubReport) {
 	}
 
 	for name, e := range sp.blobs {
-		if !blob.Ephemeral(name) {
+		if !blob.IsSessionMarker(name) {
 			names = append(names, name)
 			all.Bytes += e.size
 		}
@@ -159,12 +159,12 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 
 	if why == "" {
 		sc.Report.Blobs++
-		return sc.markFound(f, name)
+		return sc.markRestored(f, name)
 	}
 
 	found, err := sc.markLost(f, name, why)
 	if found {
-		sc.Report.Found++
+		sc.Report.Damaged++
 		sc.Report.AddProblem(name, why)
 	}
 
@@ -239,8 +239,8 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	return true, nil
 }
 
-// markFound adds an intact blob that was lost: its file has been restored.
-func (sc *scrubRun) markFound(f *os.File, name string) error {
+// markRestored adds an intact blob that was lost: its file has been restored.
+func (sc *scrubRun) markRestored(f *os.File, name string) error {
 	s := sc.store
 	if _, listed := s.lookup(sc.ns, name); listed {
 		return nil
@@ -295,7 +295,7 @@ func (sc *scrubRun) quarantineStrays() error {
 	defer s.mu.Unlock()
 
 	if sp := s.namespaces[sc.ns]; sp != nil {
-		sp.damaged = 0
+		sp.damagedFiles = 0
 	}
 
 	return nil

@@ -41,23 +41,23 @@ type Store struct {
 	log   hclog.Logger
 	lock  *agent.DirLock
 	now   func() time.Time
-	clock *clock // source of now
+	clock *clock // provides now, and the age of blobs
 	// wrapWriter wraps the file of an upload; tests use it to simulate errors.
 	wrapWriter func(io.Writer) io.Writer
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
 	inodes func(dir string) (Inodes, error)
 
-	marks   marks
-	uploads atomic.Uint64 // blobs stored since the store was opened
+	markState   markState
+	uploadCount atomic.Uint64 // blobs stored since the store was opened
 
 	commitLocks [64]sync.Mutex // by name; held while a blob appears or disappears
-	reaping     sync.Mutex     // held by Reap
+	reapMu      sync.Mutex     // held by Reap
 
-	mu         sync.RWMutex
-	namespaces map[string]*namespace
-	reserved   int64 // bytes of uploads in progress in all namespaces
-	ledger     *ledger
-	samples    []sample // of the free space, oldest first
+	mu               sync.RWMutex
+	namespaces       map[string]*namespace
+	reserved         int64 // bytes of uploads in progress in all namespaces
+	ledger           *ledger
+	freeSpaceSamples []sample // of the free space, oldest first
 }
 
 var (
@@ -67,16 +67,16 @@ var (
 
 // namespace is what the store holds in memory about the blobs of one repository.
 type namespace struct {
-	blobs        map[string]entry
-	trash        map[string][]deletedBlob // deleted blobs that are still kept, oldest first
-	lost         map[string]string        // blobs that should exist but can't be served, with the reason
-	used         int64                    // bytes of the blobs without headers
-	deletedBytes int64                    // bytes of the deleted blobs that are still kept
-	reserved     int64                    // bytes of uploads in progress
-	damaged      int                      // files that aren't complete blobs
-	release      *release                 // nil while the cluster needs the namespace
-	tombstone    fsm.Fence
-	refusal      usage.Refusal
+	blobs            map[string]entry
+	trash            map[string][]deletedBlob // deleted blobs that are still kept, oldest first
+	lost             map[string]string        // blobs that should exist but can't be served, with the reason
+	used             int64                    // bytes of the blobs without headers
+	deletedBytes     int64                    // bytes of the deleted blobs that are still kept
+	reserved         int64                    // bytes of uploads in progress
+	damagedFiles     int                      // files that aren't complete blobs
+	release          *release                 // set once the cluster allows its deletion
+	tombstone        fsm.Fence
+	lastQuotaRefusal usage.Refusal
 }
 
 // entry is the part of a blob's metadata that is held in memory.

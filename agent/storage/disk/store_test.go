@@ -35,8 +35,8 @@ func openStore(t testing.TB, dir string, opt Options) *Store {
 	return s
 }
 
-func offer(ns, name string, data []byte) backend.Offer {
-	return backend.Offer{
+func offer(ns, name string, data []byte) backend.Upload {
+	return backend.Upload{
 		Namespace: ns,
 		Name:      name,
 		Size:      int64(len(data)),
@@ -154,7 +154,7 @@ func TestStoreRefuses(t *testing.T) {
 
 	negative.Size = -1
 	for name, c := range map[string]struct {
-		offer backend.Offer
+		offer backend.Upload
 		want  error
 	}{
 		"overwrite":        {offer("ns", "p1", []byte("data")), blob.ErrExists},
@@ -357,7 +357,7 @@ func TestStoreMinimumAge(t *testing.T) {
 	mustPut(t, s, "ns", "p1", []byte("data"))
 	now = now.Add(59 * time.Minute)
 
-	if err := s.Delete("ns", "p1", false); !errors.Is(err, blob.ErrYoung) {
+	if err := s.Delete("ns", "p1", false); !errors.Is(err, blob.ErrTooYoung) {
 		t.Errorf("below the minimum age: %v", err)
 	}
 

@@ -16,11 +16,11 @@ import (
 // deletedBlob is a deleted blob that can still be read as of an earlier time.
 type deletedBlob struct {
 	entry
-	at int64 // time of deletion in nanoseconds since 1970
+	deletedAt int64 // time of deletion in nanoseconds since 1970
 }
 
 // existedAt reports whether the blob existed at the given time.
-func (old deletedBlob) existedAt(asOf int64) bool { return old.created <= asOf && asOf < old.at }
+func (old deletedBlob) existedAt(asOf int64) bool { return old.created <= asOf && asOf < old.deletedAt }
 
 func (s *Store) trashDir() string { return filepath.Join(s.dir, "trash") }
 
@@ -37,7 +37,7 @@ func (s *Store) discard(ns, name string, e entry, atOnce bool) error {
 	}
 
 	old := deletedBlob{e, s.now().UnixNano()}
-	to := s.trashPath(ns, name, old.at)
+	to := s.trashPath(ns, name, old.deletedAt)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (s *Store) keepReplaced(ns, name string) error {
 	}
 
 	old := deletedBlob{e, s.now().UnixNano()}
-	to := s.trashPath(ns, name, old.at)
+	to := s.trashPath(ns, name, old.deletedAt)
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
@@ -134,8 +134,8 @@ func (s *Store) loadTrash() error {
 // never removes them earlier, even on a full disk: otherwise an attacker could destroy old
 // backups by filling the disk.
 func (s *Store) Reap() (n int, err error) {
-	s.reaping.Lock()
-	defer s.reaping.Unlock()
+	s.reapMu.Lock()
+	defer s.reapMu.Unlock()
 
 	now, due := s.now(), make(map[blobKey][]deletedBlob)
 	s.mu.RLock()
@@ -143,7 +143,7 @@ func (s *Store) Reap() (n int, err error) {
 	for ns, sp := range s.namespaces {
 		for name, all := range sp.trash {
 			for _, old := range all {
-				if s.clock.age(now, old.at) >= s.opt.KeepDeleted {
+				if s.clock.age(now, old.deletedAt) >= s.opt.KeepDeleted {
 					due[blobKey{ns, name}] = append(due[blobKey{ns, name}], old)
 				}
 			}
@@ -153,7 +153,7 @@ func (s *Store) Reap() (n int, err error) {
 	s.mu.RUnlock()
 	for k, all := range due {
 		for _, old := range all {
-			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, old.at))); e != nil {
+			if e := ignoreMissing(os.Remove(s.trashPath(k.ns, k.name, old.deletedAt))); e != nil {
 				err = errors.Join(err, fmt.Errorf("storage: %w", e))
 				continue
 			}
@@ -172,7 +172,9 @@ func (s *Store) removeDeleted(k blobKey, old deletedBlob) {
 	defer s.mu.Unlock()
 
 	sp := s.namespaces[k.ns]
-	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool { return o.at == old.at })
+	sp.trash[k.name] = slices.DeleteFunc(sp.trash[k.name], func(o deletedBlob) bool {
+		return o.deletedAt == old.deletedAt
+	})
 	if len(sp.trash[k.name]) == 0 {
 		delete(sp.trash, k.name)
 	}
@@ -198,7 +200,7 @@ func (s *Store) pathAsOf(ns, name string, asOf time.Time) string {
 	if !asOf.IsZero() {
 		for _, old := range sp.trash[name] {
 			if old.existedAt(asOf.UnixNano()) {
-				return s.trashPath(ns, name, old.at)
+				return s.trashPath(ns, name, old.deletedAt)
 			}
 		}
 	}

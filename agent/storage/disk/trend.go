@@ -18,10 +18,10 @@ import (
 const (
 	// sampleEvery is the interval between samples of the free space.
 	sampleEvery = time.Hour
-	// trendPeriod is the period of the trend. The first sample must be at least minTrend old
+	// trendPeriod is the period of the trend. The first sample must be at least minTrendSpan old
 	// for a trend to be calculated.
-	trendPeriod = 7 * 24 * time.Hour
-	minTrend    = 24 * time.Hour
+	trendPeriod  = 7 * 24 * time.Hour
+	minTrendSpan = 24 * time.Hour
 )
 
 // sample is the free space at one time.
@@ -65,7 +65,7 @@ func (s *Store) takeSample() error {
 	}
 
 	s.mu.RLock()
-	samples := slices.Clone(s.samples)
+	samples := slices.Clone(s.freeSpaceSamples)
 	s.mu.RUnlock()
 	now := s.now()
 	samples = slices.DeleteFunc(samples, func(point sample) bool {
@@ -79,7 +79,7 @@ func (s *Store) takeSample() error {
 
 	samples = append(samples, sample{now, u.Free})
 	s.mu.Lock()
-	s.samples = samples
+	s.freeSpaceSamples = samples
 	s.mu.Unlock()
 
 	return s.writeSamples(samples) // written without the lock, so that no other call has to wait
@@ -114,7 +114,7 @@ func (s *Store) loadSamples() error {
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		var point sample
 		if json.Unmarshal(lines.Bytes(), &point) == nil && !point.At.After(s.now()) {
-			s.samples = append(s.samples, point)
+			s.freeSpaceSamples = append(s.freeSpaceSamples, point)
 		}
 	}
 
@@ -125,7 +125,7 @@ func (s *Store) loadSamples() error {
 // over the samples. It returns 0 if there are too few or the space doesn't shrink.
 func shrinkRate(samples []sample) int64 {
 	n := len(samples)
-	if n < 3 || samples[n-1].At.Sub(samples[0].At) < minTrend {
+	if n < 3 || samples[n-1].At.Sub(samples[0].At) < minTrendSpan {
 		return 0
 	}
 

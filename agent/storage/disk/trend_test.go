@@ -46,16 +46,16 @@ func TestSamplesSurviveRestart(t *testing.T) {
 		}
 	}
 
-	if len(s.samples) != 8 {
-		t.Errorf("%d samples", len(s.samples))
+	if len(s.freeSpaceSamples) != 8 {
+		t.Errorf("%d samples", len(s.freeSpaceSamples))
 	}
 
-	for i := range s.samples { // backdate the samples
-		s.samples[i].At = s.samples[i].At.Add(-9 * 24 * time.Hour)
-		s.samples[i].Free = int64(8-i) << 30
+	for i := range s.freeSpaceSamples { // backdate the samples
+		s.freeSpaceSamples[i].At = s.freeSpaceSamples[i].At.Add(-9 * 24 * time.Hour)
+		s.freeSpaceSamples[i].Free = int64(8-i) << 30
 	}
 
-	if err := s.writeSamples(s.samples); err != nil {
+	if err := s.writeSamples(s.freeSpaceSamples); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {

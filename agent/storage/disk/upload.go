@@ -20,7 +20,7 @@ import (
 // returns without an error. Possible errors are [blob.ErrExists], with the Info of the existing
 // blob, [blob.ErrNoRoom], [blob.ErrName], and one that wraps io.ErrUnexpectedEOF if the body is
 // too short. After an error nothing has changed.
-func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
+func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	if err := checkNames(o.Namespace, o.Name); err != nil {
 		return blob.Info{}, err
 	}
@@ -60,7 +60,7 @@ func (s *Store) Put(o backend.Offer, body io.Reader) (blob.Info, error) {
 }
 
 // checkNameFree returns an error if the name is taken and may not be replaced.
-func (s *Store) checkNameFree(o backend.Offer) (blob.Info, error) {
+func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 	_, taken := s.lookup(o.Namespace, o.Name)
 	if !taken || o.Replace {
 		return blob.Info{}, nil
@@ -78,7 +78,7 @@ func (s *Store) checkNameFree(o backend.Offer) (blob.Info, error) {
 }
 
 // reserve reserves space for an upload and returns the function that releases it.
-func (s *Store) reserve(o backend.Offer) (free func(), err error) {
+func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	_, avail, err := s.diskSpace()
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (s *Store) reserve(o backend.Offer) (free func(), err error) {
 	sp := s.ensureNamespaceLocked(o.Namespace)
 	newUsage := sp.used + sp.deletedBytes + sp.reserved + o.Size
 	if o.Quota > 0 && newUsage > o.Quota {
-		sp.refusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
+		sp.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
 		return nil, &backend.NoRoomError{
 			Code:   blob.CodeQuota,
 			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
@@ -172,7 +172,7 @@ func copyChecked(out io.Writer, body io.Reader, h header, sum hash.Hash) error {
 
 // publish moves a received blob to its final name, durably, and adds it to the store. If the
 // same name was uploaded twice at once, the second upload is refused here.
-func (s *Store) publish(o backend.Offer, h header, tmp string) (blob.Info, error) {
+func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, error) {
 	lock := s.commitLock(o.Namespace, o.Name)
 	lock.Lock()
 	defer lock.Unlock()
@@ -204,8 +204,8 @@ func (s *Store) publish(o backend.Offer, h header, tmp string) (blob.Info, error
 	defer s.mu.Unlock()
 
 	s.namespaces[o.Namespace].add(o.Name, h)
-	if !blob.Ephemeral(o.Name) {
-		s.uploads.Add(1)
+	if !blob.IsSessionMarker(o.Name) {
+		s.uploadCount.Add(1)
 	}
 
 	return blob.Info{

@@ -39,14 +39,14 @@ func (s *Store) Usage() (Usage, error) {
 	u := Usage{
 		Capacity:     capacity,
 		Free:         max(0, avail-s.reserved-s.opt.KeepFree),
-		GrowthPerDay: shrinkRate(s.samples),
+		GrowthPerDay: shrinkRate(s.freeSpaceSamples),
 	}
 
 	for name, sp := range s.namespaces {
 		n := sp.usage(name)
 		u.Used += n.Used
 		u.Lost += n.Lost
-		u.Damaged += sp.damaged
+		u.Damaged += sp.damagedFiles
 		u.Namespaces = append(u.Namespaces, n)
 	}
 
@@ -96,7 +96,7 @@ func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 			Bytes:      sp.used,
 			Deleted:    sp.deletedBytes,
 			Lost:       int64(len(sp.lost)),
-			Refusal:    sp.refusal,
+			Refusal:    sp.lastQuotaRefusal,
 			Countdown:  s.countdown(sp.release, now),
 			Purged:     sp.purged(),
 		}

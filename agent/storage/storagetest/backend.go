@@ -17,20 +17,20 @@ import (
 // MinAge is the minimum age that a backend under test must have.
 const MinAge = time.Hour
 
-// BackendTest opens an empty backend with the minimum age [MinAge] that keeps deleted blobs for
+// OpenBackend opens an empty backend with the minimum age [MinAge] that keeps deleted blobs for
 // a day. It must use clock for all times.
-type BackendTest func(t *testing.T, clock func() time.Time) backend.Backend
+type OpenBackend func(t *testing.T, clock func() time.Time) backend.Backend
 
 // TestBackend tests what [backend.Backend] promises.
-func TestBackend(t *testing.T, open BackendTest) {
+func TestBackend(t *testing.T, open OpenBackend) {
 	for name, test := range map[string]func(*backendEnv){
 		"blobs are stored whole or not at all": (*backendEnv).storesWhole,
 		"blobs never change":                   (*backendEnv).keepsContent,
-		"lists are sorted":                     (*backendEnv).lists,
+		"lists are sorted":                     (*backendEnv).sortsLists,
 		"young blobs can't be deleted":         (*backendEnv).keepsYoung,
 		"the past can be read":                 (*backendEnv).readsPast,
-		"quotas hold":                          (*backendEnv).limits,
-		"a scrub finds nothing":                (*backendEnv).scrubs,
+		"quotas hold":                          (*backendEnv).enforcesQuota,
+		"a scrub finds nothing":                (*backendEnv).scrubFindsNothing,
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &backendEnv{T: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
@@ -49,8 +49,8 @@ type backendEnv struct {
 
 const namespace = "r1"
 
-func offer(name, content string) (backend.Offer, io.Reader) {
-	return backend.Offer{
+func offer(name, content string) (backend.Upload, io.Reader) {
+	return backend.Upload{
 		Namespace: namespace,
 		Name:      name,
 		Size:      int64(len(content)),
@@ -114,7 +114,7 @@ func (b *backendEnv) storesWhole() {
 		b.Error("a wrong checksum was accepted")
 	}
 
-	_, err := b.Put(backend.Offer{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
+	_, err := b.Put(backend.Upload{Namespace: namespace, Name: "../p3"}, bytes.NewReader(nil))
 	if !errors.Is(err, blob.ErrName) {
 		b.Errorf("a bad name: %v", err)
 	}
@@ -147,7 +147,7 @@ func (b *backendEnv) keepsContent() {
 	}
 }
 
-func (b *backendEnv) lists() {
+func (b *backendEnv) sortsLists() {
 	for _, name := range []string{"q2", "p9", "p10", "q1"} {
 		b.put(name, name)
 	}
@@ -168,7 +168,7 @@ func (b *backendEnv) lists() {
 func (b *backendEnv) keepsYoung() {
 	b.put("p1", "data")
 	b.put("s1", "session")
-	if err := b.Delete(namespace, "p1", false); !errors.Is(err, blob.ErrYoung) {
+	if err := b.Delete(namespace, "p1", false); !errors.Is(err, blob.ErrTooYoung) {
 		b.Errorf("deleting a new blob: %v", err)
 	}
 	if err := b.Delete(namespace, "s1", true); err != nil {
@@ -209,7 +209,7 @@ func (b *backendEnv) readsPast() {
 	}
 }
 
-func (b *backendEnv) limits() {
+func (b *backendEnv) enforcesQuota() {
 	o, body := offer("p1", "12345")
 	o.Quota = 8
 	if _, err := b.Put(o, body); err != nil {
@@ -223,12 +223,12 @@ func (b *backendEnv) limits() {
 	}
 }
 
-func (b *backendEnv) scrubs() {
+func (b *backendEnv) scrubFindsNothing() {
 	b.put("p1", "data")
 	b.put("q1", "directory")
 	report, err := b.Scrub(context.Background(), namespace, "run", backend.Throttle{},
 		func(_, _ backend.ScrubReport) {})
-	if err != nil || report.Blobs != 2 || report.Bytes != 13 || report.Found != 0 {
+	if err != nil || report.Blobs != 2 || report.Bytes != 13 || report.Damaged != 0 {
 		b.Errorf("%+v, %v", report, err)
 	}
 	if lost := b.Lost(namespace); len(lost) > 0 {

@@ -40,12 +40,12 @@ type Storage struct {
 	addr string
 	tls  *tls.Config
 
-	mu      sync.Mutex
-	table   storage.Table
-	running *http.Server
-	port    net.Listener
-	wrap    func(http.Handler) http.Handler
-	front   http.Handler // handles requests: Server, possibly wrapped
+	mu         sync.Mutex
+	table      storage.Table
+	httpServer *http.Server
+	listener   net.Listener
+	wrap       func(http.Handler) http.Handler
+	handler    http.Handler // handles requests: Server, possibly wrapped
 }
 
 // Start starts a storage that runs until the test ends. It has no grants.
@@ -59,8 +59,8 @@ func Start(t testing.TB, opt disk.Options) *Storage {
 	return start(t, ID, ca, opt)
 }
 
-// Beside starts another storage of the same cluster.
-func (s *Storage) Beside(id string, opt disk.Options) *Storage {
+// StartAnother starts another storage of the same cluster.
+func (s *Storage) StartAnother(id string, opt disk.Options) *Storage {
 	s.t.Helper()
 	return start(s.t, id, s.ca, opt)
 }
@@ -90,7 +90,7 @@ func start(t testing.TB, id string, ca *pki.CA, opt disk.Options) *Storage {
 // ServeHTTP handles a request with the server and the wrapper set by Wrap.
 func (s *Storage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	front := s.front
+	front := s.handler
 	s.mu.Unlock()
 	front.ServeHTTP(w, r)
 }
@@ -100,9 +100,9 @@ func (s *Storage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Storage) Wrap(with func(http.Handler) http.Handler) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.wrap, s.front = with, s.Server
+	s.wrap, s.handler = with, s.Server
 	if with != nil {
-		s.front = with(s.Server)
+		s.handler = with(s.Server)
 	}
 }
 
@@ -110,10 +110,10 @@ func (s *Storage) Wrap(with func(http.Handler) http.Handler) {
 func (s *Storage) Kill() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.running != nil {
-		_ = s.running.Close()
-		_ = s.port.Close() // the server may not have begun to use it
-		s.running = nil
+	if s.httpServer != nil {
+		_ = s.httpServer.Close()
+		_ = s.listener.Close() // the server may not have begun to use it
+		s.httpServer = nil
 	}
 }
 
@@ -123,7 +123,7 @@ func (s *Storage) Resume() {
 	ln := testenv.Listen(s.t, s.addr)
 	srv := &http.Server{Handler: s, ErrorLog: hclog.NewNullLogger().StandardLogger(nil)}
 	s.mu.Lock()
-	s.running, s.port = srv, ln
+	s.httpServer, s.listener = srv, ln
 	s.mu.Unlock()
 	go func() { _ = srv.Serve(tls.NewListener(ln, s.tls)) }()
 }
@@ -215,10 +215,10 @@ func (s *Storage) change(do func(t *storage.Table)) {
 func (s *Storage) Do(ctx context.Context, o fsm.Order) (fsm.Outcome, error) {
 	s.t.Helper()
 	role := storage.New(storage.RoleConfig{
-		Store:  s.Store,
-		Grants: s.Grants,
-		Peers:  agent.NewPeers(s.Holder(s.ID)),
-		Wait:   2 * time.Second,
+		Store:         s.Store,
+		Grants:        s.Grants,
+		Peers:         agent.NewPeers(s.Holder(s.ID)),
+		SourceTimeout: 2 * time.Second,
 	})
 
 	return role.Do(ctx, o, func(fsm.Progress) {})

@@ -18,31 +18,31 @@ const (
 const (
 	aclUser       = 0x02 // a user
 	aclGroup      = 0x04 // the file's group
-	aclOtherGroup = 0x08 // another group
+	aclNamedGroup = 0x08 // another group
 	aclMask       = 0x10 // limits the permissions of groups and named users
 )
 
-// eachACL calls visit for each user and group that an access control list names, and replaces
+// mapACLIDs calls visit for each user and group that an access control list names, and replaces
 // their IDs with the returned ones.
-func eachACL(list []byte, visit func(group bool, id uint32) uint32) {
+func mapACLIDs(list []byte, visit func(group bool, id uint32) uint32) {
 	for at := 4; at+8 <= len(list); at += 8 {
 		tag := binary.LittleEndian.Uint16(list[at:])
-		if tag == aclUser || tag == aclOtherGroup {
-			id := visit(tag == aclOtherGroup, binary.LittleEndian.Uint32(list[at+4:]))
+		if tag == aclUser || tag == aclNamedGroup {
+			id := visit(tag == aclNamedGroup, binary.LittleEndian.Uint32(list[at+4:]))
 			binary.LittleEndian.PutUint32(list[at+4:], id)
 		}
 	}
 }
 
-// Mapped returns an extended attribute with the user and group IDs of this host.
-func (o *LocalOwners) Mapped(name string, value []byte) []byte {
+// MapXattr returns an extended attribute with the user and group IDs of this host.
+func (o *LocalOwners) MapXattr(name string, value []byte) []byte {
 	isACL := name == AccessACL || name == DefaultACL
 	if o == nil || !isACL {
 		return value
 	}
 
 	value = slices.Clone(value)
-	eachACL(value, func(group bool, id uint32) uint32 {
+	mapACLIDs(value, func(group bool, id uint32) uint32 {
 		if group {
 			return uint32(o.group(id))
 		}
@@ -66,7 +66,7 @@ func WithoutACL(mode uint32, list []byte) uint32 {
 		case aclUser:
 			users &= perm
 			named = append(named, perm)
-		case aclOtherGroup:
+		case aclNamedGroup:
 			named = append(named, perm)
 		case aclMask:
 			mask = perm
@@ -81,9 +81,9 @@ func WithoutACL(mode uint32, list []byte) uint32 {
 	return mode&^0o077 | (group&mask&users)<<3 | others
 }
 
-// PlainMode returns permissions that allow nobody more than the mode and the access control lists
-// of the file do together. It is for copies that have no lists.
-func (a *Attributes) PlainMode(mode uint32) uint32 {
+// ModeWithoutACLs returns permissions that allow nobody more than the mode and the access control
+// lists of the file do together. It is for copies that have no lists.
+func (a *Attributes) ModeWithoutACLs(mode uint32) uint32 {
 	if list, ok := a.Xattrs[AccessACL]; ok {
 		mode &= WithoutACL(mode, list)
 	}

@@ -11,18 +11,18 @@ import (
 // of the file's directory, in a field that kopia ignores. The names of the JSON fields are a
 // stored format.
 type Attributes struct {
-	// Inode and Changed (the inode's change time in nanoseconds) show whether a file is
+	// Inode and ChangeTime (the inode's change time in nanoseconds) show whether a file is
 	// unchanged since it was read. Both are zero if it must be read again.
-	Inode   uint64 `json:"ino,omitempty"`
-	Changed int64  `json:"ctime,omitempty"`
+	Inode      uint64 `json:"ino,omitempty"`
+	ChangeTime int64  `json:"ctime,omitempty"`
 
-	// Special is the file type (S_IFMT) of pipes, sockets and devices. For kopia these are
+	// SpecialType is the file type (S_IFMT) of pipes, sockets and devices. For kopia these are
 	// empty files.
-	Special uint32 `json:"special,omitempty"`
-	Device  uint64 `json:"rdev,omitempty"`
+	SpecialType uint32 `json:"special,omitempty"`
+	Device      uint64 `json:"rdev,omitempty"`
 
-	// Links is the same for all names of a file with hard links; see [LinkKey].
-	Links string `json:"links,omitempty"`
+	// LinkKey is the same for all names of a file with hard links; see [LinkKey].
+	LinkKey string `json:"links,omitempty"`
 
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
@@ -38,15 +38,15 @@ type Instant struct {
 
 // OfFile returns the attributes of an open file whose state is st. On an error, it returns those
 // that it could read.
-func OfFile(fd int, st *unix.Stat_t) (Attributes, error) { return readAttributes(st, openXattrs(fd)) }
+func OfFile(fd int, st *unix.Stat_t) (Attributes, error) { return readAttributes(st, xattrsByFD(fd)) }
 
 // OfPath is like [OfFile] for a file that can't be opened. It doesn't follow links.
 func OfPath(path string, st *unix.Stat_t) (Attributes, error) {
-	return readAttributes(st, namedXattrs(path))
+	return readAttributes(st, xattrsByPath(path))
 }
 
 func readAttributes(st *unix.Stat_t, x xattrs) (Attributes, error) {
-	a := Attributes{Inode: st.Ino, Changed: unix.TimespecToNsec(st.Ctim)}
+	a := Attributes{Inode: st.Ino, ChangeTime: unix.TimespecToNsec(st.Ctim)}
 	when := time.Unix(st.Mtim.Unix())
 	if !time.Unix(0, when.UnixNano()).Equal(when) {
 		a.Modified = &Instant{Sec: when.Unix(), Nsec: int64(when.Nanosecond())}

@@ -32,6 +32,6 @@ func LinkKey(dir int, name string, st *unix.Stat_t) string {
 
 func nanoseconds(t unix.StatxTimestamp) int64 { return t.Sec*1e9 + int64(t.Nsec) }
 
-// HasOldLinkKey reports whether Links consists only of device and inode. Older versions wrote such
-// keys, and copied those of unchanged files from earlier backups.
-func (a *Attributes) HasOldLinkKey() bool { return strings.Count(a.Links, ".") == 1 }
+// HasOldLinkKey reports whether the field LinkKey consists only of device and inode. Older versions
+// wrote such keys, and copied those of unchanged files from earlier backups.
+func (a *Attributes) HasOldLinkKey() bool { return strings.Count(a.LinkKey, ".") == 1 }

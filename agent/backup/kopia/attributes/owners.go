@@ -36,7 +36,7 @@ func (o *Owners) Add(uid, gid uint32, xattrs map[string][]byte) {
 	o.groups.add(gid)
 
 	for _, name := range []string{AccessACL, DefaultACL} {
-		eachACL(xattrs[name], func(group bool, id uint32) uint32 {
+		mapACLIDs(xattrs[name], func(group bool, id uint32) uint32 {
 			if group {
 				o.groups.add(id)
 			} else {

@@ -41,15 +41,15 @@ func TestListsWithOwnersByName(t *testing.T) {
 		return bytes.Join(
 			[][]byte{
 				{2, 0, 0, 0}, entry(1, -1), entry(aclUser, u), entry(aclGroup, -1),
-				entry(aclOtherGroup, g), entry(aclMask, -1),
+				entry(aclNamedGroup, g), entry(aclMask, -1),
 			},
 			nil,
 		)
 	}
-	if got := names.Mapped(AccessACL, list(4000, 4002)); !bytes.Equal(got, list(here, group)) {
+	if got := names.MapXattr(AccessACL, list(4000, 4002)); !bytes.Equal(got, list(here, group)) {
 		t.Errorf("the access list became %x", got)
 	}
-	if got := names.Mapped("user.note", []byte("note")); string(got) != "note" {
+	if got := names.MapXattr("user.note", []byte("note")); string(got) != "note" {
 		t.Errorf("another attribute became %q", got)
 	}
 }

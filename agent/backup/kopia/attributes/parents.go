@@ -21,7 +21,7 @@ func ParentsOf(paths []string) map[string]Parent {
 	for _, path := range paths {
 		for dir := filepath.Dir(filepath.Clean(path)); len(dir) > 1; dir = filepath.Dir(dir) {
 			var st unix.Stat_t
-			xattrs, err := namedXattrs(dir + "/").all() // with the slash, a link is followed
+			xattrs, err := xattrsByPath(dir + "/").all() // with the slash, a link is followed
 			if err != nil || unix.Stat(dir, &st) != nil {
 				continue
 			}

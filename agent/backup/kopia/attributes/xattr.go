@@ -15,16 +15,16 @@ type xattrs struct {
 	get  func(name string, to []byte) (int, error)
 }
 
-// openXattrs reads the attributes of an open file.
-func openXattrs(fd int) xattrs {
+// xattrsByFD reads the attributes of an open file.
+func xattrsByFD(fd int) xattrs {
 	return xattrs{
 		func(to []byte) (int, error) { return unix.Flistxattr(fd, to) },
 		func(name string, to []byte) (int, error) { return unix.Fgetxattr(fd, name, to) },
 	}
 }
 
-// namedXattrs reads the attributes of a file by its path. It doesn't follow links.
-func namedXattrs(path string) xattrs {
+// xattrsByPath reads the attributes of a file by its path. It doesn't follow links.
+func xattrsByPath(path string) xattrs {
 	return xattrs{
 		func(to []byte) (int, error) { return unix.Llistxattr(path, to) },
 		func(name string, to []byte) (int, error) { return unix.Lgetxattr(path, name, to) },
@@ -32,7 +32,7 @@ func namedXattrs(path string) xattrs {
 }
 
 // Xattrs returns all extended attributes of an open file, or nil if there are none.
-func Xattrs(fd int) (map[string][]byte, error) { return openXattrs(fd).all() }
+func Xattrs(fd int) (map[string][]byte, error) { return xattrsByFD(fd).all() }
 
 // all returns all attributes, or nil if there are none.
 func (x xattrs) all() (map[string][]byte, error) {
@@ -83,9 +83,9 @@ func readGrowing(fill func(to []byte) (int, error)) ([]byte, error) {
 	}
 }
 
-// Unsupported reports whether an attribute couldn't be set because the file system doesn't
+// IsUnsupported reports whether an attribute couldn't be set because the file system doesn't
 // support it or this process may not set it.
-func Unsupported(err error) bool {
+func IsUnsupported(err error) bool {
 	for _, e := range []error{
 		unix.ENOTSUP, unix.EPERM, unix.EACCES, unix.EINVAL, unix.ENOSYS, unix.ENOSPC, unix.E2BIG,
 	} {

@@ -33,7 +33,7 @@ type packReader struct {
 	secret []byte // from which the keys of all contents are derived
 
 	mu           sync.Mutex
-	small, large []*contentBuffer // unused ones, whose memory is needed again soon
+	small, large []*contentBuffer // free lists of buffers, by size
 }
 
 // newPackReader returns nil if the repository uses another encryption, or error correction.
@@ -55,10 +55,10 @@ func newPackReader(rep repo.DirectRepository) *packReader {
 type contentBuffer struct {
 	bytes.Reader // the content
 
-	packs         *packReader
-	freeList      *[]*contentBuffer // the list to which it returns
-	keyHash       hash.Hash         // derives the key
-	sealed, plain buffer            // plain is used only for compressed contents
+	packs            *packReader
+	freeList         *[]*contentBuffer // the list to which it returns
+	keyHash          hash.Hash         // derives the key
+	encrypted, plain buffer            // plain is used only for compressed contents
 }
 
 // buffer is a buffer to which kopia can write.
@@ -77,10 +77,11 @@ func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, er
 		return nil, err
 	}
 
-	c := p.getBuffer(info.OriginalLength >= LargeFile)
-	c.sealed.Reset()
-	c.sealed.Grow(int(info.PackedLength) + bytes.MinRead)
-	err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset), int64(info.PackedLength), &c.sealed)
+	c := p.getBuffer(info.OriginalLength >= LargeFileSize)
+	c.encrypted.Reset()
+	c.encrypted.Grow(int(info.PackedLength) + bytes.MinRead)
+	err = p.rep.BlobReader().GetBlob(ctx, info.PackBlobID, int64(info.PackOffset),
+		int64(info.PackedLength), &c.encrypted)
 	if err == nil {
 		err = c.unpack(info)
 	}
@@ -91,14 +92,14 @@ func (p *packReader) open(ctx context.Context, id content.ID) (io.ReadCloser, er
 	return c, nil
 }
 
-// getBuffer returns an unused content or a new one, with memory for most contents of its size.
+// getBuffer returns a small or a large buffer, from the free list if possible.
 func (p *packReader) getBuffer(large bool) *contentBuffer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	unused, capacity := &p.small, LargeFile+bufferOverhead
+	unused, capacity := &p.small, LargeFileSize+bufferOverhead
 	if large {
-		unused, capacity = &p.large, LargestPart+bufferOverhead
+		unused, capacity = &p.large, MaxPartSize+bufferOverhead
 	}
 
 	if n := len(*unused); n > 0 {
@@ -108,11 +109,11 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 	}
 
 	return &contentBuffer{
-		packs:    p,
-		freeList: unused,
-		keyHash:  hmac.New(sha256.New, p.secret),
-		sealed:   newBuffer(capacity),
-		plain:    newBuffer(capacity),
+		packs:     p,
+		freeList:  unused,
+		keyHash:   hmac.New(sha256.New, p.secret),
+		encrypted: newBuffer(capacity),
+		plain:     newBuffer(capacity),
 	}
 }
 
@@ -157,7 +158,7 @@ func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	sealed := c.sealed.Bytes()
+	sealed := c.encrypted.Bytes()
 	if len(sealed) < gcm.NonceSize() {
 		return nil, io.ErrUnexpectedEOF
 	}
@@ -168,7 +169,7 @@ func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 }
 
 const (
-	LargestPart    = 8 << 20 // size of the largest parts of files
+	MaxPartSize    = 8 << 20 // size of the largest parts of files
 	bufferOverhead = 1 << 10 // what encrypting adds, and [bytes.MinRead]
 )
 

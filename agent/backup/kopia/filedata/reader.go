@@ -30,13 +30,13 @@ func NewReader(rep repo.DirectRepository) *Reader {
 	}
 }
 
-// LargeFile is the minimum size of the files of which only a few are read at once.
-const LargeFile = 1 << 20
+// LargeFileSize is the minimum size of the files of which only a few are read at once.
+const LargeFileSize = 1 << 20
 
 // Reserve waits until a file of the given size may be read. The caller must call release after
 // reading it. Only large files wait, because each needs several times the size of a part in memory.
 func (r *Reader) Reserve(size int64) (release func()) {
-	if size < LargeFile {
+	if size < LargeFileSize {
 		return func() {}
 	}
 	r.largeSlots <- struct{}{}

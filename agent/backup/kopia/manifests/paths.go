@@ -44,7 +44,7 @@ func SourcePaths(m *snapshot.Manifest) []string {
 func CandidatePaths(m *snapshot.Manifest, at string) []string {
 	all := []string{at}
 	paths := SourcePaths(m)
-	for i, name := range source.Names(paths) {
+	for i, name := range source.RootEntryNames(paths) {
 		rest, err := filepath.Rel(paths[i], path.Clean("/"+at))
 		if err != nil || !filepath.IsLocal(rest) {
 			continue // not in this source

@@ -26,7 +26,7 @@ func FlushEarly(w repo.RepositoryWriter, uploaded func() int64) repo.RepositoryW
 	return &flusher{
 		RepositoryWriter: w,
 		uploaded:         uploaded,
-		distance:         firstFlush,
+		flushEveryBytes:  firstFlush,
 	}
 }
 
@@ -34,10 +34,10 @@ type flusher struct {
 	repo.RepositoryWriter
 	uploaded func() int64
 
-	mu       sync.Mutex // held during a flush, so that other writers wait for it
-	distance int64      // bytes between flushes
-	pending  int64      // bytes since the last flush
-	flushed  int64      // the value of uploaded after the last flush
+	mu              sync.Mutex // held during a flush, so that other writers wait for it
+	flushEveryBytes int64      // bytes between flushes
+	pending         int64      // bytes since the last flush
+	flushed         int64      // the value of uploaded after the last flush
 }
 
 func (f *flusher) NewObjectWriter(ctx context.Context, o object.WriterOptions) object.Writer {
@@ -52,7 +52,7 @@ func (f *flusher) count(ctx context.Context, n int) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if f.pending += int64(n); f.pending < f.distance {
+	if f.pending += int64(n); f.pending < f.flushEveryBytes {
 		return nil
 	}
 
@@ -61,7 +61,7 @@ func (f *flusher) count(ctx context.Context, n int) error {
 	err := f.Flush(ctx)
 	if now := f.uploaded(); now > f.flushed { // otherwise the repository had all of the data
 		f.flushed = now
-		f.distance += f.distance / 4
+		f.flushEveryBytes += f.flushEveryBytes / 4
 	}
 
 	return err

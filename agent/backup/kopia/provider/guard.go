@@ -10,9 +10,9 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// Guard returns a directory in which a panic while reading fails the operation. kopia reads in
-// goroutines of its own, where a panic would end the process.
-func Guard(dir fs.Directory) fs.Directory { return guardedDir{dir} }
+// WithPanicRecovery returns a directory in which a panic while reading fails the operation. kopia
+// reads in goroutines of its own, where a panic would end the process.
+func WithPanicRecovery(dir fs.Directory) fs.Directory { return guardedDir{dir} }
 
 // Recover turns a panic into the error of a function, and fails the operation of the context.
 // Functions that kopia may call in its own goroutines defer it.

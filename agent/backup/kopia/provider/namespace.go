@@ -82,7 +82,7 @@ func (s *Namespace) GetBlob(
 ) (err error) {
 	defer Recover(ctx, &err)
 
-	if s.segments.handles(string(id), length) {
+	if s.segments.shouldCache(string(id), length) {
 		err = s.segments.get(ctx, string(id), offset, length, out)
 	} else {
 		err = s.client.Get(ctx, string(id), offset, length, out)
@@ -131,7 +131,7 @@ func (s *Namespace) PutBlob(
 		return kopiablob.ErrSetTimeUnsupported
 	}
 
-	info, err := s.client.Put(ctx, string(id), body{data}, blob.Replaceable(string(id)))
+	info, err := s.client.Put(ctx, string(id), body{data}, blob.IsReplaceable(string(id)))
 	if err == nil && opts.GetModTime != nil {
 		*opts.GetModTime = info.Created
 	}
@@ -154,7 +154,7 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error)
 	}
 
 	err = s.client.Delete(ctx, string(id))
-	if errors.Is(err, blob.ErrYoung) {
+	if errors.Is(err, blob.ErrTooYoung) {
 		o.countTooYoung()
 		return nil
 	}
@@ -168,8 +168,8 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error)
 	return nil
 }
 
-// Lost returns the packs that the storage has lost.
-func (s *Namespace) Lost(ctx context.Context) ([]kopiablob.ID, error) {
+// LostPacks returns the packs that the storage has lost.
+func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 	all, err := s.client.ListAll(ctx)
 	if err != nil {
 		return nil, Classify(err)

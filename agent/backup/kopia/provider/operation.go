@@ -21,7 +21,7 @@ type Operation struct {
 	cancel    context.CancelCauseFunc
 
 	mu            sync.Mutex
-	stops         []func() // ask the parts of the operation to stop soon
+	stopFuncs     []func() // ask the parts of the operation to stop soon
 	failure       error
 	stopRequested bool
 	youngBlobs    int64
@@ -82,7 +82,7 @@ func OperationOf(ctx context.Context) *Operation {
 // stopping already, OnStop calls it at once.
 func (o *Operation) OnStop(stop func()) {
 	o.mu.Lock()
-	o.stops = append(o.stops, stop)
+	o.stopFuncs = append(o.stopFuncs, stop)
 	requested := o.stopRequested
 	o.mu.Unlock()
 
@@ -95,7 +95,7 @@ func (o *Operation) OnStop(stop func()) {
 func (o *Operation) requestStop() bool {
 	o.mu.Lock()
 	o.stopRequested = true
-	stops := o.stops
+	stops := o.stopFuncs
 	o.mu.Unlock()
 
 	for _, stop := range stops {
@@ -127,13 +127,13 @@ func (o *Operation) Fail(err error) {
 
 // failIfPermanent aborts the operation if a read failed with an error that would occur again.
 func (o *Operation) failIfPermanent(err error) {
-	if err != nil && (blob.Final(err) || errors.Is(err, blob.ErrUnavailable)) {
+	if err != nil && (blob.IsFinal(err) || errors.Is(err, blob.ErrUnavailable)) {
 		o.Fail(err)
 	}
 }
 
-// Failed returns the error that ended the operation, or nil.
-func (o *Operation) Failed() error {
+// Err returns the error that ended the operation, or nil.
+func (o *Operation) Err() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.failure
@@ -149,7 +149,7 @@ func (o *Operation) UseLease(l backup.Lease) error {
 // mayDelete returns an error unless the operation holds the lease. Marker blobs may be deleted
 // without it.
 func (o *Operation) mayDelete(name string) error {
-	if blob.Ephemeral(name) && o.lease == nil {
+	if blob.IsSessionMarker(name) && o.lease == nil {
 		return nil
 	}
 	if o.lease == nil {
@@ -169,7 +169,7 @@ func (o *Operation) mayDelete(name string) error {
 func (o *Operation) countDeleted(name string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !blob.Ephemeral(name) {
+	if !blob.IsSessionMarker(name) {
 		o.deletedBlobs++
 	}
 }

@@ -55,9 +55,9 @@ func newSegmentCache(c *blob.Client, capacity int) *segmentCache {
 	}
 }
 
-// handles reports whether a read should use the cache: it must be of a pack with data or
+// shouldCache reports whether a read should use the cache: it must be of a pack with data or
 // directories and no larger than a segment.
-func (s *segmentCache) handles(name string, length int64) bool {
+func (s *segmentCache) shouldCache(name string, length int64) bool {
 	return (strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q")) && length > 0 && length <= segmentSize
 }
 
@@ -90,8 +90,8 @@ func (s *segmentCache) get(ctx context.Context, name string, offset, length int6
 	return nil
 }
 
-// copy writes the part of a segment that begins at from, at most length bytes, and returns its
-// size.
+// copy writes the part of a segment that begins at the offset from to w, at most length bytes, and
+// returns the number of bytes.
 func (s *segmentCache) copy(ctx context.Context, id segmentID, from, length int64, w io.Writer) (int64, error) {
 	seg, err := s.segment(ctx, id)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"bcm/fsm"
 )
 
-// hardLinkQueue collects the names of files that have several. They are restored last and one at a
-// time, so that the first name exists when the others are linked to it.
+// hardLinkQueue collects the files that have several names (hard links). They are restored last and
+// one at a time, so that the first name exists when the others are linked to it.
 type hardLinkQueue struct {
 	mu   sync.Mutex
 	jobs []job
@@ -24,7 +24,7 @@ type hardLinkQueue struct {
 
 // add saves a job for later if its file has several names, and reports whether it did.
 func (h *hardLinkQueue) add(j job) bool {
-	if j.entry.Attributes.Links == "" {
+	if j.entry.Attributes.LinkKey == "" {
 		return false
 	}
 
@@ -46,7 +46,7 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 
 	w := target.NewWorker()
 	for _, names := range tree.GroupLinks(entries) {
-		var original target.Name
+		var original target.PathInTarget
 		for _, i := range names {
 			jobs[i].firstLink = jobs[names[0]].displayPath()
 			err := r.writeHardLink(ctx, jobs[i], &original, w)
@@ -64,7 +64,7 @@ func (r *restorer) writeHardLinks(ctx context.Context) error {
 
 // writeHardLink restores one name as a link to the original, which has the content from the backup.
 // If there is no original yet, or the link fails, this name becomes the original.
-func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Name, w *target.Worker) error {
+func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.PathInTarget, w *target.Worker) error {
 	if original.Target != nil {
 		done, err := r.link(ctx, j, *original, w)
 		if done || err != nil {
@@ -78,7 +78,7 @@ func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Na
 		return err
 	}
 
-	name := target.Name{Target: j.dest, Path: rel}
+	name := target.PathInTarget{Target: j.dest, Path: rel}
 	if kind != fsm.SameFile || r.hasContent(ctx, j, name) {
 		*original = name
 	}
@@ -88,7 +88,12 @@ func (r *restorer) writeHardLink(ctx context.Context, j job, original *target.Na
 
 // link links a name to the original, unless an existing file stays. done is false if the target
 // refuses the link.
-func (r *restorer) link(ctx context.Context, j job, original target.Name, w *target.Worker) (done bool, err error) {
+func (r *restorer) link(
+	ctx context.Context,
+	j job,
+	original target.PathInTarget,
+	w *target.Worker,
+) (done bool, err error) {
 	to, err := r.linkTarget(ctx, j)
 	if err != nil {
 		return false, err
@@ -99,7 +104,7 @@ func (r *restorer) link(ctx context.Context, j job, original target.Name, w *tar
 		return false, err
 	}
 
-	name := target.Name{Target: j.dest, Path: rel}
+	name := target.PathInTarget{Target: j.dest, Path: rel}
 	switch {
 	case kind == fsm.SkippedFile, original.SameFile(name):
 	case kind == fsm.SameFile && !r.hasContent(ctx, j, name):
@@ -116,18 +121,18 @@ func (r *restorer) link(ctx context.Context, j job, original target.Name, w *tar
 }
 
 // hasContent reports whether a file with the right size and time also has the right content.
-func (r *restorer) hasContent(ctx context.Context, j job, name target.Name) bool {
-	if !j.entry.Mode().IsRegular() || name.Check(r.targetFile(j, "").HasContent) {
+func (r *restorer) hasContent(ctx context.Context, j job, name target.PathInTarget) bool {
+	if !j.entry.Mode().IsRegular() || name.CheckContent(r.targetFile(j, "").HasContent) {
 		return true
 	}
 
-	stored, err := r.content.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
+	stored, err := r.fileReader.Open(ctx, j.entry.ObjectID) // the ID of a sparse file depends on its holes
 	if err != nil {
 		return false
 	}
 	defer func() { _ = stored.Close() }() // it was only read from
 
-	return name.Check(func(found io.Reader) bool {
+	return name.CheckContent(func(found io.Reader) bool {
 		want, got := sha256.New(), sha256.New()
 		_, errStored := io.Copy(want, stored)
 		_, errFound := io.Copy(got, found)

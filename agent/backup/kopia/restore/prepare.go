@@ -40,7 +40,7 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 		}
 	}
 
-	if t.Origin {
+	if t.ToOrigin {
 		r.parents = dir.Root.Parents
 	}
 	if t.OwnersByName {
@@ -87,11 +87,11 @@ func (r *restorer) warnOfAmbiguity(ctx context.Context, m *snapshot.Manifest, at
 	}
 }
 
-// followSourceLink returns a part that goes to the file that the backup has read, if its source
-// path is a link to a file. Otherwise the restore would replace the link and leave the file as it
-// is.
+// followSourceLink redirects a part whose source path is a symbolic link to the file behind the
+// link, which the backup has read. Otherwise the restore would replace the link and leave the file
+// as it is.
 func (r *restorer) followSourceLink(part restorePart) restorePart {
-	if !part.dest.Origin || part.name == "" {
+	if !part.dest.ToOrigin || part.name == "" {
 		return part
 	}
 
@@ -121,12 +121,12 @@ func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 		return nil, err
 	}
 
-	out.ReadMount = func(rel string) bool { return r.scope.ReadMount(path.Join(part.snapshotPath, rel)) }
+	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(part.snapshotPath, rel)) }
 	if !part.dest.Exact {
 		return out, nil
 	}
 
-	r.cleanup = &target.Cleanup{
+	r.extraFiles = &target.ExtraFileRemover{
 		Target:   out,
 		Changes:  &r.changes,
 		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(part.snapshotPath, rel), dir) },
@@ -139,12 +139,12 @@ func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 	return out, nil
 }
 
-// cleanUp removes what was added to a directory after the backup, if the restore is exact. It
-// returns the selected names that are free now.
-func (r *restorer) cleanUp(
+// removeExtraFiles removes what was added to a directory after the backup, if the restore is exact.
+// It returns the names that it removed because their type differs from that in the backup.
+func (r *restorer) removeExtraFiles(
 	ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection,
 ) map[string]bool {
-	if r.cleanup == nil || dir.New {
+	if r.extraFiles == nil || dir.New {
 		return nil
 	}
 
@@ -155,5 +155,5 @@ func (r *restorer) cleanUp(
 		}
 	}
 
-	return r.cleanup.Dir(ctx, dir.Path, stored, p.Whole())
+	return r.extraFiles.CleanDir(ctx, dir.Path, stored, p.Whole())
 }

@@ -39,14 +39,14 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 	}
 
 	r := &restorer{
-		rep:      rep,
-		meter:    req.Meter,
-		dryRun:   req.Target.DryRun,
-		queue:    make(chan job, 256),
-		content:  filedata.NewReader(rep),
-		problems: backup.WarningList{OnAdd: req.Target.Warn},
+		rep:        rep,
+		meter:      req.Meter,
+		dryRun:     req.Target.DryRun,
+		queue:      make(chan job, 256),
+		fileReader: filedata.NewReader(rep),
+		problems:   backup.WarningList{OnAdd: req.Target.Warn},
 	}
-	if r.identify, err = source.Identify(ctx, rep); err != nil {
+	if r.objectIDOf, err = source.NewObjectIDFunc(ctx, rep); err != nil {
 		return backup.RestoreStats{}, provider.ClassifyRead(err)
 	}
 	if err := r.prepare(ctx, req.Snapshot, req.Path, req.Target); err != nil {
@@ -59,17 +59,17 @@ func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.Re
 
 // restorer is a running restore.
 type restorer struct {
-	rep      repo.DirectRepository
-	meter    *backup.Meter
-	queue    chan job // files and links
-	content  *filedata.Reader
-	identify func(io.Reader) (object.ID, error)
-	owners   *attributes.LocalOwners // nil to restore numeric IDs
-	dryRun   bool
+	rep        repo.DirectRepository
+	meter      *backup.Meter
+	queue      chan job // files and links
+	fileReader *filedata.Reader
+	objectIDOf func(io.Reader) (object.ID, error)
+	owners     *attributes.LocalOwners // nil to restore numeric IDs
+	dryRun     bool
 
-	parents map[string]attributes.Parent // only for a restore to the origin
-	scope   *source.Scope                // empty for backups of older versions
-	cleanup *target.Cleanup              // of the target that an exact restore is walking
+	parents    map[string]attributes.Parent // only for a restore to the origin
+	scope      *source.Scope                // empty for backups of older versions
+	extraFiles *target.ExtraFileRemover     // of the target that an exact restore is walking
 
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
@@ -117,7 +117,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 		InNewDir:   j.inNewDir,
 		FirstLink:  j.firstLink,
 		HasContent: func(content io.Reader) bool { // compares the IDs, without downloading anything
-			id, err := r.identify(content)
+			id, err := r.objectIDOf(content)
 			return err == nil && id == e.ObjectID
 		},
 	}

@@ -62,8 +62,8 @@ func partsByOrigin(
 		return []restorePart{{selection: all, dest: t}}, nil
 	}
 
-	names := source.Names(paths)
-	parts, err := all.Parts(ctx, rep)
+	names := source.RootEntryNames(paths)
+	parts, err := all.Children(ctx, rep)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func selectParts(
 	if err != nil {
 		return nil, err
 	}
-	if t.Origin {
+	if t.ToOrigin {
 		return partsByOrigin(ctx, rep, m, p, t)
 	}
 
@@ -146,7 +146,7 @@ func selectEntries(
 	at string,
 	t backup.Target,
 ) (*tree.Selection, error) {
-	if !t.Origin {
+	if !t.ToOrigin {
 		return tree.Select(ctx, rep, root, at, t.Only)
 	}
 

@@ -31,7 +31,7 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 		size = 0 // the meter has counted each block already
 	}
 
-	r.meter.Done(1, size)
+	r.meter.AddDone(1, size)
 	r.changes.Add(kind, j.displayPath(), 1)
 }
 
@@ -52,7 +52,7 @@ func (r *restorer) recordFailure(j job, err error, n int64) {
 		r.corrupt.Add(1)
 	}
 
-	r.meter.Error()
+	r.meter.CountError()
 
 	// The error of the whole restore begins with ErrTarget, so the reason doesn't repeat it.
 	r.problems.Add(j.displayPath(), strings.TrimPrefix(provider.Reason(err), backup.ErrTarget.Error()+": "))
@@ -75,7 +75,7 @@ func (r *restorer) checkComplete(expected int64) error {
 		return fmt.Errorf("%w: %d of %d were not restored, the first: %s", cause, s.Failed, expected, s.Problems[0])
 	}
 
-	if got := s.Files + s.Dirs + s.Links + s.Skipped + s.Same + r.omitted.Load(); got != expected {
+	if got := s.Files + s.Dirs + s.Links + s.Skipped + s.Unchanged + r.omitted.Load(); got != expected {
 		return fmt.Errorf("%w: restored %d of %d", backup.ErrCorrupt, got, expected)
 	}
 
@@ -84,14 +84,14 @@ func (r *restorer) checkComplete(expected int64) error {
 
 func (r *restorer) stats() backup.RestoreStats {
 	s := backup.RestoreStats{
-		Files:   r.files.Load(),
-		Dirs:    r.dirs.Load(),
-		Links:   r.links.Load(),
-		Bytes:   r.bytes.Load(),
-		Skipped: r.skipped.Load(),
-		Same:    r.unchanged.Load(),
-		Failed:  r.failed.Load(),
-		Changes: r.changes.All(),
+		Files:     r.files.Load(),
+		Dirs:      r.dirs.Load(),
+		Links:     r.links.Load(),
+		Bytes:     r.bytes.Load(),
+		Skipped:   r.skipped.Load(),
+		Unchanged: r.unchanged.Load(),
+		Failed:    r.failed.Load(),
+		Changes:   r.changes.All(),
 	}
 
 	s.Problems, s.ProblemCount = r.problems.All()

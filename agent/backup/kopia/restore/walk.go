@@ -80,7 +80,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		r.changes.Add(fsm.ReplacedFile, dir.displayPath(), 1)
 	}
 
-	parts, err := p.Parts(ctx, r.rep)
+	parts, err := p.Children(ctx, r.rep)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -92,7 +92,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 
 	r.dirs.Add(1)
 	r.pendingDirs = append(r.pendingDirs, pendingDir{dir, created})
-	vacated := r.cleanUp(ctx, created, p, parts)
+	vacated := r.removeExtraFiles(ctx, created, p, parts)
 	seen := make(map[string]bool, len(parts))
 	for _, part := range parts {
 		name, err := tree.DiskName(part.Entry.Name)

@@ -32,7 +32,7 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 			continue
 		}
 
-		r.meter.Item(j.displayPath())
+		r.meter.SetItem(j.displayPath())
 		_, _, err := r.restoreEntry(ctx, j, w)
 		switch {
 		case err != nil && (ctx.Err() != nil || isFatal(err)):
@@ -68,7 +68,7 @@ func (r *restorer) restoreEntry(
 		if optionalKind != "" && refusedByTarget {
 			r.omissions.Add(optionalKind, rel)
 			r.omitted.Add(1)
-			r.meter.Done(1, 0)
+			r.meter.AddDone(1, 0)
 			return fsm.SkippedFile, rel, nil
 		}
 
@@ -99,7 +99,7 @@ func (j job) optionalKind() string {
 	switch {
 	case j.entry.Type == snapshot.EntryTypeSymlink:
 		return "symbolic links"
-	case j.entry.Attributes.Special != 0:
+	case j.entry.Attributes.SpecialType != 0:
 		return "pipes, sockets and devices"
 	}
 
@@ -111,18 +111,18 @@ func (r *restorer) download(ctx context.Context, j job, f *target.File, w *targe
 	if j.entry.Type == snapshot.EntryTypeSymlink {
 		return j.dest.WriteLink(w, f)
 	}
-	if j.entry.Attributes.Special != 0 {
+	if j.entry.Attributes.SpecialType != 0 {
 		return j.dest.WriteSpecial(w, f)
 	}
-	defer r.content.Reserve(j.entry.FileSize)()
+	defer r.fileReader.Reserve(j.entry.FileSize)()
 
-	content, err := r.content.Open(ctx, j.entry.ObjectID)
+	content, err := r.fileReader.Open(ctx, j.entry.ObjectID)
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
 
 	err = j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) {
-		r.meter.Done(0, n)
+		r.meter.AddDone(0, n)
 		r.bytes.Add(n)
 	})
 

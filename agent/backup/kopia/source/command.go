@@ -44,10 +44,10 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 	}
 
 	return &Source{
-		Key:     strings.Join(s.Command, " "),
-		Stream:  true,
-		entries: []fs.Entry{stream},
-		reader:  r,
+		Key:       strings.Join(s.Command, " "),
+		IsCommand: true,
+		entries:   []fs.Entry{stream},
+		reader:    r,
 	}, nil
 }
 
@@ -151,7 +151,7 @@ func (c *command) wait() error {
 
 	c.ended = true
 	err := c.exit()
-	c.log(c.cmd.Lines(c.stderr))
+	c.log(c.cmd.LogLines(c.stderr))
 	c.reportLeftover()
 
 	if err != nil && c.op.Stopping() {

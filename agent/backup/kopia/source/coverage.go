@@ -97,8 +97,8 @@ func sortedSet(lists ...[]string) []string {
 	return slices.Compact(all)
 }
 
-// Scope answers what a stored backup has read. Its paths are relative to the root of the snapshot,
-// with the names as they are on disk.
+// Scope tells which paths a stored backup has read and which it left out. Its paths are relative to
+// the root of the snapshot, with the names as they are on disk.
 type Scope struct {
 	coverage *attributes.Coverage
 	excludes *exclude.List
@@ -146,9 +146,9 @@ func (s *Scope) LinkedFile(link string) (file string, ok bool) {
 // WasMount reports whether a file system was mounted at a path during the backup.
 func (s *Scope) WasMount(at string) bool { return containsPath(s.coverage.Mounts, at) }
 
-// ReadMount reports whether the backup has read a file system that was mounted at a path. It hasn't
-// read the empty directory that a snapshot has in place of a subvolume.
-func (s *Scope) ReadMount(at string) bool {
+// WasMountRead reports whether the backup has read a file system that was mounted at a path. It
+// hasn't read the empty directory that a snapshot has in place of a subvolume.
+func (s *Scope) WasMountRead(at string) bool {
 	return s.WasMount(at) && !containsPath(s.coverage.Skipped, at)
 }
 

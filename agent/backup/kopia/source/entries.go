@@ -22,8 +22,8 @@ import (
 // These types present the source to kopia. The documentation of the engine says why they
 // replace kopia's own.
 
-// readAhead is how many names of a directory are read at once.
-const readAhead = 256
+// readdirBatch is how many names of a directory are read at once.
+const readdirBatch = 256
 
 // node contains the properties that all entries of a source have.
 type node struct {
@@ -142,13 +142,13 @@ type dirNode struct {
 	rel       string // path in the snapshot
 	opened    *os.File
 	previous  []*previousDir // entries of the directory in earlier snapshots
-	record    *tree.Record
+	record    *tree.DirAttributes
 	once      sync.Once
 	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
 
-	sourcePath  *sourcePath // the source path that it belongs to
-	relToSource string      // relative to it
-	transitOnly bool        // it is left out, except for the source paths below it
+	sourcePath         *sourcePath // the source path that it belongs to
+	relToSource        string      // relative to it
+	onlyForNestedPaths bool        // it is left out, except for the source paths below it
 }
 
 // origin returns the path on this host that the directory stands for.
@@ -177,7 +177,7 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	fd, err := d.openFD(unix.O_DIRECTORY)
 	if err != nil {
 		if d.source.writer != nil {
-			d.source.recordMissed(inodeOf(&d.stat))
+			d.source.recordVanished(inodeOf(&d.stat))
 		}
 		return nil, err
 	}
@@ -188,11 +188,11 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 		return nil, err
 	}
 
-	names, err := d.opened.Readdirnames(readAhead)
+	names, err := d.opened.Readdirnames(readdirBatch)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	if d.source.leftOut(d, names) {
+	if d.source.skipContent(d, names) {
 		return fs.StaticIterator(nil, nil), nil
 	}
 
@@ -228,7 +228,7 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 
 		if len(it.names) == 0 {
 			var err error
-			it.names, err = it.dir.opened.Readdirnames(readAhead)
+			it.names, err = it.dir.opened.Readdirnames(readdirBatch)
 			if errors.Is(err, io.EOF) {
 				return nil, nil // how kopia expects the end
 			}
@@ -296,7 +296,7 @@ func (l *linkNode) Readlink(context.Context) (string, error) {
 	for {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.diskName, buf)
 		if err != nil {
-			l.source.recordMissed(inodeOf(&l.stat))
+			l.source.recordVanished(inodeOf(&l.stat))
 			return "", &os.PathError{
 				Op:   "readlink",
 				Path: l.snapshotPath(),

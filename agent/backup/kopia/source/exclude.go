@@ -35,29 +35,29 @@ func (s *reader) excluded(in *dirNode, name string, e fs.Entry) bool {
 	if in.sourcePath.includes(rel) {
 		return false
 	}
-	if !in.transitOnly && !s.source.excludes.Excludes(in.sourcePath.origin, rel, e.IsDir()) {
+	if !in.onlyForNestedPaths && !s.source.excludes.Excludes(in.sourcePath.origin, rel, e.IsDir()) {
 		return false
 	}
 
 	// An unreadable entry may be a directory that belongs in the backup. Then it must be reported.
 	if _, unreadable := e.(*unreadableNode); unreadable {
-		excludedAsDirectory := in.transitOnly || s.source.excludes.Excludes(in.sourcePath.origin, rel, true)
+		excludedAsDirectory := in.onlyForNestedPaths || s.source.excludes.Excludes(in.sourcePath.origin, rel, true)
 
 		return excludedAsDirectory && !in.sourcePath.includesBelow(rel)
 	}
 
 	d, ok := e.(*dirNode)
 	if ok && in.sourcePath.includesBelow(rel) {
-		d.transitOnly = true
+		d.onlyForNestedPaths = true
 		return false
 	}
 
 	return true
 }
 
-// leftOut reports whether the content of an open directory is left out. names are the first names
-// in it.
-func (s *reader) leftOut(d *dirNode, names []string) bool {
+// skipContent reports whether the content of an open directory is left out. names are the first
+// names in it.
+func (s *reader) skipContent(d *dirNode, names []string) bool {
 	if d.parent == nil || d.sourcePath.includes(d.relToSource) { // a source path is never left out
 		return false
 	}
@@ -72,9 +72,9 @@ func (s *reader) leftOut(d *dirNode, names []string) bool {
 
 	s.skipped[why] = append(s.skipped[why], d.origin())
 	s.coverage.Skipped = append(s.coverage.Skipped, d.rel)
-	d.transitOnly = d.sourcePath.includesBelow(d.relToSource)
+	d.onlyForNestedPaths = d.sourcePath.includesBelow(d.relToSource)
 
-	return !d.transitOnly
+	return !d.onlyForNestedPaths
 }
 
 // whyLeftOut returns the reason to leave out the content of an open directory, or "".

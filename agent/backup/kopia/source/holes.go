@@ -33,7 +33,7 @@ func trustsHoles(fileSystem uint32, age time.Duration) bool {
 // it has data. Either way, a file with true holes becomes the same object.
 func (s *reader) skipHole(ctx context.Context, fd int, from, length int64, trusted bool) error {
 	if trusted {
-		s.Meter.Done(0, length)
+		s.Meter.AddDone(0, length)
 		return nil
 	}
 

@@ -20,14 +20,14 @@ func TestFalseHoles(t *testing.T) {
 	}
 	defer file.Close()
 
-	if _, err := file.WriteAt([]byte{1}, 2*smallestHole-1); err != nil {
+	if _, err := file.WriteAt([]byte{1}, 2*minHoleSize-1); err != nil {
 		t.Fatal(err)
 	}
 
 	r := &reader{Options: Options{
 		Meter:    backup.NewMeter("", nil),
 		Stopping: func() bool { return false },
-		Step:     func() {},
+		TestHook: func() {},
 	}}
 
 	for name, c := range map[string]struct {
@@ -37,12 +37,12 @@ func TestFalseHoles(t *testing.T) {
 		want       error
 	}{
 		"ZFS, zeros": {zfsMagic, 0, 0, nil},
-		"ZFS, data":  {zfsMagic, time.Hour, smallestHole, errFalseHole},
-		"NFS, new":   {unix.NFS_SUPER_MAGIC, time.Second, smallestHole, errFalseHole},
-		"NFS, old":   {unix.NFS_SUPER_MAGIC, time.Hour, smallestHole, nil},
-		"ext4":       {unix.EXT4_SUPER_MAGIC, 0, smallestHole, nil},
+		"ZFS, data":  {zfsMagic, time.Hour, minHoleSize, errFalseHole},
+		"NFS, new":   {unix.NFS_SUPER_MAGIC, time.Second, minHoleSize, errFalseHole},
+		"NFS, old":   {unix.NFS_SUPER_MAGIC, time.Hour, minHoleSize, nil},
+		"ext4":       {unix.EXT4_SUPER_MAGIC, 0, minHoleSize, nil},
 	} {
-		got := r.skipHole(t.Context(), int(file.Fd()), c.from, smallestHole, trustsHoles(c.fileSystem, c.age))
+		got := r.skipHole(t.Context(), int(file.Fd()), c.from, minHoleSize, trustsHoles(c.fileSystem, c.age))
 		if !errors.Is(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}

@@ -11,19 +11,19 @@ import (
 	"github.com/kopia/kopia/repo/object"
 )
 
-// identifier calculates the ID that a content would have in a repository, without storing it. B
+// contentHasher calculates the ID that a content would have in a repository, without storing it. B
 // is the type of the data; it is internal to kopia, so the compiler has to infer it.
-type identifier[B any] struct {
+type contentHasher[B any] struct {
 	content.Reader
 	hash func(output []byte, data B) []byte
 }
 
-func newIdentifier[B any](r content.Reader, hash func([]byte, B) []byte) identifier[B] {
-	return identifier[B]{r, hash}
+func newContentHasher[B any](r content.Reader, hash func([]byte, B) []byte) contentHasher[B] {
+	return contentHasher[B]{r, hash}
 }
 
 // WriteContent returns the ID of a content.
-func (i identifier[B]) WriteContent(
+func (i contentHasher[B]) WriteContent(
 	_ context.Context,
 	data B,
 	prefix content.IDPrefix,
@@ -33,17 +33,19 @@ func (i identifier[B]) WriteContent(
 }
 
 // PrefetchContents does nothing.
-func (identifier[B]) PrefetchContents(context.Context, []content.ID, string) []content.ID { return nil }
+func (contentHasher[B]) PrefetchContents(context.Context, []content.ID, string) []content.ID {
+	return nil
+}
 
-// Identify returns a function that calculates the object ID that the content of a file has in
-// backups, without storing it.
-func Identify(ctx context.Context, rep repo.DirectRepository) (func(io.Reader) (object.ID, error), error) {
+// NewObjectIDFunc returns a function that calculates the object ID that the content of a file has
+// in backups, without storing it.
+func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (func(io.Reader) (object.ID, error), error) {
 	hash, err := hashing.CreateHashFunc(rep.ContentReader().ContentFormat())
 	if err != nil {
 		return nil, err
 	}
 
-	objects, err := object.NewObjectManager(ctx, newIdentifier(rep.ContentReader(), hash), rep.ObjectFormat(), nil)
+	objects, err := object.NewObjectManager(ctx, newContentHasher(rep.ContentReader(), hash), rep.ObjectFormat(), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -42,21 +42,22 @@ type seenDir struct {
 func (s *reader) recordDir(d *dirNode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = append(s.seen, seenDir{d.rel, d.stat.Ctim, inodeOf(&d.stat)})
+	s.seenDirs = append(s.seenDirs, seenDir{d.rel, d.stat.Ctim, inodeOf(&d.stat)})
 }
 
 // recordListed records an entry found in a directory, whether it is excluded or not.
 func (s *reader) recordListed(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.listed = append(s.listed, inode)
+	s.listedInodes = append(s.listedInodes, inode)
 }
 
-// recordMissed records an entry that was found in a directory but was gone when it was to be read.
-func (s *reader) recordMissed(inode inodeID) {
+// recordVanished records an entry that was found in a directory but was gone when it was to be
+// read.
+func (s *reader) recordVanished(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.missed[inode] = true
+	s.vanishedInodes[inode] = true
 }
 
 // recordOpened records the inode that was opened for a listed entry. If it is another one, the
@@ -65,10 +66,10 @@ func (s *reader) recordOpened(found, inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if found != inode {
-		s.missed[found] = true
+		s.vanishedInodes[found] = true
 	}
 
-	delete(s.missed, inode)
+	delete(s.vanishedInodes, inode)
 }
 
 // findMoved returns a directory into which files were moved during the backup, so that the backup
@@ -77,8 +78,8 @@ func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	entered := map[inodeID]bool{}
 	var changed []string
 	dirMoved := false // a directory was moved or replaced
-	for _, seen := range s.seen {
-		fd, inside := s.onDisk(seen.rel)
+	for _, seen := range s.seenDirs {
+		fd, inside := s.locateOnDisk(seen.rel)
 		var st unix.Stat_t
 		if fd < 0 || unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || inodeOf(&st) != seen.inode {
 			dirMoved = true
@@ -88,18 +89,18 @@ func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	}
 
 	if dirMoved {
-		for _, seen := range s.seen {
+		for _, seen := range s.seenDirs {
 			entered[seen.inode] = true
 		}
 		changed = s.topFolders()
 	}
 
 	if len(changed) > 0 {
-		slices.Sort(s.listed)
+		slices.Sort(s.listedInodes)
 	}
 
 	for _, rel := range changed {
-		fd, inside := s.onDisk(rel)
+		fd, inside := s.locateOnDisk(rel)
 		if fd >= 0 && s.hasUnread(ctx, fd, inside, entered) {
 			return rel, true
 		}
@@ -122,8 +123,8 @@ func (s *reader) topFolders() []string {
 	return all
 }
 
-// onDisk returns an open directory and a path in it for a directory of the snapshot.
-func (s *reader) onDisk(rel string) (fd int, inside string) {
+// locateOnDisk returns an open directory and a path in it for a directory of the snapshot.
+func (s *reader) locateOnDisk(rel string) (fd int, inside string) {
 	paths := s.source.sourcePaths
 	if !s.source.singleDir {
 		name, rest, _ := strings.Cut(rel, "/")
@@ -157,7 +158,7 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 	defer func() { _ = f.Close() }() // it was only read from
 
 	for ctx.Err() == nil {
-		names, err := f.Readdirnames(readAhead)
+		names, err := f.Readdirnames(readdirBatch)
 		for _, name := range names {
 			var st unix.Statx_t
 			if unix.Statx(fd, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &st) != nil {
@@ -185,13 +186,13 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 // It is always false on file systems without creation times.
 func (s *reader) isUnread(st *unix.Statx_t) bool {
 	id := inodeOfStatx(st)
-	_, listed := slices.BinarySearch(s.listed, id)
-	wasRead := listed && !s.missed[id]
+	_, listed := slices.BinarySearch(s.listedInodes, id)
+	wasRead := listed && !s.vanishedInodes[id]
 	if wasRead || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
 
 	created := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
 	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
-	return created.Before(s.began) && !changed.Before(s.began.Add(-s.Tick))
+	return created.Before(s.began) && !changed.Before(s.began.Add(-s.CtimeResolution))
 }

@@ -52,7 +52,7 @@ func openPaths(s backup.Source) (*Source, error) {
 	planned := src.plan(s)
 	var errs []error
 	var roots []exclude.Root
-	for i, name := range Names(src.Paths) {
+	for i, name := range RootEntryNames(src.Paths) {
 		t := planned[i]
 		t.name = name
 		roots = append(roots, t.root())
@@ -145,16 +145,16 @@ func resolveLinks(path string) string {
 func (t *sourcePath) root() exclude.Root {
 	root := exclude.Root{Path: t.origin}
 	for _, alias := range []string{filepath.Clean(t.path), resolveLinks(t.path), resolveLinks(t.origin)} {
-		if !slices.Contains(root.Names(), alias) {
+		if !slices.Contains(root.AllPaths(), alias) {
 			root.Aliases = append(root.Aliases, alias)
 		}
 	}
 
-	for _, path := range root.Names() {
-		name := exclude.FirstName(path)
+	for _, path := range root.AllPaths() {
+		name := exclude.FirstElement(path)
 		info, err := os.Lstat(filepath.Join(t.path, name))
 		if err == nil && info.IsDir() && name != "" {
-			root.Repeats = append(root.Repeats, name)
+			root.RepeatedNames = append(root.RepeatedNames, name)
 		}
 	}
 
@@ -211,9 +211,9 @@ func (s *Source) open(t sourcePath) error {
 	return nil
 }
 
-// Names returns the name that each path has in the root of a snapshot: its last element, or the
-// whole path if two have the same last element.
-func Names(paths []string) []string {
+// RootEntryNames returns the name that each path has in the root of a snapshot: its last element,
+// or the whole path if two have the same last element.
+func RootEntryNames(paths []string) []string {
 	count := map[string]int{}
 	names := make([]string, len(paths))
 	for i, path := range paths {

@@ -35,14 +35,14 @@ type reader struct {
 
 	unchangedFiles, storedFiles atomic.Int64
 
-	mu     sync.Mutex
-	seen   []seenDir
-	listed []inodeID        // inodes of all entries found in directories
-	missed map[inodeID]bool // those that were gone when they were to be read
-	began  time.Time
-	notes  []string              // for the log of the run
-	root   attributes.Attributes // of the root directory
-	owners attributes.Owners
+	mu             sync.Mutex
+	seenDirs       []seenDir
+	listedInodes   []inodeID        // inodes of all entries found in directories
+	vanishedInodes map[inodeID]bool // those that were gone when they were to be read
+	began          time.Time
+	notes          []string              // for the log of the run
+	root           attributes.Attributes // of the root directory
+	owners         attributes.Owners
 
 	coverage attributes.Coverage
 	parents  map[string]attributes.Parent
@@ -54,9 +54,9 @@ type reader struct {
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
 	s.dirWriter = tree.NewWriter(w, s.rootAttributes)
-	s.seen = nil
-	s.listed = nil
-	s.missed = map[inodeID]bool{}
+	s.seenDirs = nil
+	s.listedInodes = nil
+	s.vanishedInodes = map[inodeID]bool{}
 	clear(s.skipped)
 
 	if s.began.IsZero() {
@@ -87,9 +87,9 @@ func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
 		s.Warn(d.rel, provider.Reason(err))
 	}
 
-	s.Step()
+	s.TestHook()
 	s.recordMount(d)
-	a.Inode, a.Changed = 0, 0
+	a.Inode, a.ChangeTime = 0, 0
 	if d.rel == "." {
 		s.mu.Lock()
 		s.root = a
@@ -101,7 +101,7 @@ func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
 		d.previous = s.readPreviousDirs(ctx, s.previousEntries(&d.diskNode))
 	}
 
-	d.record = s.dirWriter.Record(d.rel)
+	d.record = s.dirWriter.AttributesOf(d.rel)
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	previous := s.findUnchanged(ctx, f)
 	if previous != nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
-		s.Meter.Cached(f.size)
+		s.Meter.AddUnchanged(f.size)
 		s.recordAttributes(&f.diskNode, previous.Attributes)
 		return dirEntry(&f.node, previous.ObjectID, previous.FileSize), nil
 	}
@@ -134,13 +134,13 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	s.storedFiles.Add(1)
 	e, a, err := s.store(ctx, f)
 	if err != nil {
-		s.recordMissed(inodeOf(&f.stat))
+		s.recordVanished(inodeOf(&f.stat))
 		return nil, err
 	}
 
-	s.Meter.Done(1, 0)
+	s.Meter.AddDone(1, 0)
 	s.recordAttributes(&f.diskNode, a)
-	if previous != nil && previous.ObjectID != e.ObjectID && previous.Attributes.Changed == a.Changed {
+	if previous != nil && previous.ObjectID != e.ObjectID && previous.Attributes.ChangeTime == a.ChangeTime {
 		s.Warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
@@ -154,14 +154,14 @@ func (s *reader) shouldRecheck() bool {
 		return true
 	}
 
-	return s.Recheck > 0 && 100*rand.Float64() < s.Recheck
+	return s.RecheckPercent > 0 && 100*rand.Float64() < s.RecheckPercent
 }
 
 // findUnchanged returns the entry of the unchanged file in an earlier snapshot if its content is
 // complete.
 func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
 	for _, e := range s.previousEntries(&f.diskNode) {
-		if f.unchanged(e) && (s.Intact == nil || s.Intact(ctx, e.ObjectID)) {
+		if f.unchanged(e) && (s.IsIntact == nil || s.IsIntact(ctx, e.ObjectID)) {
 			return e
 		}
 	}
@@ -173,8 +173,8 @@ func (s *reader) findUnchanged(ctx context.Context, f *fileNode) *tree.Entry {
 // change time of the inode: unlike the modification time, users can't set it.
 func (f *fileNode) unchanged(e *tree.Entry) bool {
 	a := &e.Attributes
-	regular := e.Type == snapshot.EntryTypeFile && a.Special == 0
-	sameInode := a.Inode == f.stat.Ino && a.Changed != 0 && a.Changed == unix.TimespecToNsec(f.stat.Ctim)
+	regular := e.Type == snapshot.EntryTypeFile && a.SpecialType == 0
+	sameInode := a.Inode == f.stat.Ino && a.ChangeTime != 0 && a.ChangeTime == unix.TimespecToNsec(f.stat.Ctim)
 	sameSizeAndTime := e.FileSize == f.size && e.Modified().Equal(f.modified)
 	sameMode := e.Permissions == snapshot.Permissions(f.mode&fs.ModBits)
 	sameOwner := e.UserID == f.owner.UserID && e.GroupID == f.owner.GroupID
@@ -185,13 +185,13 @@ func (f *fileNode) unchanged(e *tree.Entry) bool {
 // storeSpecial stores a pipe, socket or device.
 func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
 	a := s.attributesByName(&n.diskNode)
-	a.Special = n.stat.Mode & unix.S_IFMT
-	if a.Special == unix.S_IFBLK || a.Special == unix.S_IFCHR {
+	a.SpecialType = n.stat.Mode & unix.S_IFMT
+	if a.SpecialType == unix.S_IFBLK || a.SpecialType == unix.S_IFCHR {
 		a.Device = n.stat.Rdev
 	}
 
 	s.recordAttributes(&n.diskNode, a)
-	s.Meter.Done(1, 0)
+	s.Meter.AddDone(1, 0)
 	id, err := s.emptyObject()
 
 	return dirEntry(&n.node, id, 0), err
@@ -205,16 +205,16 @@ func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
 		s.Warn(n.snapshotPath(), provider.Reason(err))
 	}
 
-	a.Inode, a.Changed = 0, 0
+	a.Inode, a.ChangeTime = 0, 0
 	return a
 }
 
 // recordAttributes records the attributes of an entry until its directory is stored.
 func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
-	a.Links = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat)
+	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
 	if n.parent == nil {
-		s.dirWriter.Record(".").Set(n.name, a)
+		s.dirWriter.AttributesOf(".").Set(n.name, a)
 	} else {
 		n.parent.record.Set(n.name, a)
 	}

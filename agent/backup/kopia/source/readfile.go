@@ -50,7 +50,7 @@ func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, at
 		}
 
 		if !stable {
-			a.Inode, a.Changed = 0, 0 // so that the next backup reads it again
+			a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
 			s.Warn(f.snapshotPath(), "it changed while it was read")
 		}
 
@@ -72,7 +72,7 @@ func (s *reader) storeOnce(
 	ctx context.Context,
 	f *fileNode,
 ) (id object.ID, size int64, a attributes.Attributes, stable bool, err error) {
-	s.Step()
+	s.TestHook()
 	fd, err := f.openFD(unix.O_NONBLOCK)
 	if err != nil {
 		return id, 0, a, false, err
@@ -80,7 +80,7 @@ func (s *reader) storeOnce(
 	defer func() { _ = unix.Close(fd) }() // it was only read from
 
 	var before, after unix.Stat_t
-	began, err := s.statSettled(fd, &before)
+	began, err := s.statAfterQuietPeriod(fd, &before)
 	if err != nil {
 		return id, 0, a, false, &os.PathError{
 			Op:   "stat",
@@ -101,7 +101,7 @@ func (s *reader) storeOnce(
 
 	id, size, err = s.storeContent(ctx, fd, &before)
 	if errors.Is(err, errFalseHole) {
-		a.Inode, a.Changed = 0, 0 // the next backup finds the true holes
+		a.Inode, a.ChangeTime = 0, 0 // the next backup finds the true holes
 		id, size, err = s.storeDense(ctx, fd)
 	}
 
@@ -118,16 +118,16 @@ func (s *reader) storeOnce(
 	}
 
 	if s.justChanged(&before, began) {
-		a.Inode, a.Changed = 0, 0
+		a.Inode, a.ChangeTime = 0, 0
 	}
 
 	stable = before.Ctim == after.Ctim && before.Mtim == after.Mtim && size == after.Size
 	return id, size, a, stable, nil
 }
 
-// statSettled returns the state of a file before it is read. If the file has just changed, it
-// waits for a moment: another change could get the same timestamp and remain unnoticed.
-func (s *reader) statSettled(fd int, st *unix.Stat_t) (began time.Time, err error) {
+// statAfterQuietPeriod returns the state of a file before it is read. If the file has just changed,
+// it waits for a moment: another change could get the same timestamp and remain unnoticed.
+func (s *reader) statAfterQuietPeriod(fd int, st *unix.Stat_t) (began time.Time, err error) {
 	began = time.Now()
 	if err := unix.Fstat(fd, st); err != nil {
 		return began, err
@@ -136,7 +136,7 @@ func (s *reader) statSettled(fd int, st *unix.Stat_t) (began time.Time, err erro
 		return began, nil
 	}
 
-	time.Sleep(s.Tick)
+	time.Sleep(s.CtimeResolution)
 	began = time.Now()
 	return began, unix.Fstat(fd, st)
 }
@@ -144,7 +144,7 @@ func (s *reader) statSettled(fd int, st *unix.Stat_t) (began time.Time, err erro
 // justChanged reports whether a file changed so recently that a later change may get the same
 // timestamp.
 func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
-	tick := s.Tick
+	tick := s.CtimeResolution
 	if st.Ctim.Nsec == 0 { // the file system stores whole seconds only
 		tick = 2 * time.Second
 	}
@@ -153,7 +153,7 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 
 // storeContent stores the content of an open file.
 func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
-	if 512*st.Blocks < st.Size-smallestHole {
+	if 512*st.Blocks < st.Size-minHoleSize {
 		age := time.Since(time.Unix(st.Ctim.Unix()))
 		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), age))
 	}
@@ -218,9 +218,9 @@ func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) 
 			return done, err
 		}
 
-		s.Meter.Done(0, int64(n))
+		s.Meter.AddDone(0, int64(n))
 		done += int64(n)
-		s.Step()
+		s.TestHook()
 	}
 
 	return done, nil

@@ -19,10 +19,10 @@ import (
 
 // Source is an opened source with its excludes.
 type Source struct {
-	Key     string           // identifies the source if it has no task
-	Paths   []string         // where its files belong on this host; none if the source is a command
-	Missing []backup.Warning // about paths that can't be read
-	Stream  bool             // the source is a command, so no unfinished backup can be continued
+	Key       string           // identifies the source if it has no task
+	Paths     []string         // where its files belong on this host; none if the source is a command
+	Missing   []backup.Warning // about paths that can't be read
+	IsCommand bool             // the source is a command, so no unfinished backup can be continued
 
 	sourcePaths []sourcePath
 	entries     []fs.Entry // only for a command
@@ -33,20 +33,20 @@ type Source struct {
 
 // Options say how to read a source into a repository.
 type Options struct {
-	Previous []*tree.Entry // roots of earlier snapshots with possibly the same files
-	Full     bool          // read all files, including unchanged ones
-	Recheck  float64       // percentage of unchanged files that are read anyway
-	Tick     time.Duration // resolution of the change times of files
+	Previous        []*tree.Entry // roots of earlier snapshots with possibly the same files
+	Full            bool          // read all files, including unchanged ones
+	RecheckPercent  float64       // percentage of unchanged files that are read anyway
+	CtimeResolution time.Duration // resolution of the change times of files
 
 	Meter    *backup.Meter
 	Warn     func(path, reason string)
 	Warnings func() ([]backup.Warning, int64) // returns the first warnings so far, and the number of all
 	Stopping func() bool                      // reports whether to stop soon
-	Step     func()                           // called for each file and block, for tests
+	TestHook func()                           // called for each file and block, for tests
 
-	// Intact reports whether the repository has all data of an object. It is nil if the storage
+	// IsIntact reports whether the repository has all data of an object. It is nil if the storage
 	// has lost no data.
-	Intact func(context.Context, object.ID) bool
+	IsIntact func(context.Context, object.ID) bool
 }
 
 // Open opens the paths of a source, or prepares its command.
@@ -73,14 +73,14 @@ func (s *Source) Begin(
 	return root, guardedRepository{s.reader.dirWriter}, nil
 }
 
-// Moved returns a directory into which unread files were moved during the backup.
+// FindMoved returns a directory into which unread files were moved during the backup.
 // If there is one, the source has to be read again.
-func (s *Source) Moved(ctx context.Context) (folder string, found bool) {
+func (s *Source) FindMoved(ctx context.Context) (folder string, found bool) {
 	return s.reader.findMoved(ctx)
 }
 
-// Files returns how many files were stored, and how many were unchanged.
-func (s *Source) Files() (stored, unchanged int64) {
+// FileCounts returns how many files were stored, and how many were unchanged.
+func (s *Source) FileCounts() (stored, unchanged int64) {
 	return s.reader.storedFiles.Load(), s.reader.unchangedFiles.Load()
 }
 
@@ -102,7 +102,7 @@ func (s *Source) Notes(complete bool) []string {
 
 // root returns the root of the snapshot, to be read once.
 func (s *Source) root() (fs.Directory, error) {
-	if s.Stream {
+	if s.IsCommand {
 		return newVirtualRoot(s.entries), nil
 	}
 

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// smallestHole is the minimum size of a hole that isn't read.
-const smallestHole = 4 << 20
+// minHoleSize is the minimum size of a hole that isn't read.
+const minHoleSize = 4 << 20
 
 // storeSparse stores a file with holes. Instead of reading the holes, it refers to objects with
 // zeros that are stored once. Unless the holes are trusted, it checks that they contain only zeros.
@@ -27,7 +27,7 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 			return object.EmptyID, at, err
 		}
 
-		if hole := (data - at) / smallestHole * smallestHole; hole > 0 {
+		if hole := (data - at) / minHoleSize * minHoleSize; hole > 0 {
 			if err := s.skipHole(ctx, fd, at, hole, trusted); err != nil {
 				return object.EmptyID, at, err
 			}
@@ -62,8 +62,8 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 	return id, at, err
 }
 
-// storeUntilHole stores the part of a file that starts at from and ends at the first large hole
-// after beyond.
+// storeUntilHole stores the part of a file from the offset from up to the first large hole after
+// the offset beyond.
 func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond int64) (object.ID, int64, error) {
 	end, err := endOfData(fd, beyond)
 	if err != nil {
@@ -94,7 +94,7 @@ func endOfData(fd int, from int64) (int64, error) {
 		if errors.Is(err, unix.ENXIO) { // the hole reaches to the end of the file
 			return hole, nil
 		}
-		if err != nil || next-hole >= smallestHole {
+		if err != nil || next-hole >= minHoleSize {
 			return hole, err
 		}
 
@@ -103,21 +103,21 @@ func endOfData(fd int, from int64) (int64, error) {
 }
 
 // zeroObjects creates objects that contain only zeros, one for each power of two times
-// smallestHole.
+// minHoleSize.
 type zeroObjects struct {
 	writer repo.RepositoryWriter
 
 	mu  sync.Mutex
-	ids []object.ID // of smallestHole << i bytes
+	ids []object.ID // of minHoleSize << i bytes
 }
 
-// forSize returns objects with size zeros in total. size must be a multiple of smallestHole.
+// forSize returns objects with size zeros in total. size must be a multiple of minHoleSize.
 func (z *zeroObjects) forSize(ctx context.Context, size int64) ([]object.ID, error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 
 	var ids []object.ID
-	for i, left := 0, size/smallestHole; left > 0; i, left = i+1, left>>1 {
+	for i, left := 0, size/minHoleSize; left > 0; i, left = i+1, left>>1 {
 		if i == len(z.ids) {
 			if err := z.grow(ctx); err != nil {
 				return nil, err
@@ -145,7 +145,7 @@ func (z *zeroObjects) grow(ctx context.Context) error {
 		return err
 	}
 
-	id, err := storeData(ctx, z.writer, make([]byte, smallestHole))
+	id, err := storeData(ctx, z.writer, make([]byte, minHoleSize))
 	z.ids = append(z.ids, id)
 	return err
 }

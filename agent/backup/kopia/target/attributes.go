@@ -62,7 +62,7 @@ func callsByName(dir int, name string) attributeCalls {
 // clearXattr removes an extended attribute if it exists.
 func (c attributeCalls) clearXattr(name string) error {
 	err := c.removeXattr(name)
-	if errors.Is(err, unix.ENODATA) || attributes.Unsupported(err) {
+	if errors.Is(err, unix.ENODATA) || attributes.IsUnsupported(err) {
 		return nil
 	}
 	return err
@@ -89,7 +89,8 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 			continue
 		}
 
-		if err := calls.setXattr(name, t.owners.Mapped(name, f.Attributes.Xattrs[name])); attributes.Unsupported(err) {
+		if err := calls.setXattr(name, t.owners.MapXattr(name,
+			f.Attributes.Xattrs[name])); attributes.IsUnsupported(err) {
 			t.omissions.Add("extended attributes", f.Path)
 		} else if err != nil {
 			return fmt.Errorf("extended attribute %s: %w", name, err)
@@ -111,8 +112,8 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 		return err
 	}
 
-	err = calls.setXattr(attributes.AccessACL, t.owners.Mapped(attributes.AccessACL, list))
-	if attributes.Unsupported(err) {
+	err = calls.setXattr(attributes.AccessACL, t.owners.MapXattr(attributes.AccessACL, list))
+	if attributes.IsUnsupported(err) {
 		t.omissions.Add("access lists", f.Path)
 	} else if err != nil {
 		return fmt.Errorf("access list: %w", err)
@@ -136,9 +137,9 @@ func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, same
 	}
 
 	// The server derives the permissions from the list, and may refuse to set them directly.
-	mode = f.Attributes.PlainMode(mode)
+	mode = f.Attributes.ModeWithoutACLs(mode)
 	err := calls.chmod(mode)
-	if err != nil && !attributes.Unsupported(err) {
+	if err != nil && !attributes.IsUnsupported(err) {
 		return err
 	}
 
@@ -149,7 +150,7 @@ func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, same
 		}
 
 		err := calls.setXattr(name, f.Attributes.Xattrs[name])
-		if err != nil && !attributes.Unsupported(err) {
+		if err != nil && !attributes.IsUnsupported(err) {
 			return fmt.Errorf("access list: %w", err)
 		}
 
@@ -167,7 +168,7 @@ func (t *Target) setModeAndNFS4(f *File, calls attributeCalls, mode uint32, same
 // chmod sets the permissions if the file system has any.
 func (t *Target) chmod(f *File, calls attributeCalls, mode uint32) error {
 	err := calls.chmod(mode)
-	if attributes.Unsupported(err) {
+	if attributes.IsUnsupported(err) {
 		t.omissions.Add("permissions", f.Path)
 		return nil
 	}
@@ -177,7 +178,7 @@ func (t *Target) chmod(f *File, calls attributeCalls, mode uint32) error {
 
 // setOwner sets the owner of a file and reports whether its user and group are now correct.
 func (t *Target) setOwner(f *File, chown func(uid, gid int) error) (sameUser, sameGroup bool, err error) {
-	if !t.chown {
+	if !t.canChown {
 		sameUser, sameGroup = t.ownedByProcess(f)
 		if sameGroup { // in a directory with the setgid bit, the new file has another group
 			sameGroup = chown(-1, os.Getegid()) == nil
@@ -190,7 +191,7 @@ func (t *Target) setOwner(f *File, chown func(uid, gid int) error) (sameUser, sa
 	}
 
 	err = chown(t.owners.IDs(f.User, f.Group))
-	if attributes.Unsupported(err) {
+	if attributes.IsUnsupported(err) {
 		t.omissions.Add("owners", f.Path)
 		return false, false, nil
 	}
@@ -214,7 +215,7 @@ func safeMode(f *File, sameUser, sameGroup bool) uint32 {
 
 	if !sameGroup { // its permissions would apply to a different group
 		mode = mode&^(unix.S_ISGID|0o070) | mode&(mode&0o007<<3)
-		mode = f.Attributes.PlainMode(mode)
+		mode = f.Attributes.ModeWithoutACLs(mode)
 	}
 
 	return mode

@@ -94,7 +94,7 @@ func TestUnsupportedAttributes(t *testing.T) {
 			return nil
 		}
 
-		out := &Target{chown: true, omissions: &Omissions{}}
+		out := &Target{canChown: true, omissions: &Omissions{}}
 		err := out.setAttributes(f, attributeCalls{
 			chown: func(int, int) error { return try("chown") },
 			chmod: func(mode uint32) error {
@@ -166,7 +166,7 @@ func TestOwnersByName(t *testing.T) {
 		{nil, 4000, 4002, [2]int{4000, 4002}},
 	} {
 		var got [2]int
-		out := &Target{chown: true, omissions: &Omissions{}, owners: c.names}
+		out := &Target{canChown: true, omissions: &Omissions{}, owners: c.names}
 		_, _, err := out.setOwner(&File{Path: "f", User: c.uid, Group: c.gid}, func(uid, gid int) error {
 			got = [2]int{uid, gid}
 			return nil
@@ -240,7 +240,7 @@ func TestNFS4List(t *testing.T) {
 
 	for server, want := range map[string]string{"discard": "list", "restricted": "list", "no lists": "711"} {
 		got := ""
-		out := &Target{chown: true, omissions: &Omissions{}}
+		out := &Target{canChown: true, omissions: &Omissions{}}
 		err := out.setAttributes(f, attributeCalls{
 			chown: func(int, int) error { return nil },
 			chmod: func(mode uint32) error {

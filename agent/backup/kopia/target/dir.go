@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// errLinkedDir is returned instead of replacing a link with a part of the directory that it stands
-// for. All other files behind the link would vanish from their paths.
+// errLinkedDir refuses a partial restore into a directory that has become a symbolic link.
+// Replacing the link would hide all other files behind it.
 var errLinkedDir = errors.New("it is a link to another folder now, and restores follow no links; " +
 	"name the real folder as the target, or restore this whole folder")
 
@@ -54,7 +54,7 @@ const (
 // taken. whole says that everything in the directory is restored, not only a selection.
 func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 	parentMissing := t.dryRun && f.InNewDir
-	if t.missing || parentMissing {
+	if t.dirMissing || parentMissing {
 		return t.mkdir(f.Path)
 	}
 
@@ -73,7 +73,7 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 	case existing.IsDir() && t.holdsOwnData(rel):
 		return Dir{}, targetError(ErrOwnData)
 	case existing.IsDir():
-		return Dir{Path: rel, finish: t.reuse(f, existing, whole)}, nil
+		return Dir{Path: rel, finish: t.prepareExistingDir(f, existing, whole)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.leadsToDir(rel):

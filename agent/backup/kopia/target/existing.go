@@ -17,8 +17,9 @@ import (
 // lostAndFound is the directory that a new file system may already have.
 const lostAndFound = "lost+found"
 
-// reuse prepares an existing directory for its content, and returns what it gets from the backup.
-func (t *Target) reuse(f *File, existing os.FileInfo, whole bool) finishAction {
+// prepareExistingDir prepares an existing directory for its content, and returns which attributes
+// to set afterwards.
+func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) finishAction {
 	top := f.Path == "."
 	unrelated := top && !t.origin && !t.exact // a folder such as /tmp, which only receives the files
 
@@ -27,9 +28,9 @@ func (t *Target) reuse(f *File, existing os.FileInfo, whole bool) finishAction {
 		return finishNothing
 	case isUnfinished(existing):
 		return finishAll
-	case !top && f.Empty && isMount(t.root, f.Path) && !t.ReadMount(f.Path):
+	case !top && f.Empty && isMount(t.root, f.Path) && !t.WasMountRead(f.Path):
 		return finishNothing // the backup only has the mount point, whose rights protect nothing
-	case t.awaitsContent(f, whole):
+	case t.countsAsNew(f, whole):
 		t.markUnfinished(f.Path)
 		return finishAll
 	case whole && t.overwrite == fsm.Always && !unrelated:
@@ -41,11 +42,11 @@ func (t *Target) reuse(f *File, existing os.FileInfo, whole bool) finishAction {
 	return finishNothing
 }
 
-// awaitsContent reports whether an existing directory counts as new: an empty target, or an empty
+// countsAsNew reports whether an existing directory counts as new: an empty target, or an empty
 // file system in it, such as the replacement of a lost disk.
-func (t *Target) awaitsContent(f *File, whole bool) bool {
+func (t *Target) countsAsNew(f *File, whole bool) bool {
 	if f.Path == "." {
-		return (whole || t.origin) && t.empty
+		return (whole || t.origin) && t.wasEmpty
 	}
 
 	return !f.Empty && isMount(t.root, f.Path) && isEmpty(t.root, f.Path)

@@ -13,15 +13,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Name is a path in a target.
-type Name struct {
+// PathInTarget is a path relative to a restore's target directory: one name of a file with hard
+// links.
+type PathInTarget struct {
 	Target *Target
 	Path   string
 }
 
 // SameFile reports whether two names belong to the same file.
-func (n Name) SameFile(other Name) bool {
-	if n.Target.missing || other.Target.missing {
+func (n PathInTarget) SameFile(other PathInTarget) bool {
+	if n.Target.dirMissing || other.Target.dirMissing {
 		return false
 	}
 
@@ -30,8 +31,8 @@ func (n Name) SameFile(other Name) bool {
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }
 
-// Check opens an existing file and reports whether its content passes a test.
-func (n Name) Check(test func(io.Reader) bool) bool {
+// CheckContent opens an existing file and reports whether its content passes a test.
+func (n PathInTarget) CheckContent(test func(io.Reader) bool) bool {
 	file, err := n.Target.root.OpenFile(n.Path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return false
@@ -42,7 +43,7 @@ func (n Name) Check(test func(io.Reader) bool) bool {
 }
 
 // Link gives a file another name and replaces the file that has this name.
-func (n Name) Link(w *Worker, to Name) error {
+func (n PathInTarget) Link(w *Worker, to PathInTarget) error {
 	if n.Target.dryRun {
 		return nil
 	}
@@ -69,15 +70,16 @@ func (n Name) Link(w *Worker, to Name) error {
 	return nil
 }
 
-// claim reports whether an existing, equal file may stand for one of the backup. With overwrite
-// "always" it stands for only one, so that files that were linked later become separate again.
-func (t *Target) claim(f *File, existing os.FileInfo) bool {
+// claimInode reports whether an existing, equal file counts as the restored copy of f. With
+// overwrite "always", each inode counts for only one file of the backup, so that files that were
+// hard-linked after the backup become separate again.
+func (t *Target) claimInode(f *File, existing os.FileInfo) bool {
 	st, ok := existing.Sys().(*syscall.Stat_t)
 	if !ok || st.Nlink < 2 || t.overwrite != fsm.Always {
 		return true
 	}
 
 	file := cmp.Or(f.FirstLink, t.DisplayPath(f.Path))
-	holder, _ := t.claims.LoadOrStore([2]uint64{st.Dev, st.Ino}, file)
+	holder, _ := t.claimedInodes.LoadOrStore([2]uint64{st.Dev, st.Ino}, file)
 	return holder == file
 }

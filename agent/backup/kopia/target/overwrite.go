@@ -22,7 +22,7 @@ const maxName = 255
 // besideName returns the name for a file that is restored next to an existing one. If the name is
 // too long, its end is replaced by a checksum.
 func (t *Target) besideName(rel string) string {
-	suffix := ".restored-" + t.stamp
+	suffix := ".restored-" + t.besideStamp
 	dir, name := path.Split(rel)
 	if len(name)+len(suffix) > maxName {
 		sum := fmt.Sprintf("~%08x", crc32.ChecksumIEEE([]byte(name)))
@@ -34,7 +34,7 @@ func (t *Target) besideName(rel string) string {
 
 // Decide returns what to do with a file or link, and the path to restore it to.
 func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
-	if t.missing || f.InNewDir {
+	if t.dirMissing || f.InNewDir {
 		return fsm.NewFile, f.Path, nil
 	}
 
@@ -44,7 +44,7 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 		return fsm.NewFile, f.Path, nil
 	case err != nil:
 		return "", "", targetError(err)
-	case t.equal(f, existing, f.Path) && t.claim(f, existing):
+	case t.equal(f, existing, f.Path) && t.claimInode(f, existing):
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
 		return t.decideBeside(f)
@@ -89,12 +89,12 @@ func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 
 	st, ok := existing.Sys().(*syscall.Stat_t)
 	a := f.Attributes
-	if a.Special != 0 {
+	if a.SpecialType != 0 {
 		return ok && st.Rdev == a.Device
 	}
 
 	// Anywhere but at the origin, the same inode may be that of another file system.
-	untouched := ok && t.origin && a.Changed != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.Changed
+	untouched := ok && t.origin && a.ChangeTime != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.ChangeTime
 	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
 }
 
@@ -106,7 +106,7 @@ func (t *Target) sameAttributes(f *File, existing os.FileInfo) bool {
 		return true
 	}
 
-	return timeDiff < maxTimeStep && t.lacksPermissions()
+	return timeDiff < coarsestTimeResolution && t.lacksPermissions()
 }
 
 // permissions are the bits of a mode that a backup contains besides the type.
@@ -121,7 +121,7 @@ func (t *Target) sameMode(f *File, existing os.FileInfo) bool {
 
 	st, ok := existing.Sys().(*syscall.Stat_t)
 	user, group := t.ownedByProcess(f)
-	return ok && !t.chown && st.Mode&0o7777 == safeMode(f, user, group)
+	return ok && !t.canChown && st.Mode&0o7777 == safeMode(f, user, group)
 }
 
 // sameContent compares the content and the extended attributes of a file on disk with the backup.
@@ -138,7 +138,7 @@ func (t *Target) sameContent(f *File, rel string) bool {
 
 	want := maps.Clone(f.Attributes.Xattrs)
 	for name, value := range want {
-		want[name] = t.owners.Mapped(name, value)
+		want[name] = t.owners.MapXattr(name, value)
 	}
 
 	found, err := attributes.Xattrs(int(existing.Fd()))
@@ -152,7 +152,7 @@ func (t *Target) sameOwner(f *File, existing os.FileInfo) bool {
 	uid, gid := t.owners.IDs(f.User, f.Group)
 	matches := ok && int(st.Uid) == uid && int(st.Gid) == gid
 
-	return matches || !t.chown
+	return matches || !t.canChown
 }
 
 func (t *Target) mayReplace(f *File, existing os.FileInfo) bool {

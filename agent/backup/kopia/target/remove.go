@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Cleanup removes what was added to a target after the backup. It never follows links, and never
-// removes the data of a node or anything on a file system that the backup didn't read. All paths
-// are relative to the target.
-type Cleanup struct {
+// ExtraFileRemover removes what was added to a target after the backup. It never follows links, and
+// never removes the data of a node or anything on a file system that the backup didn't read. All
+// paths are relative to the target.
+type ExtraFileRemover struct {
 	Target  *Target
 	Changes *Changes
 
@@ -25,10 +25,15 @@ type Cleanup struct {
 	Fail     func(rel string, err error)     // called for each entry that can't be removed
 }
 
-// Dir cleans up an existing directory. stored has its names in the backup, and whether they are
-// directories. Unless whole is set, they are only a selection, and other names stay. Dir returns
-// the stored names that it removed because they have another type now.
-func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, whole bool) map[string]bool {
+// CleanDir cleans up an existing directory. stored has its names in the backup, and whether they
+// are directories. Unless whole is set, they are only a selection, and other names stay. Dir
+// returns the stored names that it removed because they have another type now.
+func (c *ExtraFileRemover) CleanDir(
+	ctx context.Context,
+	rel string,
+	stored map[string]bool,
+	whole bool,
+) map[string]bool {
 	dir, covered, err := c.open(rel)
 	if err != nil {
 		c.Fail(rel, err)
@@ -60,7 +65,7 @@ func (c *Cleanup) Dir(ctx context.Context, rel string, stored map[string]bool, w
 
 // open opens a directory without following links. covered is false if the path leads through a
 // file system that was mounted later.
-func (c *Cleanup) open(rel string) (dir *os.File, covered bool, err error) {
+func (c *ExtraFileRemover) open(rel string) (dir *os.File, covered bool, err error) {
 	dir, err = c.Target.root.Open(".")
 	covered = true
 	if err != nil || rel == "." {
@@ -92,8 +97,8 @@ type removal struct {
 	entries     int64
 }
 
-// remove removes an entry of the open directory in, and reports whether it is gone.
-func (c *Cleanup) remove(ctx context.Context, in int, rel string) (removed removal, ok bool) {
+// remove removes an entry of the directory with the descriptor in, and reports whether it is gone.
+func (c *ExtraFileRemover) remove(ctx context.Context, in int, rel string) (removed removal, ok bool) {
 	name := path.Base(rel)
 	if ctx.Err() != nil || strings.HasPrefix(name, temporaryPrefix) { // a running restore writes it
 		return removed, false
@@ -128,7 +133,7 @@ func (c *Cleanup) remove(ctx context.Context, in int, rel string) (removed remov
 }
 
 // mustKeep reports whether an entry of the open directory in is protected from removal.
-func (c *Cleanup) mustKeep(in int, rel string, dir bool) bool {
+func (c *ExtraFileRemover) mustKeep(in int, rel string, dir bool) bool {
 	name := path.Base(rel)
 	if c.LeftOut(rel, dir) || attributes.IsMount(in, name) {
 		return true
@@ -138,7 +143,7 @@ func (c *Cleanup) mustKeep(in int, rel string, dir bool) bool {
 }
 
 // removeContent removes the content of a directory, and reports whether all of it is gone.
-func (c *Cleanup) removeContent(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
+func (c *ExtraFileRemover) removeContent(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
 	dir, err := openDir(in, path.Base(rel))
 	if !c.succeeded(rel, err) {
 		return nil, false
@@ -155,26 +160,28 @@ func (c *Cleanup) removeContent(ctx context.Context, in int, rel string) (conten
 	return content, listed && len(content) == len(names)
 }
 
-func (c *Cleanup) list(dir *os.File, rel string) (names []string, ok bool) {
+func (c *ExtraFileRemover) list(dir *os.File, rel string) (names []string, ok bool) {
 	names, err := dir.Readdirnames(0)
 	return names, c.succeeded(rel, err)
 }
 
-func (c *Cleanup) unlink(in int, rel string, flags int) bool {
+func (c *ExtraFileRemover) unlink(in int, rel string, flags int) bool {
 	return c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
 }
 
 // succeeded reports whether err is nil. It passes other errors on, unless the entry is gone.
-func (c *Cleanup) succeeded(rel string, err error) bool {
+func (c *ExtraFileRemover) succeeded(rel string, err error) bool {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		c.Fail(rel, err)
 	}
 	return err == nil
 }
 
-func (c *Cleanup) keep(rel string) { c.Changes.Add(result.KeptFile, c.Target.DisplayPath(rel), 1) }
+func (c *ExtraFileRemover) keep(rel string) {
+	c.Changes.Add(result.KeptFile, c.Target.DisplayPath(rel), 1)
+}
 
-func (c *Cleanup) report(all ...removal) {
+func (c *ExtraFileRemover) report(all ...removal) {
 	for _, r := range all {
 		c.Changes.Add(result.RemovedFile, r.displayPath, r.entries)
 	}

@@ -23,8 +23,8 @@ import (
 const (
 	// holeSize is the number of zeros that are written as a hole.
 	holeSize = 32 << 10
-	// maxTimeStep is the precision of times on FAT, the coarsest of all file systems.
-	maxTimeStep = 2 * time.Second
+	// coarsestTimeResolution is the precision of times on FAT, the coarsest of all file systems.
+	coarsestTimeResolution = 2 * time.Second
 )
 
 var errInTheWay = errors.New("something else is in the way")
@@ -50,24 +50,24 @@ type File struct {
 // Target is the directory that is restored into. All access goes through an os.Root, so nothing
 // outside of the directory is read or written, whatever links it contains.
 type Target struct {
-	// ReadMount reports whether the backup has read a file system that was mounted at a path.
-	ReadMount func(rel string) bool
+	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
+	WasMountRead func(rel string) bool
 
 	root             *os.Root // nil if missing is set
 	dir              string
 	origin           bool // the original place of the files; messages contain the full path
 	overwrite        backup.Overwrite
-	stamp            string
+	besideStamp      string
 	exact            bool
 	dryRun           bool // dry run: nothing is written
-	missing          bool // the directory doesn't exist in a dry run, so everything is new
-	empty            bool // it was created or empty: it gets the attributes of the restored directory
-	chown            bool
+	dirMissing       bool // the directory doesn't exist in a dry run, so everything is new
+	wasEmpty         bool // it was created or empty: it gets the attributes of the restored directory
+	canChown         bool
 	owners           *attributes.LocalOwners // nil to restore numeric IDs
 	lacksPermissions func() bool             // see probeLacksPermissions
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
-	claims           sync.Map // see claim
+	claimedInodes    sync.Map // see claimInode
 }
 
 // Open opens the directory to restore into and creates it if necessary. Attributes that it
@@ -85,19 +85,19 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 
 	t.Dir = filepath.Clean(t.Dir)
 	out := &Target{
-		ReadMount: func(string) bool { return false },
-		dir:       t.Dir,
-		origin:    t.Origin,
-		overwrite: t.Overwrite,
-		stamp:     t.Stamp,
-		exact:     t.Exact,
-		dryRun:    t.DryRun,
-		chown:     os.Geteuid() == 0,
-		owners:    owners,
-		omissions: o,
+		WasMountRead: func(string) bool { return false },
+		dir:          t.Dir,
+		origin:       t.ToOrigin,
+		overwrite:    t.Overwrite,
+		besideStamp:  t.Stamp,
+		exact:        t.Exact,
+		dryRun:       t.DryRun,
+		canChown:     os.Geteuid() == 0,
+		owners:       owners,
+		omissions:    o,
 	}
-	if out.stamp == "" {
-		out.stamp = time.Now().UTC().Format("20060102T150405Z")
+	if out.besideStamp == "" {
+		out.besideStamp = time.Now().UTC().Format("20060102T150405Z")
 	}
 
 	if !t.Scratch {
@@ -106,7 +106,7 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 		}
 	}
 
-	if err := t.Confinement.Check(t.Dir, t.Origin); err != nil {
+	if err := t.Confinement.Check(t.Dir, t.ToOrigin); err != nil {
 		return nil, targetError(err)
 	}
 	if err := out.open(folders); err != nil {
@@ -126,7 +126,7 @@ func (t *Target) open(folders Folders) error {
 
 	root, err := os.OpenRoot(t.dir + "/") // the slash prevents waiting for the writer if it is a named pipe
 	if t.dryRun && errors.Is(err, os.ErrNotExist) {
-		t.missing = true
+		t.dirMissing = true
 		return nil
 	}
 
@@ -135,7 +135,7 @@ func (t *Target) open(folders Folders) error {
 	}
 
 	t.root = root
-	t.empty = isEmpty(root, ".")
+	t.wasEmpty = isEmpty(root, ".")
 	t.lacksPermissions = sync.OnceValue(t.probeLacksPermissions)
 
 	return nil
@@ -155,7 +155,7 @@ func (t *Target) probeLacksPermissions() bool {
 		return false
 	}
 
-	plain := attributes.Unsupported(chmod(int(f.Fd()), 0o640))
+	plain := attributes.IsUnsupported(chmod(int(f.Fd()), 0o640))
 	return errors.Join(f.Close(), t.root.Remove(tmp)) == nil && plain
 }
 
@@ -170,7 +170,7 @@ func (t *Target) DisplayPath(rel string) string {
 // Close flushes the restored files to disk and closes the target.
 func (t *Target) Close() error {
 	if t.dryRun {
-		if t.missing {
+		if t.dirMissing {
 			return nil
 		}
 		return t.root.Close()
@@ -198,7 +198,7 @@ func (t *Target) Close() error {
 func (t *Target) setTime(dir int, name string, f *File) error {
 	spec := unix.Timespec{Sec: f.Modified.Unix(), Nsec: int64(f.Modified.Nanosecond())}
 	err := unix.UtimesNanoAt(dir, name, []unix.Timespec{spec, spec}, unix.AT_SYMLINK_NOFOLLOW)
-	if attributes.Unsupported(err) {
+	if attributes.IsUnsupported(err) {
 		t.omissions.Add("dates", f.Path)
 		return nil
 	}
@@ -221,7 +221,7 @@ func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(i
 			err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, f.Size)
 		}
 		if err == nil {
-			err = targetError(t.setAttributes(f, callsByFD(fd), w.inherits))
+			err = targetError(t.setAttributes(f, callsByFD(fd), w.inheritsACL))
 		}
 
 		return errors.Join(err, targetError(unix.Close(fd)))
@@ -242,10 +242,10 @@ func (t *Target) WriteLink(w *Worker, f *File) error {
 // WriteSpecial creates a pipe, socket or device.
 func (t *Target) WriteSpecial(w *Worker, f *File) error {
 	return t.create(w, f, func(dir int, tmp string) error {
-		if err := unix.Mknodat(dir, tmp, f.Attributes.Special|0o600, int(f.Attributes.Device)); err != nil {
+		if err := unix.Mknodat(dir, tmp, f.Attributes.SpecialType|0o600, int(f.Attributes.Device)); err != nil {
 			return targetError(err)
 		}
-		return targetError(t.setAttributes(f, callsByName(dir, tmp), w.inherits))
+		return targetError(t.setAttributes(f, callsByName(dir, tmp), w.inheritsACL))
 	})
 }
 
@@ -294,12 +294,12 @@ func rename(dir int, from, to string, inNewDir bool) error {
 // The names of the temporary files of this process have a common prefix and a number.
 var (
 	temporaryPrefix = fmt.Sprintf(".bcm-restore-%d-", os.Getpid())
-	temporaries     atomic.Int64
+	temporaryCount  atomic.Int64
 )
 
 // temporaryName returns an unused file name.
 func (t *Target) temporaryName() string {
-	return fmt.Sprint(temporaryPrefix, temporaries.Add(1))
+	return fmt.Sprint(temporaryPrefix, temporaryCount.Add(1))
 }
 
 // copySparse copies a file and creates holes for blocks of zeros.

@@ -15,11 +15,11 @@ const copySize = 256 << 10
 // is usually in the same directory, and opening a path below an os.Root costs two system calls
 // for each of its elements.
 type Worker struct {
-	buf      []byte
-	target   *Target
-	rel      string
-	dir      *os.File // nil before the first file
-	inherits bool     // new files get an access control list from the directory
+	buf         []byte
+	target      *Target
+	rel         string
+	dir         *os.File // nil before the first file
+	inheritsACL bool     // new files get an access control list from the directory
 }
 
 // NewWorker returns a worker. The caller must close it.
@@ -43,7 +43,7 @@ func (w *Worker) open(t *Target, rel string) (int, error) {
 	w.rel = rel
 	w.dir = dir
 	n, err := unix.Fgetxattr(int(dir.Fd()), attributes.DefaultACL, nil)
-	w.inherits = n > 0 && err == nil
+	w.inheritsACL = n > 0 && err == nil
 
 	return int(dir.Fd()), nil
 }

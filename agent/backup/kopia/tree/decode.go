@@ -14,8 +14,8 @@ import (
 	"github.com/kopia/kopia/repo"
 )
 
-// readOnce reads a directory without repeating failed requests.
-func readOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
+// readDirectoryOnce reads a directory without repeating failed requests.
+func readDirectoryOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
 	r, err := rep.OpenObject(ctx, dir.ObjectID)
 	if err != nil {
 		return nil, provider.ClassifyRead(err)

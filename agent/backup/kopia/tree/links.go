@@ -12,7 +12,7 @@ func GroupLinks(entries []*Entry) [][]int {
 	var groups [][]int
 	byFile := map[string]int{}
 	for i, e := range entries {
-		file := e.Attributes.Links + " " + e.fingerprint()
+		file := e.Attributes.LinkKey + " " + e.fingerprint()
 		at, ok := byFile[file]
 		if !ok {
 			at = len(groups)
@@ -23,14 +23,14 @@ func GroupLinks(entries []*Entry) [][]int {
 		groups[at] = append(groups[at], i)
 	}
 
-	return joinRenumbered(entries, groups)
+	return joinAcrossDeviceChange(entries, groups)
 }
 
-// joinRenumbered repairs older snapshots, in which a name that was read again after a change of
-// the device number has another key than the other names of its file. A name that is alone joins
-// those with the same inode, change time, content and attributes. Larger groups stay apart,
-// because they may be in two clones of a file system.
-func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
+// joinAcrossDeviceChange repairs older snapshots, in which a name that was read again after a
+// change of the device number has another key than the other names of its file. A name that is
+// alone joins those with the same inode, change time, content and attributes. Larger groups stay
+// apart, because they may be in two clones of a file system.
+func joinAcrossDeviceChange(entries []*Entry, groups [][]int) (joined [][]int) {
 	byInode := map[string]int{}
 	for _, single := range []bool{false, true} {
 		for _, group := range groups {
@@ -40,8 +40,8 @@ func joinRenumbered(entries []*Entry, groups [][]int) (joined [][]int) {
 
 			e := entries[group[0]]
 			a := &e.Attributes
-			if a.HasOldLinkKey() && a.Changed != 0 {
-				inode := fmt.Sprintln(a.Inode, a.Changed, e.fingerprint())
+			if a.HasOldLinkKey() && a.ChangeTime != 0 {
+				inode := fmt.Sprintln(a.Inode, a.ChangeTime, e.fingerprint())
 				at, ok := byInode[inode]
 				if ok && single {
 					joined[at] = append(joined[at], group...)

@@ -66,8 +66,8 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 	return nil
 }
 
-// Parts returns the selected entries directly below, sorted by name.
-func (s *Selection) Parts(ctx context.Context, rep repo.Repository) ([]*Selection, error) {
+// Children returns the selected entries directly below, sorted by name.
+func (s *Selection) Children(ctx context.Context, rep repo.Repository) ([]*Selection, error) {
 	if s.below != nil {
 		var selected []*Selection
 		for _, name := range slices.Sorted(maps.Keys(s.below)) {

@@ -60,7 +60,7 @@ func (e *Entry) Mode() fs.FileMode {
 		return mode | fs.ModeSymlink
 	}
 
-	return mode | attributes.FileMode(e.Attributes.Special).Type()
+	return mode | attributes.FileMode(e.Attributes.SpecialType).Type()
 }
 
 // Root returns the root of a snapshot, without its attributes.
@@ -132,7 +132,7 @@ func ReadDirectory(ctx context.Context, rep repo.Repository, dir *Entry) (*Direc
 	if dir.Type != snapshot.EntryTypeDirectory {
 		return nil, fmt.Errorf("%w: %s: %w", backup.ErrNotFound, dir.Name, errNoDir)
 	}
-	return provider.Retry(ctx, func() (*Directory, error) { return readOnce(ctx, rep, dir) })
+	return provider.Retry(ctx, func() (*Directory, error) { return readDirectoryOnce(ctx, rep, dir) })
 }
 
 // ReadLink returns the target of a symbolic link.

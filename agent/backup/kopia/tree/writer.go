@@ -18,14 +18,15 @@ import (
 	"github.com/kopia/kopia/repo/object"
 )
 
-var errDirectory = errors.New("kopia uses an unknown format for directories")
+var errDirectoryFormat = errors.New("kopia uses an unknown format for directories")
 
-// Record holds the attributes of the entries of one directory until the directory is stored.
-type Record struct {
+// DirAttributes holds the attributes of the entries of one directory until the directory is stored.
+type DirAttributes struct {
 	mu sync.Mutex
-	// entries with nothing but a version, by name; separate to save memory in large directories
-	plain   map[string]version
-	entries map[string]attributes.Attributes // all others
+	// entries with only an inode and a change time, by name; separate to save memory in large
+	// directories
+	versionOnly map[string]version
+	entries     map[string]attributes.Attributes // all others
 }
 
 // version identifies the content of a file on disk.
@@ -35,27 +36,27 @@ type version struct {
 }
 
 // Set records the attributes of an entry.
-func (r *Record) Set(name string, a attributes.Attributes) {
+func (r *DirAttributes) Set(name string, a attributes.Attributes) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.entries == nil {
-		r.plain = map[string]version{}
+		r.versionOnly = map[string]version{}
 		r.entries = map[string]attributes.Attributes{}
 	}
 
 	if hasOnlyVersion(&a) {
-		r.plain[name] = version{a.Inode, a.Changed}
+		r.versionOnly[name] = version{a.Inode, a.ChangeTime}
 		delete(r.entries, name)
 	} else {
 		r.entries[name] = a
-		delete(r.plain, name)
+		delete(r.versionOnly, name)
 	}
 }
 
 // get returns the attributes of an entry.
-func (r *Record) get(name string) (attributes.Attributes, bool) {
-	if v, ok := r.plain[name]; ok {
-		return attributes.Attributes{Inode: v.inode, Changed: v.changed}, true
+func (r *DirAttributes) get(name string) (attributes.Attributes, bool) {
+	if v, ok := r.versionOnly[name]; ok {
+		return attributes.Attributes{Inode: v.inode, ChangeTime: v.changed}, true
 	}
 	a, ok := r.entries[name]
 	return a, ok
@@ -67,7 +68,7 @@ type Writer struct {
 	root func() attributes.Root // returns the attributes of the root directory
 
 	mu      sync.Mutex
-	records map[string]*Record // by path of the directory
+	records map[string]*DirAttributes // by path of the directory
 }
 
 // NewWriter returns a writer for one snapshot. It calls root when it stores the root directory.
@@ -75,25 +76,25 @@ func NewWriter(w repo.RepositoryWriter, root func() attributes.Root) *Writer {
 	return &Writer{
 		RepositoryWriter: w,
 		root:             root,
-		records:          map[string]*Record{},
+		records:          map[string]*DirAttributes{},
 	}
 }
 
-// Record returns the record of a directory; "." is the root.
-func (w *Writer) Record(dir string) *Record {
+// AttributesOf returns the attributes of a directory's entries; "." is the root.
+func (w *Writer) AttributesOf(dir string) *DirAttributes {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	r := w.records[dir]
 	if r == nil {
-		r = &Record{}
+		r = &DirAttributes{}
 		w.records[dir] = r
 	}
 
 	return r
 }
 
-// Drop forgets the record of a directory that was stored.
+// Drop forgets the attributes of a directory that was stored.
 func (w *Writer) Drop(dir string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,31 +129,31 @@ type directoryWriter struct {
 	dir    string
 }
 
-// firstField is the beginning of each entry in a directory. It can't occur inside a string,
+// entryPrefix is the beginning of each entry in a directory. It can't occur inside a string,
 // because quotation marks are escaped there.
-const firstField = `{"name":`
+const entryPrefix = `{"name":`
 
 // Write receives a whole directory as JSON and adds a field to each entry with attributes.
 func (d *directoryWriter) Write(p []byte) (int, error) {
 	if !bytes.HasPrefix(p, []byte(`{"stream":`)) || !bytes.HasSuffix(p, []byte("}\n")) {
-		return 0, errDirectory
+		return 0, errDirectoryFormat
 	}
 
 	out := bufio.NewWriterSize(d.Writer, 64<<10)
-	r := d.parent.Record(d.dir)
+	r := d.parent.AttributesOf(d.dir)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	rest := p[:len(p)-len("}\n")]
 	for {
-		at := bytes.Index(rest, []byte(firstField))
+		at := bytes.Index(rest, []byte(entryPrefix))
 		if at < 0 {
 			break
 		}
 
 		_, _ = out.Write(rest[:at+1]) // Flush returns the error
 		rest = rest[at+1:]
-		name, err := leadingString(rest[len(firstField)-1:])
+		name, err := leadingString(rest[len(entryPrefix)-1:])
 		if err != nil {
 			return 0, err
 		}
@@ -194,12 +195,12 @@ func leadingString(p []byte) (string, error) {
 		}
 	}
 
-	return "", errDirectory
+	return "", errDirectoryFormat
 }
 
 // hasOnlyVersion reports whether only the inode and its change time are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
-	return a.Special == 0 && a.Links == "" && a.Modified == nil && len(a.Xattrs) == 0
+	return a.SpecialType == 0 && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
 }
 
 // writeAttributes writes the attributes as a JSON field.
@@ -215,11 +216,11 @@ func writeAttributes(out *bufio.Writer, a *attributes.Attributes) error {
 	}
 
 	text := append(out.AvailableBuffer(), `"bcm":{`...) // the same as json.Marshal, but ten times as fast
-	if a.Changed != 0 {
+	if a.ChangeTime != 0 {
 		text = append(text, `"ino":`...)
 		text = strconv.AppendUint(text, a.Inode, 10)
 		text = append(text, `,"ctime":`...)
-		text = strconv.AppendInt(text, a.Changed, 10)
+		text = strconv.AppendInt(text, a.ChangeTime, 10)
 	}
 
 	_, _ = out.Write(append(text, '}'))

@@ -317,9 +317,9 @@ func TestHealConcurrently(t *testing.T) {
 // If a backup dies while healing, the next one can continue.
 func TestInterruptedHealing(t *testing.T) {
 	w := newRepository(t, Options{
-		Checkpoint: 20 * time.Millisecond,
-		Parallel:   2,
-		Storage:    blob.Options{Wait: time.Millisecond},
+		CheckpointInterval: 20 * time.Millisecond,
+		Parallel:           2,
+		Storage:            blob.Options{OutageTimeout: time.Millisecond},
 	})
 
 	dir := t.TempDir()

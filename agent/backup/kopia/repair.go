@@ -16,25 +16,29 @@ import (
 	"github.com/kopia/kopia/repo/object"
 )
 
-// healer is a repository writer that stores data from lost packs again. kopia wouldn't do that
-// as long as the index lists the data, and the backup would be incomplete. So the healer marks
-// such a content as deleted just before it is stored again. It doesn't mark all of them at the
-// start: the remaining marks would prevent kopia from pruning, and from finding the data if the
+// repairWriter is a repository writer that stores data from lost packs again. kopia wouldn't do
+// that as long as the index lists the data, and the backup would be incomplete. So the repairWriter
+// marks such a content as deleted just before it is stored again. It doesn't mark all of them at
+// the start: the remaining marks would prevent kopia from pruning, and from finding the data if the
 // pack is recovered.
-type healer struct {
+type repairWriter struct {
 	repo.DirectRepositoryWriter
-	lost    map[kopiablob.ID]bool
-	objects *object.Manager // writes through a healingManager
-	healed  atomic.Int64    // number of contents stored again
+	lostPackIDs   map[kopiablob.ID]bool
+	objects       *object.Manager // writes through a repairManager
+	repairedCount atomic.Int64    // number of contents stored again
 }
 
-// newHealer returns a writer that stores data from the lost packs again.
-func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kopiablob.ID]bool) (*healer, error) {
-	h := &healer{DirectRepositoryWriter: w, lost: lost}
+// newRepairWriter returns a writer that stores data from the lost packs again.
+func newRepairWriter(
+	ctx context.Context,
+	w repo.DirectRepositoryWriter,
+	lost map[kopiablob.ID]bool,
+) (*repairWriter, error) {
+	h := &repairWriter{DirectRepositoryWriter: w, lostPackIDs: lost}
 	var err error
 	h.objects, err = object.NewObjectManager(
 		ctx,
-		newHealingManager(h, w.ContentManager().WriteContent),
+		newRepairManager(h, w.ContentManager().WriteContent),
 		w.ObjectFormat(),
 		nil,
 	)
@@ -43,11 +47,11 @@ func newHealer(ctx context.Context, w repo.DirectRepositoryWriter, lost map[kopi
 }
 
 // isLost reports whether a content was in a lost pack.
-func (h *healer) isLost(c content.Info) bool { return !c.Deleted && h.lost[c.PackBlobID] }
+func (h *repairWriter) isLost(c content.Info) bool { return !c.Deleted && h.lostPackIDs[c.PackBlobID] }
 
-// healManifests stores manifests from lost packs again if they are in the local cache. Without them
-// nobody could read the snapshots, not even the running backup.
-func (h *healer) healManifests(ctx context.Context) error {
+// repairManifests stores manifests from lost packs again if they are in the local cache. Without
+// them nobody could read the snapshots, not even the running backup.
+func (h *repairWriter) repairManifests(ctx context.Context) error {
 	cm := h.ContentManager()
 	var gone []content.ID
 	err := cm.IterateContents(ctx, content.IterateOptions{}, func(c content.Info) error {
@@ -64,19 +68,19 @@ func (h *healer) healManifests(ctx context.Context) error {
 		if err := cm.RewriteContent(ctx, id); err != nil {
 			return fmt.Errorf("the list of snapshots: %w", provider.ClassifyRead(err))
 		}
-		h.healed.Add(1)
+		h.repairedCount.Add(1)
 	}
 
 	return nil
 }
 
 // NewObjectWriter implements repo.RepositoryWriter.
-func (h *healer) NewObjectWriter(ctx context.Context, o object.WriterOptions) object.Writer {
+func (h *repairWriter) NewObjectWriter(ctx context.Context, o object.WriterOptions) object.Writer {
 	return h.objects.NewWriter(ctx, o)
 }
 
 // ConcatenateObjects implements repo.RepositoryWriter.
-func (h *healer) ConcatenateObjects(
+func (h *repairWriter) ConcatenateObjects(
 	ctx context.Context,
 	ids []object.ID,
 	o repo.ConcatenateOptions,
@@ -85,12 +89,12 @@ func (h *healer) ConcatenateObjects(
 }
 
 // isIntact reports whether all contents of an object are in existing packs.
-func (h *healer) isIntact(ctx context.Context, id object.ID) bool {
+func (h *repairWriter) isIntact(ctx context.Context, id object.ID) bool {
 	all, err := h.VerifyObject(ctx, id)
 	for i := 0; err == nil && i < len(all); i++ {
 		var c content.Info
 		c, err = h.ContentInfo(ctx, all[i])
-		if err == nil && h.lost[c.PackBlobID] {
+		if err == nil && h.lostPackIDs[c.PackBlobID] {
 			return false
 		}
 	}
@@ -98,22 +102,22 @@ func (h *healer) isIntact(ctx context.Context, id object.ID) bool {
 	return err == nil
 }
 
-// healingManager replaces kopia's content manager below its object writers. B is the type of
+// repairManager replaces kopia's content manager below its object writers. B is the type of
 // the data; it is internal to kopia, so the compiler has to infer it.
-type healingManager[B any] struct {
+type repairManager[B any] struct {
 	*content.WriteManager
-	healer *healer
+	writer *repairWriter
 	write  func(context.Context, B, content.IDPrefix, compression.HeaderID) (content.ID, error)
 	mu     sync.Mutex // held while checking and marking a content
 }
 
-func newHealingManager[B any](
-	h *healer,
+func newRepairManager[B any](
+	h *repairWriter,
 	write func(context.Context, B, content.IDPrefix, compression.HeaderID) (content.ID, error),
-) *healingManager[B] {
-	return &healingManager[B]{
+) *repairManager[B] {
+	return &repairManager[B]{
 		WriteManager: h.ContentManager(),
-		healer:       h,
+		writer:       h,
 		write:        write,
 	}
 }
@@ -121,7 +125,7 @@ func newHealingManager[B any](
 // WriteContent stores a content. If kopia only finds it in the index, but its pack is lost,
 // WriteContent marks it as deleted and stores it again. Of several concurrent calls with the
 // same content, only the first marks it, so that a newly stored content is never marked.
-func (m *healingManager[B]) WriteContent(
+func (m *repairManager[B]) WriteContent(
 	ctx context.Context,
 	data B,
 	prefix content.IDPrefix,
@@ -137,26 +141,26 @@ func (m *healingManager[B]) WriteContent(
 		return id, err
 	}
 
-	m.healer.healed.Add(1)
+	m.writer.repairedCount.Add(1)
 	return m.write(ctx, data, prefix, comp)
 }
 
 // markIfLost marks a content from a lost pack as deleted and reports whether it did.
-func (m *healingManager[B]) markIfLost(ctx context.Context, id content.ID) (bool, error) {
+func (m *repairManager[B]) markIfLost(ctx context.Context, id content.ID) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	c, err := m.ContentInfo(ctx, id)
-	if err != nil || !m.healer.isLost(c) {
+	if err != nil || !m.writer.isLost(c) {
 		return false, err
 	}
 
 	return true, m.DeleteContent(ctx, id)
 }
 
-// chooseWriter returns the writer for a backup: a healer if packs are lost. It also checks contents
-// that are marked as deleted. A backup that died while healing may have left such marks, and
-// directories of earlier snapshots still refer to these contents.
+// chooseWriter returns the writer for a backup: a repairWriter if packs are lost. It also checks
+// contents that are marked as deleted. A backup that died during a repair may have left such marks,
+// and directories of earlier snapshots still refer to these contents.
 func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWriter) (repo.RepositoryWriter, error) {
 	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
 	if err != nil || len(lost) == 0 {
@@ -164,25 +168,25 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 	}
 
 	b.engine.opt.Log.Warn("the storage has lost packs", "client", b.opt.Client, "task", b.opt.Task, "packs", len(lost))
-	if b.healer, err = newHealer(ctx, w, lost); err != nil {
+	if b.repairWriter, err = newRepairWriter(ctx, w, lost); err != nil {
 		return nil, err
 	}
 
-	return b.healer, b.healer.healManifests(ctx)
+	return b.repairWriter, b.repairWriter.repairManifests(ctx)
 }
 
-// reportHealing adds a warning about the healed data to the backup.
-func (b *backupRun) reportHealing() {
-	if b.healer == nil || b.healer.healed.Load() == 0 {
+// reportRepairs adds a warning about the data that was stored again to the backup.
+func (b *backupRun) reportRepairs() {
+	if b.repairWriter == nil || b.repairWriter.repairedCount.Load() == 0 {
 		return
 	}
 
-	n := b.healer.healed.Load()
+	n := b.repairWriter.repairedCount.Load()
 	b.engine.opt.Log.Warn("stored data again that the storage has lost", "run", b.opt.Run, "contents", n)
 	b.warnings.Add("repository", fmt.Sprintf(
 		"healed: the storage has lost packs (%d); the data that this backup needs from them (%d "+
 			"contents) was stored again",
-		len(b.healer.lost), n))
+		len(b.repairWriter.lostPackIDs), n))
 }
 
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It
@@ -226,7 +230,7 @@ func lostPacks(
 // forgetLost makes the storage forget those of its lost packs that the index no longer refers
 // to.
 func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) error {
-	lost, err := h.store.Lost(ctx)
+	lost, err := h.store.LostPacks(ctx)
 	if err != nil || len(lost) == 0 {
 		return err
 	}
@@ -251,16 +255,16 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 	return nil
 }
 
-// pruner is a repository writer for kopia's maintenance when packs are lost. Maintenance
+// maintenanceWriter is a repository writer for kopia's maintenance when packs are lost. Maintenance
 // combines the contents of short packs in new ones and stops at the first one that it can't
 // read. Truncated packs are often short.
-type pruner struct {
+type maintenanceWriter struct {
 	repo.DirectRepositoryWriter
 	lost map[kopiablob.ID]bool
 }
 
 // ContentReader implements repo.DirectRepository.
-func (p pruner) ContentReader() content.Reader {
+func (p maintenanceWriter) ContentReader() content.Reader {
 	return skipLostReader{p.DirectRepositoryWriter.ContentReader(), p.lost}
 }
 
@@ -286,7 +290,7 @@ func (p skipLostReader) IteratePacks(
 
 // IterateContents implements content.Reader. Maintenance calls it to find unused contents, and
 // those that are marked as deleted but still needed. It would store the latter again. That is
-// impossible if their pack is lost, as can happen after a backup died while healing.
+// impossible if their pack is lost, as can happen after a backup died during a repair.
 func (p skipLostReader) IterateContents(
 	ctx context.Context,
 	o content.IterateOptions,
