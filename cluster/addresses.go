@@ -16,21 +16,21 @@ import (
 
 const (
 	exchangeEvery       = time.Second      // how often a manager checks whether an exchange is due
-	exchangeRepeatEvery = 15 * time.Second // for answered exchanges, and for the search for missing managers
+	exchangeRepeatEvery = 15 * time.Second // pause after a successful exchange or a search for managers
 	exchangeTimeout     = 5 * time.Second
 	missingAfter        = 5 * time.Second // time after the start from which a silent manager counts as missing
 )
 
 // addresses returns where a member may be reached: the address at which it answered last,
-// then those from itself, the state and gossip. The caller must verify the identity of the
-// peer.
+// then the one it reported, then those in the state and in gossip. The caller must verify the
+// identity of the peer.
 func (n *Node) addresses(id string) []string {
 	all := n.addressBook.Candidates(id)
 	if m, ok := n.state.Now().Nodes.Get(id); ok {
 		all = append(all, m.Addresses.Member)
 	}
 
-	all = append(all, n.gossip.Member(id))
+	all = append(all, n.gossip.MemberAddress(id))
 	var addrs []string
 	for _, addr := range all {
 		if addr != "" && !slices.Contains(addrs, addr) {
@@ -50,7 +50,7 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 
-	times := exchangeTimes{answered: map[string]time.Time{}, busy: map[string]bool{}}
+	times := exchangeTimes{answered: map[string]time.Time{}, inProgress: map[string]bool{}}
 	began := time.Now()
 	for {
 		anyMissing := false
@@ -132,9 +132,9 @@ func (n *Node) searchManagers(ctx context.Context, addresses []string) {
 // exchangeTimes stores when each manager last answered. The id "" stands for the search for
 // missing managers.
 type exchangeTimes struct {
-	mu       sync.Mutex // guards both maps; each exchange ends in a goroutine of its own
-	answered map[string]time.Time
-	busy     map[string]bool // an exchange is in progress
+	mu         sync.Mutex // guards both maps; each exchange ends in a goroutine of its own
+	answered   map[string]time.Time
+	inProgress map[string]bool // an exchange is in progress
 }
 
 // tryBegin reports whether an exchange should begin now, and marks it as begun.
@@ -142,18 +142,18 @@ func (times *exchangeTimes) tryBegin(id string) bool {
 	times.mu.Lock()
 	defer times.mu.Unlock()
 
-	if times.busy[id] || time.Since(times.answered[id]) < exchangeRepeatEvery {
+	if times.inProgress[id] || time.Since(times.answered[id]) < exchangeRepeatEvery {
 		return false
 	}
 
-	times.busy[id] = true
+	times.inProgress[id] = true
 	return true
 }
 
 func (times *exchangeTimes) end(id string, answered bool) {
 	times.mu.Lock()
 	defer times.mu.Unlock()
-	times.busy[id] = false
+	times.inProgress[id] = false
 	if answered {
 		times.answered[id] = time.Now()
 	}

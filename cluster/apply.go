@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	firstRetry = 2 * time.Millisecond
-	maxRetry   = 100 * time.Millisecond
+	firstRetryPause = 2 * time.Millisecond
+	maxRetryPause   = 100 * time.Millisecond
 
-	maxEntry        = 2 << 20 // bytes of one entry
-	maxUncommitted  = 2       // records that wait to be committed
-	maxForwardCalls = 1       // calls that wait for the leader; more calls would carry fewer entries each and cost more
+	maxEntryBytes   = 2 << 20
+	maxUncommitted  = 2 // log records that may wait for their commit at once
+	maxForwardCalls = 1 // concurrent calls to the leader; more would mean smaller, costlier batches
 )
 
 // Apply changes the state. It returns when a view of this node shows the change, whichever
@@ -62,11 +62,11 @@ func (n *Node) Report(ctx context.Context, node string, cmd fsm.Command) error {
 // deliver sends an entry to the leader and retries when the leader changes. Once an attempt
 // has ended without an answer, the outcome stays unknown until a later attempt is answered.
 func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
-	if err := n.store.Room(); err != nil {
+	if err := n.store.CheckSpace(); err != nil {
 		return fsm.Result{}, err // another member could apply it, but this one would never see the change
 	}
 
-	retry := backoff.New(firstRetry, maxRetry)
+	retry := backoff.New(firstRetryPause, maxRetryPause)
 	unknown := false
 
 	for {
@@ -75,7 +75,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		var leaderErr *rpc.LeaderError
 		if !errors.As(err, &leaderErr) {
 			if unknown && fsm.CodeOf(err).NotDone() {
-				return result, (&rpc.LeaderError{Cause: err, Unknown: true}).Final()
+				return result, (&rpc.LeaderError{Cause: err, Unknown: true}).AsFSMError()
 			}
 			return result, err
 		}
@@ -83,7 +83,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		unknown = unknown || leaderErr.Unknown
 		if noMajority := n.noMajority(); noMajority != nil {
 			if unknown {
-				return result, (&rpc.LeaderError{Cause: noMajority, Unknown: true}).Final()
+				return result, (&rpc.LeaderError{Cause: noMajority, Unknown: true}).AsFSMError()
 			}
 			return result, noMajority
 		}
@@ -94,7 +94,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		}
 
 		if ctx.Err() != nil || n.closed() || !repeatable {
-			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, Unknown: unknown}).Final()
+			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, Unknown: unknown}).AsFSMError()
 		}
 	}
 }
@@ -117,9 +117,9 @@ func (n *Node) sendOnce(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
 	return n.forwards.Submit(ctx, *e)
 }
 
-// whileLeaderIs returns a context that also ends when another leader becomes known. A leader
+// untilLeaderChanges returns a context that also ends when another leader becomes known. A leader
 // that was cut off neither answers nor refuses.
-func (n *Node) whileLeaderIs(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
+func (n *Node) untilLeaderChanges(ctx context.Context, leader string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		for ctx.Err() == nil {
@@ -155,11 +155,11 @@ func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*batching.Proposal, er
 
 // proposeBatch writes a batch as one record of the log and delivers the results.
 func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
-	n.lastStamp = max(n.lastStamp, n.state.Now().At, fsm.At(time.Now()))
+	n.lastProposedAt = max(n.lastProposedAt, n.state.Now().At, fsm.At(time.Now()))
 	entries := make([]fsm.Entry, len(batch))
 	for i, p := range batch {
 		entries[i] = p.Entry
-		entries[i].At = n.lastStamp
+		entries[i].At = n.lastProposedAt
 	}
 
 	data, err := fsm.EncodeBatch(entries)
@@ -205,12 +205,12 @@ func addRequestID(e *fsm.Entry) {
 }
 
 // checkEntry refuses an entry before it gets into the log, if it is unreadable or too large,
-// if its name could be confused with another one, or if the disk is almost full.
+// if it names an object confusingly like another one, or if the disk is almost full.
 func (n *Node) checkEntry(e fsm.Entry) error {
 	if err := checkSize(e); err != nil {
 		return err
 	}
-	if err := n.store.Room(); err != nil {
+	if err := n.store.CheckSpace(); err != nil {
 		return err
 	}
 	if !machine.Known(e.Kind) {
@@ -231,8 +231,8 @@ func (n *Node) checkEntry(e fsm.Entry) error {
 }
 
 func checkSize(e fsm.Entry) error {
-	if len(e.Body) > maxEntry {
-		return fsm.Errorf(fsm.Invalid, "a change of %d bytes is too large; %d are allowed", len(e.Body), maxEntry)
+	if len(e.Body) > maxEntryBytes {
+		return fsm.Errorf(fsm.Invalid, "a change of %d bytes is too large; %d are allowed", len(e.Body), maxEntryBytes)
 	}
 	return nil
 }

@@ -21,30 +21,30 @@ import (
 const (
 	pathApply       = "/v1/apply"    // fsm.Entry -> applyResponse
 	pathEntries     = "/v1/entries"  // several encoded fsm.Entry -> entriesResponse
-	pathIndex       = "/v1/index"    // nothing -> indexResponse
-	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> nothing
+	pathIndex       = "/v1/index"    // empty -> indexResponse
+	pathHeartbeat   = "/v1/soft"     // heartbeat.Message -> empty
 	pathAddresses   = "/v1/meet"     // transport.AddressExchange -> transport.AddressExchange
 	pathTryLogin    = "/v1/try"      // loginlimit.Login -> loginPermit
-	pathLoginResult = "/v1/told"     // loginResult -> nothing
-	pathTransfer    = "/v1/transfer" // memberRequest -> nothing
-	pathRemove      = "/v1/remove"   // memberRequest -> nothing
-	pathRestore     = "/v1/restore"  // a snapshot -> nothing
-	pathFolder      = "/v1/folder"   // folderResponse -> nothing
-	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> nothing
-	pathProbe       = "/v1/probe"    // probeRequest -> nothing
+	pathLoginResult = "/v1/told"     // loginResult -> empty
+	pathTransfer    = "/v1/transfer" // memberRequest -> empty
+	pathRemove      = "/v1/remove"   // memberRequest -> empty
+	pathRestore     = "/v1/restore"  // a snapshot -> empty
+	pathFolder      = "/v1/folder"   // folderResponse -> empty
+	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> empty
+	pathProbe       = "/v1/probe"    // probeRequest -> empty
 )
 
 const (
-	// callConns limits the connections to one member. When the leader changes, all waiting
+	// maxCallConns limits the connections to one member. When the leader changes, all waiting
 	// callers turn to the new one at once. Without a limit, each would open a connection:
 	// the handshakes would take longer than the changes themselves, and the port would
 	// refuse most of them.
-	callConns = 16
+	maxCallConns = 16
 
-	// sideConns limits the connections for short calls, and separately those for heartbeats.
-	// They are kept apart from callConns, since changes that wait for a slow disk at the
-	// leader may occupy all of those, and nodes must not appear offline meanwhile.
-	sideConns = 2
+	// maxShortCallConns limits the connections for short calls, and separately those for
+	// heartbeats. They are kept apart from maxCallConns, since changes that wait for a slow disk at
+	// the leader may occupy all of those, and nodes must not appear offline meanwhile.
+	maxShortCallConns = 2
 )
 
 // memberRequest identifies a member.
@@ -62,10 +62,10 @@ type callClients struct {
 
 func newCallClients(p *transport.Port) *callClients {
 	return &callClients{
-		changes:    rpc.NewClient(p, callConns),
-		heartbeats: rpc.NewClient(p, sideConns),
-		short:      rpc.NewClient(p, sideConns),
-		probes:     rpc.NewClient(p, callConns),
+		changes:    rpc.NewClient(p, maxCallConns),
+		heartbeats: rpc.NewClient(p, maxShortCallConns),
+		short:      rpc.NewClient(p, maxShortCallConns),
+		probes:     rpc.NewClient(p, maxCallConns),
 	}
 }
 
@@ -115,7 +115,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathFolder, rpc.Handle(n.log, n.handleFolder))
 	mux.HandleFunc("POST "+pathProbe, rpc.Handle(n.log, n.handleProbe))
 	mux.HandleFunc("POST "+pathUnlock, rpc.Handle(n.log, n.handleUnlock))
-	mux.HandleFunc("POST "+passwordreset.Path, rpc.Handle(n.log, n.handlePassword))
+	mux.HandleFunc("POST "+passwordreset.Path, rpc.Handle(n.log, n.handlePasswordReset))
 
 	return mux
 }
@@ -135,24 +135,24 @@ func (n *Node) requireLeader(from rpc.Peer) error {
 	return err
 }
 
-// nothing is the request or the answer of calls without one.
-type nothing struct{}
+// emptyBody is the body of a request or response that carries no data.
+type emptyBody struct{}
 
 // handleIndex returns an index that covers every write acknowledged so far.
-func (n *Node) handleIndex(ctx context.Context, _ rpc.Peer, _ nothing) (indexResponse, error) {
+func (n *Node) handleIndex(ctx context.Context, _ rpc.Peer, _ emptyBody) (indexResponse, error) {
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 	index, err := n.confirmedIndex(ctx)
-	return indexResponse{index, n.committed()}, err
+	return indexResponse{index, n.latestCommit()}, err
 }
 
-// atLeader calls local if this node leads, and otherwise sends a request to the leader. Without a
-// leader it waits for one.
-func (n *Node) atLeader(ctx context.Context, path string, in, out any, local func(context.Context) error) error {
+// runOnLeader calls local if this node leads, and otherwise sends a request to the leader. Without
+// a leader it waits for one.
+func (n *Node) runOnLeader(ctx context.Context, path string, in, out any, local func(context.Context) error) error {
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
-	retry := backoff.New(firstRetry, maxRetry)
+	retry := backoff.New(firstRetryPause, maxRetryPause)
 	for {
 		changed := n.leader.Changed()
 		var err error
@@ -177,7 +177,7 @@ func (n *Node) atLeader(ctx context.Context, path string, in, out any, local fun
 
 		waitUntil(ctx, changed, time.Now().Add(retry.Next()))
 		if leaderErr.Unknown || ctx.Err() != nil || n.closed() {
-			return leaderErr.Final()
+			return leaderErr.AsFSMError()
 		}
 	}
 }

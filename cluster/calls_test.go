@@ -34,8 +34,8 @@ func FuzzCalls(f *testing.F) {
 
 	for i, in := range []any{
 		entry,
-		nothing{},
-		heartbeat.Message{Seen: []heartbeat.Contact{{ID: "n", Ago: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
+		emptyBody{},
+		heartbeat.Message{Contacts: []heartbeat.Contact{{ID: "n", AgeMillis: 3}}, Progress: []fsm.Progress{{Run: "r"}}},
 		memberRequest{"x"},
 	} {
 		data, err := fsm.Encode(in)
@@ -61,7 +61,7 @@ func FuzzCalls(f *testing.F) {
 		handler.ServeHTTP(rec, r)
 
 		switch rec.Code {
-		case http.StatusOK, rpc.StatusRefused, rpc.StatusMoved, rpc.StatusUnknown:
+		case http.StatusOK, rpc.StatusRefused, rpc.StatusNotLeader, rpc.StatusOutcomeUnknown:
 		default:
 			t.Errorf("%s answered with status %d", path, rec.Code)
 		}

@@ -41,8 +41,8 @@ type Config struct {
 
 	Heartbeat time.Duration // a follower without a message from the leader for so long starts an election
 	Election  time.Duration // a candidate without a majority starts another election after so long
-	// a leader that reaches no majority for so long steps down; reads do not rely on it, and short
-	// leases end leaderships needlessly on busy machines
+	// LeaderLease is how long a leader may go without a majority before it steps down. Reads do not
+	// rely on it, and short leases end leaderships needlessly on busy machines.
 	LeaderLease time.Duration
 
 	StableFor   time.Duration // a new manager must keep up for so long before it gets a vote

@@ -51,7 +51,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 		return fsm.Errorf(fsm.NotFound, "no manager %q waits for a folder", a.Manager)
 	}
 
-	err := n.calls.short.Post(ctx, a.Manager, pathFolder, folderResponse{node, a}, &nothing{})
+	err := n.calls.short.Post(ctx, a.Manager, pathFolder, folderResponse{node, a}, &emptyBody{})
 	if _, lost := errors.AsType[*rpc.LeaderError](err); lost {
 		return fsm.Errorf(fsm.Unavailable, "the answer can't be passed on: %v", err)
 	}
@@ -59,7 +59,7 @@ func (n *Node) AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer
 	return err
 }
 
-func (n *Node) handleFolder(_ context.Context, _ rpc.Peer, in folderResponse) (nothing, error) {
+func (n *Node) handleFolder(_ context.Context, _ rpc.Peer, in folderResponse) (emptyBody, error) {
 	n.heartbeats.AnswerFolder(in.Node, in.Answer)
-	return nothing{}, nil
+	return emptyBody{}, nil
 }

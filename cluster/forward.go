@@ -23,8 +23,8 @@ type applyResponse struct {
 
 // entriesResponse is the leader's answer to several forwarded entries.
 type entriesResponse struct {
-	Each   []entryOutcome `cbor:"each"` // in the order of the entries
-	Commit commit         `cbor:"commit"`
+	Outcomes []entryOutcome `cbor:"each"` // in the order of the entries
+	Commit   commit         `cbor:"commit"`
 }
 
 // entryOutcome is the result of one of several forwarded entries.
@@ -55,14 +55,14 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.P
 	callCtx, stop := n.withDefaultTimeout(ctx)
 	defer stop()
 
-	callCtx, cancel := n.whileLeaderIs(callCtx, leader)
+	callCtx, cancel := n.untilLeaderChanges(callCtx, leader)
 	defer cancel()
 
-	response, err := n.sendAll(callCtx, leader, batch)
+	response, err := n.sendBatch(callCtx, leader, batch)
 	leaderErr, isLeaderErr := errors.AsType[*rpc.LeaderError](err)
 	switch {
 	case isLeaderErr && errors.Is(leaderErr.Cause, rpc.ErrUnknownCall):
-		n.sendEach(ctx, callCtx, leader, batch)
+		n.sendSeparately(ctx, callCtx, leader, batch)
 	case err != nil:
 		batching.FailAll(batch, err)
 	default:
@@ -70,8 +70,8 @@ func (n *Node) forwardTo(ctx context.Context, leader string, batch []*batching.P
 	}
 }
 
-// sendAll sends the entries in one call.
-func (n *Node) sendAll(
+// sendBatch sends the entries in one call.
+func (n *Node) sendBatch(
 	ctx context.Context,
 	leader string,
 	batch []*batching.Proposal,
@@ -84,9 +84,10 @@ func (n *Node) sendAll(
 	}
 
 	err = n.calls.changes.Post(ctx, leader, pathEntries, entries, &response)
-	if err == nil && len(response.Each) != len(batch) {
+	if err == nil && len(response.Outcomes) != len(batch) {
 		err = &rpc.LeaderError{
-			Cause:   fmt.Errorf("manager %s answered %d of %d entries", leader, len(response.Each), len(batch)),
+			Cause: fmt.Errorf("manager %s answered %d of %d entries",
+				leader, len(response.Outcomes), len(batch)),
 			Unknown: true,
 		}
 	}
@@ -94,9 +95,9 @@ func (n *Node) sendAll(
 	return response, err
 }
 
-// sendEach sends each entry in a separate call, for a leader of an older version. The calls
+// sendSeparately sends each entry in a separate call, for a leader of an older version. The calls
 // end with callCtx; ctx also covers the wait until the changes are visible here.
-func (n *Node) sendEach(ctx, callCtx context.Context, leader string, batch []*batching.Proposal) {
+func (n *Node) sendSeparately(ctx, callCtx context.Context, leader string, batch []*batching.Proposal) {
 	var wg sync.WaitGroup
 	for _, p := range batch {
 		wg.Go(func() {
@@ -107,7 +108,7 @@ func (n *Node) sendEach(ctx, callCtx context.Context, leader string, batch []*ba
 			}
 
 			outcome := entryOutcome{Status: http.StatusOK, Result: response.Result}
-			single := entriesResponse{Each: []entryOutcome{outcome}, Commit: response.Commit}
+			single := entriesResponse{Outcomes: []entryOutcome{outcome}, Commit: response.Commit}
 			n.answerWhenVisible(ctx, leader, []*batching.Proposal{p}, single)
 		})
 	}
@@ -123,7 +124,7 @@ func (n *Node) answerWhenVisible(
 	response entriesResponse,
 ) {
 	var newest uint64
-	for _, o := range response.Each {
+	for _, o := range response.Outcomes {
 		if o.Status == http.StatusOK {
 			newest = max(newest, o.Result.Index)
 		}
@@ -152,7 +153,7 @@ const visibilityTimeout = time.Minute
 // answerAll delivers the leader's answers. waitErr says why the changes are not visible here.
 func answerAll(leader string, batch []*batching.Proposal, response entriesResponse, waitErr error) {
 	for i, p := range batch {
-		o := response.Each[i]
+		o := response.Outcomes[i]
 		err := rpc.ErrorOf(leader, o.Status, o.Refusal)
 		if err == nil && waitErr != nil {
 			err = fsm.Errorf(fsm.OutcomeUnknown, "the change was made at index %d, but cannot be seen here yet; "+
@@ -173,7 +174,7 @@ func (n *Node) handleApply(ctx context.Context, from rpc.Peer, e fsm.Entry) (app
 	defer cancel()
 
 	result, err := n.propose(ctx, e)
-	return applyResponse{result, n.committed()}, err
+	return applyResponse{result, n.latestCommit()}, err
 }
 
 // handleEntries applies several entries of another manager, as the leader. Each has a separate
@@ -198,7 +199,7 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 		proposals[i], errs[i] = n.enqueue(ctx, e)
 	}
 
-	all := entriesResponse{Each: make([]entryOutcome, len(entries))}
+	all := entriesResponse{Outcomes: make([]entryOutcome, len(entries))}
 	for i, p := range proposals {
 		var result fsm.Result
 		if errs[i] == nil {
@@ -206,9 +207,9 @@ func (n *Node) handleEntries(ctx context.Context, from rpc.Peer, entries [][]byt
 		}
 
 		status, refusal := rpc.StatusOf(errs[i])
-		all.Each[i] = entryOutcome{status, result, refusal}
+		all.Outcomes[i] = entryOutcome{status, result, refusal}
 	}
 
-	all.Commit = n.committed()
+	all.Commit = n.latestCommit()
 	return all, nil
 }

@@ -82,7 +82,7 @@ func TestForwardedEntriesFit(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
 	var batch []*batching.Proposal
 	size := 0
-	for i := 0; size < batching.MaxBytes+maxEntry-4096; i++ { // the maximum size of a batch
+	for i := 0; size < batching.MaxBytes+maxEntryBytes-4096; i++ { // the maximum size of a batch
 		e, err := machine.NewEntry(context.Background(), "system:test", &clustercmd.PutSetting{
 			Name:  fmt.Sprint("k", i),
 			Value: make([]byte, 60<<10),

@@ -13,8 +13,8 @@ import (
 // leaderPollInterval limits for how long a missed notification goes unnoticed.
 const leaderPollInterval = 500 * time.Millisecond
 
-// lead runs the leader's work in each term in which this node leads.
-func (n *Node) lead(ctx context.Context) {
+// runLeaderLoop runs the leader's work in each term in which this node leads.
+func (n *Node) runLeaderLoop(ctx context.Context) {
 	tick := time.NewTicker(leaderPollInterval)
 	defer tick.Stop()
 	for {
@@ -91,7 +91,7 @@ func (n *Node) cancelAtTermEnd(term context.Context, number uint64, end context.
 }
 
 // Task is a long-running task of the leader that has side effects, such as calls to other hosts.
-// Decisions that need only the state belong into a [Plan] instead.
+// Decisions that need only the state belong in a [Plan] instead.
 //
 // Each member starts its tasks when a term begins in which it leads, and cancels term when it no
 // longer leads. The task must then return soon, since the member can't lead again before that. The

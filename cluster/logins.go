@@ -33,9 +33,9 @@ type loginResult struct {
 // TryLogin returns how long to wait before a login to account from a network may be tried, or
 // zero if it may be tried now. Call it before checking the password.
 func (n *Node) TryLogin(ctx context.Context, account, from string) time.Duration {
-	login := loginlimit.Login{Account: account, From: from}
+	login := loginlimit.Login{Account: account, Network: from}
 	var p loginPermit
-	err := n.atLoginCounter(ctx, pathTryLogin, login, &p, func() { p.Wait = n.logins.Try(login, time.Now()) })
+	err := n.runOnLoginCounter(ctx, pathTryLogin, login, &p, func() { p.Wait = n.logins.Try(login, time.Now()) })
 	if err != nil {
 		return n.logins.Try(login, time.Now())
 	}
@@ -45,19 +45,19 @@ func (n *Node) TryLogin(ctx context.Context, account, from string) time.Duration
 
 // RecordLogin records the result of a login that TryLogin has allowed.
 func (n *Node) RecordLogin(ctx context.Context, account, from string, ok bool) {
-	result := loginResult{loginlimit.Login{Account: account, From: from}, ok}
+	result := loginResult{loginlimit.Login{Account: account, Network: from}, ok}
 	local := func() { n.logins.Record(result.Login, ok, time.Now()) }
-	if err := n.atLoginCounter(ctx, pathLoginResult, result, &nothing{}, local); err != nil {
+	if err := n.runOnLoginCounter(ctx, pathLoginResult, result, &emptyBody{}, local); err != nil {
 		local()
 	}
 }
 
-// atLoginCounter calls local if this node leads, and otherwise sends a request to the leader.
-func (n *Node) atLoginCounter(ctx context.Context, path string, in, out any, local func()) error {
+// runOnLoginCounter calls local if this node leads, and otherwise sends a request to the leader.
+func (n *Node) runOnLoginCounter(ctx context.Context, path string, in, out any, local func()) error {
 	ctx, cancel := context.WithTimeout(ctx, loginCallTimeout)
 	defer cancel()
 
-	err := n.atLeader(ctx, path, in, out, func(context.Context) error {
+	err := n.runOnLeader(ctx, path, in, out, func(context.Context) error {
 		local()
 		return nil
 	})
@@ -75,12 +75,12 @@ func (n *Node) handleTryLogin(_ context.Context, from rpc.Peer, login loginlimit
 	return loginPermit{n.logins.Try(login, time.Now())}, nil
 }
 
-func (n *Node) handleLoginResult(_ context.Context, from rpc.Peer, result loginResult) (nothing, error) {
+func (n *Node) handleLoginResult(_ context.Context, from rpc.Peer, result loginResult) (emptyBody, error) {
 	if err := n.requireLeader(from); err != nil {
-		return nothing{}, err
+		return emptyBody{}, err
 	}
 	n.logins.Record(result.Login, result.OK, time.Now())
-	return nothing{}, nil
+	return emptyBody{}, nil
 }
 
 // auditRefusedLogins writes the refused logins to the audit trail, once a minute. [Node.leave]
@@ -91,14 +91,14 @@ func (n *Node) auditRefusedLogins(ctx context.Context) {
 	for {
 		select {
 		case <-tick.C:
-			n.recordRefused(ctx)
+			n.recordRefusedLogins(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (n *Node) recordRefused(ctx context.Context) {
+func (n *Node) recordRefusedLogins(ctx context.Context) {
 	cmd := n.logins.Report(n.state.Now())
 	if cmd == nil {
 		return
@@ -108,8 +108,8 @@ func (n *Node) recordRefused(ctx context.Context) {
 	}
 }
 
-// handlePassword serves [passwordreset.Call].
-func (n *Node) handlePassword(
+// handlePasswordReset serves [passwordreset.Call].
+func (n *Node) handlePasswordReset(
 	ctx context.Context, from rpc.Peer, in passwordreset.Request,
 ) (done passwordreset.Result, err error) {
 	if from.ID != n.cfg.ID {
@@ -121,27 +121,33 @@ func (n *Node) handlePassword(
 	}
 
 	n.log.Warn("password reset on this host", "user", done.User)
-	n.unlock(ctx, done.User)
+	n.unlockAccount(ctx, done.User)
 
 	return done, nil
 }
 
-// unlock ends the delays that wrong passwords have caused for an account. If the leader can't be
-// reached, they end by themselves within a minute.
-func (n *Node) unlock(ctx context.Context, account string) {
+// unlockAccount ends the delays that wrong passwords have caused for an account. If the leader
+// can't be reached, they end by themselves within a minute.
+func (n *Node) unlockAccount(ctx context.Context, account string) {
 	local := func() { n.logins.Unlock(account) }
 
-	if err := n.atLoginCounter(ctx, pathUnlock, loginlimit.Login{Account: account}, &nothing{}, local); err != nil {
+	if err := n.runOnLoginCounter(
+		ctx,
+		pathUnlock,
+		loginlimit.Login{Account: account},
+		&emptyBody{},
+		local,
+	); err != nil {
 		local()
 	}
 }
 
-func (n *Node) handleUnlock(_ context.Context, from rpc.Peer, login loginlimit.Login) (nothing, error) {
+func (n *Node) handleUnlock(_ context.Context, from rpc.Peer, login loginlimit.Login) (emptyBody, error) {
 	if err := n.requireLeader(from); err != nil {
-		return nothing{}, err
+		return emptyBody{}, err
 	}
 
 	n.logins.Unlock(login.Account)
 
-	return nothing{}, nil
+	return emptyBody{}, nil
 }

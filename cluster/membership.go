@@ -21,20 +21,20 @@ import (
 // While a manager was offline, it may have been removed, or the cluster may have been
 // recovered without it. The others then refuse its connections, and it would wait for a
 // leader forever. Worse, several removed managers could form a majority and lead the old
-// cluster beside the new one. So each manager asks those that send it no heartbeats whether
+// cluster beside the new one. So each manager asks the managers that send it no heartbeats whether
 // it is still a member.
 
 const (
 	firstMembershipCheck = time.Second
-	membershipEvery      = 10 * time.Second
+	membershipCheckEvery = 10 * time.Second
 	membershipTimeout    = 5 * time.Second
 	maxMembershipBytes   = 1 << 10
 )
 
-// membership tells a manager whether it is still a member.
-type membership struct {
+// membershipResponse tells a manager whether it is still a member.
+type membershipResponse struct {
 	Member     bool   `cbor:"member"`
-	Generation uint64 `cbor:"generation"` // of the cluster to which the answering manager belongs
+	Generation uint64 `cbor:"generation"` // of the responder's cluster; a recovery raises it
 }
 
 // serveMembership answers managers that ask about their membership.
@@ -76,7 +76,7 @@ func (n *Node) answerMembership(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 
-	answer, err := fsm.Encode(membership{admission.IsMember(v, peer.ID, key), v.Generation()})
+	answer, err := fsm.Encode(membershipResponse{admission.IsMember(v, peer.ID, key), v.Generation()})
 	if err != nil {
 		return err
 	}
@@ -131,36 +131,36 @@ func (n *Node) watchMembership(ctx context.Context) error {
 			}
 		}
 
-		next.Reset(membershipEvery)
+		next.Reset(membershipCheckEvery)
 	}
 }
 
-func (n *Node) askMembership(ctx context.Context, id string) (membership, error) {
+func (n *Node) askMembership(ctx context.Context, id string) (membershipResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
 
 	conn, err := n.port.Dial(ctx, id, transport.ALPNMembership)
 	if err != nil {
-		return membership{}, err
+		return membershipResponse{}, err
 	}
 	defer conn.Close()
 
 	if err := conn.SetDeadline(time.Now().Add(membershipTimeout)); err != nil {
-		return membership{}, err
+		return membershipResponse{}, err
 	}
 
 	data, err := io.ReadAll(io.LimitReader(conn, maxMembershipBytes))
 	if err != nil {
-		return membership{}, err
+		return membershipResponse{}, err
 	}
 
-	var answer membership
+	var answer membershipResponse
 	return answer, fsm.Decode(data, &answer)
 }
 
 // checkMembership returns an error if this manager has to stop. While it has a leader, only a
 // newer generation of the cluster counts: it would learn of its removal from the leader.
-func (n *Node) checkMembership(answer membership) error {
+func (n *Node) checkMembership(answer membershipResponse) error {
 	mine := n.state.Now().Generation()
 	switch {
 	case answer.Member, n.leaderID() != "" && answer.Generation <= mine:
@@ -176,8 +176,8 @@ func (n *Node) checkMembership(answer membership) error {
 	}
 }
 
-// admits returns an error if a peer may not use a protocol of the members' port now.
-func (n *Node) admits(peer pki.Identity, cert *x509.Certificate, alpn string) error {
+// checkAdmission returns an error if a peer may not use a protocol of the members' port now.
+func (n *Node) checkAdmission(peer pki.Identity, cert *x509.Certificate, alpn string) error {
 	return admission.Check(n.state.Now(), peer, cert, alpn)
 }
 
@@ -204,6 +204,6 @@ func (n *Node) awaitsRemoval(id string) bool {
 // it yet.
 func (n *Node) removalReported(now time.Time) bool {
 	since := n.leader.MissingSince()
-	noticed := n.port.RemovalNoticed()
+	noticed := n.port.RemovalNoticeAt()
 	return !since.IsZero() && now.Sub(since) >= members.RemovalLimit && now.Sub(noticed) < members.RemovalLimit
 }

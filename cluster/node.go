@@ -40,7 +40,7 @@ type Node struct {
 	// Open sets these fields, and they never change afterwards. Each part has its own locks.
 	cfg           Config
 	state         *machine.FSM
-	replayed      *replay.FSM            // state as raft uses it
+	raftFSM       *replay.FSM            // wraps state for raft
 	plans         func() map[string]Plan // called for each term
 	log           hclog.Logger
 	store         *raftstore.Store
@@ -53,16 +53,16 @@ type Node struct {
 	leader        *leadership.Tracker
 	proposals     *batching.Queue // for the log, while this node leads
 	forwards      *batching.Queue // for the leader, while this node follows
-	reads         *readindex.Rounds
+	readRounds    *readindex.Rounds
 	verifications *readindex.Verifications
 	followers     *readindex.Followers
 	heartbeats    *heartbeat.State
 	orders        *orders.Watcher
 	logins        *loginlimit.Limiter
 
-	// lastStamp is the time of the last proposed record; it keeps times in the log from going
+	// lastProposedAt is the time of the last proposed record; it keeps times in the log from going
 	// backwards. It needs no lock: only the goroutine that runs proposals uses it.
-	lastStamp fsm.Time
+	lastProposedAt fsm.Time
 
 	// replaying counts the goroutine that replays the log after a start. Close waits for it before
 	// it saves the applied index and closes the store.
@@ -106,10 +106,10 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		stopped:      make(chan struct{}),
 	}
 
-	n.replayed = &replay.FSM{FSM: state}
+	n.raftFSM = &replay.FSM{FSM: state}
 	n.heartbeats = heartbeat.New(heartbeat.Config{
 		ID:           cfg.ID,
-		Now:          state.Now,
+		CurrentView:  state.Now,
 		Send:         n.sendHeartbeat,
 		NodeAppeared: n.wakeReconciler,
 		Log:          log,
@@ -120,7 +120,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 	n.logins = loginlimit.New()
 	n.proposals = batching.New(n.done, maxUncommitted, n.proposeBatch)
 	n.forwards = batching.New(n.done, maxForwardCalls, n.forward)
-	n.reads = readindex.NewRounds(n.readIndex)
+	n.readRounds = readindex.NewRounds(n.readIndex)
 	n.verifications = readindex.NewVerifications()
 
 	n.followers = readindex.NewFollowers(n.followerTerm)
@@ -157,27 +157,27 @@ func (n *Node) open() (err error) {
 
 	n.addressBook = transport.NewAddressBook(n.cfg.ID, n.cfg.Advertise, n.cfg.Managers)
 	n.port = transport.NewPort(transport.Config{
-		Identity:      n.cfg.Identity,
-		Network:       n.cfg.Network,
-		Admits:        n.admits,
-		AwaitsRemoval: n.awaitsRemoval,
-		Removed:       func(id string) bool { return admission.WasRemoved(n.state.Now(), id) },
-		Addresses:     n.addresses,
-		Reached:       n.addressBook.SetReached,
+		Identity:       n.cfg.Identity,
+		Network:        n.cfg.Network,
+		CheckAdmission: n.checkAdmission,
+		AwaitsRemoval:  n.awaitsRemoval,
+		WasRemoved:     func(id string) bool { return admission.WasRemoved(n.state.Now(), id) },
+		Addresses:      n.addresses,
+		OnReached:      n.addressBook.SetReached,
 	}, ln, n.log.Named("port"))
 
 	n.calls = newCallClients(n.port)
 	n.gossip, err = gossip.New(
 		gossip.Config{
-			ID:        n.cfg.ID,
-			Cluster:   n.cfg.Cluster,
-			Bind:      n.cfg.GossipBind,
-			Advertise: n.cfg.GossipAdvertise,
-			Keys:      n.cfg.GossipKeys,
-			Seeds:     n.cfg.Seeds,
-			Network:   n.cfg.Network,
-			Now:       n.state.Now,
-			Changed:   n.wakeReconciler,
+			ID:          n.cfg.ID,
+			Cluster:     n.cfg.Cluster,
+			Bind:        n.cfg.GossipBind,
+			Advertise:   n.cfg.GossipAdvertise,
+			Keys:        n.cfg.GossipKeys,
+			Seeds:       n.cfg.Seeds,
+			Network:     n.cfg.Network,
+			CurrentView: n.state.Now,
+			OnChange:    n.wakeReconciler,
 		},
 		gossip.Metadata{
 			Manager: true,
@@ -209,7 +209,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.proposals.Run,
 		n.forwards.Run,
 		n.leader.Follow(n.raft),
-		n.lead,
+		n.runLeaderLoop,
 		n.gossip.Run,
 		n.heartbeats.Run,
 		n.orders.Run,
@@ -248,7 +248,7 @@ func (n *Node) supervise(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 
-	var leaderless outage
+	var leaderless leaderOutage
 	var swept *fsm.View
 	var sweptAt time.Time
 	for {
@@ -262,7 +262,7 @@ func (n *Node) supervise(ctx context.Context) error {
 			// time.
 			v := n.state.Now()
 			if v != swept || time.Since(sweptAt) > members.RemovalLimit {
-				n.port.Sweep()
+				n.port.CloseDisallowed()
 				swept, sweptAt = v, time.Now()
 			}
 

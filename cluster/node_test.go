@@ -93,7 +93,7 @@ func TestApplyRefusesInvalidEntries(t *testing.T) {
 	n, _ := newTestCluster(t).startSingle(t)
 	_, err := n.Apply(context.Background(), "system:test", &clustercmd.PutSetting{
 		Name:  "large",
-		Value: make([]byte, maxEntry+1),
+		Value: make([]byte, maxEntryBytes+1),
 	})
 	if fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("an entry that is too large: %v", err)

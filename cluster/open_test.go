@@ -36,19 +36,19 @@ func TestOpenRefuses(t *testing.T) {
 		{
 			name: "another cluster",
 			do:   func(_ *testing.T, cfg *Config) { cfg.Cluster = "other" },
-			want: raftstore.ErrForeign,
+			want: raftstore.ErrOtherMember,
 			text: "belongs to cluster",
 		},
 		{
 			name: "another member",
 			do:   func(_ *testing.T, cfg *Config) { cfg.ID = "other" },
-			want: raftstore.ErrForeign,
+			want: raftstore.ErrOtherMember,
 			text: "belongs to member",
 		},
 		{
 			name: "another log format",
 			do:   func(_ *testing.T, cfg *Config) { cfg.LogStore = raftstore.Bolt },
-			want: raftstore.ErrForeign,
+			want: raftstore.ErrOtherMember,
 			text: "has a log of type",
 		},
 		{

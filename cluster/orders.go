@@ -68,7 +68,7 @@ func (n *Node) SetProgress(all []fsm.Progress) { n.heartbeats.SetProgress(all) }
 func (n *Node) Progress(run string) (fsm.Progress, bool) { return n.heartbeats.Progress(run) }
 
 // Progresses returns the known progress of all runs, in no order.
-func (n *Node) Progresses() []fsm.Progress { return n.heartbeats.Progresses() }
+func (n *Node) Progresses() []fsm.Progress { return n.heartbeats.AllProgress() }
 
 // ProgressChanged returns a channel that is closed at the next change of any progress.
 func (n *Node) ProgressChanged() <-chan struct{} { return n.heartbeats.ProgressChanged() }
@@ -81,9 +81,9 @@ func (n *Node) SetTunnels(all map[string]bool) { n.heartbeats.SetTunnels(all) }
 func (n *Node) Tunnels(node string) []string { return n.heartbeats.Tunnels(node) }
 
 func (n *Node) sendHeartbeat(ctx context.Context, id string, m heartbeat.Message) error {
-	return n.calls.heartbeats.Post(ctx, id, pathHeartbeat, m, &nothing{})
+	return n.calls.heartbeats.Post(ctx, id, pathHeartbeat, m, &emptyBody{})
 }
 
-func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (nothing, error) {
-	return nothing{}, n.heartbeats.Receive(from.ID, m)
+func (n *Node) handleHeartbeat(_ context.Context, from rpc.Peer, m heartbeat.Message) (emptyBody, error) {
+	return emptyBody{}, n.heartbeats.Receive(from.ID, m)
 }

@@ -206,12 +206,12 @@ func TestUnknownManagerMayNotForward(t *testing.T) {
 		pathTransfer: memberRequest{n.cfg.ID},
 		pathRemove:   memberRequest{n.cfg.ID},
 	} {
-		if err := c.Post(context.Background(), "m", path, in, &nothing{}); fsm.CodeOf(err) != fsm.Denied {
+		if err := c.Post(context.Background(), "m", path, in, &emptyBody{}); fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
 
-	err = c.Send(context.Background(), "m", pathRestore, strings.NewReader("x"), &nothing{})
+	err = c.Send(context.Background(), "m", pathRestore, strings.NewReader("x"), &emptyBody{})
 	if fsm.CodeOf(err) != fsm.Denied {
 		t.Errorf("%s: %v", pathRestore, err)
 	}

@@ -16,20 +16,20 @@ type probeRequest struct {
 
 // Probe runs [Config.Probe] on the manager with an id, and returns its error.
 func (n *Node) Probe(ctx context.Context, manager string, body []byte) error {
-	return n.calls.probes.Post(ctx, manager, pathProbe, probeRequest{body}, &nothing{})
+	return n.calls.probes.Post(ctx, manager, pathProbe, probeRequest{body}, &emptyBody{})
 }
 
-func (n *Node) handleProbe(ctx context.Context, from rpc.Peer, in probeRequest) (nothing, error) {
+func (n *Node) handleProbe(ctx context.Context, from rpc.Peer, in probeRequest) (emptyBody, error) {
 	if err := admission.CheckKnownManager(n.state.Now(), from.Identity, from.Certificate); err != nil {
-		return nothing{}, err
+		return emptyBody{}, err
 	}
 	if n.cfg.Probe == nil {
-		return nothing{}, fsm.Errorf(fsm.Unavailable, "this manager runs no tests")
+		return emptyBody{}, fsm.Errorf(fsm.Unavailable, "this manager runs no tests")
 	}
 
 	if err := n.cfg.Probe(ctx, in.Body); err != nil {
-		return nothing{}, fsm.Errorf(fsm.Invalid, "%s", strings.ToValidUTF8(err.Error(), "?"))
+		return emptyBody{}, fsm.Errorf(fsm.Invalid, "%s", strings.ToValidUTF8(err.Error(), "?"))
 	}
 
-	return nothing{}, nil
+	return emptyBody{}, nil
 }

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	maxAppend = 128 // entries in one message of raft; package transport also limits their size
+	maxAppendEntries = 128 // entries in one message of raft; package transport also limits their size
 
-	// repeatAfter is how often a recurring message of raft is logged. Without a majority, raft
-	// repeats the same five lines with each election.
-	repeatAfter = 6 * time.Hour
+	// raftLogRepeatEvery is how often a recurring message of raft is logged. Without a majority,
+	// raft repeats the same five lines with each election.
+	raftLogRepeatEvery = 6 * time.Hour
 
-	// commitTimeout is how soon followers learn of a commit if nothing else is sent and none of
-	// them asks (see [commit]). Raft takes up to twice as long, and sends a message to each
-	// follower every time.
+	// commitTimeout is how soon followers learn of a commit if the leader sends nothing else, and
+	// no response carries it (see [commit]). Raft takes up to twice as long, and sends a message to
+	// each follower every time.
 	commitTimeout = 50 * time.Millisecond
 )
 
@@ -34,7 +34,7 @@ const (
 func (n *Node) openRaft() (err error) {
 	defer raftstore.RecoverAsDamage(&err, n.cfg.DataDir) // raft panics on logs with gaps
 
-	log := logdedup.NewLogger(n.log.Named("raft"), repeatAfter, "peer", "target", "server-id", "command", "from")
+	log := logdedup.NewLogger(n.log.Named("raft"), raftLogRepeatEvery, "peer", "target", "server-id", "command", "from")
 	n.raftTransport = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.ID)
@@ -42,7 +42,7 @@ func (n *Node) openRaft() (err error) {
 	c.ElectionTimeout = n.cfg.Election
 	c.LeaderLeaseTimeout = n.cfg.LeaderLease
 	c.CommitTimeout = commitTimeout
-	c.MaxAppendEntries = maxAppend
+	c.MaxAppendEntries = maxAppendEntries
 	c.SnapshotInterval = n.cfg.SnapshotInterval
 	c.SnapshotThreshold = n.cfg.SnapshotThreshold
 	c.TrailingLogs = n.cfg.TrailingLogs
@@ -51,7 +51,7 @@ func (n *Node) openRaft() (err error) {
 	c.NoLegacyTelemetry = true
 
 	c.Logger = log
-	if n.raft, err = raft.NewRaft(c, n.replayed, n.store.Log(), n.store, n.store.Snapshots(),
+	if n.raft, err = raft.NewRaft(c, n.raftFSM, n.store.Log(), n.store, n.store.Snapshots(),
 		n.raftTransport); err != nil {
 		return fmt.Errorf("%w: %w", raftstore.ErrDamaged, err)
 	}
@@ -91,7 +91,7 @@ func (n *Node) compactLog(ctx context.Context) {
 
 		// One reading decides both whether to take a snapshot and how much of the log it may keep.
 		entries, bytes := n.store.Growth()
-		if want := n.snapshotRules(entries, bytes); want != n.raft.ReloadableConfig() {
+		if want := n.snapshotSettings(entries, bytes); want != n.raft.ReloadableConfig() {
 			if err := n.raft.ReloadConfig(want); err != nil {
 				n.log.Error("cannot change the snapshot settings of raft", "error", err)
 			}
@@ -109,10 +109,10 @@ func (n *Node) compactLog(ctx context.Context) {
 	}
 }
 
-// snapshotRules returns after how many entries raft takes a snapshot, and how many it then keeps
+// snapshotSettings returns after how many entries raft takes a snapshot, and how many it then keeps
 // in the log. The larger the last snapshot was, the longer the interval. The kept entries are
 // also limited to [Config.SnapshotBytes], if the log has grown by more than that.
-func (n *Node) snapshotRules(entries, bytes int64) raft.ReloadableConfig {
+func (n *Node) snapshotSettings(entries, bytes int64) raft.ReloadableConfig {
 	rules := n.raft.ReloadableConfig()
 	times := min(max(n.store.SnapshotSize()/n.cfg.SnapshotBytes, 1), maxThresholdFactor)
 	rules.SnapshotThreshold = uint64(times) * n.cfg.SnapshotThreshold
@@ -134,7 +134,7 @@ func (n *Node) replayApplied() {
 
 	for index := n.state.Now().Index + 1; index <= last && !n.closed(); {
 		var records []*raft.Log
-		for ; index <= last && len(records) < maxAppend; index++ {
+		for ; index <= last && len(records) < maxAppendEntries; index++ {
 			var record raft.Log
 			if n.store.GetLog(index, &record) != nil {
 				last = index - 1 // replaced by a snapshot
@@ -147,7 +147,7 @@ func (n *Node) replayApplied() {
 		}
 
 		n.store.CountReplayed(records)
-		if !n.replayed.Replay(records) {
+		if !n.raftFSM.Replay(records) {
 			return
 		}
 	}

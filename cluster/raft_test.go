@@ -35,7 +35,7 @@ func TestApplyError(t *testing.T) {
 		var m *rpc.LeaderError
 		isMoved := errors.As(err, &m)
 		if isMoved {
-			err = m.Final()
+			err = m.AsFSMError()
 		}
 		if isMoved != tt.moved || fsm.CodeOf(err) != tt.want {
 			t.Errorf("%v: moved %v, %s", tt.err, isMoved, fsm.CodeOf(err))

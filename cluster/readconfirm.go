@@ -18,7 +18,7 @@ import (
 func (n *Node) verifyLeadership(ctx context.Context, term uint64) error {
 	before := n.servers()
 	if !slices.ContainsFunc(before, isNonvoter) {
-		if err := n.verifyAll(ctx); err != nil {
+		if err := n.verifyWithAllMembers(ctx); err != nil {
 			return err
 		}
 		if slices.Equal(before, n.servers()) {
@@ -116,10 +116,10 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, error) {
 	return index, nil
 }
 
-// verifyAll asks a majority of all members whether this node still leads. Raft does not
+// verifyWithAllMembers asks a majority of all members whether this node still leads. Raft does not
 // answer calls that arrive while it shuts down, so the wait ends with the shutdown.
 // [Node.Close] lets earlier calls be answered first.
-func (n *Node) verifyAll(ctx context.Context) error {
+func (n *Node) verifyWithAllMembers(ctx context.Context) error {
 	if !n.verifications.Begin() {
 		return raft.ErrRaftShutdown
 	}

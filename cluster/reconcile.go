@@ -17,7 +17,7 @@ const (
 	reconcileEvery = time.Second
 	reconcilePause = 100 * time.Millisecond // minimum pause between two passes
 	changeTimeout  = 10 * time.Second       // of one change of raft's configuration
-	byMembers      = "plan:members"
+	membersActor   = "plan:members"
 )
 
 // reconcileMembers updates the status of nodes and raft's configuration until the term ends. It
@@ -33,9 +33,9 @@ func (n *Node) reconcileMembers(term context.Context) {
 
 	for term.Err() == nil {
 		v := n.state.Now()
-		cmds := slices.Concat(r.StatusChanges(v, time.Now()), raiseVersion(v), dropAbandoned(v, time.Now()))
+		cmds := slices.Concat(r.StatusChanges(v, time.Now()), raiseVersion(v), dropAbandonedPieces(v, time.Now()))
 
-		err := n.applyCommands(term, byMembers, cmds)
+		err := n.applyCommands(term, membersActor, cmds)
 		if err != nil && term.Err() == nil {
 			n.log.Warn("cannot record the status of nodes or the new version", "error", err)
 			_ = backoff.Sleep(term, reconcileEvery)
@@ -98,12 +98,12 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	}
 	if members.Damaged(n.heartbeats, servers)[id] {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s",
-			name, raftstore.JoinAgain)
+			name, raftstore.RejoinAdvice)
 	}
 
 	peer, alive := n.heartbeats.Alive(id, time.Now())
-	if alive && peer.Full {
-		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, peer.Disk.Full)
+	if alive && peer.DiskFull {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, peer.Disk.Shortage)
 	}
 
 	return nil

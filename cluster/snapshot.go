@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	maxSnapshot    = 1 << 30
-	restoreTimeout = 5 * time.Minute
+	maxSnapshotBytes = 1 << 30
+	restoreTimeout   = 5 * time.Minute
 )
 
 // SaveSnapshot returns the current state in the format that [Node.RestoreSnapshot] reads.
@@ -58,12 +58,12 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 	case leader == "" || leader == n.cfg.ID:
 		err = &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	default:
-		err = n.calls.changes.Send(ctx, leader, pathRestore, from, &nothing{})
+		err = n.calls.changes.Send(ctx, leader, pathRestore, from, &emptyBody{})
 	}
 
 	var leaderErr *rpc.LeaderError
 	if errors.As(err, &leaderErr) {
-		return leaderErr.Final()
+		return leaderErr.AsFSMError()
 	}
 
 	return err
@@ -71,16 +71,16 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 
 // restore replaces the state, as the leader.
 func (n *Node) restore(ctx context.Context, from io.Reader) error {
-	if n.state.Now().Version() >= replaceSince {
+	if n.state.Now().Version() >= minReplaceVersion {
 		return n.replaceState(ctx, from)
 	}
 
-	data, err := io.ReadAll(io.LimitReader(from, maxSnapshot+1))
+	data, err := io.ReadAll(io.LimitReader(from, maxSnapshotBytes+1))
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "the snapshot cannot be read: %v", err)
 	}
-	if len(data) > maxSnapshot {
-		return fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshot))
+	if len(data) > maxSnapshotBytes {
+		return fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshotBytes))
 	}
 
 	v, err := fsm.ReadSnapshot(bytes.NewReader(data))
@@ -159,7 +159,7 @@ func (n *Node) checkManagers(v *fsm.View) error {
 func (n *Node) raiseEpoch(data []byte, v *fsm.View) (*fsm.View, error) {
 	now := n.state.Now()
 	epoch := max(v.Epoch(), now.Epoch()) + 1
-	e, err := machine.NewEntry(context.Background(), byRestore, &clustercmd.PutSetting{
+	e, err := machine.NewEntry(context.Background(), restoreActor, &clustercmd.PutSetting{
 		Name:  fsm.RecoveryEpoch,
 		Value: strconv.AppendUint(nil, epoch, 10),
 	})
@@ -203,19 +203,19 @@ func (n *Node) handleRestore(w http.ResponseWriter, r *http.Request) {
 		err = n.requireLeader(from)
 	}
 	if err == nil {
-		err = n.restore(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshot))
+		err = n.restore(r.Context(), http.MaxBytesReader(w, r.Body, maxSnapshotBytes))
 	}
 
-	rpc.Reply(w, n.log, nothing{}, err)
+	rpc.Reply(w, n.log, emptyBody{}, err)
 }
 
 const (
-	// replaceSince is the first version of the stored formats that can restore a snapshot
-	// through the log.
-	replaceSince = 2
+	// minReplaceVersion is the first version of the stored formats that can restore a snapshot as a
+	// series of log entries.
+	minReplaceVersion = 2
 
 	abandonedAfter = 10 * time.Minute // a restore without a new piece for so long counts as interrupted
-	byRestore      = "system:restore"
+	restoreActor   = "system:restore"
 )
 
 // replaceState restores a snapshot through the log. A new leader can complete it, and all
@@ -257,11 +257,11 @@ func (n *Node) compressSnapshot(from io.Reader) ([]byte, error) {
 		return nil, err
 	}
 
-	limited := &io.LimitedReader{R: from, N: maxSnapshot + 1}
+	limited := &io.LimitedReader{R: from, N: maxSnapshotBytes + 1}
 	cluster, version, err := fsm.InspectSnapshot(io.TeeReader(limited, w))
 	switch active := n.state.Now().Version(); {
 	case limited.N == 0:
-		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshot))
+		return nil, fsm.Errorf(fsm.Invalid, "the snapshot is larger than %d bytes", int64(maxSnapshotBytes))
 	case err != nil:
 		return nil, fsm.Errorf(fsm.Invalid, "%v", err)
 	case cluster != n.cfg.Cluster:
@@ -301,7 +301,7 @@ func (n *Node) stagePieces(ctx context.Context, upload string, data []byte) erro
 // applyOnce changes the state with a request id, so that a retry after the loss of the leader
 // does not apply the change twice.
 func (n *Node) applyOnce(ctx context.Context, cmd fsm.Command) error {
-	_, err := n.Apply(fsm.WithRequest(ctx, pki.NewID(), nil), byRestore, cmd)
+	_, err := n.Apply(fsm.WithRequest(ctx, pki.NewID(), nil), restoreActor, cmd)
 	return err
 }
 
@@ -316,8 +316,8 @@ func (n *Node) dropPieces(ctx context.Context, upload string) {
 	}
 }
 
-// dropAbandoned deletes the pieces of a snapshot if the last one arrived long ago.
-func dropAbandoned(v *fsm.View, now time.Time) []fsm.Command {
+// dropAbandonedPieces deletes the pieces of a snapshot if the last one arrived long ago.
+func dropAbandonedPieces(v *fsm.View, now time.Time) []fsm.Command {
 	var newest *fsm.Piece
 	for p := range v.Pieces.All() {
 		if newest == nil || p.UpdatedAt > newest.UpdatedAt {

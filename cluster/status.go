@@ -16,7 +16,8 @@ type Leadership struct {
 	LeaderName string
 	LeaderAPI  string // address of its HTTPS API
 	IsLeader   bool   // this member leads
-	// since the last message from the leader; 0 at the leader itself, negative if there was none
+	// LastContact is the time since the last message from the leader. It is 0 on the leader itself,
+	// and negative if there was no message.
 	LastContact time.Duration
 }
 
@@ -40,8 +41,8 @@ type Member struct {
 	LastIndex uint64 // index of its state according to its last heartbeat; 0 without one
 	Differs   bool   // its state differs from the one here at the same index
 	Damaged   bool   // its state differs from that of most members: it must not lead, and counts as failed
-	Full      string // what its disk lacks to accept changes; empty if there is enough
-	Low       string // what its disk will soon lack
+	Full      string // why its disk is too full for changes; empty if it is not
+	Low       string // warns that its disk will soon be too full; usually empty
 	FreeBytes int64  // free space on its disk
 	FreeFiles int64  // free inodes on its disk; 0 also on file systems that create them on demand
 
@@ -116,7 +117,7 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 		p := Member{
 			ID:        string(s.ID),
 			Voter:     s.Suffrage == raft.Voter,
-			Healthy:   alive && !peer.Unreachable && n.heartbeats.KeepsUp(peer.At, peer.Applied),
+			Healthy:   alive && !peer.Unreachable && n.heartbeats.KeepsUp(peer.ReceivedAt, peer.Applied),
 			LastIndex: peer.Applied,
 			Differs:   peer.Diverged,
 		}
@@ -136,8 +137,8 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 		}
 
 		p.Damaged = damaged[p.ID]
-		p.Full = disk.Full
-		p.Low = disk.Low
+		p.Full = disk.Shortage
+		p.Low = disk.Warning
 		p.FreeBytes = disk.Space.Free
 		p.FreeFiles = disk.Space.FreeFiles
 		p.Healthy = p.Healthy && !p.Damaged && p.Full == ""
@@ -161,7 +162,7 @@ func (n *Node) noMajority() *fsm.Error {
 		return nil
 	}
 
-	reached, missing := n.voters()
+	reached, missing := n.votersByReachability()
 	all := len(reached) + len(missing)
 	if len(missing) == 0 || len(reached) > all/2 {
 		return nil
@@ -184,8 +185,9 @@ func (n *Node) noMajority() *fsm.Error {
 	return e
 }
 
-// voters returns the names of the voting managers: those with a recent heartbeat, and the others.
-func (n *Node) voters() (reached, missing []string) {
+// votersByReachability returns the names of the voting managers: those with a recent heartbeat, and
+// the others.
+func (n *Node) votersByReachability() (reached, missing []string) {
 	v, now := n.state.Now(), time.Now()
 	for _, s := range n.servers() {
 		if isNonvoter(s) {
@@ -219,18 +221,18 @@ func (n *Node) reachable(id string, now time.Time) bool {
 	return alive && !peer.Unreachable
 }
 
-// remindEvery is how often the log repeats that there is still no leader.
-const remindEvery = time.Hour
+// noLeaderLogEvery is how often the log repeats that there is still no leader.
+const noLeaderLogEvery = time.Hour
 
-// outage logs when the managers have had no leader for longer than an election takes, and when
-// they have one again.
-type outage struct {
-	since  time.Time // start of the outage; zero if there is none
-	logged time.Time
+// leaderOutage logs when the managers have had no leader for longer than an election takes, and
+// when they have one again.
+type leaderOutage struct {
+	since    time.Time // start of the outage; zero if there is none
+	loggedAt time.Time
 }
 
 // check logs the beginning, continuation or end of an outage. It must be called every second.
-func (o *outage) check(n *Node, now time.Time) {
+func (o *leaderOutage) check(n *Node, now time.Time) {
 	since := n.leader.MissingSince()
 	if since.IsZero() {
 		if !o.since.IsZero() {
@@ -238,20 +240,20 @@ func (o *outage) check(n *Node, now time.Time) {
 				"after", now.Sub(o.since).Round(time.Second))
 		}
 
-		*o = outage{}
+		*o = leaderOutage{}
 		return
 	}
 
-	if now.Sub(since) < electionGrace || now.Sub(o.logged) < remindEvery {
+	if now.Sub(since) < electionGrace || now.Sub(o.loggedAt) < noLeaderLogEvery {
 		return
 	}
 
-	running, missing := n.voters()
+	running, missing := n.votersByReachability()
 	if len(running)+len(missing) == 0 {
 		return // not in a group yet
 	}
 
-	o.since, o.logged = since, now
+	o.since, o.loggedAt = since, now
 	n.log.Warn("the managers have no leader: nothing can be changed", "for",
 		now.Sub(since).Round(time.Second), "running", running, "missing", missing)
 }

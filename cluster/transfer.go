@@ -22,7 +22,7 @@ import (
 // empty, the most suitable one. It returns once the old leader has stepped down. Changes
 // continue a moment later.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
-	return n.atLeader(ctx, pathTransfer, memberRequest{to}, &nothing{}, func(ctx context.Context) error {
+	return n.runOnLeader(ctx, pathTransfer, memberRequest{to}, &emptyBody{}, func(ctx context.Context) error {
 		return n.transfer(ctx, to)
 	})
 }
@@ -31,7 +31,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // rejoins without a vote if it comes back. A manager that is alive would rejoin at once, so
 // it is refused: remove its node from the grid instead, and the group follows.
 func (n *Node) RemoveMember(ctx context.Context, id string) error {
-	return n.atLeader(ctx, pathRemove, memberRequest{id}, &nothing{}, func(context.Context) error {
+	return n.runOnLeader(ctx, pathRemove, memberRequest{id}, &emptyBody{}, func(context.Context) error {
 		return n.removeDead(id)
 	})
 }
@@ -88,23 +88,23 @@ func (n *Node) removeDead(id string) error {
 	return nil
 }
 
-func (n *Node) handleTransfer(ctx context.Context, from rpc.Peer, t memberRequest) (nothing, error) {
+func (n *Node) handleTransfer(ctx context.Context, from rpc.Peer, t memberRequest) (emptyBody, error) {
 	if err := n.requireLeader(from); err != nil {
-		return nothing{}, err
+		return emptyBody{}, err
 	}
-	return nothing{}, n.transfer(ctx, t.ID)
+	return emptyBody{}, n.transfer(ctx, t.ID)
 }
 
-func (n *Node) handleRemove(_ context.Context, from rpc.Peer, t memberRequest) (nothing, error) {
+func (n *Node) handleRemove(_ context.Context, from rpc.Peer, t memberRequest) (emptyBody, error) {
 	if err := n.requireLeader(from); err != nil {
-		return nothing{}, err
+		return emptyBody{}, err
 	}
-	return nothing{}, n.removeDead(t.ID)
+	return emptyBody{}, n.removeDead(t.ID)
 }
 
 const (
 	leaveTimeout         = 3 * time.Second
-	leaveHandOverTimeout = 2 * time.Second // part of it that may be spent on handing over the leadership
+	leaveHandOverTimeout = 2 * time.Second // the part of leaveTimeout for handing over the leadership
 )
 
 // leave hands over the leadership and tells the others that this member leaves, if that is
@@ -114,7 +114,7 @@ func (n *Node) leave() {
 	defer cancel()
 
 	go n.cancelWithoutMajority(ctx, cancel)
-	n.recordRefused(ctx)
+	n.recordRefusedLogins(ctx)
 	if n.raft.State() == raft.Leader {
 		handOverCtx, cancel := context.WithTimeout(ctx, leaveHandOverTimeout)
 		if err := n.transfer(handOverCtx, ""); err != nil {
@@ -185,7 +185,7 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 	}
 	defer release()
 
-	if err := n.awaitLog(ctx, to, term); err != nil {
+	if err := n.awaitCatchUp(ctx, to, term); err != nil {
 		return err
 	}
 	if err := callWithContext(ctx, func() error { return n.raftTransport.StartElection(to, n.cfg.ID) }); err != nil {
@@ -201,14 +201,14 @@ func (n *Node) handOver(ctx context.Context, to string) error {
 			return fmt.Errorf("manager %s was not elected in time", to)
 		}
 
-		waitUntil(ctx, changed, time.Now().Add(maxRetry))
+		waitUntil(ctx, changed, time.Now().Add(maxRetryPause))
 	}
 }
 
-// awaitLog returns once a manager has the whole log of the leader: without it, the
+// awaitCatchUp returns once a manager has the whole log of the leader: without it, the
 // others would not vote for that manager.
-func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
-	retry := backoff.New(firstRetry, maxRetry)
+func (n *Node) awaitCatchUp(ctx context.Context, id string, term uint64) error {
+	retry := backoff.New(firstRetryPause, maxRetryPause)
 	for {
 		var answer transport.FollowerReply
 		err := callWithContext(ctx, func() (err error) {
@@ -220,13 +220,14 @@ func (n *Node) awaitLog(ctx context.Context, id string, term uint64) error {
 			return fmt.Errorf("manager %s did not answer: %w", id, err)
 		case answer.Term != term || !n.leads(term):
 			return raft.ErrNotLeader
-		case answer.Last >= n.raft.LastIndex():
+		case answer.LastIndex >= n.raft.LastIndex():
 			return nil
 		}
 
 		_ = retry.Wait(ctx)
 		if ctx.Err() != nil {
-			return fmt.Errorf("manager %s is too far behind, at entry %d of %d", id, answer.Last, n.raft.LastIndex())
+			return fmt.Errorf("manager %s is too far behind, at entry %d of %d",
+				id, answer.LastIndex, n.raft.LastIndex())
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (n *Node) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) {
 	defer cancel()
 
 	if f.IsLinearizable() {
-		confirmed, err := n.reads.Get(ctx)
+		confirmed, err := n.readRounds.Get(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +51,7 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := n.withDefaultTimeout(ctx)
 	defer cancel()
 
-	retry := backoff.New(firstRetry, maxRetry)
+	retry := backoff.New(firstRetryPause, maxRetryPause)
 	for {
 		changed := n.leader.Changed()
 		index, err := n.requestReadIndex(ctx)
@@ -80,11 +80,11 @@ func (n *Node) requestReadIndex(ctx context.Context) (uint64, error) {
 		return 0, &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
-	callCtx, cancel := n.whileLeaderIs(ctx, leader)
+	callCtx, cancel := n.untilLeaderChanges(ctx, leader)
 	defer cancel()
 
 	var at indexResponse
-	if err := n.calls.changes.Post(callCtx, leader, pathIndex, nothing{}, &at); err != nil {
+	if err := n.calls.changes.Post(callCtx, leader, pathIndex, emptyBody{}, &at); err != nil {
 		return 0, err
 	}
 
@@ -93,7 +93,7 @@ func (n *Node) requestReadIndex(ctx context.Context) (uint64, error) {
 }
 
 // commit identifies the newest entry that a leader has applied in its own term. No later leader
-// can undo it. The zero value carries no information.
+// can undo it. The zero value means that no commit is known.
 //
 // Raft reports commits to followers with the next entries or, if there are none, some time
 // later. A follower that waits until its write or read is visible has just received an answer
@@ -104,8 +104,8 @@ type commit struct {
 	Term  uint64 `cbor:"term"`
 }
 
-// committed returns the newest commit if this node leads.
-func (n *Node) committed() commit {
+// latestCommit returns the newest commit if this node leads.
+func (n *Node) latestCommit() commit {
 	v := n.state.Now()
 
 	// checked after reading the state, so that the entry belongs to the current term
@@ -120,7 +120,7 @@ func (n *Node) committed() commit {
 // arrived. It returns when raft has it, when the state has reached the index anyway, or when
 // ctx ends.
 func (n *Node) learnCommit(ctx context.Context, leader string, c commit) {
-	retry := backoff.New(firstRetry/2, math.MaxInt64) // only ctx limits the pauses
+	retry := backoff.New(firstRetryPause/2, math.MaxInt64) // only ctx limits the pauses
 	for c.Term > 0 && n.state.Now().Index < c.Index && ctx.Err() == nil {
 		if n.raft.LastIndex() >= c.Index {
 			n.raftTransport.InjectCommit(ctx, leader, c.Index, c.Term)

@@ -7,7 +7,8 @@ import (
 	"bcm/fsm"
 )
 
-// waitUntil waits for wake, until a time unless that is zero, or until ctx ends.
+// waitUntil returns when wake fires, the time until has come, or ctx ends. A zero time sets no
+// deadline.
 func waitUntil(ctx context.Context, wake <-chan struct{}, until time.Time) {
 	var alarm <-chan time.Time
 	if !until.IsZero() {

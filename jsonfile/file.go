@@ -40,7 +40,7 @@ func (f File[T]) Decode(data []byte) (T, error) {
 		return v, err
 	}
 	if err := json.Unmarshal(data, &v); err != nil {
-		return v, f.damaged(err)
+		return v, f.damagedError(err)
 	}
 
 	return v, nil
@@ -52,7 +52,7 @@ func (f File[T]) check(data []byte) error {
 		Format int `json:"format"` // files of the first versions have none
 	}
 	if err := json.Unmarshal(data, &head); err != nil {
-		return f.damaged(err)
+		return f.damagedError(err)
 	}
 	if head.Format > f.Format {
 		return fmt.Errorf("%s: %w (it has format %d, this version supports up to %d); install that version",
@@ -62,7 +62,7 @@ func (f File[T]) check(data []byte) error {
 	return nil
 }
 
-func (f File[T]) damaged(err error) error {
+func (f File[T]) damagedError(err error) error {
 	return fmt.Errorf("%s is damaged: %w; restore it from a copy", f.Path, err)
 }
 

@@ -26,7 +26,7 @@ func merge(v any, old []byte, format int) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		keepUnknown(reflect.TypeOf(v), fresh, previous)
+		copyUnknownKeys(reflect.TypeOf(v), fresh, previous)
 	}
 
 	content, ok := fresh.(map[string]any)
@@ -45,9 +45,9 @@ func decode(data []byte) (v any, err error) {
 	return v, d.Decode(&v)
 }
 
-// keepUnknown copies keys from old to fresh if type t does not define them. It treats two list
+// copyUnknownKeys copies keys from old to fresh if type t does not define them. It treats two list
 // elements as the same if their first fields are equal.
-func keepUnknown(t reflect.Type, fresh, old any) {
+func copyUnknownKeys(t reflect.Type, fresh, old any) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -61,7 +61,7 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 
 		for key, value := range previous {
 			if f, known := fieldOf(t, key); known {
-				keepUnknown(f.Type, current[key], value)
+				copyUnknownKeys(f.Type, current[key], value)
 			} else {
 				current[key] = value
 			}
@@ -80,7 +80,7 @@ func keepUnknown(t reflect.Type, fresh, old any) {
 		for _, element := range current {
 			same := func(other any) bool { return sameFirstField(t.Elem(), element, other) }
 			if i := slices.IndexFunc(previous, same); i >= 0 {
-				keepUnknown(t.Elem(), element, previous[i])
+				copyUnknownKeys(t.Elem(), element, previous[i])
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func (l Lock) Check() error {
 		return fmt.Errorf("%w: the public key cannot be read: %w", ErrKey, err)
 	}
 
-	// An attempt with another kind of key only reads the header.
+	// Decrypting with headerProbe only reads the header, and skips the slow scrypt.
 	none := &headerProbe{}
 	_, err := age.Decrypt(bytes.NewReader(l.Identity), none)
 	if err == nil || !none.scrypt {

@@ -20,9 +20,9 @@ import (
 const Version = 1
 
 const (
-	magic       = "bcm recovery kit "
-	maxHead     = 64 << 10 // maximum bytes of an unencrypted line
-	maxContents = 64 << 20 // maximum bytes of the contents without the state
+	magic            = "bcm recovery kit "
+	maxHeadBytes     = 64 << 10 // maximum bytes of an unencrypted line
+	maxContentsBytes = 64 << 20 // maximum bytes of the contents without the state
 )
 
 var (
@@ -53,7 +53,7 @@ type Contents struct {
 	Proof     []byte          `json:"proof"` // see [Key.Proof]
 }
 
-// Node describes a member of the grid, for people who search for its remains after a disaster.
+// Node describes a member of the grid, so that people can find its host and data after a disaster.
 type Node struct {
 	ID      string   `json:"id"`
 	Name    string   `json:"name"`
@@ -115,7 +115,7 @@ type File struct {
 
 // Read reads the unencrypted part of a kit. The error wraps [ErrNoKit], [ErrNewer] or [ErrDamaged].
 func Read(from io.Reader) (*File, error) {
-	r := bufio.NewReaderSize(from, maxHead)
+	r := bufio.NewReaderSize(from, maxHeadBytes)
 	begin, err := r.Peek(len(magic))
 	if err != nil || string(begin) != magic {
 		return nil, ErrNoKit
@@ -174,7 +174,7 @@ func (f *File) Open(key *Key) (Contents, io.ReadCloser, error) {
 
 	r := bufio.NewReaderSize(compressed, 1<<16)
 	state := &stateReader{from: r, close: compressed.Close}
-	info, err := io.ReadAll(io.LimitReader(&firstLineReader{r}, maxContents))
+	info, err := io.ReadAll(io.LimitReader(&firstLineReader{r}, maxContentsBytes))
 	if err == nil {
 		err = json.Unmarshal(info, &c)
 	}

@@ -10,8 +10,9 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// Addresses returns the plain addresses in entries as people write them: with names, with spaces,
-// or several in one. It keeps an entry that it can't read, which [Target.RedactedURL] then refuses.
+// Addresses extracts the bare e-mail addresses from user input. An entry may contain display names,
+// spaces or several addresses. It keeps an entry that it can't read, which [Target.RedactedURL]
+// then refuses.
 func Addresses(entries []string) (all []string) {
 	for _, entry := range entries {
 		list, err := mail.ParseAddressList(entry)
@@ -52,7 +53,7 @@ func (t Target) RedactedURL() (string, error) {
 	}
 
 	if t.URL == "" {
-		return "", nil // the state says whether it needs one
+		return "", nil // the state machine checks whether a URL is required
 	}
 
 	u, err := url.Parse(t.URL)

@@ -17,8 +17,9 @@ import (
 )
 
 // sendChat sends a message to a chat service, given as a URL of the shoutrrr library. If the URL
-// names several chats, each gets its own message. A non-empty only restricts them to those listed.
-func sendChat(ctx context.Context, address string, only []string, m Message) error {
+// names several chats, each gets its own message. If selectedChats is not empty, only those chats
+// get one.
+func sendChat(ctx context.Context, address string, selectedChats []string, m Message) error {
 	u, err := parseChatURL(address)
 	if err != nil {
 		return err
@@ -33,15 +34,15 @@ func sendChat(ctx context.Context, address string, only []string, m Message) err
 		return postChat(ctx, u, m)
 	}
 	if len(chats) == 1 {
-		return postChat(ctx, toChat(u, chats[0]), m)
+		return postChat(ctx, urlForChat(u, chats[0]), m)
 	}
 
 	var failed recipientsError
 	for _, chat := range chats {
-		if len(only) > 0 && !slices.Contains(only, chat) {
+		if len(selectedChats) > 0 && !slices.Contains(selectedChats, chat) {
 			continue
 		}
-		if err := postChat(ctx, toChat(u, chat), m); err != nil {
+		if err := postChat(ctx, urlForChat(u, chat), m); err != nil {
 			failed.add(fmt.Errorf("chat %s: %w", chat, err), chat)
 		}
 	}

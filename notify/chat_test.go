@@ -94,7 +94,7 @@ func TestEachChatGetsItsOwnURL(t *testing.T) {
 
 		var got []string
 		for _, chat := range chatsOf(u) {
-			got = append(got, toChat(u, chat).RawQuery)
+			got = append(got, urlForChat(u, chat).RawQuery)
 		}
 
 		if fmt.Sprint(got) != want {
@@ -125,7 +125,7 @@ func TestLimitsOfUnknownChatService(t *testing.T) {
 	}
 
 	err := Send(t.Context(), Target{Type: receiver.Chat, URL: "generic+" + service.URL + "/closed"}, m)
-	got, ok := errors.AsType[*webhookError](err)
+	got, ok := errors.AsType[*refusalError](err)
 	if !ok || got.retryAfter != 10*time.Minute {
 		t.Errorf("got %#v, want a pause of ten minutes", err)
 	}

@@ -22,9 +22,9 @@ func chatLimit(service string) int {
 	return 3500 // many take 4096, including a title
 }
 
-// halved returns the message with half of its text, for a server that has refused its size. It
-// returns false if the text is too short to be the cause.
-func (m Message) halved() (Message, bool) {
+// withHalfText returns the message with half of its text, for a server that has refused its size.
+// It returns false if the text is too short to be the cause.
+func (m Message) withHalfText() (Message, bool) {
 	const minLength = 400
 	if len(m.Text) < 2*minLength {
 		return m, false

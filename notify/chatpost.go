@@ -17,11 +17,11 @@ import (
 	"bcm/backoff"
 )
 
-// A delivery waits this often for a chat service that asks for a short pause. The retries of the
-// state would take minutes.
+// If a chat service asks for a short pause, the delivery waits and retries at once, within these
+// limits. A regular retry of the notification would take minutes.
 const (
-	maxShortPauses = 3
-	shortPause     = 20 * time.Second
+	maxShortPauses      = 3
+	maxShortPauseLength = 20 * time.Second
 )
 
 // postChat sends the text of a message to one chat, within the service's limits on size and rate.
@@ -29,19 +29,19 @@ func postChat(ctx context.Context, u *url.URL, m Message) error {
 	for pauses := 0; ; {
 		c := &chatClient{client: httpClient(chatTLSConfig(u))}
 		err := c.post(u, m.Text)
-		answer := c.last.Load()
+		answer := c.lastResponse.Load()
 		if err == nil || answer == nil {
 			return err
 		}
 
-		short, ok := m.halved()
+		short, ok := m.withHalfText()
 		if ok && answer.status == http.StatusRequestEntityTooLarge {
 			m = short
 			continue
 		}
 
-		refusal := &webhookError{err.Error(), answer.retryAfter}
-		if answer.retryAfter <= 0 || answer.retryAfter > shortPause || pauses == maxShortPauses {
+		refusal := &refusalError{err.Error(), answer.retryAfter}
+		if answer.retryAfter <= 0 || answer.retryAfter > maxShortPauseLength || pauses == maxShortPauses {
 			return refusal
 		}
 
@@ -55,11 +55,11 @@ func postChat(ctx context.Context, u *url.URL, m Message) error {
 
 // chatClient remembers the last answer of a chat service, which the library's errors don't reveal.
 type chatClient struct {
-	client *client
-	last   atomic.Pointer[chatAnswer]
+	client       *client
+	lastResponse atomic.Pointer[chatResponse]
 }
 
-type chatAnswer struct {
+type chatResponse struct {
 	status     int
 	retryAfter time.Duration
 }
@@ -68,7 +68,7 @@ type chatAnswer struct {
 func (c *chatClient) Do(r *http.Request) (*http.Response, error) {
 	answer, err := c.client.Do(r)
 	if err == nil {
-		c.last.Store(&chatAnswer{answer.StatusCode, retryAfter(answer.Header.Get("Retry-After"))})
+		c.lastResponse.Store(&chatResponse{answer.StatusCode, retryAfter(answer.Header.Get("Retry-After"))})
 	}
 
 	return answer, err
@@ -108,9 +108,9 @@ func chatsOf(u *url.URL) (chats []string) {
 	return slices.Compact(chats)
 }
 
-// toChat returns a URL with only one of its chats. It also drops Telegram's option parsemode: our
-// texts are plain, and Telegram refuses a single _ or < as invalid markup.
-func toChat(u *url.URL, chat string) *url.URL {
+// urlForChat returns a URL with only one of its chats. It also drops Telegram's option parsemode:
+// our texts are plain, and Telegram refuses a single _ or < as invalid markup.
+func urlForChat(u *url.URL, chat string) *url.URL {
 	options := chatOptions(u)
 	query := u.Query()
 	for key := range query {

@@ -20,16 +20,16 @@ type Alert struct {
 	Severity receiver.Severity
 	Text     string
 	Since    fsm.Time // 0 if unknown
-	Outage   bool     // a node has been away since then, and may just be rebooting
+	Outage   bool     // the alert is about an offline node, which may just be rebooting
 }
 
-// alertTracker remembers since when alerts exist, and since when known ones are gone. A new leader
-// begins with an empty one, which only delays notifications.
+// alertTracker remembers when each alert appeared, and when each known alert disappeared. A new
+// leader begins with an empty one, which only delays notifications.
 type alertTracker struct {
-	timing     Timing
-	began      time.Time // of the first update
-	seen, gone map[string]time.Time
-	tried      map[string]time.Time // when each queued notification was last due
+	timing               Timing
+	began                time.Time // of the first update
+	firstSeen, goneSince map[string]time.Time
+	lastDue              map[string]time.Time // when each queued notification was last due
 }
 
 // update compares the current alerts with the known ones. It returns the alerts that have
@@ -41,7 +41,7 @@ func (w *alertTracker) update(v *fsm.View, alerts []Alert, now time.Time) (stabl
 
 	seen := make(map[string]time.Time, len(alerts))
 	for _, a := range mergeByID(alerts) {
-		since, ok := w.seen[a.ID]
+		since, ok := w.firstSeen[a.ID]
 		if !ok {
 			since = now
 		}
@@ -58,7 +58,7 @@ func (w *alertTracker) update(v *fsm.View, alerts []Alert, now time.Time) (stabl
 			continue
 		}
 
-		since, ok := w.gone[known.ID]
+		since, ok := w.goneSince[known.ID]
 		if !ok {
 			since = now
 		}
@@ -69,7 +69,7 @@ func (w *alertTracker) update(v *fsm.View, alerts []Alert, now time.Time) (stabl
 		}
 	}
 
-	w.seen, w.gone = seen, gone
+	w.firstSeen, w.goneSince = seen, gone
 	return stable, ended
 }
 
@@ -100,13 +100,13 @@ func mergeByID(alerts []Alert) (all []Alert) {
 	return all
 }
 
-// due returns the notifications to deliver now, by receiver.
-func (w *alertTracker) due(v *fsm.View, now time.Time) map[string][]*alerting.Notification {
+// dueNotifications returns the notifications to deliver now, by receiver.
+func (w *alertTracker) dueNotifications(v *fsm.View, now time.Time) map[string][]*alerting.Notification {
 	due := make(map[string][]*alerting.Notification)
 	tried := make(map[string]time.Time)
 
 	for one := range v.Notifications.By("status", string(alerting.NotificationQueued)) {
-		tried[one.ID] = cmp.Or(w.tried[one.ID], now)
+		tried[one.ID] = cmp.Or(w.lastDue[one.ID], now)
 		overdue := now.Sub(tried[one.ID]) >= w.timing.RetryWithin
 
 		if overdue || one.RetryAt <= fsm.At(now) {
@@ -115,7 +115,7 @@ func (w *alertTracker) due(v *fsm.View, now time.Time) map[string][]*alerting.No
 		}
 	}
 
-	w.tried = tried
+	w.lastDue = tried
 
 	return due
 }
@@ -124,8 +124,8 @@ func (w *alertTracker) due(v *fsm.View, now time.Time) map[string][]*alerting.No
 // MiB. Thousands of clients can fail at once, so one notification can't always list all alerts.
 const maxChangeSize = 1 << 20
 
-// decide returns the changes that queue notifications and forget alerts that have ended.
-func (n *Notifier) decide(
+// planNotifications returns the changes that queue notifications and forget alerts that have ended.
+func (n *Notifier) planNotifications(
 	v *fsm.View,
 	stable []Alert,
 	ended []string,
@@ -161,8 +161,8 @@ func queueOne(n alerting.NewNotification) *notifycmd.QueueNotifications {
 	return &notifycmd.QueueNotifications{Items: []alerting.NewNotification{n}}
 }
 
-// endAlerts returns the changes that forget ended alerts and tell everybody who knows of them. A
-// change that would be too large is divided.
+// endAlerts returns the changes that forget ended alerts and notify the receivers that were told
+// about them. A change that would be too large is divided.
 func endAlerts(v *fsm.View, ended []string, newID func() string) []*notifycmd.QueueNotifications {
 	q := &notifycmd.QueueNotifications{Ended: ended}
 	size := 0
@@ -272,8 +272,8 @@ func resolvedAlerts(v *fsm.View, r *alerting.Receiver, ended []string) (solved [
 	return solved
 }
 
-// massFailureAlerts is the number of alerts from which a message does not wait for the whole
-// interval.
+// massFailureAlerts is the number of alerts that counts as a mass failure. Its message waits only a
+// tenth of [Timing.Interval].
 const massFailureAlerts = 10
 
 // mayNotify reports whether enough time has passed since a receiver's last message about new
@@ -284,7 +284,7 @@ func (n *Notifier) mayNotify(v *fsm.View, r *alerting.Receiver, unsent []alertin
 		return true // an outage has waited for a reboot already
 	}
 
-	// A mass failure takes a while, so the message after it may have its last few alerts.
+	// The last alerts of a mass failure arrive late, so the next message is also sent sooner.
 	pause := n.cfg.Timing.Interval
 	if len(unsent) >= massFailureAlerts || len(last.Alerts) >= massFailureAlerts {
 		pause /= 10

@@ -34,8 +34,8 @@ type pause struct {
 	updatedAt fsm.Time // of the receiver
 }
 
-// busyNow returns the ids of the receivers with a running delivery.
-func (d *dispatcher) busyNow() map[string]bool {
+// busyReceivers returns the ids of the receivers with a running delivery.
+func (d *dispatcher) busyReceivers() map[string]bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -62,7 +62,7 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiv
 		defer d.mu.Unlock()
 
 		delete(d.busy, r.ID)
-		if e, ok := errors.AsType[*webhookError](err); ok {
+		if e, ok := errors.AsType[*refusalError](err); ok {
 			d.paused[r.ID] = pause{time.Now().Add(min(e.retryAfter, d.cfg.Timing.RetryWithin)), r.UpdatedAt}
 		}
 	})
@@ -91,7 +91,7 @@ func (d *dispatcher) deliver(
 
 		m, ok := messageOf(v, r, n)
 		if !ok {
-			continue // the state withdraws it
+			continue // all its alerts have ended, so the state machine withdraws it
 		}
 
 		pending, _ := partial.Pending(all, n.Error)
@@ -105,7 +105,7 @@ func (d *dispatcher) deliver(
 			pending = refused.addresses
 		}
 
-		if err := d.record(ctx, r, n, failureOf(all, pending, err)); err != nil {
+		if err := d.record(ctx, r, n, failureText(all, pending, err)); err != nil {
 			return err
 		}
 		if err != nil && !onlyAddresses {
@@ -127,9 +127,9 @@ func (d *dispatcher) send(ctx context.Context, t Target, pending []string, m Mes
 	return d.cfg.Send(ctx, t, m)
 }
 
-// failureOf describes a failed attempt, with the recipients that still need the message. It returns
-// "" after a success.
-func failureOf(all, pending []string, err error) string {
+// failureText describes a failed attempt, with the recipients that still need the message. It
+// returns "" after a success.
+func failureText(all, pending []string, err error) string {
 	if err == nil {
 		return ""
 	}

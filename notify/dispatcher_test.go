@@ -101,7 +101,7 @@ func TestWebhookAsksForPause(t *testing.T) {
 		g.send = func(_ Target, m Message) error {
 			g.arrive("hook", m)
 
-			return &webhookError{"busy", 20 * time.Minute}
+			return &refusalError{"busy", 20 * time.Minute}
 		}
 		defer g.lead()()
 

@@ -18,14 +18,16 @@ import (
 type Quorum struct {
 	Manager   string // name of this manager
 	HasLeader bool
-	Reporter  bool // this manager reports for all that can reach each other
+	Reporter  bool // of the managers that reach each other, this one sends the alert
 }
 
-// leaderlessRetry is the initial pause of a delivery without a leader. Each failure doubles it.
-const leaderlessRetry = 15 * time.Second
+// leaderlessRetryPause is the initial pause of a delivery without a leader. Each failure doubles
+// it.
+const leaderlessRetryPause = 15 * time.Second
 
-// WatchLeader tells the receivers when there is no leader, who would send all other messages. Every
-// manager runs it until ctx ends. These messages are not stored, because the state can't change.
+// WatchLeader tells the receivers when there is no leader, since only a leader sends the other
+// notifications. Every manager runs it until ctx ends. These messages are not stored, because the
+// state can't change.
 func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 	tick := time.NewTicker(n.cfg.Timing.CheckEvery)
 	defer tick.Stop()
@@ -117,7 +119,7 @@ func (n *Notifier) notifyDirectly(
 		}, zoneOf(&r.Rule))
 	}
 
-	if !n.keepSending(ctx, r, &t, message(alerting.AlertNotification), solved) {
+	if !n.sendWithRetries(ctx, r, &t, message(alerting.AlertNotification), solved) {
 		return
 	}
 
@@ -130,12 +132,12 @@ func (n *Notifier) notifyDirectly(
 	ctx, cancel := context.WithTimeout(ctx, alerting.GiveUpAfter)
 	defer cancel()
 
-	n.keepSending(ctx, r, &t, message(alerting.ResolvedNotification), nil)
+	n.sendWithRetries(ctx, r, &t, message(alerting.ResolvedNotification), nil)
 }
 
-// keepSending sends a message until all recipients have it, or until stop is closed. It reports
-// whether anybody got it, and removes the others from the target.
-func (n *Notifier) keepSending(
+// sendWithRetries sends a message until all recipients have it, or until stop is closed. It reports
+// whether anybody got it, and removes the recipients that did not from the target.
+func (n *Notifier) sendWithRetries(
 	ctx context.Context,
 	r *alerting.Receiver,
 	t *Target,
@@ -149,8 +151,8 @@ func (n *Notifier) keepSending(
 
 	all := pending.To
 
-	pause := leaderlessRetry
-	retries := backoff.New(2*leaderlessRetry, n.cfg.Timing.RetryWithin)
+	pause := leaderlessRetryPause
+	retries := backoff.New(2*leaderlessRetryPause, n.cfg.Timing.RetryWithin)
 
 	for {
 		if inActiveHours(&r.Rule, time.Now()) {

@@ -23,7 +23,7 @@ var errUnconfirmed = errors.New("it received the message, but did not confirm it
 // Answers of mail servers with a special meaning (RFC 5321, 4.5.3.1.9 and 4.5.3.1.10).
 const (
 	tooManyRecipients = 452
-	tooMuchData       = 552
+	messageTooLarge   = 552
 )
 
 // recipientsError names the addresses or chats that did not get a message. All others got it.
@@ -85,17 +85,17 @@ func (s *MailServer) send(ctx context.Context, to []string, m Message) error {
 
 // sendTogether sends one e-mail to all addresses, or else one to each.
 func (s *MailServer) sendTogether(ctx context.Context, to []string, m Message) error {
-	began, err := s.transact(ctx, to, m)
+	senderAccepted, err := s.sendTransaction(ctx, to, m)
 	settled := err == nil || errors.Is(err, errUnconfirmed) || errors.As(err, new(*recipientsError))
-	if settled || !began || len(to) == 1 {
+	if settled || !senderAccepted || len(to) == 1 {
 		return err
 	}
 
 	// Some servers hang up, or refuse the whole message, because of one address.
 	var failed recipientsError
 	for i, address := range to {
-		began, err := s.transact(ctx, []string{address}, m)
-		if !began {
+		senderAccepted, err := s.sendTransaction(ctx, []string{address}, m)
+		if !senderAccepted {
 			failed.add(err, to[i:]...)
 			break
 		}
@@ -108,32 +108,33 @@ func (s *MailServer) sendTogether(ctx context.Context, to []string, m Message) e
 	return failed.orNil()
 }
 
-// transact sends one e-mail, and shortens it until the server accepts its size. began reports
-// whether the server accepted the sender, so that an error may be due to a recipient.
-func (s *MailServer) transact(ctx context.Context, to []string, m Message) (began bool, err error) {
-	err = s.session(ctx, func(c *smtp.Client) error {
-		if err := s.begin(c, to); err != nil {
+// sendTransaction sends one e-mail, and shortens it until the server accepts its size.
+// senderAccepted reports whether the server accepted the sender, so that an error may be due to a
+// recipient.
+func (s *MailServer) sendTransaction(ctx context.Context, to []string, m Message) (senderAccepted bool, err error) {
+	err = s.withSession(ctx, func(c *smtp.Client) error {
+		if err := s.beginTransaction(c, to); err != nil {
 			return err
 		}
 
-		began = true
+		senderAccepted = true
 
 		return s.submit(c, to, m)
 	})
 
 	answer, ok := errors.AsType[*textproto.Error](err)
-	if !ok || answer.Code != tooMuchData {
-		return began, err
+	if !ok || answer.Code != messageTooLarge {
+		return senderAccepted, err
 	}
-	if short, ok := m.halved(); ok {
-		return s.transact(ctx, to, short)
+	if short, ok := m.withHalfText(); ok {
+		return s.sendTransaction(ctx, to, short)
 	}
 
-	return began, err
+	return senderAccepted, err
 }
 
-// begin starts a transaction by naming the sender.
-func (s *MailServer) begin(c *smtp.Client, to []string) error {
+// beginTransaction starts a transaction by naming the sender.
+func (s *MailServer) beginTransaction(c *smtp.Client, to []string) error {
 	from := s.senderAddress()
 	c.SkipSMTPUTF8(isASCII(from + strings.Join(to, ""))) // later hops may lack the extension
 
@@ -171,7 +172,7 @@ func (s *MailServer) submit(c *smtp.Client, to []string, m Message) error {
 		if answer.Code == tooManyRecipients {
 			refused.postponed = append(refused.postponed, address)
 		}
-		if answer.Code >= 500 { // the receiver's rule may exclude the alert about it
+		if answer.Code >= 500 { // tell the others here, since their rule may filter out the alert about it
 			m.Text += "\n\nThe mail server refused to deliver this message to " + address + "."
 		}
 	}

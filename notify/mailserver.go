@@ -147,8 +147,8 @@ func isASCII(text string) bool {
 // quitTimeout bounds the wait for the answer to QUIT.
 const quitTimeout = 10 * time.Second
 
-// session connects to the server, logs in, calls use and disconnects.
-func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) error {
+// withSession connects to the server, logs in, calls use and disconnects.
+func (s *MailServer) withSession(ctx context.Context, use func(*smtp.Client) error) error {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 
@@ -159,7 +159,7 @@ func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) 
 
 	c, err := client.DialToSMTPClientWithContext(ctx)
 	if err != nil {
-		return s.explain(cmp.Or(ctx.Err(), err))
+		return s.explainDialError(cmp.Or(ctx.Err(), err))
 	}
 
 	err = use(c)
@@ -176,8 +176,8 @@ func (s *MailServer) session(ctx context.Context, use func(*smtp.Client) error) 
 // Check connects to the server, logs in, and asks whether it takes e-mails from the sender to some
 // addresses. It sends nothing.
 func (s *MailServer) Check(ctx context.Context, to ...string) error {
-	return s.session(ctx, func(c *smtp.Client) error {
-		if err := s.begin(c, to); err != nil {
+	return s.withSession(ctx, func(c *smtp.Client) error {
+		if err := s.beginTransaction(c, to); err != nil {
 			return err
 		}
 
@@ -191,8 +191,8 @@ func (s *MailServer) Check(ctx context.Context, to ...string) error {
 	})
 }
 
-// explain says what to do about a failed connection to the mail server.
-func (s *MailServer) explain(err error) error {
+// explainDialError says what to do about a failed connection to the mail server.
+func (s *MailServer) explainDialError(err error) error {
 	network, ok := errors.AsType[*net.OpError](err)
 	silent := ok && network.Op == "read" && network.Timeout()
 

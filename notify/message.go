@@ -12,7 +12,7 @@ import (
 	"bcm/fsm/alerting"
 )
 
-// Message is what a receiver gets.
+// Message is a notification, rendered for delivery to a receiver.
 type Message struct {
 	ID      string // of the notification; the same if it is delivered again
 	Cluster string // id of the cluster
@@ -123,8 +123,8 @@ func Subject(n *alerting.Notification) string {
 // maxSummary is the maximum length of a summary in characters.
 const maxSummary = 120
 
-// summary returns the first sentence of the first alert, which tells the harm, and how many more
-// there are.
+// summary returns the first sentence of the first alert, which states the problem, and how many
+// more there are.
 func summary(alerts []alerting.NotifiedAlert) string {
 	first, _, _ := strings.Cut(alerts[0].Text, ". ")
 	first, _, _ = strings.Cut(first, "\n")

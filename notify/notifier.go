@@ -21,7 +21,7 @@ type Cluster interface {
 	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 }
 
-// Config has what a [Notifier] needs. All fields are required.
+// Config contains the dependencies of a [Notifier]. All fields are required.
 type Config struct {
 	Cluster Cluster
 	Alerts  func(v *fsm.View) ([]Alert, error) // the current alerts, the most severe first
@@ -76,7 +76,7 @@ func (n *Notifier) Run(term context.Context) error {
 
 // runOnce queues notifications about what has changed, and delivers those that are due.
 func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) error {
-	busy := d.busyNow() // before the view, which then has the records of all finished deliveries
+	busy := d.busyReceivers() // read first, so that the view includes the result of each finished delivery
 	v, err := n.cfg.Cluster.View(ctx, fsm.Local())
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 	now := time.Now()
 	stable, ended := w.update(v, alerts, now)
 	ended = slices.DeleteFunc(ended, func(id string) bool { return isBeingDelivered(v, id, busy) })
-	changes := n.decide(v, stable, ended, now)
+	changes := n.planNotifications(v, stable, ended, now)
 
 	reports, err := n.dueReports(v, alerts, now)
 	if err != nil {
@@ -113,7 +113,7 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 		}
 	}
 
-	for id, queue := range w.due(v, now) {
+	for id, queue := range w.dueNotifications(v, now) {
 		r, ok := v.Receivers.Get(id)
 		if ok && r.Enabled && !busy[id] {
 			d.start(ctx, v, r, queue)
@@ -127,7 +127,7 @@ func (n *Notifier) runOnce(ctx context.Context, w *alertTracker, d *dispatcher) 
 func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*notifycmd.QueueNotifications, error) {
 	reportText := sync.OnceValues(func() (string, error) {
 		clients, err := n.cfg.Protection(v)
-		return report(v, clients, alerts, now), err
+		return dailyReport(v, clients, alerts, now), err
 	})
 
 	var changes []*notifycmd.QueueNotifications
@@ -162,23 +162,23 @@ func isBeingDelivered(v *fsm.View, alert string, busy map[string]bool) bool {
 	})
 }
 
-// TargetOf returns where the messages of a receiver go. open decrypts a secret of the state.
+// TargetOf returns where the messages of a receiver go. unseal decrypts a secret of the state.
 func TargetOf(
 	v *fsm.View,
 	r *alerting.Receiver,
-	open func(sealed []byte, place string) (string, error),
+	unseal func(sealed []byte, place string) (string, error),
 ) (t Target, err error) {
 	t = Target{Type: r.Type, To: r.To}
 	if r.Type == receiver.Email {
-		t.Mail, err = MailServerOf(v, open)
+		t.Mail, err = MailServerOf(v, unseal)
 		return t, err
 	}
 
-	if t.URL, err = open(r.Sealed, "receiver/"+r.ID); err != nil {
+	if t.URL, err = unseal(r.Sealed, "receiver/"+r.ID); err != nil {
 		return t, err
 	}
 	if len(r.Key) > 0 {
-		t.Key, err = open(r.Key, "receiver/"+r.ID)
+		t.Key, err = unseal(r.Key, "receiver/"+r.ID)
 	}
 
 	return t, err

@@ -34,9 +34,9 @@ func (p *Protection) summary() string {
 	}
 }
 
-// report returns the daily report: a subject line, and which clients are not protected, what ran,
-// what failed and what fills up.
-func report(v *fsm.View, clients Protection, alerts []Alert, now time.Time) string {
+// dailyReport returns the daily report: a subject line, and which clients are not protected, what
+// ran, what failed and what fills up.
+func dailyReport(v *fsm.View, clients Protection, alerts []Alert, now time.Time) string {
 	counts, failed := lastDayResults(v, now)
 	var full, others []string
 	for _, a := range alerts {
@@ -110,15 +110,15 @@ func lastDayResults(v *fsm.View, now time.Time) (counts statusCounts, failed []s
 
 		counts[result]++
 		if result == fsm.Failed {
-			failed = append(failed, fmt.Sprintf("%s: %s", nameOf(v, b), b.Error))
+			failed = append(failed, fmt.Sprintf("%s: %s", backupLabel(v, b), b.Error))
 		}
 	}
 
 	return counts, failed
 }
 
-// nameOf names the task of a backup, or else its client.
-func nameOf(v *fsm.View, b *catalog.Backup) string {
+// backupLabel names the task of a backup, or else its client.
+func backupLabel(v *fsm.View, b *catalog.Backup) string {
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		return t.Name
 	}

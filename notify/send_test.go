@@ -354,7 +354,7 @@ func TestAdviceAboutMailServer(t *testing.T) {
 		"--security tls": &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded},
 		"another name":   &tls.CertificateVerificationError{Err: otherName},
 	} {
-		if got := new(MailServer).explain(err); !strings.Contains(got.Error(), want) {
+		if got := new(MailServer).explainDialError(err); !strings.Contains(got.Error(), want) {
 			t.Errorf("got %v, want %q", got, want)
 		}
 	}

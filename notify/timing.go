@@ -2,7 +2,7 @@ package notify
 
 import "time"
 
-// Timing has the pauses of a [Notifier].
+// Timing contains the delays and intervals of a [Notifier].
 type Timing struct {
 	// Delay is how long an alert must exist before anybody is told, and how long it must be
 	// gone before its problem counts as solved.
@@ -13,8 +13,8 @@ type Timing struct {
 	// CheckEvery is the time between two checks of the alerts; it must be positive. A new leader
 	// waits as long before its first one, so that the last leader can record what it has delivered.
 	CheckEvery time.Duration
-	// RetryWithin is the longest time between two attempts to deliver a notification. It limits the
-	// growing pause that the state plans.
+	// RetryWithin is the longest time between two attempts to deliver a notification. It caps the
+	// backoff that is stored with the notification.
 	RetryWithin time.Duration
 }
 

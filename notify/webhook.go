@@ -121,7 +121,7 @@ func sendWebhook(ctx context.Context, url, key string, m Message) error {
 // repetitions.
 func sendSmaller(ctx context.Context, url, key string, m Message, refusal error) error {
 	if len(m.Alerts) < 2 {
-		short, ok := m.halved()
+		short, ok := m.withHalfText()
 		if !ok {
 			return refusal
 		}
@@ -142,19 +142,19 @@ func sendSmaller(ctx context.Context, url, key string, m Message, refusal error)
 	return nil
 }
 
-// webhookError is the answer of a webhook or chat service that did not accept a message.
-type webhookError struct {
+// refusalError is the answer of a webhook or chat service that did not accept a message.
+type refusalError struct {
 	text       string
 	retryAfter time.Duration // the pause that it asks for
 }
 
 // Error returns the answer, and what to do about it.
-func (e *webhookError) Error() string { return e.text }
+func (e *refusalError) Error() string { return e.text }
 
-// refusalOf explains an answer that is no success.
-func refusalOf(answer *http.Response) *webhookError {
+// refusalOf turns an unsuccessful HTTP response into an error with advice.
+func refusalOf(answer *http.Response) *refusalError {
 	excerpt, _ := io.ReadAll(io.LimitReader(answer.Body, 200)) //nolint:errcheck // it only explains the status
-	e := &webhookError{
+	e := &refusalError{
 		text:       "the webhook answered " + answer.Status,
 		retryAfter: retryAfter(answer.Header.Get("Retry-After")),
 	}

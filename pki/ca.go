@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// caLife is how long the authority of a cluster is valid.
-const caLife = 10 * 365 * 24 * time.Hour
+// caLifetime is how long the authority of a cluster is valid.
+const caLifetime = 10 * 365 * 24 * time.Hour
 
 // CA is the certificate authority of one cluster. It is immutable and safe for concurrent use. It
 // contains the private key, but never prints it.
@@ -49,7 +49,7 @@ func NewCA(cluster string, now time.Time) (*CA, error) {
 		Subject:               pkix.Name{CommonName: "bcm " + cluster},
 		URIs:                  []*url.URL{clusterURI(cluster)},
 		NotBefore:             now.Add(-Backdate),
-		NotAfter:              now.Add(caLife),
+		NotAfter:              now.Add(caLifetime),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -275,7 +275,7 @@ func clusterOf(cert *x509.Certificate) (string, error) {
 }
 
 func parseBundle(bundlePEM []byte) ([]*x509.Certificate, error) {
-	blocks, err := allPEM(bundlePEM, pemCert)
+	blocks, err := decodeAllPEM(bundlePEM, pemCert)
 	if err != nil {
 		return nil, err
 	}

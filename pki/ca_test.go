@@ -47,7 +47,7 @@ func TestSign(t *testing.T) {
 			ManagerLife,
 		))
 
-		return must[*x509.Certificate](t)(x509.ParseCertificate(must[[]byte](t)(onePEM(certPEM, pemCert))))
+		return must[*x509.Certificate](t)(x509.ParseCertificate(must[[]byte](t)(decodeOnePEM(certPEM, pemCert))))
 	}
 
 	cert := sign()
@@ -98,7 +98,7 @@ func TestSignRefusesRequests(t *testing.T) {
 	}
 
 	// Change the signature at the end of the request.
-	stolen := must[[]byte](t)(onePEM(good, pemCSR))
+	stolen := must[[]byte](t)(decodeOnePEM(good, pemCSR))
 	stolen[len(stolen)-3] ^= 1
 	for name, csr := range map[string][]byte{
 		"key Ed25519":     csrOf(ed),
@@ -170,7 +170,7 @@ func TestSignRefusesTimes(t *testing.T) {
 	}{
 		"no life":                 {now, 0},
 		"negative life":           {now, -time.Second},
-		"authority expired":       {now.Add(caLife), AgentLife},
+		"authority expired":       {now.Add(caLifetime), AgentLife},
 		"authority not yet valid": {now.Add(-2 * Backdate), AgentLife},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -187,13 +187,13 @@ func TestCertificateEndsWithItsAuthority(t *testing.T) {
 	ca := must[*CA](t)(NewCA("c1", now))
 	key := must[[]byte](t)(NewKey())
 	cert := must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil,
-		now.Add(caLife-time.Hour), AgentLife))
+		now.Add(caLifetime-time.Hour), AgentLife))
 
 	var h Holder
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := h.Certificate().NotAfter, now.Add(caLife); !got.Equal(want) {
+	if got, want := h.Certificate().NotAfter, now.Add(caLifetime); !got.Equal(want) {
 		t.Errorf("valid until %v, the authority until %v", got, want)
 	}
 }

@@ -11,12 +11,12 @@ import (
 
 // parseChain reads certificates in any order. In the result, each one is signed by the next.
 func parseChain(certPEM []byte) ([]*x509.Certificate, error) {
-	blocks, err := allPEM(withoutKeys(certPEM), pemCert)
+	blocks, err := decodeAllPEM(withoutKeys(certPEM), pemCert)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrChain, err)
 	}
 
-	if len(blocks) > maxChain {
+	if len(blocks) > maxChainLength {
 		return nil, fmt.Errorf("%w: it contains %d certificates; give only the server's own and its chain",
 			ErrChain, len(blocks))
 	}
@@ -37,8 +37,9 @@ func parseChain(certPEM []byte) ([]*x509.Certificate, error) {
 	return sortChain(certs)
 }
 
-// maxChain limits the certificates in one file, because sorting checks each against all others.
-const maxChain = 32
+// maxChainLength limits the certificates in one file, because sorting checks each against all
+// others.
+const maxChainLength = 32
 
 // sortChain returns the server's certificate, followed by its issuers. If an authority has two
 // certificates, as with cross-signing, it uses the first and may leave out the other.

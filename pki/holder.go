@@ -70,7 +70,7 @@ func sameNode(a, b Identity) bool {
 }
 
 func parseCredentials(certPEM, keyPEM, bundlePEM []byte) (*credentials, error) {
-	der, err := onePEM(certPEM, pemCert)
+	der, err := decodeOnePEM(certPEM, pemCert)
 	if err != nil {
 		return nil, err
 	}
@@ -244,15 +244,15 @@ const MemberName = "member.bcm.internal"
 
 // HTTPSTLS returns the configuration of the port for people and joining nodes: TLS 1.2 or
 // newer, no client certificate, HTTP/2 or HTTP/1.1. It sends the bundle after the certificate,
-// which [PinnedTLS] needs. other selects the certificate for the requested server name, except
-// for [MemberName]. If other is nil or returns nil, the node's own certificate is used.
-func (h *Holder) HTTPSTLS(other func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
+// which [PinnedTLS] needs. selectCert selects the certificate for the requested server name, except
+// for [MemberServerName]. If selectCert is nil or returns nil, the node's own certificate is used.
+func (h *Holder) HTTPSTLS(selectCert func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if other != nil && hello.ServerName != MemberName {
-				if cert := other(hello); cert != nil {
+			if selectCert != nil && hello.ServerName != MemberName {
+				if cert := selectCert(hello); cert != nil {
 					return cert, nil
 				}
 			}

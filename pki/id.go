@@ -17,19 +17,19 @@ const (
 // NewID returns a random id of 128 bits as 26 characters a-z and 2-7.
 func NewID() string {
 	var b [idBytes]byte
-	mustRead(b[:])
+	fillRandom(b[:])
 	return base32Lower.EncodeToString(b[:])
 }
 
 // NewSecret returns 256 random bits, e.g. for a [Key] or a gossip key.
 func NewSecret() [32]byte {
 	var b [secretBytes]byte
-	mustRead(b[:])
+	fillRandom(b[:])
 	return b
 }
 
-// mustRead fills b with random bytes. crypto/rand ends the process instead of returning an error.
-func mustRead(b []byte) { _, _ = rand.Read(b) }
+// fillRandom fills b with random bytes. crypto/rand ends the process instead of returning an error.
+func fillRandom(b []byte) { _, _ = rand.Read(b) }
 
 // validName reports whether s can be part of an identity URI: 1 to 63 characters a-z, 0-9 and
 // '-', not beginning with '-'. None of them needs escaping, so each identity has exactly one

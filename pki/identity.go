@@ -18,7 +18,8 @@ var ErrIdentity = errors.New("not a valid node identity")
 type Kind string
 
 const (
-	// Agent is a node that connects to managers and storages, and is no member of the raft group.
+	// Agent is a node that connects to managers and storages, and is not a member of the raft
+	// group.
 	Agent Kind = "agent"
 	// Manager is a node that may be a member of the raft group.
 	Manager Kind = "manager"

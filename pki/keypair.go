@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// HTTPSLife is how long a pair from the cluster's authority is valid. It is long enough for a
-// server to outlast an outage of the cluster.
+// HTTPSLife is how long an HTTPS certificate from the cluster's authority is valid. It is long
+// enough for a server to outlast an outage of the cluster.
 const HTTPSLife = 90 * 24 * time.Hour
 
 var (
@@ -226,7 +226,7 @@ func keyOfLeaf(leaf *x509.Certificate, keyPEM []byte) ([]byte, error) {
 			ErrPairKey)
 	}
 
-	key := readKey(keys[0].Bytes)
+	key := parseAnyKey(keys[0].Bytes)
 	if key == nil {
 		return nil, fmt.Errorf("%w: it is neither in PKCS #8 nor in PKCS #1 or SEC 1 format", ErrPairKey)
 	}
@@ -239,8 +239,9 @@ func keyOfLeaf(leaf *x509.Certificate, keyPEM []byte) ([]byte, error) {
 	return pem.EncodeToMemory(keys[0]), nil
 }
 
-// readKey reads a private key in any of the usual formats. It returns nil if the format is unknown.
-func readKey(der []byte) crypto.Signer {
+// parseAnyKey reads a private key in any of the usual formats. It returns nil if the format is
+// unknown.
+func parseAnyKey(der []byte) crypto.Signer {
 	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
 		signer, _ := key.(crypto.Signer)
 		return signer

@@ -73,7 +73,7 @@ func NewCSR(keyPEM []byte, hosts ...string) (csrPEM []byte, err error) {
 // RequestedHosts returns the names and addresses in a certificate request. The error wraps
 // [ErrKey].
 func RequestedHosts(csrPEM []byte) ([]string, error) {
-	der, err := onePEM(csrPEM, pemCSR)
+	der, err := decodeOnePEM(csrPEM, pemCSR)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 }
 
 func parseKey(keyPEM []byte) (*ecdsa.PrivateKey, error) {
-	der, err := onePEM(keyPEM, pemKey)
+	der, err := decodeOnePEM(keyPEM, pemKey)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func parseKey(keyPEM []byte) (*ecdsa.PrivateKey, error) {
 }
 
 func parseCSR(csrPEM []byte) (*ecdsa.PublicKey, error) {
-	der, err := onePEM(csrPEM, pemCSR)
+	der, err := decodeOnePEM(csrPEM, pemCSR)
 	if err != nil {
 		return nil, err
 	}
@@ -144,9 +144,9 @@ func parseCSR(csrPEM []byte) (*ecdsa.PublicKey, error) {
 	return key, nil
 }
 
-// onePEM returns the content of a text with exactly one PEM block of a type.
-func onePEM(text []byte, kind string) ([]byte, error) {
-	blocks, err := allPEM(text, kind)
+// decodeOnePEM returns the content of a text with exactly one PEM block of a type.
+func decodeOnePEM(text []byte, kind string) ([]byte, error) {
+	blocks, err := decodeAllPEM(text, kind)
 	if err != nil {
 		return nil, err
 	}
@@ -157,10 +157,10 @@ func onePEM(text []byte, kind string) ([]byte, error) {
 	return blocks[0], nil
 }
 
-// allPEM returns the contents of all PEM blocks in a text, which must have the same type. It
+// decodeAllPEM returns the contents of all PEM blocks in a text, which must have the same type. It
 // returns an error if a block is unreadable: a bundle without one of its certificates would be
 // a different bundle.
-func allPEM(text []byte, kind string) ([][]byte, error) {
+func decodeAllPEM(text []byte, kind string) ([][]byte, error) {
 	var blocks [][]byte
 	begins := bytes.Count(text, []byte("-----BEGIN "))
 

@@ -14,9 +14,9 @@ import (
 // ErrHash is wrapped when a stored password hash is invalid or uses unacceptable parameters.
 var ErrHash = errors.New("unusable password hash")
 
-// phc is a password hash in the PHC string format:
+// passwordHash is a password hash in the PHC string format:
 // $argon2id$v=19$m=<KiB>,t=<passes>,p=<lanes>$<salt>$<key>.
-type phc struct {
+type passwordHash struct {
 	memory uint32 // KiB
 	passes uint32
 	lanes  uint8
@@ -27,37 +27,37 @@ type phc struct {
 // Parameters of new hashes. Each hash takes 19 MiB and about 30 ms of processor time. With more
 // memory, many simultaneous logins could exhaust a manager.
 const (
-	argonMemory = 19 * 1024
-	argonPasses = 2
-	argonLanes  = 1
-	argonSalt   = 16
-	argonKey    = 32
+	argonMemory    = 19 * 1024
+	argonPasses    = 2
+	argonLanes     = 1
+	argonSaltBytes = 16
+	argonKeyBytes  = 32
 )
 
 // Limits for the parameters of stored hashes. An imported hash must not be able to use up a
 // manager's memory or time.
 const (
-	maxPHC    = 256
-	maxMemory = 64 * 1024
-	maxPasses = 8
-	maxLanes  = 4
-	minSalt   = 8
-	minKey    = 16
-	maxBytes  = 64
+	maxHashLength     = 256
+	maxMemory         = 64 * 1024
+	maxPasses         = 8
+	maxLanes          = 4
+	minSaltBytes      = 8
+	minKeyBytes       = 16
+	maxSaltOrKeyBytes = 64
 )
 
 // HashPassword returns the argon2id hash of a password with a new random salt. It takes 19 MiB
 // and tens of milliseconds, so the caller must limit the number of concurrent calls.
 func HashPassword(password string) string {
-	h := phc{
+	h := passwordHash{
 		memory: argonMemory,
 		passes: argonPasses,
 		lanes:  argonLanes,
-		salt:   make([]byte, argonSalt),
+		salt:   make([]byte, argonSaltBytes),
 	}
 
-	mustRead(h.salt)
-	h.key = h.derive(password, argonKey)
+	fillRandom(h.salt)
+	h.key = h.derive(password, argonKeyBytes)
 	return h.String()
 }
 
@@ -73,57 +73,57 @@ func CheckPassword(hash, password string) (ok bool, rehash bool, err error) {
 	key := h.derive(password, len(h.key))
 	ok = subtle.ConstantTimeCompare(key, h.key) == 1
 	rehash = h.memory != argonMemory || h.passes != argonPasses || h.lanes != argonLanes ||
-		len(h.salt) != argonSalt || len(h.key) != argonKey
+		len(h.salt) != argonSaltBytes || len(h.key) != argonKeyBytes
 
 	return ok, rehash, nil
 }
 
-func (h phc) derive(password string, size int) []byte {
+func (h passwordHash) derive(password string, size int) []byte {
 	return argon2.IDKey([]byte(password), h.salt, h.passes, h.memory, h.lanes, uint32(size))
 }
 
 // String returns the only text that parsePHC accepts for h.
-func (h phc) String() string {
+func (h passwordHash) String() string {
 	b64 := base64.RawStdEncoding
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version,
 		h.memory, h.passes, h.lanes, b64.EncodeToString(h.salt), b64.EncodeToString(h.key))
 }
 
 // parsePHC parses a hash. It refuses parameters beyond the limits before anything is computed.
-func parsePHC(s string) (phc, error) {
-	if len(s) > maxPHC {
-		return phc{}, fmt.Errorf("%w: it is longer than %d characters", ErrHash, maxPHC)
+func parsePHC(s string) (passwordHash, error) {
+	if len(s) > maxHashLength {
+		return passwordHash{}, fmt.Errorf("%w: it is longer than %d characters", ErrHash, maxHashLength)
 	}
 
 	parts := strings.Split(s, "$")
 	if len(parts) != 6 || parts[0] != "" || parts[1] != "argon2id" {
-		return phc{}, fmt.Errorf("%w: it is not argon2id in PHC format", ErrHash)
+		return passwordHash{}, fmt.Errorf("%w: it is not argon2id in PHC format", ErrHash)
 	}
 	if parts[2] != "v="+strconv.Itoa(argon2.Version) {
-		return phc{}, fmt.Errorf("%w: it does not use argon2 version %d", ErrHash, argon2.Version)
+		return passwordHash{}, fmt.Errorf("%w: it does not use argon2 version %d", ErrHash, argon2.Version)
 	}
 
 	h, err := parseCost(parts[3])
 	if err != nil {
-		return phc{}, err
+		return passwordHash{}, err
 	}
-	if h.salt, err = parseBytes("salt", parts[4], minSalt); err != nil {
-		return phc{}, err
+	if h.salt, err = parseBytes("salt", parts[4], minSaltBytes); err != nil {
+		return passwordHash{}, err
 	}
-	if h.key, err = parseBytes("key", parts[5], minKey); err != nil {
-		return phc{}, err
+	if h.key, err = parseBytes("key", parts[5], minKeyBytes); err != nil {
+		return passwordHash{}, err
 	}
 	if h.String() != s {
-		return phc{}, fmt.Errorf("%w: it is not in canonical form", ErrHash)
+		return passwordHash{}, fmt.Errorf("%w: it is not in canonical form", ErrHash)
 	}
 
 	return h, nil
 }
 
-func parseCost(s string) (phc, error) {
+func parseCost(s string) (passwordHash, error) {
 	fields := strings.Split(s, ",")
 	if len(fields) != 3 {
-		return phc{}, fmt.Errorf("%w: its parameters must be m, t and p", ErrHash)
+		return passwordHash{}, fmt.Errorf("%w: its parameters must be m, t and p", ErrHash)
 	}
 
 	limits := [3]struct {
@@ -136,20 +136,21 @@ func parseCost(s string) (phc, error) {
 		digits, ok := strings.CutPrefix(fields[i], limit.name)
 		n, err := strconv.ParseUint(digits, 10, 32)
 		if !ok || err != nil || n < limit.min || n > limit.max {
-			return phc{}, fmt.Errorf("%w: parameter %d must be %s%d to %d",
+			return passwordHash{}, fmt.Errorf("%w: parameter %d must be %s%d to %d",
 				ErrHash, i+1, limit.name, limit.min, limit.max)
 		}
 
 		values[i] = n
 	}
 
-	h := phc{
+	h := passwordHash{
 		memory: uint32(values[0]),
 		passes: uint32(values[1]),
 		lanes:  uint8(values[2]),
 	}
 	if h.memory < 8*uint32(h.lanes) {
-		return phc{}, fmt.Errorf("%w: %d KiB of memory are not enough for %d lanes", ErrHash, h.memory, h.lanes)
+		return passwordHash{}, fmt.Errorf("%w: %d KiB of memory are not enough for %d lanes",
+			ErrHash, h.memory, h.lanes)
 	}
 
 	return h, nil
@@ -157,8 +158,10 @@ func parseCost(s string) (phc, error) {
 
 func parseBytes(what, s string, minBytes int) ([]byte, error) {
 	b, err := base64.RawStdEncoding.Strict().DecodeString(s)
-	if err != nil || len(b) < minBytes || len(b) > maxBytes {
-		return nil, fmt.Errorf("%w: its %s must be %d to %d bytes in base64", ErrHash, what, minBytes, maxBytes)
+	if err != nil || len(b) < minBytes || len(b) > maxSaltOrKeyBytes {
+		return nil, fmt.Errorf("%w: its %s must be %d to %d bytes in base64",
+			ErrHash, what, minBytes, maxSaltOrKeyBytes)
 	}
+
 	return b, nil
 }

@@ -38,13 +38,13 @@ func TestPassword(t *testing.T) {
 
 // TestPasswordParameters checks that each parameter affects the hash.
 func TestPasswordParameters(t *testing.T) {
-	for name, change := range map[string]func(*phc){
-		"memory": func(h *phc) { h.memory *= 2 },
-		"passes": func(h *phc) { h.passes++ },
-		"lanes":  func(h *phc) { h.lanes++ },
-		"salt":   func(h *phc) { h.salt = append([]byte("x"), h.salt...) },
+	for name, change := range map[string]func(*passwordHash){
+		"memory": func(h *passwordHash) { h.memory *= 2 },
+		"passes": func(h *passwordHash) { h.passes++ },
+		"lanes":  func(h *passwordHash) { h.lanes++ },
+		"salt":   func(h *passwordHash) { h.salt = append([]byte("x"), h.salt...) },
 	} {
-		h := phc{
+		h := passwordHash{
 			memory: 64,
 			passes: 1,
 			lanes:  1,

@@ -13,8 +13,9 @@ var ErrWeak = errors.New("password refused")
 const (
 	// MinPassword is the minimum length of a password, in characters.
 	MinPassword = 12
-	// maxPassword is the maximum length of a password, in bytes. It limits the cost of hashing.
-	maxPassword = 1024
+	// maxPasswordBytes is the maximum length of a password, in bytes. It limits the cost of
+	// hashing.
+	maxPasswordBytes = 1024
 	// minWithoutName is how many characters must remain without the user name.
 	minWithoutName = 8
 	// minUncommon is how many characters must remain without common words and sequences.
@@ -28,7 +29,7 @@ const (
 // CheckPolicy returns an error for passwords that are too short or among the first that
 // attackers try: a common word with a few characters around it, a row of the keyboard, or the
 // user name. It does not require particular types of characters, since that leads to worse
-// passwords. The error wraps [ErrWeak].
+// passwords. The error wraps [ErrWeakPassword].
 func CheckPolicy(password, username string) error {
 	if !utf8.ValidString(password) {
 		return fmt.Errorf("%w: it is not valid UTF-8", ErrWeak)
@@ -36,8 +37,8 @@ func CheckPolicy(password, username string) error {
 	if n := utf8.RuneCountInString(password); n < MinPassword {
 		return fmt.Errorf("%w: it has %d characters, at least %d are needed", ErrWeak, n, MinPassword)
 	}
-	if len(password) > maxPassword {
-		return fmt.Errorf("%w: it is longer than %d bytes", ErrWeak, maxPassword)
+	if len(password) > maxPasswordBytes {
+		return fmt.Errorf("%w: it is longer than %d bytes", ErrWeak, maxPasswordBytes)
 	}
 
 	lower := strings.ToLower(password)
@@ -64,8 +65,8 @@ func countDistinct(s string) int {
 	return len(seen)
 }
 
-// keySequences returns sequences that are easy to type.
-func keySequences() []string {
+// keyboardSequences returns sequences that are easy to type.
+func keyboardSequences() []string {
 	return []string{
 		"abcdefghijklmnopqrstuvwxyz",
 		"01234567890",
@@ -106,7 +107,7 @@ func uncommonLength(s string) int {
 		s = strings.ReplaceAll(s, word, "")
 	}
 
-	for _, run := range keySequences() {
+	for _, run := range keyboardSequences() {
 		for size := len(run); size >= minSequence; size-- {
 			for at := 0; at+size <= len(run); at++ {
 				s = strings.ReplaceAll(s, run[at:at+size], "")

@@ -17,10 +17,10 @@ var ErrPin = errors.New("the server's authority does not match the pin")
 // (see [Pin]) and has signed the server's certificate. That must belong to a manager, since any
 // agent could send the same bundle. Host names are not compared.
 //
-// got may be nil. Otherwise, it is called during the handshake with the verified bundle in PEM.
-// The server itself is only verified once the handshake has succeeded. Errors wrap [ErrPin],
+// onBundle may be nil. Otherwise, it is called during the handshake with the verified bundle in
+// PEM. The server itself is only verified once the handshake has succeeded. Errors wrap [ErrPin],
 // [ErrPeer] or [ErrIdentity].
-func PinnedTLS(pin string, got func(bundlePEM []byte)) *tls.Config {
+func PinnedTLS(pin string, onBundle func(bundlePEM []byte)) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		ServerName: MemberName,
@@ -32,8 +32,8 @@ func PinnedTLS(pin string, got func(bundlePEM []byte)) *tls.Config {
 			if err != nil {
 				return err
 			}
-			if got != nil {
-				got(encodeBundle(bundle))
+			if onBundle != nil {
+				onBundle(encodeBundle(bundle))
 			}
 
 			return nil

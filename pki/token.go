@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// TokenPrefix begins each join token, and no address. It distinguishes the two where either is
-// accepted.
+// TokenPrefix begins each join token. No address begins with it, so it tells the two apart where
+// either is accepted.
 const TokenPrefix = "bcm1-"
 
 const (

@@ -36,22 +36,22 @@ type Queue struct {
 type Proposal struct {
 	Entry fsm.Entry
 
-	// answer has room for one value, so Resolve doesn't block if the caller has given up.
-	answer chan answer
+	// resolved has room for one value, so Resolve doesn't block if the caller has given up.
+	resolved chan outcome
 }
 
-type answer struct {
+type outcome struct {
 	result fsm.Result
 	err    error
 }
 
 // NewProposal returns an unresolved proposal of an entry.
 func NewProposal(e fsm.Entry) *Proposal {
-	return &Proposal{Entry: e, answer: make(chan answer, 1)}
+	return &Proposal{Entry: e, resolved: make(chan outcome, 1)}
 }
 
 // Resolve delivers the outcome to [Queue.Wait]. Call it once.
-func (p *Proposal) Resolve(result fsm.Result, err error) { p.answer <- answer{result, err} }
+func (p *Proposal) Resolve(result fsm.Result, err error) { p.resolved <- outcome{result, err} }
 
 // New returns a queue that has at most maxInFlight unanswered batches. send must resolve each
 // proposal of a batch and call [Queue.ReleaseSlot] once. Closing done releases all waiting callers.
@@ -80,7 +80,7 @@ func (q *Queue) Put(ctx context.Context, e fsm.Entry) (*Proposal, error) {
 // Wait returns the result of a proposal.
 func (q *Queue) Wait(ctx context.Context, p *Proposal) (fsm.Result, error) {
 	select {
-	case a := <-p.answer:
+	case a := <-p.resolved:
 		return a.result, a.err
 	case <-q.done:
 		return fsm.Result{}, &rpc.LeaderError{Cause: raft.ErrRaftShutdown, Unknown: true}

@@ -21,7 +21,7 @@ func (c *Cluster) move(members ...*Member) {
 	}
 
 	for _, m := range members {
-		m.known = known
+		m.knownManagers = known
 		m.Host = "10.0.9" + m.Host[len("10.0.0"):]
 	}
 

@@ -80,9 +80,9 @@ func (c *Cluster) Check() {
 
 	c.checkEqualStates()
 	c.checkNoLostWrites()
-	term, maxTerm := c.Leader().Status().Term, c.term+uint64(3*c.faults+2)
-	if c.term > 0 && term > maxTerm {
-		c.t.Errorf("the term went from %d to %d over %d faults", c.term, term, c.faults)
+	term, maxTerm := c.Leader().Status().Term, c.settledTerm+uint64(3*c.faults+2)
+	if c.settledTerm > 0 && term > maxTerm {
+		c.t.Errorf("the term went from %d to %d over %d faults", c.settledTerm, term, c.faults)
 	}
 }
 
@@ -123,14 +123,15 @@ func (c *Cluster) checkEqualStates() {
 	}
 
 	for _, m := range c.Running() {
-		if ids := differing(m); len(ids) > 0 {
+		if ids := divergedManagers(m); len(ids) > 0 {
 			c.t.Errorf("%s considers the states of %v different", m.Name, ids)
 		}
 	}
 }
 
-// differing returns the ids of the managers whose state differs from that of m, according to m.
-func differing(m *Member) (ids []string) {
+// divergedManagers returns the ids of the managers whose state differs from that of m, according to
+// m.
+func divergedManagers(m *Member) (ids []string) {
 	for _, other := range m.Status().Members {
 		if other.Differs {
 			ids = append(ids, other.ID)

@@ -24,13 +24,13 @@ import (
 	"bcm/pki"
 )
 
-// Cluster is a cluster under test. It belongs to one bubble.
+// Cluster is a cluster under test. It belongs to one synctest bubble.
 type Cluster struct {
 	ID        string
 	Net       *Net
 	Members   []*Member
 	Plans     map[string]cluster.Plan
-	Configure func(*cluster.Config) // changes the configuration of production
+	Configure func(*cluster.Config) // adjusts each member's default configuration
 	LogLevel  hclog.Level
 	LogTo     io.Writer // nil: the output of the test
 
@@ -38,17 +38,17 @@ type Cluster struct {
 	// default, it is that of this program.
 	Understands int
 
-	t         *testing.T
-	dir       string
-	ca        *pki.CA
-	key       pki.Key
-	gossipKey [32]byte
-	secret    [32]byte // of the join token
-	writes    writeLog
-	lifeMu    sync.RWMutex // protects Node and up of all members
-	faults    int          // number of faults so far
-	skipCheck bool         // the cluster cannot pass [Cluster.Check], on purpose
-	term      uint64       // term after the cluster had settled first
+	t           *testing.T
+	dir         string
+	ca          *pki.CA
+	key         pki.Key
+	gossipKey   [32]byte
+	joinSecret  [32]byte // secret of the token with which members join
+	writes      writeLog
+	lifeMu      sync.RWMutex // protects Node and up of all members
+	faults      int          // number of faults so far
+	skipCheck   bool         // the cluster cannot pass [Cluster.Check], on purpose
+	settledTerm uint64       // raft term in which the cluster first settled
 }
 
 const joinTokenID = "join"
@@ -66,7 +66,7 @@ func Run(t *testing.T, n int, test func(t *testing.T, c *Cluster), options ...fu
 		}
 
 		c.Settle()
-		c.term = c.Leader().Status().Term
+		c.settledTerm = c.Leader().Status().Term
 		test(t, c)
 	})
 }
@@ -80,7 +80,7 @@ func New(t *testing.T, options ...func(*Cluster)) *Cluster {
 		t:           t,
 		key:         pki.NewSecret(),
 		gossipKey:   pki.NewSecret(),
-		secret:      pki.NewSecret(),
+		joinSecret:  pki.NewSecret(),
 		dir:         t.TempDir(),
 		LogLevel:    hclog.Off,
 		Understands: fsm.Version,
@@ -152,7 +152,7 @@ func (c *Cluster) bootstrap(m *Member) {
 		c.t.Fatalf("bootstrap: %v", err)
 	}
 
-	hash := sha256.Sum256(c.secret[:])
+	hash := sha256.Sum256(c.joinSecret[:])
 	_, err := m.Apply(ctx, "system:test", &tokencmd.CreateToken{
 		ID:    joinTokenID,
 		Kind:  access.JoinToken,
@@ -169,7 +169,7 @@ func (c *Cluster) bootstrap(m *Member) {
 // admit adds a node to the grid.
 func (c *Cluster) admit(n grid.NewNode, cert grid.Certificate) {
 	c.t.Helper()
-	hash := sha256.Sum256(c.secret[:])
+	hash := sha256.Sum256(c.joinSecret[:])
 	_, err := c.Any().Apply(context.Background(), "system:join", &gridcmd.JoinNode{
 		Token:       joinTokenID,
 		Secret:      hash[:],
@@ -199,8 +199,8 @@ func (c *Cluster) AddNode(name, role string) string {
 	return id
 }
 
-// Seal encrypts a secret for its context in the state.
-func (c *Cluster) Seal(place string, secret []byte) []byte { return pki.Seal(c.key, place, secret) }
+// Seal encrypts a secret with the cluster's key; see [pki.Seal] for aad.
+func (c *Cluster) Seal(aad string, secret []byte) []byte { return pki.Seal(c.key, aad, secret) }
 
 // Any returns the first running member.
 func (c *Cluster) Any() *Member {

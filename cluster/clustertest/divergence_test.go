@@ -70,15 +70,15 @@ func TestDamagedStateIsDetected(t *testing.T) {
 
 		c.Settle()
 		for _, m := range c.Members {
-			if ids := differing(m); len(ids) > 0 {
+			if ids := divergedManagers(m); len(ids) > 0 {
 				t.Fatalf("%s considers the states of %v different", m.Name, ids)
 			}
 		}
 
 		corrupt(t, damaged)
 		c.Await("the others detect it", func() bool {
-			ids := differing(c.Leader())
-			return len(ids) == 1 && ids[0] == damaged.ID && len(differing(damaged)) == len(c.Members)-1
+			ids := divergedManagers(c.Leader())
+			return len(ids) == 1 && ids[0] == damaged.ID && len(divergedManagers(damaged)) == len(c.Members)-1
 		})
 
 		c.Await("it counts as failed", func() bool {
@@ -98,6 +98,6 @@ func TestDamagedStateIsDetected(t *testing.T) {
 		}
 
 		damaged.Kill()
-		c.Await("the others agree", func() bool { return len(differing(c.Leader())) == 0 })
+		c.Await("the others agree", func() bool { return len(divergedManagers(c.Leader())) == 0 })
 	})
 }

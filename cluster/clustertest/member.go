@@ -29,22 +29,22 @@ const (
 // Member is a manager of the cluster under test. It may be running or not.
 type Member struct {
 	*cluster.Node              // of the current or last run
-	State         *machine.FSM // likewise
+	State         *machine.FSM // of the current or last run
 	ID, Name      string
 	Host          string // its IP address
 
-	known []fsm.Peer // addresses of the managers at its last stop, if it remembers them
+	knownManagers []fsm.Peer // addresses of the managers at its last stop, if it remembers them
 
-	c       *Cluster
-	dir     string
-	holder  *pki.Holder
-	cert    grid.Certificate
-	leave   context.CancelFunc
-	stopped chan error // receives the result of the current run; buffered
-	up      bool
-	fault   atomic.Pointer[func(op string) error]
-	free    atomic.Int64
-	files   atomic.Int64
+	c          *Cluster
+	dir        string
+	identity   *pki.Holder
+	cert       grid.Certificate
+	cancelRun  context.CancelFunc
+	stopped    chan error // receives the result of the current run; buffered
+	up         bool
+	fault      atomic.Pointer[func(op string) error]
+	freeBytes  atomic.Int64
+	freeInodes atomic.Int64
 }
 
 // Up reports whether the member is running.
@@ -65,10 +65,10 @@ func (m *Member) Fail(f func(op string) error) {
 }
 
 // Free sets the free space of the member's disk in bytes.
-func (m *Member) Free(bytes int64) { m.free.Store(bytes) }
+func (m *Member) Free(bytes int64) { m.freeBytes.Store(bytes) }
 
 // FreeFiles sets the number of free inodes of the member's file system.
-func (m *Member) FreeFiles(inodes int64) { m.files.Store(inodes) }
+func (m *Member) FreeFiles(inodes int64) { m.freeInodes.Store(inodes) }
 
 // newMember creates a member without starting it.
 func (c *Cluster) newMember() *Member {
@@ -81,9 +81,9 @@ func (c *Cluster) newMember() *Member {
 		dir:  filepath.Join(c.dir, fmt.Sprint(i)),
 	}
 
-	m.free.Store(1 << 40)
-	m.files.Store(1 << 20)
-	m.holder, m.cert = c.certify(pki.Manager, m.ID, grid.RoleManager)
+	m.freeBytes.Store(1 << 40)
+	m.freeInodes.Store(1 << 20)
+	m.identity, m.cert = c.certify(pki.Manager, m.ID, grid.RoleManager)
 	if err := os.Mkdir(m.dir, 0o700); err != nil {
 		c.t.Fatal(err)
 	}
@@ -116,7 +116,7 @@ func (c *Cluster) certify(kind pki.Kind, id, role string) (*pki.Holder, grid.Cer
 	}
 }
 
-// config returns the configuration of production on the network in memory. Only the time until
+// config returns the production configuration on the in-memory network. Only the time until
 // a new manager gets a vote is shorter, since nearly all tests wait for that.
 func (m *Member) config() cluster.Config {
 	cfg := cluster.DefaultConfig()
@@ -127,17 +127,17 @@ func (m *Member) config() cluster.Config {
 	cfg.Bind = fmt.Sprintf("%s:%d", m.Host, memberPort)
 	cfg.GossipBind = fmt.Sprintf("%s:%d", m.Host, gossipPort)
 	cfg.GossipKeys = [][]byte{m.c.gossipKey[:]}
-	cfg.Key, cfg.Identity = m.c.key, m.holder
+	cfg.Key, cfg.Identity = m.c.key, m.identity
 	cfg.StableFor = time.Second
-	cfg.Network, cfg.Managers = m.c.Net.On(m.Host), m.known
+	cfg.Network, cfg.Managers = m.c.Net.On(m.Host), m.knownManagers
 	cfg.Seeds = []string{fmt.Sprintf("%s:%d", m.c.Members[0].Host, gossipPort)}
 
 	cfg.Free = func(string) (raftstore.Space, error) {
 		return raftstore.Space{
 			Total:     1 << 41,
-			Free:      m.free.Load(),
+			Free:      m.freeBytes.Load(),
 			Files:     1 << 20,
-			FreeFiles: m.files.Load(),
+			FreeFiles: m.freeInodes.Load(),
 		}, nil
 	}
 
@@ -182,7 +182,7 @@ func (m *Member) TryStart() error {
 	m.c.lifeMu.Lock()
 	m.Node = node
 	m.State = state
-	m.leave = cancel
+	m.cancelRun = cancel
 	m.up = true
 	m.stopped = stopped
 	m.c.lifeMu.Unlock()
@@ -206,7 +206,7 @@ func (m *Member) Kill() {
 	}
 
 	<-m.stopped
-	m.leave()
+	m.cancelRun()
 }
 
 // Wait waits until the member stops by itself, and returns the result of its Run. The test
@@ -222,7 +222,7 @@ func (m *Member) Wait() error {
 // Leave stops the member in an orderly way, and returns the result of its Run.
 func (m *Member) Leave() error {
 	m.markStopped()
-	m.leave()
+	m.cancelRun()
 	return <-m.stopped
 }
 

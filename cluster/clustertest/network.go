@@ -22,12 +22,12 @@ type Net struct {
 	listeners map[string]*listener   // by host:port
 	packets   map[string]*packetConn // by host:port
 	streams   map[*stream]struct{}
-	cut       map[[2]string]bool // from, to
-	loss      float64            // share of lost packets
-	rate      map[[2]string]int  // limit of a stream from, to, in bytes per second; 0 means none
+	cut       map[[2]string]bool // interrupted links, by source and destination host
+	lossRate  float64            // share of lost packets
+	rate      map[[2]string]int  // bytes per second and stream, by source and destination; 0: no limit
 	random    *rand.Rand
 	healed    chan struct{} // closed when links are restored
-	ports     int
+	lastPort  int
 }
 
 func newNet(seed uint64) *Net {
@@ -39,7 +39,7 @@ func newNet(seed uint64) *Net {
 		rate:      map[[2]string]int{},
 		random:    rand.New(rand.NewPCG(seed, 1)),
 		healed:    make(chan struct{}),
-		ports:     40000,
+		lastPort:  40000,
 	}
 }
 
@@ -54,7 +54,7 @@ func (n *Net) Cut(from, to string) {
 func (n *Net) Lose(share float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.loss = share
+	n.lossRate = share
 }
 
 // Slow limits each stream from one host to another to a number of bytes per second.
@@ -128,8 +128,8 @@ func (n *Net) linked(from, to string) bool {
 	return !n.cut[[2]string{from, to}]
 }
 
-// dropped reports whether to drop a packet.
-func (n *Net) dropped(from, to string) bool {
+// shouldDrop reports whether to drop a packet.
+func (n *Net) shouldDrop(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -137,7 +137,7 @@ func (n *Net) dropped(from, to string) bool {
 		return true
 	}
 
-	return n.loss > 0 && n.random.Float64() < n.loss
+	return n.lossRate > 0 && n.random.Float64() < n.lossRate
 }
 
 // On returns the network for a host.
@@ -203,8 +203,8 @@ func (n *Net) dial(ctx context.Context, host, addr string) (net.Conn, error) {
 		return nil, fmt.Errorf("dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
 
-	n.ports++
-	from := &net.TCPAddr{IP: net.ParseIP(host), Port: n.ports}
+	n.lastPort++
+	from := &net.TCPAddr{IP: net.ParseIP(host), Port: n.lastPort}
 	near, far := newPair(n, from, l.addr)
 	select {
 	case l.conns <- far:
@@ -255,9 +255,9 @@ type packetConn struct {
 }
 
 type packet struct {
-	data  []byte
-	from  net.Addr
-	ready time.Time
+	data      []byte
+	from      net.Addr
+	arrivesAt time.Time
 }
 
 func (n *Net) listenPacket(addr string) (net.PacketConn, error) {
@@ -286,7 +286,7 @@ func (n *Net) listenPacket(addr string) (net.PacketConn, error) {
 func (p *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	select {
 	case got := <-p.in:
-		if wait := time.Until(got.ready); wait > 0 {
+		if wait := time.Until(got.arrivesAt); wait > 0 {
 			time.Sleep(wait)
 		}
 		return copy(b, got.data), got.from, nil
@@ -307,7 +307,7 @@ func (p *packetConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 	default:
 	}
 
-	if p.net.dropped(p.addr.IP.String(), to.IP.String()) {
+	if p.net.shouldDrop(p.addr.IP.String(), to.IP.String()) {
 		return len(b), nil
 	}
 

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// window is the maximum number of bytes in transit in one direction.
-const window = 1 << 20
+// windowBytes is the maximum number of bytes in transit in one direction.
+const windowBytes = 1 << 20
 
 // stream is one end of a connection.
 type stream struct {
@@ -75,18 +75,18 @@ func (s *stream) LocalAddr() net.Addr  { return s.from }
 func (s *stream) RemoteAddr() net.Addr { return s.to }
 
 func (s *stream) SetDeadline(t time.Time) error {
-	s.in.readBy.set(s.in, t)
-	s.out.writeBy.set(s.out, t)
+	s.in.readDeadline.set(s.in, t)
+	s.out.writeDeadline.set(s.out, t)
 	return nil
 }
 
 func (s *stream) SetReadDeadline(t time.Time) error {
-	s.in.readBy.set(s.in, t)
+	s.in.readDeadline.set(s.in, t)
 	return nil
 }
 
 func (s *stream) SetWriteDeadline(t time.Time) error {
-	s.out.writeBy.set(s.out, t)
+	s.out.writeDeadline.set(s.out, t)
 	return nil
 }
 
@@ -95,19 +95,19 @@ type direction struct {
 	net      *Net
 	from, to string
 
-	mu      sync.Mutex
-	cond    *sync.Cond
-	chunks  []chunk
-	size    int
-	idleAt  time.Time // when everything written before has been transferred
-	ended   error     // error for the reader after the last chunk, and for the writer at once
-	readBy  deadline
-	writeBy deadline
+	mu            sync.Mutex
+	cond          *sync.Cond
+	chunks        []chunk
+	size          int
+	idleAt        time.Time // when everything written before has been transferred
+	closeErr      error     // error for the reader after the last chunk, and for the writer at once
+	readDeadline  deadline
+	writeDeadline deadline
 }
 
 type chunk struct {
-	data  []byte
-	ready time.Time
+	data      []byte
+	arrivesAt time.Time
 }
 
 func newDirection(n *Net, from, to string) *direction {
@@ -128,11 +128,11 @@ func (dir *direction) end(why error, atOnce bool) {
 	defer dir.mu.Unlock()
 	if atOnce {
 		dir.chunks, dir.size = nil, 0
-		if dir.ended == nil || dir.ended == io.EOF {
-			dir.ended = why
+		if dir.closeErr == nil || dir.closeErr == io.EOF {
+			dir.closeErr = why
 		}
-	} else if dir.ended == nil {
-		dir.ended = why
+	} else if dir.closeErr == nil {
+		dir.closeErr = why
 	}
 
 	dir.cond.Broadcast()
@@ -144,10 +144,10 @@ func (dir *direction) read(b []byte) (int, error) {
 	for {
 		linked := dir.net.linked(dir.from, dir.to)
 		switch {
-		case dir.readBy.expired():
+		case dir.readDeadline.expired():
 			return 0, os.ErrDeadlineExceeded // unwrapped, since callers expect a net.Error
 		case len(dir.chunks) > 0 && linked:
-			if wait := time.Until(dir.chunks[0].ready); wait > 0 {
+			if wait := time.Until(dir.chunks[0].arrivesAt); wait > 0 {
 				dir.mu.Unlock()
 				time.Sleep(wait)
 				dir.mu.Lock()
@@ -155,8 +155,8 @@ func (dir *direction) read(b []byte) (int, error) {
 			}
 
 			return dir.consume(b), nil
-		case dir.ended != nil && len(dir.chunks) == 0 && (linked || dir.ended != io.EOF):
-			return 0, dir.ended
+		case dir.closeErr != nil && len(dir.chunks) == 0 && (linked || dir.closeErr != io.EOF):
+			return 0, dir.closeErr
 		}
 
 		dir.cond.Wait()
@@ -180,13 +180,13 @@ func (dir *direction) write(b []byte) (int, error) {
 	defer dir.mu.Unlock()
 	for {
 		switch {
-		case dir.ended == io.EOF || dir.ended == net.ErrClosed:
+		case dir.closeErr == io.EOF || dir.closeErr == net.ErrClosed:
 			return 0, fmt.Errorf("write: %w", syscall.EPIPE)
-		case dir.ended != nil:
-			return 0, dir.ended
-		case dir.writeBy.expired():
+		case dir.closeErr != nil:
+			return 0, dir.closeErr
+		case dir.writeDeadline.expired():
 			return 0, os.ErrDeadlineExceeded
-		case dir.size < window:
+		case dir.size < windowBytes:
 			if now := time.Now(); dir.idleAt.Before(now) {
 				dir.idleAt = now
 			}
@@ -207,9 +207,9 @@ func (dir *direction) write(b []byte) (int, error) {
 // direction. Callers move their deadlines with each message, so the timer is only reset if it
 // would fire after the deadline. A timer that fires before the deadline starts again.
 type deadline struct {
-	at    time.Time
-	alarm time.Time // when the timer expires; zero while it is not running
-	timer *time.Timer
+	at      time.Time
+	firesAt time.Time // when the timer expires; zero while it is not running
+	timer   *time.Timer
 }
 
 // expired reports whether the deadline has passed. The caller must hold the lock.
@@ -228,12 +228,12 @@ func (d *deadline) set(dir *direction, at time.Time) {
 
 // arm starts the timer if necessary. The caller must hold the lock.
 func (d *deadline) arm(dir *direction) {
-	armedInTime := !d.alarm.IsZero() && !d.at.Before(d.alarm)
+	armedInTime := !d.firesAt.IsZero() && !d.at.Before(d.firesAt)
 	if d.at.IsZero() || d.expired() || armedInTime {
 		return
 	}
 
-	d.alarm = d.at
+	d.firesAt = d.at
 	if d.timer == nil {
 		d.timer = time.AfterFunc(time.Until(d.at), func() { d.expire(dir) })
 		return
@@ -246,11 +246,11 @@ func (d *deadline) expire(dir *direction) {
 	dir.mu.Lock()
 	defer dir.mu.Unlock()
 
-	d.alarm = time.Time{}
+	d.firesAt = time.Time{}
 	if d.expired() {
 		dir.cond.Broadcast()
 	}
-	if dir.ended == nil {
+	if dir.closeErr == nil {
 		d.arm(dir)
 	}
 }

@@ -61,33 +61,33 @@ func preferRoutable(ips []net.IP) net.IP {
 
 // peerAddresses finds the addresses of managers that announce a loopback address.
 type peerAddresses struct {
-	now    func() *fsm.View
-	member func(id string) string // returns the address of the members' port in a manager's metadata
-	lookup func(ctx context.Context, network, host string) ([]net.IP, error)
+	currentView   func() *fsm.View
+	memberAddress func(id string) string // returns the address of the members' port in a manager's metadata
+	lookup        func(ctx context.Context, network, host string) ([]net.IP, error)
 
 	mu    sync.Mutex
-	cache map[string]resolved // by host name
+	cache map[string]lookupResult // by host name
 }
 
-// resolved is the result of looking up a host name.
-type resolved struct {
+// lookupResult is the result of looking up a host name.
+type lookupResult struct {
 	ip net.IP // nil if no lookup has succeeded yet
 	at time.Time
 }
 
 func newPeerAddresses(now func() *fsm.View) *peerAddresses {
 	return &peerAddresses{
-		now:    now,
-		member: func(string) string { return "" },
-		lookup: net.DefaultResolver.LookupIP,
-		cache:  make(map[string]resolved),
+		currentView:   now,
+		memberAddress: func(string) string { return "" },
+		lookup:        net.DefaultResolver.LookupIP,
+		cache:         make(map[string]lookupResult),
 	}
 }
 
 // dialAddress returns the address at which this member reaches another one.
 func (p *peerAddresses) dialAddress(peer memberlist.Address) string {
 	announced, err := netip.ParseAddrPort(peer.Addr)
-	if err != nil || !announced.Addr().IsLoopback() || p.now == nil {
+	if err != nil || !announced.Addr().IsLoopback() || p.currentView == nil {
 		return peer.Addr
 	}
 
@@ -107,11 +107,11 @@ func (p *peerAddresses) dialAddress(peer memberlist.Address) string {
 // advertisedBy returns an address that a manager advertises, or "". A member that is still joining
 // has no state, and only knows the metadata of the others.
 func (p *peerAddresses) advertisedBy(id string) string {
-	if node, ok := p.now().Nodes.Get(id); ok {
+	if node, ok := p.currentView().Nodes.Get(id); ok {
 		return node.Addresses.Gossip
 	}
 
-	return p.member(id)
+	return p.memberAddress(id)
 }
 
 // resolve returns the address of a host. After a failed lookup it returns the previous one, or nil.

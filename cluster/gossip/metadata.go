@@ -21,8 +21,8 @@ type Metadata struct {
 	Version int    `cbor:"v"`           // newest version of the stored formats that it supports
 }
 
-// maxMeta stays below memberlist's limit, since memberlist panics beyond that.
-const maxMeta = 400
+// maxMetadataBytes stays below memberlist's limit, since memberlist panics beyond that.
+const maxMetadataBytes = 400
 
 func (m Metadata) encode() ([]byte, error) {
 	data, err := fsm.Encode(m)
@@ -30,17 +30,17 @@ func (m Metadata) encode() ([]byte, error) {
 		return nil, err
 	}
 
-	if len(data) > min(maxMeta, memberlist.MetaMaxSize) {
+	if len(data) > min(maxMetadataBytes, memberlist.MetaMaxSize) {
 		return nil, fmt.Errorf(
 			"the addresses of this member are too long: they take %d bytes in gossip, %d are allowed",
-			len(data), maxMeta)
+			len(data), maxMetadataBytes)
 	}
 
 	return data, nil
 }
 
 func decodeMeta(data []byte) (Metadata, error) {
-	if len(data) > maxMeta {
+	if len(data) > maxMetadataBytes {
 		return Metadata{}, fmt.Errorf("metadata of %d bytes is too long", len(data))
 	}
 
@@ -64,28 +64,28 @@ func decodeMeta(data []byte) (Metadata, error) {
 // nodeMetas stores what the nodes of a ring publish. memberlist keeps changing its own node
 // objects, which may only be read during its callbacks.
 type nodeMetas struct {
-	changed func() // called after each change; must not block
+	onChange func() // called after each change; must not block
 
-	mu  sync.Mutex
-	all map[string]Metadata // by node name
+	mu     sync.Mutex
+	byName map[string]Metadata // by node name
 }
 
 func newNodeMetas(changed func()) *nodeMetas {
-	return &nodeMetas{changed: changed, all: make(map[string]Metadata)}
+	return &nodeMetas{onChange: changed, byName: make(map[string]Metadata)}
 }
 
 // get returns what a node publishes, or an empty value if there is no such node.
 func (m *nodeMetas) get(name string) Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.all[name]
+	return m.byName[name]
 }
 
 // list returns what all nodes publish, in no particular order.
 func (m *nodeMetas) list() []Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Collect(maps.Values(m.all))
+	return slices.Collect(maps.Values(m.byName))
 }
 
 // NotifyJoin implements [memberlist.EventDelegate].
@@ -96,9 +96,9 @@ func (m *nodeMetas) NotifyJoin(n *memberlist.Node) {
 	}
 
 	m.mu.Lock()
-	m.all[n.Name] = meta
+	m.byName[n.Name] = meta
 	m.mu.Unlock()
-	m.changed()
+	m.onChange()
 }
 
 // NotifyUpdate implements [memberlist.EventDelegate].
@@ -107,7 +107,7 @@ func (m *nodeMetas) NotifyUpdate(n *memberlist.Node) { m.NotifyJoin(n) }
 // NotifyLeave implements [memberlist.EventDelegate].
 func (m *nodeMetas) NotifyLeave(n *memberlist.Node) {
 	m.mu.Lock()
-	delete(m.all, n.Name)
+	delete(m.byName, n.Name)
 	m.mu.Unlock()
-	m.changed()
+	m.onChange()
 }

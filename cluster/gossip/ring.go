@@ -30,8 +30,8 @@ type Config struct {
 	Seeds       []string // addresses for the first contact; the state contains the others
 	Network     network.Network
 
-	Now     func() *fsm.View // returns the state, which says who may be in the ring
-	Changed func()           // called after each change of the ring; must not block
+	CurrentView func() *fsm.View // returns the state, which lists the nodes allowed in the ring
+	OnChange    func()           // called after each change of the ring; must not block
 }
 
 // Ring is the ring in which members find each other.
@@ -46,10 +46,10 @@ type Ring struct {
 
 // delegate describes this member to memberlist, and decides who may be in the ring.
 type delegate struct {
-	id   string
-	now  func() *fsm.View
-	meta []byte
-	log  hclog.Logger
+	id          string
+	currentView func() *fsm.View
+	meta        []byte
+	log         hclog.Logger
 }
 
 // New creates a ring with only this member. [Ring.Run] joins the others.
@@ -70,21 +70,21 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	}
 
 	own := &delegate{
-		id:   cfg.ID,
-		now:  cfg.Now,
-		meta: data,
-		log:  log,
+		id:          cfg.ID,
+		currentView: cfg.CurrentView,
+		meta:        data,
+		log:         log,
 	}
 
 	g := &Ring{
 		delegate: own,
 		keys:     keys,
-		metas:    newNodeMetas(cfg.Changed),
+		metas:    newNodeMetas(cfg.OnChange),
 		seeds:    cfg.Seeds,
 		log:      log,
 	}
 
-	net.peers.member = g.Member
+	net.peers.memberAddress = g.MemberAddress
 	c := memberlist.DefaultLANConfig()
 	c.Name = cfg.ID
 	c.Label = cfg.Cluster // otherwise, two clusters with the same key would merge
@@ -115,7 +115,7 @@ func (g *Ring) Run(ctx context.Context) {
 	tick := time.NewTicker(rejoinEvery)
 	defer tick.Stop()
 	for {
-		if missing := g.missing(); len(missing) > 0 {
+		if missing := g.addressesToJoin(); len(missing) > 0 {
 			if _, err := g.ring.Join(missing); err != nil {
 				g.log.Debug("cannot reach some members by gossip", "error", err)
 			}
@@ -129,16 +129,16 @@ func (g *Ring) Run(ctx context.Context) {
 	}
 }
 
-// missing returns the gossip addresses of managers that are not in the ring, and the seeds
+// addressesToJoin returns the gossip addresses of managers that are not in the ring, and the seeds
 // while the ring has no other member.
-func (g *Ring) missing() []string {
+func (g *Ring) addressesToJoin() []string {
 	inRing := make(map[string]bool)
 	for _, m := range g.ring.Members() {
 		inRing[m.Name] = true
 	}
 
 	var addrs []string
-	for n := range g.delegate.now().Nodes.By("role", grid.RoleManager) {
+	for n := range g.delegate.currentView().Nodes.By("role", grid.RoleManager) {
 		if n.ID != g.delegate.id && !inRing[n.ID] && n.Addresses.Gossip != "" {
 			addrs = append(addrs, n.ID+"/"+n.Addresses.Gossip)
 		}
@@ -151,8 +151,8 @@ func (g *Ring) missing() []string {
 	return addrs
 }
 
-// Member returns the address of the members' port that a manager has published, or "".
-func (g *Ring) Member(id string) string { return g.metas.get(id).Member }
+// MemberAddress returns the address of the members' port that a manager has published, or "".
+func (g *Ring) MemberAddress(id string) string { return g.metas.get(id).Member }
 
 // Address returns the address at which others reach this member by gossip.
 func (g *Ring) Address() string {
@@ -194,15 +194,15 @@ func (g *Ring) Leave() error { return g.ring.Leave(leaveTimeout) }
 // Close closes the member's gossip port.
 func (g *Ring) Close() error { return g.ring.Shutdown() }
 
-// admits returns an error if a node may not be in the ring. While the state is empty, as in a
-// member that is still joining, the key is the only requirement.
-func (d *delegate) admits(id string, data []byte) error {
+// checkAdmission returns an error if a node may not be in the ring. While the state is empty, as in
+// a member that is still joining, the key is the only requirement.
+func (d *delegate) checkAdmission(id string, data []byte) error {
 	m, err := decodeMeta(data)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", id, err)
 	}
 
-	v := d.now()
+	v := d.currentView()
 	if id == d.id || v.Nodes.Len() == 0 {
 		return nil
 	}
@@ -219,7 +219,7 @@ func (d *delegate) admits(id string, data []byte) error {
 }
 
 // NotifyAlive implements [memberlist.AliveDelegate].
-func (d *delegate) NotifyAlive(n *memberlist.Node) error { return d.admits(n.Name, n.Meta) }
+func (d *delegate) NotifyAlive(n *memberlist.Node) error { return d.checkAdmission(n.Name, n.Meta) }
 
 // NotifyConflict implements [memberlist.ConflictDelegate].
 func (d *delegate) NotifyConflict(known, other *memberlist.Node) {

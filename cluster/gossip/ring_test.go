@@ -73,13 +73,13 @@ func inRing(n *Ring, name string) bool {
 func newRing(t *testing.T, c *apitest.Cluster, key []byte) *Ring {
 	t.Helper()
 	n, err := New(Config{
-		ID:      "m1",
-		Cluster: "grid",
-		Bind:    "127.0.0.1:0",
-		Keys:    [][]byte{key},
-		Network: network.Network{}.OrSystem(),
-		Now:     c.State.Now,
-		Changed: func() {},
+		ID:          "m1",
+		Cluster:     "grid",
+		Bind:        "127.0.0.1:0",
+		Keys:        [][]byte{key},
+		Network:     network.Network{}.OrSystem(),
+		CurrentView: c.State.Now,
+		OnChange:    func() {},
 	}, Metadata{Manager: true, Member: "127.0.0.1:7444", Version: fsm.Version}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestGossipKeepsStrangersOut(t *testing.T) {
 	if inRing(n, unknown) {
 		t.Error("the unknown node joined later")
 	}
-	if got := n.Member(member); got != "10.0.0.9:7444" {
+	if got := n.MemberAddress(member); got != "10.0.0.9:7444" {
 		t.Errorf("the member is found at %v", got)
 	}
 	if c.State.Now().Digest() != before {
@@ -217,10 +217,13 @@ func TestMetaIsSmall(t *testing.T) {
 	if _, err := (Metadata{Member: string(long) + ":1", API: string(long) + ":2"}).encode(); err == nil {
 		t.Error("metadata on which memberlist would panic was created")
 	}
-	if _, err := decodeMeta(make([]byte, maxMeta+1)); err == nil {
+	if _, err := decodeMeta(make([]byte, maxMetadataBytes+1)); err == nil {
 		t.Error("metadata that is too long was accepted")
 	}
-	if g := (&delegate{meta: make([]byte, maxMeta)}); len(g.NodeMeta(memberlist.MetaMaxSize)) != maxMeta {
+
+	if g := (&delegate{
+		meta: make([]byte, maxMetadataBytes),
+	}); len(g.NodeMeta(memberlist.MetaMaxSize)) != maxMetadataBytes {
 		t.Error("the metadata was cut")
 	}
 }

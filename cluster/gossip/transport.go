@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	maxPacket    = 65536
-	packetBuffer = 2 << 20 // size of the receive buffer in bytes
-	portTries    = 20      // attempts to find a port that is free for both TCP and UDP
+	maxPacketBytes = 65536
+	packetBuffer   = 2 << 20 // size of the receive buffer in bytes
+	portTries      = 20      // attempts to find a port that is free for both TCP and UDP
 )
 
 // transport carries memberlist's packets and streams over a [network.Network].
@@ -38,7 +38,7 @@ type transport struct {
 }
 
 func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
-	ln, udp, err := listenBoth(cfg.Network, cfg.Bind)
+	ln, udp, err := listenTCPAndUDP(cfg.Network, cfg.Bind)
 	if err != nil {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
@@ -47,7 +47,7 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 		network: cfg.Network,
 		ln:      ln,
 		udp:     udp,
-		peers:   newPeerAddresses(cfg.Now),
+		peers:   newPeerAddresses(cfg.CurrentView),
 		log:     log,
 		packets: make(chan *memberlist.Packet),
 		streams: make(chan net.Conn),
@@ -70,9 +70,9 @@ func newTransport(cfg Config, log hclog.Logger) (*transport, error) {
 	return g, nil
 }
 
-// listenBoth listens for TCP and UDP on the same port. With port 0, it tries again if the
+// listenTCPAndUDP listens for TCP and UDP on the same port. With port 0, it tries again if the
 // chosen port is taken for one of the two.
-func listenBoth(n network.Network, addr string) (net.Listener, net.PacketConn, error) {
+func listenTCPAndUDP(n network.Network, addr string) (net.Listener, net.PacketConn, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return nil, nil, err
@@ -104,7 +104,7 @@ func listenBoth(n network.Network, addr string) (net.Listener, net.PacketConn, e
 func (g *transport) readPackets() {
 	defer g.tasks.Done()
 	for {
-		buf := make([]byte, maxPacket)
+		buf := make([]byte, maxPacketBytes)
 		n, from, err := g.udp.ReadFrom(buf)
 		if err != nil {
 			if g.shouldStop(err) {

@@ -8,19 +8,19 @@ import (
 	"bcm/fsm/grid"
 )
 
-// digestVersion is the first version with comparable digests: they leave out texts for people.
+// digestVersion is the first version with comparable digests: they exclude human-readable texts.
 const digestVersion = 2
 
-// diverges reports whether another manager has a different state than this one at the same index.
-// Then one of the two is damaged, by a memory fault or by a bug. While the indexes differ, the
-// result of the last comparison holds.
+// compareState reports whether another manager has a different state than this one at the same
+// index. Then one of the two is damaged, by a memory fault or by a bug. While the indexes differ,
+// the result of the last comparison holds.
 //
 // Programs before [digestVersion] compute other digests. After a downgrade to such a program, the
 // state still lists the newer version until the manager's first report, but its heartbeats no
 // longer describe its disk.
-func (s *State) diverges(v *fsm.View, id string, msg Message) bool {
+func (s *State) compareState(v *fsm.View, id string, msg Message) bool {
 	if v.Index != msg.Applied {
-		return s.diverged(id)
+		return s.wasDiverged(id)
 	}
 
 	local, ok := v.Nodes.Get(s.cfg.ID)
@@ -28,7 +28,7 @@ func (s *State) diverges(v *fsm.View, id string, msg Message) bool {
 	sameDigestFormat := ok && known && min(local.Understands, remote.Understands) >= digestVersion
 	differs := sameDigestFormat && msg.Disk != nil && msg.Digest != v.Digest()
 
-	s.replicas.record(id, replica{msg.Applied, msg.Digest, differs})
+	s.comparisons.record(id, comparison{msg.Applied, msg.Digest, differs})
 	return differs
 }
 
@@ -52,46 +52,46 @@ func (msg Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftsto
 	return msg
 }
 
-func (s *State) diverged(id string) bool {
+func (s *State) wasDiverged(id string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.peers[id].Diverged
 }
 
-// replicas stores the results of comparing the states of other managers with the one here.
-type replicas struct {
-	mu  sync.Mutex
-	all map[string]replica // by manager
+// comparisons stores the results of comparing the states of other managers with this one's.
+type comparisons struct {
+	mu        sync.Mutex
+	byManager map[string]comparison // by manager
 }
 
-// replica is the result of the last comparison with another manager.
-type replica struct {
+// comparison is the result of the last comparison with another manager.
+type comparison struct {
 	index    uint64
 	digest   string
-	diverged bool // from the state here
+	diverged bool // its state differs from this manager's
 }
 
-func (r *replicas) record(id string, result replica) {
+func (r *comparisons) record(id string, result comparison) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.all == nil {
-		r.all = make(map[string]replica)
+	if r.byManager == nil {
+		r.byManager = make(map[string]comparison)
 	}
 
-	r.all[id] = result
+	r.byManager[id] = result
 }
 
 // damaged returns the ids of the members whose state differs from that of the majority. If
 // most others differ from this manager but agree with each other, that is this manager. If
 // no majority agrees, it is all of them.
-func (r *replicas) damaged(self string, members []string) map[string]bool {
+func (r *comparisons) damaged(self string, members []string) map[string]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	diverged := make(map[string]bool)
-	states := make(map[replica]bool)
+	states := make(map[comparison]bool)
 	for _, id := range members {
-		result := r.all[id]
+		result := r.byManager[id]
 		if id != self && result.diverged {
 			diverged[id], states[result] = true, true
 		}
@@ -111,5 +111,5 @@ func (r *replicas) damaged(self string, members []string) map[string]bool {
 // Damaged returns the ids of the managers that must not lead, since their state differs from
 // that of the majority.
 func (s *State) Damaged(managers []string) map[string]bool {
-	return s.replicas.damaged(s.cfg.ID, managers)
+	return s.comparisons.damaged(s.cfg.ID, managers)
 }

@@ -43,10 +43,10 @@ func TestDigestsOfTwoProgramsAreNotCompared(t *testing.T) {
 
 	v, m = report(other, "new", 2)
 	sent = Message{Applied: v.Index, Digest: "another"}
-	if n.diverges(v, other, sent) {
+	if n.compareState(v, other, sent) {
 		t.Error("a manager that was downgraded counts as diverged")
 	}
-	if sent = sent.forPeer(v, self, m, raftstore.DiskState{}); !n.diverges(v, other, sent) {
+	if sent = sent.forPeer(v, self, m, raftstore.DiskState{}); !n.compareState(v, other, sent) {
 		t.Error("a different state of the same program is not detected")
 	}
 }

@@ -15,29 +15,29 @@ const (
 	// Interval is the interval between two heartbeats.
 	Interval = 250 * time.Millisecond
 
-	sendTimeout = time.Second
-	repeatFor   = time.Second // heartbeats repeat each contact for so long, in case one gets lost
-	maxContacts = 1 << 16
+	sendTimeout       = time.Second
+	repeatContactsFor = time.Second // heartbeats repeat each contact for so long, in case one gets lost
+	maxContacts       = 1 << 16
 )
 
 // Message is the heartbeat that each manager sends to the others four times a second.
 type Message struct {
-	Applied uint64 `cbor:"applied"`
-	Digest  string `cbor:"digest,omitempty"` // of the state at Applied
-	Full    bool   `cbor:"full,omitempty"`   // its disk has no room
-	// refused by programs before version 2 of the stored formats
+	Applied  uint64 `cbor:"applied"`
+	Digest   string `cbor:"digest,omitempty"` // of the state at Applied
+	DiskFull bool   `cbor:"full,omitempty"`   // its disk has no room
+	// Programs before format version 2 refuse a heartbeat with this field.
 	Disk     *raftstore.DiskState `cbor:"disk,omitempty"`
-	Seen     []Contact            `cbor:"seen,omitempty"`
+	Contacts []Contact            `cbor:"seen,omitempty"`
 	Progress []fsm.Progress       `cbor:"progress,omitempty"`
 	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
-	// refused by programs before version 2 of the stored formats
+	// Programs before format version 2 refuse a heartbeat with this field.
 	Folders []fsm.FolderRequest `cbor:"folders,omitempty"`
 }
 
 // Contact says when a manager was last in contact with a node.
 type Contact struct {
-	ID  string `cbor:"id"`
-	Ago int64  `cbor:"ago"` // in milliseconds
+	ID        string `cbor:"id"`
+	AgeMillis int64  `cbor:"ago"` // in milliseconds
 }
 
 // Run sends heartbeats to the other managers until ctx ends. A slow or dead
@@ -53,19 +53,19 @@ func (s *State) Run(ctx context.Context) {
 	for {
 		select {
 		case <-tick.C:
-		case <-s.urgent:
+		case <-s.sendNow:
 		case <-ctx.Done():
 			return
 		}
 
-		v, now := s.cfg.Now(), time.Now()
+		v, now := s.cfg.CurrentView(), time.Now()
 		s.lag.record(now, max(v.Index, s.maxApplied()))
 		msg := s.message(now)
 		disk := s.cfg.Disk()
 		msg.Applied = v.Index
 		msg.Digest = v.Digest()
 
-		msg.Full = disk.Full != ""
+		msg.DiskFull = disk.Shortage != ""
 		for m := range v.Nodes.By("role", grid.RoleManager) {
 			if m.ID == s.cfg.ID {
 				continue
@@ -103,30 +103,30 @@ func (s *State) send(ctx context.Context, id string, msg Message) {
 
 // Receive records what another manager reports.
 func (s *State) Receive(from string, msg Message) error {
-	if n := max(len(msg.Seen), len(msg.Tunnels), len(msg.Folders)); n > maxContacts {
+	if n := max(len(msg.Contacts), len(msg.Tunnels), len(msg.Folders)); n > maxContacts {
 		return fsm.Errorf(fsm.Invalid, "a heartbeat has %d contacts, tunnels or folders, which is too many", n)
 	}
 
 	now := time.Now()
 	s.SetPeer(from, Peer{
-		At:       now,
-		Applied:  msg.Applied,
-		Full:     msg.Full,
-		Disk:     msg.disk(),
-		tunnels:  msg.Tunnels,
-		folders:  msg.Folders,
-		Diverged: s.diverges(s.cfg.Now(), from, msg),
+		ReceivedAt: now,
+		Applied:    msg.Applied,
+		DiskFull:   msg.DiskFull,
+		Disk:       msg.disk(),
+		tunnels:    msg.Tunnels,
+		folders:    msg.Folders,
+		Diverged:   s.compareState(s.cfg.CurrentView(), from, msg),
 	})
 
-	news := s.recordContact(from, now, false)
-	for _, c := range msg.Seen {
-		if c.Ago >= 0 && s.recordContact(c.ID, now.Add(-time.Duration(c.Ago)*time.Millisecond), false) {
-			news = true
+	appeared := s.recordContact(from, now, false)
+	for _, c := range msg.Contacts {
+		if c.AgeMillis >= 0 && s.recordContact(c.ID, now.Add(-time.Duration(c.AgeMillis)*time.Millisecond), false) {
+			appeared = true
 		}
 	}
 
 	s.setProgress(msg.Progress, false)
-	if news {
+	if appeared {
 		s.cfg.NodeAppeared()
 	}
 
@@ -144,22 +144,22 @@ func (s *State) message(now time.Time) Message {
 	}
 
 	for id, at := range s.seenLocally {
-		if now.Sub(at) <= repeatFor {
-			msg.Seen = append(msg.Seen, Contact{id, now.Sub(at).Milliseconds()})
+		if now.Sub(at) <= repeatContactsFor {
+			msg.Contacts = append(msg.Contacts, Contact{id, now.Sub(at).Milliseconds()})
 		}
 	}
 
 	for run, p := range s.progress {
 		switch {
-		case now.Sub(p.at) > keepProgress:
+		case now.Sub(p.at) > keepProgressFor:
 			delete(s.progress, run)
-		case p.local && now.Sub(p.at) <= repeatFor:
+		case p.local && now.Sub(p.at) <= repeatContactsFor:
 			msg.Progress = append(msg.Progress, p.Progress)
 		}
 	}
 
 	for id, at := range s.seen {
-		if now.Sub(at) > keepSeen {
+		if now.Sub(at) > keepContactsFor {
 			delete(s.seen, id)
 			delete(s.seenLocally, id)
 		}
@@ -173,8 +173,8 @@ func (msg Message) disk() raftstore.DiskState {
 	switch {
 	case msg.Disk != nil:
 		return *msg.Disk
-	case msg.Full:
-		return raftstore.DiskState{Full: "its disk is almost full"}
+	case msg.DiskFull:
+		return raftstore.DiskState{Shortage: "its disk is almost full"}
 	}
 
 	return raftstore.DiskState{}

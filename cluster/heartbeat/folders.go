@@ -8,8 +8,8 @@ import (
 	"bcm/fsm"
 )
 
-// maxFolders bounds how many requests for folders a manager sends at once.
-const maxFolders = 100
+// maxFolderRequests bounds how many requests for folders a manager sends at once.
+const maxFolderRequests = 100
 
 // folderRequest is a request of this manager that waits for an answer.
 type folderRequest struct {
@@ -23,9 +23,9 @@ func (s *State) RequestFolder(r fsm.FolderRequest) (answer <-chan fsm.FolderList
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if len(s.folders) >= maxFolders {
+	if len(s.folders) >= maxFolderRequests {
 		return nil, nil, fsm.Errorf(fsm.Exhausted, "this manager already waits for %d folders; try again in a moment",
-			maxFolders)
+			maxFolderRequests)
 	}
 
 	request := folderRequest{r, make(chan fsm.FolderListing, 1)}
@@ -65,7 +65,7 @@ func (s *State) FolderRequests(node string) (all []fsm.FolderRequest) {
 	}
 
 	for _, p := range s.peers {
-		if now.Sub(p.At) > requestsValidFor {
+		if now.Sub(p.ReceivedAt) > requestsValidFor {
 			continue
 		}
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxLag is the age that the applied state of a manager may have if it keeps up. A number of
+// maxLag is how far a manager's state may be behind and still count as keeping up. A number of
 // entries would not work: on a busy grid even an up-to-date manager is hundreds of entries
 // behind when its heartbeat is read, and on a quiet one a few entries can be a lot.
 const maxLag = time.Second
@@ -22,7 +22,8 @@ type sample struct {
 	index uint64
 }
 
-// record records the highest known index. Heartbeats to compare are at most aliveFor old.
+// record adds a sample of the highest known index. It keeps the samples that are needed to judge
+// heartbeats up to aliveFor old.
 func (p *lagTracker) record(now time.Time, index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,30 +14,31 @@ import (
 )
 
 const (
-	keepProgress = time.Minute      // after its last update
-	keepSeen     = 10 * time.Minute // after the last contact
-	aliveFor     = 1500 * time.Millisecond
-	longSilence  = grid.ClientWait + 5*time.Second // of a node that may have been offline
+	keepProgressFor = time.Minute      // after its last update
+	keepContactsFor = 10 * time.Minute // after the last contact
+	aliveFor        = 1500 * time.Millisecond
+	longSilence     = grid.ClientWait + 5*time.Second // after this, a node may have been marked offline
 )
 
 // Config connects a [State] to its manager.
 type Config struct {
-	ID   string                                                     // node id of this manager
-	Now  func() *fsm.View                                           // returns the replicated state
-	Disk func() raftstore.DiskState                                 // describes this manager's disk
-	Send func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
+	ID          string                                                     // node id of this manager
+	CurrentView func() *fsm.View                                           // returns the replicated state
+	Disk        func() raftstore.DiskState                                 // describes this manager's disk
+	Send        func(ctx context.Context, manager string, m Message) error // delivers a heartbeat
 	// called when a node appears that was silent before; must not block
 	NodeAppeared func()
 	Log          hclog.Logger
 }
 
-// State is what managers know and do not write to the log. It is safe for concurrent use.
+// State holds the data that managers share by heartbeat instead of the log. It is safe for
+// concurrent use.
 type State struct {
 	cfg Config
 
 	// mu guards the maps and tunnels. progressChanged and requestsChanged are closed and replaced
 	// under it, together with the change that they announce. The functions of cfg are never called
-	// while it is held. lag and replicas have locks of their own.
+	// while it is held. lag and comparisons have locks of their own.
 	mu              sync.Mutex
 	seen            map[string]time.Time // last contact with each node, at any manager
 	seenLocally     map[string]time.Time // last contact with each node, at this manager
@@ -46,20 +47,20 @@ type State struct {
 	progressChanged chan struct{}
 	tunnels         tunnels                  // of this manager; replaced, never modified
 	folders         map[string]folderRequest // requests of this manager that wait for an answer, by id
-	requestsChanged chan struct{}            // closed when managers want something else from nodes than before
-	urgent          chan struct{}            // requests an immediate heartbeat; has room for one signal
+	requestsChanged chan struct{}            // closed when the tunnel or folder requests change
+	sendNow         chan struct{}            // requests an immediate heartbeat; has room for one signal
 
-	lag      lagTracker
-	replicas replicas
+	lag         lagTracker
+	comparisons comparisons
 }
 
 // Peer is what the last heartbeat of another manager said.
 type Peer struct {
-	At          time.Time
+	ReceivedAt  time.Time
 	Applied     uint64 // index of its state
-	Full        bool   // its disk has no room for changes
+	DiskFull    bool   // its disk has no room for changes
 	Disk        raftstore.DiskState
-	Unreachable bool // a call to it has failed since
+	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index
 
 	tunnels tunnels
@@ -83,7 +84,7 @@ func New(cfg Config) *State {
 		folders:         map[string]folderRequest{},
 		progressChanged: make(chan struct{}),
 		requestsChanged: make(chan struct{}),
-		urgent:          make(chan struct{}, 1),
+		sendNow:         make(chan struct{}, 1),
 	}
 }
 
@@ -94,8 +95,9 @@ func (s *State) Seen(node string) {
 	}
 }
 
-// recordContact reports whether the node was new or had been silent for a while.
-func (s *State) recordContact(node string, at time.Time, local bool) (news bool) {
+// recordContact stores a contact, and reports whether the node was new or had been silent for a
+// while.
+func (s *State) recordContact(node string, at time.Time, local bool) (appeared bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -121,17 +123,17 @@ func (s *State) LastSeen(node string) time.Time {
 func (s *State) Alive(id string, now time.Time) (Peer, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t, ok := s.peers[id]
-	return t, ok && now.Sub(t.At) <= aliveFor
+	peer, ok := s.peers[id]
+	return peer, ok && now.Sub(peer.ReceivedAt) <= aliveFor
 }
 
 // markUnreachable records that a manager cannot be called, before its last heartbeat expires.
 func (s *State) markUnreachable(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t, ok := s.peers[id]; ok {
-		t.Unreachable = true
-		s.peers[id] = t
+	if peer, ok := s.peers[id]; ok {
+		peer.Unreachable = true
+		s.peers[id] = peer
 	}
 }
 
@@ -139,8 +141,8 @@ func (s *State) markUnreachable(id string) {
 func (s *State) maxApplied() (index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, t := range s.peers {
-		index = max(index, t.Applied)
+	for _, peer := range s.peers {
+		index = max(index, peer.Applied)
 	}
 
 	return index
@@ -166,8 +168,8 @@ func (s *State) wakeNodes() {
 	s.requestsChanged = make(chan struct{})
 }
 
-// RequestsChanged returns a channel that is closed when managers want other tunnels than before, or
-// the contents of another folder.
+// RequestsChanged returns a channel that is closed when the set of wanted tunnels changes, or a
+// manager requests another folder listing.
 func (s *State) RequestsChanged() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +179,7 @@ func (s *State) RequestsChanged() <-chan struct{} {
 // sendSoon requests an immediate heartbeat.
 func (s *State) sendSoon() {
 	select {
-	case s.urgent <- struct{}{}:
+	case s.sendNow <- struct{}{}:
 	default: // one is requested already
 	}
 }
@@ -221,8 +223,8 @@ func (s *State) Progress(run string) (fsm.Progress, bool) {
 	return p.Progress, ok
 }
 
-// Progresses returns the known progress of all runs, in no order.
-func (s *State) Progresses() []fsm.Progress {
+// AllProgress returns the known progress of all runs, in no order.
+func (s *State) AllProgress() []fsm.Progress {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -10,7 +10,8 @@ import (
 const requestsValidFor = 10 * time.Second
 
 // tunnels contains the ids of the nodes to which a manager wants a tunnel, and whether it is
-// open. This is no part of the state: a manager wants a tunnel only while requests need it.
+// open. This is not part of the replicated state: a manager wants a tunnel only while requests need
+// it.
 type tunnels map[string]bool
 
 // SetTunnels replaces the set of tunnels that this manager wants; the values say which are
@@ -49,7 +50,7 @@ func (s *State) tunnelManagers(matches func(tunnels) bool) (ids []string) {
 	}
 
 	for id, t := range s.peers {
-		if now.Sub(t.At) <= requestsValidFor && matches(t.tunnels) {
+		if now.Sub(t.ReceivedAt) <= requestsValidFor && matches(t.tunnels) {
 			ids = append(ids, id)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// forgetAfter is the time without a message after which it counts as new again.
+// forgetAfter is how long a message must be absent before it counts as new again.
 const forgetAfter = time.Minute
 
 // Repeats limits recurring log messages: each is written when it first occurs, and then once per
@@ -17,8 +17,8 @@ type Repeats struct {
 }
 
 type repetition struct {
-	written, last time.Time
-	omitted       int // occurrences since it was written
+	writtenAt, lastSeenAt time.Time
+	omitted               int // occurrences since it was written
 }
 
 // NewRepeats returns a Repeats for a period.
@@ -33,26 +33,26 @@ func (r *Repeats) Due(message string, now time.Time) (omitted int, due bool) {
 	defer r.mu.Unlock()
 
 	for other, entry := range r.messages {
-		if now.Sub(entry.last) >= forgetAfter {
+		if now.Sub(entry.lastSeenAt) >= forgetAfter {
 			delete(r.messages, other)
 		}
 	}
 
 	entry, known := r.messages[message]
 	if !known {
-		r.messages[message] = &repetition{written: now, last: now}
+		r.messages[message] = &repetition{writtenAt: now, lastSeenAt: now}
 		return 0, true
 	}
 
-	entry.last = now
-	if now.Sub(entry.written) < r.period {
+	entry.lastSeenAt = now
+	if now.Sub(entry.writtenAt) < r.period {
 		entry.omitted++
 		return 0, false
 	}
 
 	omitted = entry.omitted
 	entry.omitted = 0
-	entry.written = now
+	entry.writtenAt = now
 
 	return omitted, true
 }

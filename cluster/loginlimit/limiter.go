@@ -13,46 +13,46 @@ import (
 // delays expire by themselves, and attempts from elsewhere do not affect a network from which
 // the user has logged in before.
 type Limiter struct {
-	mu       sync.Mutex
-	networks map[string]*rate.Limiter
-	accounts map[string]*rate.Limiter // by user name
-	tries    map[Login]*loginTries
-	refused  map[Login]*refused // since the last report
-	unlisted int                // refused logins that did not fit into refused
+	mu        sync.Mutex
+	networks  map[string]*rate.Limiter
+	accounts  map[string]*rate.Limiter // by user name
+	histories map[Login]*loginHistory
+	refused   map[Login]*refusalCounts // since the last report
+	unlisted  int                      // refused logins that did not fit into refused
 }
 
 // Login identifies an account and the network from which somebody tries to log in.
 type Login struct {
 	Account string `cbor:"account"`
-	From    string `cbor:"from"`
+	Network string `cbor:"from"`
 }
 
-type loginTries struct {
+type loginHistory struct {
 	failures     int
 	blockedUntil time.Time // attempts before this time are refused
 	succeeded    bool      // a login has succeeded
-	last         time.Time
+	lastAttempt  time.Time
 }
 
-// refused counts logins that were refused.
-type refused struct{ wrong, limited int }
+// refusalCounts counts logins that were refused.
+type refusalCounts struct{ wrongPassword, rateLimited int }
 
 // Limits of the login limiter.
 const (
-	freeFailures = 5                // before delays begin
-	maxDelay     = time.Minute      // the delay doubles up to this
-	forgetTries  = 30 * time.Minute // after the last attempt
-	maxTracked   = 20_000           // for networks, accounts and tries each
-	maxRefused   = 50               // rows in a report of refused logins
+	failuresBeforeDelay = 5                // per account and network
+	maxDelay            = time.Minute      // the delay doubles up to this
+	forgetHistoryAfter  = 30 * time.Minute // after the last attempt
+	maxTracked          = 20_000           // entries in each of the limiter's maps
+	maxReportRows       = 50               // rows in a report of refused logins
 )
 
 // New returns a limiter that has seen no logins.
 func New() *Limiter {
 	return &Limiter{
-		networks: make(map[string]*rate.Limiter),
-		accounts: make(map[string]*rate.Limiter),
-		tries:    make(map[Login]*loginTries),
-		refused:  make(map[Login]*refused),
+		networks:  make(map[string]*rate.Limiter),
+		accounts:  make(map[string]*rate.Limiter),
+		histories: make(map[Login]*loginHistory),
+		refused:   make(map[Login]*refusalCounts),
 	}
 }
 
@@ -60,21 +60,21 @@ func New() *Limiter {
 func (l *Limiter) Try(login Login, now time.Time) (wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if wait = l.wait(login, now); wait > 0 {
+	if wait = l.requiredDelay(login, now); wait > 0 {
 		if r := l.refusalCounter(login); r != nil {
-			r.limited++
+			r.rateLimited++
 		}
 	}
 
 	return wait
 }
 
-func (l *Limiter) wait(login Login, now time.Time) time.Duration {
-	if !bucket(l.networks, login.From, 2, 30).AllowN(now, 1) {
+func (l *Limiter) requiredDelay(login Login, now time.Time) time.Duration {
+	if !bucket(l.networks, login.Network, 2, 30).AllowN(now, 1) {
 		return time.Second
 	}
 
-	t := l.tries[login]
+	t := l.histories[login]
 	if t != nil && now.Before(t.blockedUntil) {
 		return t.blockedUntil.Sub(now)
 	}
@@ -93,14 +93,14 @@ func (l *Limiter) Record(login Login, ok bool, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	l.dropOldTries(now)
-	t := l.tries[login]
+	l.dropOldHistories(now)
+	t := l.histories[login]
 	if t == nil {
-		t = &loginTries{}
-		l.tries[login] = t
+		t = &loginHistory{}
+		l.histories[login] = t
 	}
 
-	t.last = now
+	t.lastAttempt = now
 	if ok {
 		t.failures = 0
 		t.blockedUntil = time.Time{}
@@ -109,12 +109,12 @@ func (l *Limiter) Record(login Login, ok bool, now time.Time) {
 	}
 
 	if r := l.refusalCounter(login); r != nil {
-		r.wrong++
+		r.wrongPassword++
 	}
 
 	t.failures++
-	if t.failures >= freeFailures {
-		t.blockedUntil = now.Add(backoff.Delay(time.Second, maxDelay, t.failures-freeFailures+1))
+	if t.failures >= failuresBeforeDelay {
+		t.blockedUntil = now.Add(backoff.Delay(time.Second, maxDelay, t.failures-failuresBeforeDelay+1))
 	}
 }
 
@@ -125,7 +125,7 @@ func (l *Limiter) Unlock(account string) {
 
 	delete(l.accounts, account)
 
-	for login, t := range l.tries {
+	for login, t := range l.histories {
 		if login.Account == account {
 			t.failures, t.blockedUntil = 0, time.Time{}
 		}
@@ -134,15 +134,15 @@ func (l *Limiter) Unlock(account string) {
 
 // refusalCounter returns the counter for refused logins. It returns nil if there is no room
 // for another one, and then counts the login in unlisted.
-func (l *Limiter) refusalCounter(login Login) *refused {
+func (l *Limiter) refusalCounter(login Login) *refusalCounts {
 	r := l.refused[login]
 	if r == nil {
-		if len(l.refused) >= maxRefused {
+		if len(l.refused) >= maxReportRows {
 			l.unlisted++
 			return nil
 		}
 
-		r = &refused{}
+		r = &refusalCounts{}
 		l.refused[login] = r
 	}
 
@@ -150,29 +150,29 @@ func (l *Limiter) refusalCounter(login Login) *refused {
 }
 
 // takeRefused returns the refused logins since the last call.
-func (l *Limiter) takeRefused() (all map[Login]*refused, more int) {
+func (l *Limiter) takeRefused() (all map[Login]*refusalCounts, more int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all, more = l.refused, l.unlisted
-	l.refused, l.unlisted = make(map[Login]*refused), 0
+	l.refused, l.unlisted = make(map[Login]*refusalCounts), 0
 	return all, more
 }
 
-// dropOldTries deletes old entries, or all entries if there are too many.
-func (l *Limiter) dropOldTries(now time.Time) {
-	n := len(l.tries)
+// dropOldHistories deletes old entries, or all entries if there are too many.
+func (l *Limiter) dropOldHistories(now time.Time) {
+	n := len(l.histories)
 	if n < maxTracked && n%256 != 0 {
 		return
 	}
 
-	for login, t := range l.tries {
-		if now.Sub(t.last) > forgetTries {
-			delete(l.tries, login)
+	for login, t := range l.histories {
+		if now.Sub(t.lastAttempt) > forgetHistoryAfter {
+			delete(l.histories, login)
 		}
 	}
 
-	if len(l.tries) >= maxTracked {
-		clear(l.tries)
+	if len(l.histories) >= maxTracked {
+		clear(l.histories)
 	}
 }
 

@@ -19,7 +19,7 @@ func TestFailedLoginsAreDelayed(t *testing.T) {
 		return wait
 	}
 
-	for i := range freeFailures {
+	for i := range failuresBeforeDelay {
 		if try("ada", "10.0.0.1") != 0 {
 			t.Fatalf("attempt %d is delayed", i+1)
 		}
@@ -72,16 +72,16 @@ func TestLoginLimiterIsBounded(t *testing.T) {
 		l.Record(who, false, now)
 	}
 
-	if len(l.tries) > maxTracked ||
+	if len(l.histories) > maxTracked ||
 		len(l.networks) > maxTracked ||
 		len(l.accounts) > maxTracked ||
-		len(l.refused) > maxRefused {
+		len(l.refused) > maxReportRows {
 		t.Errorf("%d tries, %d networks, %d accounts, %d refused",
-			len(l.tries), len(l.networks), len(l.accounts), len(l.refused))
+			len(l.histories), len(l.networks), len(l.accounts), len(l.refused))
 	}
 
 	all, more := l.takeRefused()
-	if len(all) != maxRefused || more != maxTracked+10-maxRefused {
+	if len(all) != maxReportRows || more != maxTracked+10-maxReportRows {
 		t.Errorf("reported: %d and %d more", len(all), more)
 	}
 	all, more = l.takeRefused()

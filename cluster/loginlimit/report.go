@@ -18,24 +18,24 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 		return nil
 	}
 
-	sums := make(map[Login]refused)
+	sums := make(map[Login]refusalCounts)
 	for login, r := range all {
-		key := Login{From: login.From}
+		key := Login{Network: login.Network}
 		for u := range v.Users.By(table.NameIndex, login.Account) {
 			key.Account = u.ID
 		}
 
 		s := sums[key]
-		sums[key] = refused{s.wrong + r.wrong, s.limited + r.limited}
+		sums[key] = refusalCounts{s.wrongPassword + r.wrongPassword, s.rateLimited + r.rateLimited}
 	}
 
 	cmd := &clustercmd.RefuseLogins{More: more}
 	for key, s := range sums {
 		cmd.Tries = append(cmd.Tries, audit.RefusedTries{
 			User:    key.Account,
-			From:    key.From,
-			Wrong:   s.wrong,
-			Limited: s.limited,
+			From:    key.Network,
+			Wrong:   s.wrongPassword,
+			Limited: s.rateLimited,
 		})
 	}
 

@@ -53,7 +53,7 @@ func (r *Reconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Tim
 		}
 	}
 
-	unfit := r.Disk.Room() != nil || Damaged(r.Heartbeats, servers)[r.ID]
+	unfit := r.Disk.CheckSpace() != nil || Damaged(r.Heartbeats, servers)[r.ID]
 	if unfit && Successor(r.Heartbeats, r.ID, servers, now) != "" {
 		return &Change{HandOver, r.ID} // another manager has room on its disk, or an undamaged state
 	}
@@ -67,7 +67,7 @@ func (r *Reconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Tim
 		if id == r.ID {
 			return &Change{HandOver, id}
 		}
-		if !r.removalDelivered(id, v.Index, now) {
+		if !r.mayRemoveNow(id, v.Index, now) {
 			return nil
 		}
 
@@ -91,11 +91,11 @@ func (r *Reconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Tim
 	return promote(voters, ready)
 }
 
-// removalDelivered reports whether a removed member knows of its removal, or has had enough
+// mayRemoveNow reports whether a removed member knows of its removal, or has had enough
 // time to learn of it. Outside the group nobody would tell it, and it would wait for a
 // leader forever. A member without heartbeats is not necessarily dead: this leader may have
 // only just started, and a removed member may no longer call.
-func (r *Reconciler) removalDelivered(id string, index uint64, now time.Time) bool {
+func (r *Reconciler) mayRemoveNow(id string, index uint64, now time.Time) bool {
 	first, ok := r.removals[id]
 	if !ok {
 		first = removal{now, index}
@@ -112,7 +112,7 @@ func (r *Reconciler) removalDelivered(id string, index uint64, now time.Time) bo
 
 // isStable reports whether a manager has kept up for long enough to get a vote.
 func (r *Reconciler) isStable(id string, peer heartbeat.Peer, alive bool, now time.Time) bool {
-	if !alive || peer.Full || peer.Diverged || !r.Heartbeats.KeepsUp(peer.At, peer.Applied) {
+	if !alive || peer.DiskFull || peer.Diverged || !r.Heartbeats.KeepsUp(peer.ReceivedAt, peer.Applied) {
 		delete(r.keepingUpSince, id)
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 // emptyDisk is a disk with enough room.
 type emptyDisk struct{}
 
-func (emptyDisk) Room() error                    { return nil }
+func (emptyDisk) CheckSpace() error              { return nil }
 func (emptyDisk) DiskState() raftstore.DiskState { return raftstore.DiskState{} }
 
 func TestPromote(t *testing.T) {
@@ -49,7 +49,10 @@ func TestRemovedMemberLearnsOfItsRemoval(t *testing.T) {
 
 	v := machine.New(hclog.NewNullLogger()).Now() // without nodes: all others were removed
 	v.Index = 14
-	heard := func(id string, applied uint64) { r.Heartbeats.SetPeer(id, heartbeat.Peer{At: now, Applied: applied}) }
+	heard := func(id string, applied uint64) {
+		r.Heartbeats.SetPeer(id, heartbeat.Peer{ReceivedAt: now, Applied: applied})
+	}
+
 	expect := func(what, want string, ids ...string) {
 		t.Helper()
 		var servers []raft.Server

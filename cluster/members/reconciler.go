@@ -9,7 +9,7 @@ import (
 
 // Disk describes the disk of the leader. [raftstore.Store] implements it.
 type Disk interface {
-	Room() error
+	CheckSpace() error
 	DiskState() raftstore.DiskState
 }
 

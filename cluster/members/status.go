@@ -49,8 +49,8 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	return cmds
 }
 
-// offlineAfter returns how long a node may be silent before it counts as offline. The agents of
-// clients call less often than others, for which timeout is meant.
+// offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients
+// call less often than other nodes, so they may get longer than timeout.
 func offlineAfter(n *grid.Node, timeout time.Duration) time.Duration {
 	if n.Has(grid.RoleClient) {
 		return max(timeout, 3*grid.ClientWait)
@@ -84,8 +84,8 @@ func observedStatus(n *grid.Node, seen, termStart, now time.Time, timeout time.D
 	return n.Status
 }
 
-// leftAt returns when a node has signed off. Editing the node moves its time of change, so the last
-// contact counts if it is known.
+// leftAt returns when a node has signed off. It prefers the last contact, because editing the node
+// also changes UpdatedAt.
 func leftAt(n *grid.Node, seen time.Time) time.Time {
 	if seen.IsZero() {
 		return n.UpdatedAt.Time()
@@ -113,8 +113,8 @@ func (r *Reconciler) diskStatus(
 	switch {
 	case !alive:
 		return status, ""
-	case peer.Disk.Full != "":
-		return grid.Degraded, peer.Disk.Full
+	case peer.Disk.Shortage != "":
+		return grid.Degraded, peer.Disk.Shortage
 	}
 
 	return grid.Online, ""

@@ -18,7 +18,7 @@ func Successor(heartbeats *heartbeat.State, self string, servers []raft.Server, 
 	for _, s := range servers {
 		id := string(s.ID)
 		peer, alive := heartbeats.Alive(id, now)
-		healthy := alive && !peer.Full && !damaged[id]
+		healthy := alive && !peer.DiskFull && !damaged[id]
 		if s.Suffrage == raft.Voter && id != self && healthy {
 			candidates = append(candidates, s)
 		}

@@ -40,7 +40,7 @@ func AddFolders(o *fsm.Orders, requests []fsm.FolderRequest) {
 	o.Version = versionWith(o.Version, ids)
 }
 
-// versionWith returns the version of orders to which something was added that is not in the state.
+// versionWith mixes values from outside the state into the version of a node's orders.
 func versionWith(version uint64, added []string) uint64 {
 	if len(added) == 0 {
 		return version
@@ -52,5 +52,5 @@ func versionWith(version uint64, added []string) uint64 {
 		_, _ = sum.Write([]byte(value + "\n"))
 	}
 
-	return sum.Sum64() | 1 // never zero, with which a node asks for an answer at once
+	return sum.Sum64() | 1 // never zero: a node sends zero to get an immediate answer
 }

@@ -18,7 +18,7 @@ const examinePause = 25 * time.Millisecond
 // only the nodes whose orders may have changed. Thousands of idle nodes wait at a manager: if each
 // examined every change, a busy grid would do little else.
 type Watcher struct {
-	now func() *fsm.View
+	currentView func() *fsm.View
 
 	// mu makes replacing examined and closing the channels one step, so a caller of Watch never
 	// gets a new state with a channel that misses a change. Only the goroutine of Run writes
@@ -28,12 +28,12 @@ type Watcher struct {
 	waiting  map[string]chan struct{} // by node; closed when its orders may differ from those in examined
 }
 
-// NewWatcher returns a watcher of the state that now returns.
+// NewWatcher returns a watcher of the state. now returns the current view.
 func NewWatcher(now func() *fsm.View) *Watcher {
 	return &Watcher{
-		now:      now,
-		examined: now(),
-		waiting:  make(map[string]chan struct{}),
+		currentView: now,
+		examined:    now(),
+		waiting:     make(map[string]chan struct{}),
 	}
 }
 
@@ -55,7 +55,7 @@ func (w *Watcher) Watch(node string) (examined *fsm.View, changed <-chan struct{
 // Run examines the state whenever it changes, until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		w.examine(w.now())
+		w.examine(w.currentView())
 		_ = backoff.Sleep(ctx, examinePause)
 
 		select {

@@ -16,7 +16,7 @@ type Func = func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time
 
 // All returns new plans by name. The log names the plan of each command. Call it once per term,
 // since some plans remember what they have seen.
-func All() map[string]Func { return AllRetryingWithin(maxRepeat) }
+func All() map[string]Func { return AllRetryingWithin(maxJobRetryPause) }
 
 // AllRetryingWithin is like [All], but repeats interrupted runs and failed copies after at most
 // maxPause.
@@ -37,9 +37,9 @@ func AllRetryingWithin(maxPause time.Duration) map[string]Func {
 	}
 }
 
-// idOf derives an id from the purpose of an object, so that two leaders create the same one. It
+// deriveID derives an id from the purpose of an object, so that two leaders create the same one. It
 // has the format of random ids.
-func idOf(parts ...string) string {
+func deriveID(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16]))
 }

@@ -39,7 +39,7 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	if !ok {
 		have = &catalog.Assignment{}
 	}
-	if len(have.Managers)+len(have.Storages) == 0 && !a.needed(c) {
+	if len(have.Managers)+len(have.Storages) == 0 && !a.needsAssignment(c) {
 		return nil
 	}
 
@@ -76,8 +76,8 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 	}
 }
 
-// needed reports whether a client without an assignment should get one.
-func (a *assignPass) needed(c *catalog.Client) bool {
+// needsAssignment reports whether a client without an assignment should get one.
+func (a *assignPass) needsAssignment(c *catalog.Client) bool {
 	for range a.v.Tasks.By("client", c.ID) {
 		return true
 	}

@@ -24,10 +24,10 @@ func incrementalAssign() Func {
 		defer mu.Unlock()
 
 		this := newAssignState(v)
-		clients, known := last.changed(v)
-		same := known && this.nodes == last.nodes && (last.next.IsZero() || now.Before(last.next))
+		clients, known := last.changedClients(v)
+		same := known && this.nodesVersion == last.nodesVersion && (last.next.IsZero() || now.Before(last.next))
 		if same && len(clients) == 0 {
-			this.grid, this.next = last.grid, last.next
+			this.fingerprint, this.next = last.fingerprint, last.next
 			last = this
 			return nil, this.next
 		}
@@ -35,20 +35,20 @@ func incrementalAssign() Func {
 		a := newAssignPass(v, now)
 		this.next = a.chooser.Next()
 		if same {
-			this.grid = last.grid
+			this.fingerprint = last.fingerprint
 		} else {
-			this.grid = a.chooser.Fingerprint()
+			this.fingerprint = a.chooser.Fingerprint()
 		}
 
 		all := v.Clients.All()
-		if known && this.grid == last.grid {
-			all = rows(v.Clients, clients)
+		if known && this.fingerprint == last.fingerprint {
+			all = rowsByID(v.Clients, clients)
 		}
 
 		for c := range all {
 			if cmd := a.assign(c); cmd != nil {
 				cmds = append(cmds, cmd)
-				this.open[c.ID] = true
+				this.withCommands[c.ID] = true
 			}
 		}
 
@@ -59,31 +59,31 @@ func incrementalAssign() Func {
 
 // assignState is what the plan remembers of its last run, to find out what has changed.
 type assignState struct {
-	view  *fsm.View
-	nodes [2]uint64       // number of nodes, and index of their last change
-	open  map[string]bool // clients for which there were commands
-	grid  uint64
-	next  time.Time
+	view         *fsm.View
+	nodesVersion [2]uint64       // number of nodes, and index of their last change
+	withCommands map[string]bool // clients for which there were commands
+	fingerprint  uint64
+	next         time.Time
 }
 
 func newAssignState(v *fsm.View) *assignState {
 	return &assignState{
-		view:  v,
-		open:  make(map[string]bool),
-		nodes: [2]uint64{uint64(v.Nodes.Len()), v.Nodes.LastIndex()},
+		view:         v,
+		withCommands: make(map[string]bool),
+		nodesVersion: [2]uint64{uint64(v.Nodes.Len()), v.Nodes.LastIndex()},
 	}
 }
 
-// changed returns the ids of the clients that have changed since l, which may be nil. It returns
-// false if it cannot tell.
-func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
+// changedClients returns the ids of the clients that have changed since the run that l describes. l
+// may be nil. It returns false if it cannot tell.
+func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 	if l == nil || v.Index < l.view.Index {
 		return nil, false
 	}
 
-	ids, shared := l.open, make(map[string]bool)
+	ids, shared := l.withCommands, make(map[string]bool)
 	ok := eachChange(l.view.Clients, v.Clients, func(before, after *catalog.Client) {
-		for c := range versions(before, after) { // its constraints apply to all clients with the same repository
+		for c := range rowVersions(before, after) { // its constraints apply to all clients with the same repository
 			shared[c.Repository] = true
 		}
 	}) &&
@@ -118,8 +118,8 @@ func (l *assignState) changed(v *fsm.View) (map[string]bool, bool) {
 	return ids, ok
 }
 
-// rows returns the existing rows with the given ids, in order.
-func rows[T any](t fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
+// rowsByID returns the existing rows with the given ids, in order.
+func rowsByID[T any](t fsm.Table[T], ids map[string]bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for _, id := range slices.Sorted(maps.Keys(ids)) {
 			row, ok := t.Get(id)

@@ -16,10 +16,10 @@ import (
 
 // Certify installs and renews HTTPS certificates: those of SEP sesam servers through the agents on
 // their hosts, and those of managers through the managers themselves. It renews only certificates
-// that the cluster has issued. Servers and managers are handled in separate waves. The settings
-// limit how many of each wave are in progress at a time, whoever requested it, and the most urgent
-// ones are renewed first. A failed renewal is retried after a pause, and one whose agent is
-// offline waits for it. Neither blocks the others.
+// that the cluster has issued. Servers and managers are handled as two separate groups, called
+// waves. The settings limit how many installations of each wave run at a time, including those that
+// users requested, and the most urgent ones are renewed first. A failed renewal is retried after a
+// pause, and one whose agent is offline waits for it. Neither blocks the others.
 //
 // A plan cannot generate keys, so its renewals are incomplete: the leader adds the signed
 // certificate.
@@ -32,23 +32,23 @@ func Certify(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 }
 
 func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, next time.Time) {
-	room := v.RenewalLimit(wave) - v.CountInstallations(wave)
-	wait, next := pendingInstalls(v, now, wave)
-	for _, j := range wait {
-		if room--; room < 0 {
-			return cmds, next // the end of another installation changes the state
+	freeSlots := v.RenewalLimit(wave) - v.CountInstallations(wave)
+	pending, next := pendingInstalls(v, now, wave)
+	for _, j := range pending {
+		if freeSlots--; freeSlots < 0 {
+			return cmds, next // the plan runs again when an installation ends
 		}
 
 		cmds = append(cmds, &jobcmd.AssignJob{
 			ID:      j.job.ID,
 			From:    j.job.Status,
 			Attempt: j.job.Attempt,
-			Node:    j.via,
+			Node:    j.installerID,
 		})
 	}
 
 	due, later := dueForRenewal(v, now, wave)
-	for _, target := range due[:min(len(due), max(0, room))] {
+	for _, target := range due[:min(len(due), max(0, freeSlots))] {
 		cmds = append(cmds, installCommand(target))
 	}
 
@@ -61,9 +61,9 @@ func installCommand(target sesamstate.CertificateTarget, variant ...string) *cer
 	installed := target.Pair()
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
 	return &certcmd.InstallKeyPair{
-		Job:         idOf(append(stamp, "job")...),
+		Job:         deriveID(append(stamp, "job")...),
 		Renews:      installed.Certificate,
-		Certificate: grid.Certificate{Meta: fsm.Meta{ID: idOf(append(stamp, "pair")...)}, Node: target.Node.ID},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: deriveID(append(stamp, "pair")...)}, Node: target.Node.ID},
 	}
 }
 
@@ -75,7 +75,7 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		return nil, time.Time{}
 	}
 
-	room := v.RenewalLimit(grid.RoleManager) - v.CountInstallations(grid.RoleManager)
+	freeSlots := v.RenewalLimit(grid.RoleManager) - v.CountInstallations(grid.RoleManager)
 	for target := range v.CertificateTargets(grid.RoleManager) {
 		installed := target.Pair()
 		c, ok := v.Certificates.Get(installed.Certificate)
@@ -89,7 +89,7 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			continue
 		}
 
-		if room--; room < 0 {
+		if freeSlots--; freeSlots < 0 {
 			break
 		}
 
@@ -103,38 +103,38 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // pendingInstall is a waiting job to install a certificate, and the node that can do it.
 type pendingInstall struct {
-	job *catalog.Job
-	via string
+	job         *catalog.Job
+	installerID string
 }
 
 // pendingInstalls returns the jobs of a wave that a node could start now, the oldest first, and
 // when the next one becomes ready.
-func pendingInstalls(v *fsm.View, now time.Time, wave string) (wait []pendingInstall, next time.Time) {
+func pendingInstalls(v *fsm.View, now time.Time, wave string) (pending []pendingInstall, next time.Time) {
 	for _, j := range v.Jobs.Walk("certify", false, nil) {
 		target, err := v.CertificateTarget(j.Server)
 		if err != nil || target.InstallerRole() != wave || !j.Status.Waits() || installer(v, target) == "" {
 			continue
 		}
 
-		if at := waitingJob(j).retryAt(maxRetry); at.After(now) {
+		if at := waitingJob(j).retryAt(maxRunRetryPause); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}
 
-		wait = append(wait, pendingInstall{j, target.Via()})
+		pending = append(pending, pendingInstall{j, target.Via()})
 	}
 
-	slices.SortFunc(wait, func(a, b pendingInstall) int {
+	slices.SortFunc(pending, func(a, b pendingInstall) int {
 		return cmp.Or(cmp.Compare(a.job.CreatedAt, b.job.CreatedAt), cmp.Compare(a.job.ID, b.job.ID))
 	})
 
-	return wait, next
+	return pending, next
 }
 
 // dueForRenewal returns the targets of a wave whose certificates are due for renewal, in order of
 // expiry, and when the next one becomes due.
 func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
-	ends := make(map[string]fsm.Time)
+	expiries := make(map[string]fsm.Time)
 	for target := range v.CertificateTargets(wave) {
 		installed := target.Pair()
 		c, ok := v.Certificates.Get(installed.Certificate)
@@ -147,12 +147,12 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 			continue
 		}
 
-		ends[target.Node.ID] = c.NotAfter
+		expiries[target.Node.ID] = c.NotAfter
 		due = append(due, target)
 	}
 
 	slices.SortFunc(due, func(a, b sesamstate.CertificateTarget) int {
-		return cmp.Or(cmp.Compare(ends[a.Node.ID], ends[b.Node.ID]), cmp.Compare(a.Node.ID, b.Node.ID))
+		return cmp.Or(cmp.Compare(expiries[a.Node.ID], expiries[b.Node.ID]), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
 
 	return due, next

@@ -18,19 +18,19 @@ import (
 // it. It is longer than a running backup waits for the storage.
 const promoteAfter = 20 * time.Minute
 
-// Copy keeps the further copies of a repository up to date with the primary storage: after backups,
-// after prunes, and when a storage is new to the repository. A storage that has lost data gets it
-// back from another one. If the primary storage is removed, draining or offline for long, a
+// Copy keeps the secondary copies of a repository up to date with the primary storage: after
+// backups, after prunes, and when a storage is new to the repository. A storage that has lost data
+// gets it back from another one. If the primary storage is removed, draining or offline for long, a
 // complete copy replaces it.
 func Copy(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return copyPlan(maxRepeat).decideAll(v, now)
+	return copyPlan(maxJobRetryPause).decideAll(v, now)
 }
 
 // copyPlan considers each repository that is stored on several storages.
 func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
-		all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
-		touched: func(old, v *fsm.View, touch func(string)) bool {
+		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
+		reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 			return eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
 				touch(cmp.Or(after, before).ID)
 			}) &&
@@ -54,7 +54,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					}
 				})
 		},
-		decider: func(v *fsm.View, now time.Time) decision {
+		newDecider: func(v *fsm.View, now time.Time) decideFunc {
 			return func(id string) ([]fsm.Command, time.Time) {
 				c := copyPass{
 					v:        v,
@@ -83,7 +83,7 @@ type copyPass struct {
 }
 
 func (c *copyPass) decide(r *catalog.Repository) {
-	if promote := c.promote(r); promote != nil {
+	if promote := c.promotionCommand(r); promote != nil {
 		c.cmds = append(c.cmds, promote)
 		return
 	}
@@ -143,12 +143,12 @@ func (c *copyPass) createJob(
 		return
 	}
 
-	if at := repeatAt(have, c.maxPause); at.After(c.now) {
+	if at := jobRetryAt(have, c.maxPause); at.After(c.now) {
 		c.next = earlier(c.next, at)
 		return
 	}
 
-	job.ID = idOf("copy", have.ID, fmt.Sprint(r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
+	job.ID = deriveID("copy", have.ID, fmt.Sprint(r.Index, have.Index, primary.ChangedAt, primary.PrunedAt))
 	job.Kind, job.Repository = catalog.CopyJob, r.ID
 	c.cmds = append(c.cmds, &job)
 }
@@ -158,8 +158,8 @@ func (c *copyPass) createJob(
 func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
 	var all []string
 	for _, id := range r.Storages[1:] {
-		h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if ok && h.AsOf != 0 && storageUsable(c.v, id) {
+		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if ok && repoCopy.AsOf != 0 && storageUsable(c.v, id) {
 			all = append(all, id)
 		}
 	}
@@ -171,10 +171,10 @@ func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.Reposito
 	return all[int(primary.Failures)%len(all)]
 }
 
-// promote replaces a primary storage that is lost or draining by the best copy. It returns nil
-// if the storage is neither, or if no copy is suitable. An incomplete copy is suitable only if
-// the primary storage was removed.
-func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
+// promotionCommand returns the command that makes the best copy replace a lost or draining primary
+// storage. It returns nil if the storage is neither, or if no copy is suitable. An incomplete copy
+// is suitable only if the primary storage was removed.
+func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 	first, known := c.v.Nodes.Get(r.Storages[0])
 	if known && first.Mode != grid.Draining {
 		if first.Up() || first.Mode == grid.Maintenance {
@@ -189,16 +189,16 @@ func (c *copyPass) promote(r *catalog.Repository) fsm.Command {
 
 	var best *catalog.RepositoryCopy
 	for _, id := range r.Storages[1:] {
-		h, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if !ok || h.AsOf == 0 || !storageUsable(c.v, id) {
+		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if !ok || repoCopy.AsOf == 0 || !storageUsable(c.v, id) {
 			continue
 		}
 		if known && !c.v.HasCompleteCopy(r, id) {
 			continue
 		}
 
-		if best == nil || h.AsOf > best.AsOf {
-			best = h
+		if best == nil || repoCopy.AsOf > best.AsOf {
+			best = repoCopy
 		}
 	}
 

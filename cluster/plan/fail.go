@@ -16,7 +16,7 @@ import (
 // Time that a reachable node has to start an attempt, or to end a cancelled one. After that, the
 // attempt is interrupted, so that none gets stuck.
 const (
-	beginGrace  = 5 * time.Minute
+	startGrace  = 5 * time.Minute
 	cancelGrace = 5 * time.Minute
 )
 
@@ -59,7 +59,10 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	}
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
-		reason := cmp.Or(attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due), storageRemoved(v, writeTargets(v, j)))
+		reason := cmp.Or(
+			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
+			storageRemoved(v, storagesWrittenBy(v, j)),
+		)
 		if reason != "" {
 			cmds = append(cmds, &jobcmd.InterruptJob{
 				ID:      j.ID,
@@ -102,8 +105,8 @@ func attemptFailure(v *fsm.View, r *fsm.Run, m *fsm.Meta, role string, due func(
 	switch {
 	case r.Cancel && due(m.UpdatedAt.Add(cancelGrace).Time()):
 		return fmt.Sprintf("the node did not stop it within %s", cancelGrace)
-	case r.Status == fsm.Assigned && !r.Cancel && due(m.UpdatedAt.Add(beginGrace).Time()):
-		return fmt.Sprintf("the node did not start it within %s", beginGrace)
+	case r.Status == fsm.Assigned && !r.Cancel && due(m.UpdatedAt.Add(startGrace).Time()):
+		return fmt.Sprintf("the node did not start it within %s", startGrace)
 	}
 
 	return ""
@@ -141,8 +144,8 @@ func storageRemoved(v *fsm.View, storages []string) string {
 	return ""
 }
 
-// writeTargets returns the storage to which a job of another node writes, if any.
-func writeTargets(v *fsm.View, j *catalog.Job) []string {
+// storagesWrittenBy returns the storage to which a job of another node writes, if any.
+func storagesWrittenBy(v *fsm.View, j *catalog.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
 		return r.Storages[:1]

@@ -10,10 +10,10 @@ import (
 	"bcm/fsm/command/jobcmd"
 )
 
-// pruneAfterForgetFor is how long a repository is still pruned after the last snapshot was
+// pruneWindowAfterForget is how long a repository is still pruned after the last snapshot was
 // forgotten. The engine first marks unused data, and deletes it in a later prune, once it is so old
 // that no running backup can refer to it.
-const pruneAfterForgetFor = 7 * 24 * time.Hour
+const pruneWindowAfterForget = 7 * 24 * time.Hour
 
 // compactIntervalFactor is the factor by which prunes are less frequent if no snapshot was
 // forgotten. Backups still add indexes, which a prune compacts, and interrupted ones leave unused
@@ -30,8 +30,8 @@ func Maintain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // maintainPlan handles each repository.
 var maintainPlan = objectPlan{
-	all: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
-	touched: func(old, v *fsm.View, touch func(string)) bool {
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
 			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
 				touch(cmp.Or(after, before).ID)
@@ -41,7 +41,7 @@ var maintainPlan = objectPlan{
 			}) &&
 			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
 	},
-	decider: func(v *fsm.View, now time.Time) decision {
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
@@ -75,7 +75,7 @@ func filledRepositories(v *fsm.View) iter.Seq[string] {
 
 // drillPlan creates the restore drills of each task.
 var drillPlan = objectPlan{
-	all: func(v *fsm.View, _ time.Time) iter.Seq[string] {
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {
 			for t := range v.Tasks.All() {
 				if !yield(t.ID) {
@@ -84,7 +84,7 @@ var drillPlan = objectPlan{
 			}
 		}
 	},
-	touched: func(old, v *fsm.View, touch func(string)) bool {
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return v.Maintenance() == old.Maintenance() &&
 			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
 			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
@@ -94,7 +94,7 @@ var drillPlan = objectPlan{
 				touch(taskOf(old, v, cmp.Or(after, before)))
 			})
 	},
-	decider: func(v *fsm.View, now time.Time) decision {
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			t, ok := v.Tasks.Get(id)
@@ -135,8 +135,8 @@ type maintainPass struct {
 	next     time.Time
 }
 
-// dueJob returns the id of the job that is due, unless it was due before since or exists already.
-// An interval of zero means never.
+// dueJob returns the id of the job that is due, and whether to create it. The job is not created if
+// it exists already or was due before the time since. An interval of zero means never.
 func (m *maintainPass) dueJob(
 	kind catalog.JobKind,
 	object string,
@@ -147,7 +147,7 @@ func (m *maintainPass) dueJob(
 		return "", false
 	}
 
-	offset := time.Duration(hash(idOf(string(kind), object)) % uint64(every))
+	offset := time.Duration(hash(deriveID(string(kind), object)) % uint64(every))
 	last := m.now.Add(-offset).Truncate(every).Add(offset)
 	m.next = earlier(m.next, last.Add(every))
 
@@ -155,7 +155,7 @@ func (m *maintainPass) dueJob(
 		return "", false
 	}
 
-	id = idOf(string(kind), object, fsm.At(last).String())
+	id = deriveID(string(kind), object, fsm.At(last).String())
 	_, exists := m.v.Jobs.Get(id)
 	return id, !exists
 }
@@ -163,7 +163,7 @@ func (m *maintainPass) dueJob(
 func (m *maintainPass) prune(r *catalog.Repository) {
 	every := m.settings.PruneEvery
 	since := max(r.ForgottenAt, r.PrunedAt)
-	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneAfterForgetFor, 4*every)) {
+	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneWindowAfterForget, 4*every)) {
 		if !m.changedSincePrune(r) {
 			return
 		}

@@ -16,23 +16,23 @@ import (
 // all objects. [objectPlan.incremental] only considers those that have changed or whose time has
 // come, and makes the same decisions.
 type objectPlan struct {
-	// all returns the ids of the objects that the plan may have to consider.
-	all func(v *fsm.View, now time.Time) iter.Seq[string]
-	// touched reports the objects that have changed between two views. It returns false if any
-	// object may have changed.
-	touched func(old, v *fsm.View, touch func(id string)) bool
-	// decider returns a function that decides about one object of a view. That function also
+	// objectIDs returns the ids of the objects that the plan may have to consider.
+	objectIDs func(v *fsm.View, now time.Time) iter.Seq[string]
+	// reportChanged calls touch for each object that has changed between two views. It returns
+	// false if any object may have changed.
+	reportChanged func(old, v *fsm.View, touch func(id string)) bool
+	// newDecider returns a function that decides about one object of a view. That function also
 	// returns when its decision may change although the state does not. Zero means never.
-	decider func(v *fsm.View, now time.Time) decision
+	newDecider func(v *fsm.View, now time.Time) decideFunc
 }
 
-// decision returns the commands for the object with an id, and when to decide about it again.
-type decision = func(id string) (cmds []fsm.Command, next time.Time)
+// decideFunc returns the commands for the object with an id, and when to decide about it again.
+type decideFunc = func(id string) (cmds []fsm.Command, next time.Time)
 
 // decideAll decides about all objects.
 func (o *objectPlan) decideAll(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	decide := o.decider(v, now)
-	for _, id := range slices.Sorted(o.all(v, now)) {
+	decide := o.newDecider(v, now)
+	for _, id := range slices.Sorted(o.objectIDs(v, now)) {
 		objectCmds, again := decide(id)
 		cmds, next = append(cmds, objectCmds...), earlier(next, again)
 	}
@@ -43,7 +43,7 @@ func (o *objectPlan) decideAll(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 // incremental returns a plan that remembers its decisions. It begins with all objects.
 func (o *objectPlan) incremental() Func {
 	var mu sync.Mutex // two terms of one manager may overlap
-	memory := &passState{}
+	memory := &incrementalState{}
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -51,44 +51,44 @@ func (o *objectPlan) incremental() Func {
 	}
 }
 
-// passState is what an incremental plan remembers of its last run.
-type passState struct {
-	view  *fsm.View
-	now   time.Time
-	again dueTimes        // when to decide about objects again
-	open  map[string]bool // objects for which there were commands
+// incrementalState is what an incremental plan remembers of its last run.
+type incrementalState struct {
+	view         *fsm.View
+	now          time.Time
+	revisitAt    dueTimes        // when to decide about objects again
+	withCommands map[string]bool // objects for which there were commands
 }
 
-func (d *passState) decide(o *objectPlan, v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	ids := d.open
+func (d *incrementalState) decide(o *objectPlan, v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	ids := d.withCommands
 	known := d.view != nil && v.Index >= d.view.Index && !now.Before(d.now) &&
-		o.touched(d.view, v, func(id string) { ids[id] = true })
+		o.reportChanged(d.view, v, func(id string) { ids[id] = true })
 	if known {
-		d.again.popDue(now, func(id string) { ids[id] = true })
+		d.revisitAt.popDue(now, func(id string) { ids[id] = true })
 	} else {
-		ids = maps.Collect(asSet(o.all(v, now)))
-		d.again = dueTimes{}
+		ids = maps.Collect(asSet(o.objectIDs(v, now)))
+		d.revisitAt = dueTimes{}
 	}
 
 	d.view = v
 	d.now = now
-	d.open = make(map[string]bool)
+	d.withCommands = make(map[string]bool)
 	if len(ids) == 0 {
-		return nil, d.again.first()
+		return nil, d.revisitAt.earliest()
 	}
 
-	decide := o.decider(v, now)
+	decide := o.newDecider(v, now)
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
 		objectCmds, at := decide(id)
 		if len(objectCmds) > 0 {
 			cmds = append(cmds, objectCmds...)
-			d.open[id] = true
+			d.withCommands[id] = true
 		}
 
-		d.again.set(id, at)
+		d.revisitAt.set(id, at)
 	}
 
-	return cmds, d.again.first()
+	return cmds, d.revisitAt.earliest()
 }
 
 func asSet(ids iter.Seq[string]) iter.Seq2[string, bool] {
@@ -141,8 +141,8 @@ func (a *dueTimes) isCurrent(x dueTime) bool {
 	return ok && at.Equal(x.at)
 }
 
-// first returns the earliest time, or zero if there is none.
-func (a *dueTimes) first() time.Time {
+// earliest returns the earliest time, or zero if there is none.
+func (a *dueTimes) earliest() time.Time {
 	for len(a.queue) > 0 && !a.isCurrent(a.queue[0]) {
 		heap.Pop(&a.queue)
 	}
@@ -156,7 +156,7 @@ func (a *dueTimes) first() time.Time {
 
 // popDue removes the objects whose time has come, and reports them.
 func (a *dueTimes) popDue(now time.Time, found func(id string)) {
-	for at := a.first(); !at.IsZero() && !at.After(now); at = a.first() {
+	for at := a.earliest(); !at.IsZero() && !at.After(now); at = a.earliest() {
 		x := heap.Pop(&a.queue).(dueTime)
 		delete(a.byID, x.id)
 		found(x.id)
@@ -195,8 +195,8 @@ func eachChange[T any](old, t fsm.Table[T], visit func(before, after *T)) bool {
 	return ok
 }
 
-// versions returns the old and the new version of a row, as far as they exist.
-func versions[T any](before, after *T) iter.Seq[*T] {
+// rowVersions yields the old and the new version of a row, skipping nil ones.
+func rowVersions[T any](before, after *T) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		if before != nil && !yield(before) {
 			return

@@ -22,12 +22,12 @@ import (
 // If nothing waits, Place reads nothing else. It reads other parts of the state only as far as a
 // waiting run needs them, and keeps the least busy nodes in a heap.
 func Place(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return placeWaiting(v, now, maxRetry)
+	return placeWaiting(v, now, maxRunRetryPause)
 }
 
 func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fsm.Command, next time.Time) {
 	p := newPlacePass(v)
-	for w := range p.waiting() {
+	for w := range p.waitingRuns() {
 		if at := w.retryAt(maxPause); at.After(now) {
 			next = earlier(next, at)
 			continue
@@ -93,28 +93,28 @@ func onlyAdded[T any](old, t fsm.Table[T]) bool {
 type placePass struct {
 	v       *fsm.View
 	workers map[string]*worker // by node; nil for nodes that accept no work
-	idle    *workerHeap        // backup managers by load; nil until it is needed
-	full    bool               // no backup manager has a free slot
-	// there are clients with an agent of their own, which don't need a backup manager
+	byLoad  *workerHeap        // backup managers by load; nil until it is needed
+	allFull bool               // no backup manager has a free slot
+	// hasClientAgents is true if some clients have their own agent, and so need no backup manager.
 	hasClientAgents bool
-	tasks           map[string]bool // whether a backup of the task is running
+	runningTasks    map[string]bool // whether a backup of the task is running
 	leased          map[string]bool // whether a maintenance job of the repository is running
-	clients         map[string]int  // running backups by client
+	backupsByClient map[string]int  // running backups by client
 	// backup managers that may process the data, by client with a placement constraint
-	fitting map[string][]string
-	writers map[string]int // running backups by the storage they write to
+	managersByClient map[string][]string
+	backupsByStorage map[string]int // running backups by the storage they write to
 }
 
 func newPlacePass(v *fsm.View) *placePass {
 	return &placePass{
-		v:               v,
-		hasClientAgents: v.Nodes.Count("role", grid.RoleClient) > 0,
-		workers:         make(map[string]*worker),
-		tasks:           make(map[string]bool),
-		leased:          make(map[string]bool),
-		clients:         make(map[string]int),
-		fitting:         make(map[string][]string),
-		writers:         make(map[string]int),
+		v:                v,
+		hasClientAgents:  v.Nodes.Count("role", grid.RoleClient) > 0,
+		workers:          make(map[string]*worker),
+		runningTasks:     make(map[string]bool),
+		leased:           make(map[string]bool),
+		backupsByClient:  make(map[string]int),
+		managersByClient: make(map[string][]string),
+		backupsByStorage: make(map[string]int),
 	}
 }
 
@@ -131,7 +131,7 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	if !ok || len(a.Storages) == 0 {
 		return nil
 	}
-	if p.taskRunning(b.Task) || !p.mayWrite(a.Storages[0]) || !p.mayRead(b.Client) {
+	if p.taskRunning(b.Task) || !p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client) {
 		return nil
 	}
 
@@ -141,9 +141,9 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	}
 
 	p.occupySlot(w)
-	p.tasks[b.Task] = true
-	p.clients[b.Client]++
-	p.writers[a.Storages[0]]++
+	p.runningTasks[b.Task] = true
+	p.backupsByClient[b.Client]++
+	p.backupsByStorage[a.Storages[0]]++
 
 	return &catalogcmd.AssignBackup{
 		ID:       b.ID,
@@ -156,7 +156,7 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 
 // taskRunning reports whether a backup of the task is running.
 func (p *placePass) taskRunning(task string) bool {
-	return task != "" && cached(p.tasks, task, func() bool {
+	return task != "" && cached(p.runningTasks, task, func() bool {
 		for b := range p.v.Backups.By("open", task) {
 			if b.Status.Live() {
 				return true
@@ -167,16 +167,16 @@ func (p *placePass) taskRunning(task string) bool {
 	})
 }
 
-// mayRead reports whether the client allows another parallel backup.
-func (p *placePass) mayRead(client string) bool {
-	n := cached(p.clients, client, func() int { return p.v.Backups.Count("busy", client) })
+// clientHasCapacity reports whether the client is below its limit of parallel backups.
+func (p *placePass) clientHasCapacity(client string) bool {
+	n := cached(p.backupsByClient, client, func() int { return p.v.Backups.Count("busy", client) })
 	c, ok := p.v.Clients.Get(client)
 	return ok && (c.Parallel == 0 || n < c.Parallel)
 }
 
-// mayWrite reports whether the storage accepts another parallel backup.
-func (p *placePass) mayWrite(storage string) bool {
-	n := cached(p.writers, storage, func() int { return p.v.Backups.Count("writing", storage) })
+// storageHasCapacity reports whether the storage accepts another parallel backup.
+func (p *placePass) storageHasCapacity(storage string) bool {
+	n := cached(p.backupsByStorage, storage, func() int { return p.v.Backups.Count("writing", storage) })
 	s, ok := p.v.Nodes.Get(storage)
 	return ok && storageUsable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
 }
@@ -194,7 +194,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 
 func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	leased := j.Kind.Maintains() && p.leaseTaken(j.Repository)
-	if leased || !p.reachable(j) {
+	if leased || !p.dataAvailable(j) {
 		return nil
 	}
 
@@ -252,29 +252,29 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 		return nil
 	}
 
-	if p.full {
+	if p.allFull {
 		return nil
 	}
 
-	var only []string
+	var allowedNodes []string
 	if t, ok := p.v.Tasks.Get(b.Task); ok {
-		only = t.Nodes
+		allowedNodes = t.Nodes
 	}
 
 	for _, id := range a.Managers {
 		w := p.worker(id)
-		if w.acceptsBackup() && nodeAllowed(only, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
+		if w.acceptsBackup() && nodeAllowed(allowedNodes, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
 			return w
 		}
 	}
 
 	if c.Placement.Managers.Empty() {
-		return p.leastBusy(only)
+		return p.leastBusy(allowedNodes)
 	}
 
-	fit := cached(p.fitting, c.ID, func() []string { return p.matchingManagers(&c.Placement.Managers) })
-	if len(only) > 0 {
-		fit = slices.DeleteFunc(slices.Clone(fit), func(id string) bool { return !slices.Contains(only, id) })
+	fit := cached(p.managersByClient, c.ID, func() []string { return p.matchingManagers(&c.Placement.Managers) })
+	if len(allowedNodes) > 0 {
+		fit = slices.DeleteFunc(slices.Clone(fit), func(id string) bool { return !slices.Contains(allowedNodes, id) })
 	}
 	if len(fit) == 0 {
 		return nil
@@ -294,11 +294,13 @@ func (p *placePass) matchingManagers(c *fsm.Constraint) (ids []string) {
 	return ids
 }
 
-func nodeAllowed(only []string, id string) bool { return len(only) == 0 || slices.Contains(only, id) }
+func nodeAllowed(allowedNodes []string, id string) bool {
+	return len(allowedNodes) == 0 || slices.Contains(allowedNodes, id)
+}
 
-// reachable reports whether a storage with the data for a job is available. Jobs that change a
+// dataAvailable reports whether a storage with the data for a job is available. Jobs that change a
 // repository need its primary storage.
-func (p *placePass) reachable(j *catalog.Job) bool {
+func (p *placePass) dataAvailable(j *catalog.Job) bool {
 	r, ok := p.v.Repositories.Get(j.Repository)
 	switch {
 	case !ok || len(r.Storages) == 0:

@@ -26,10 +26,10 @@ func Retain(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // retainPlan considers each task for a while after a change.
 var retainPlan = objectPlan{
-	all: func(v *fsm.View, now time.Time) iter.Seq[string] {
+	objectIDs: func(v *fsm.View, now time.Time) iter.Seq[string] {
 		return slices.Values(changedTasks(v, fsm.At(now.Add(-retainWindow))))
 	},
-	touched: func(old, v *fsm.View, touch func(string)) bool {
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
 			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
 				touch(cmp.Or(after, before).Task)
@@ -43,7 +43,7 @@ var retainPlan = objectPlan{
 				}
 			})
 	},
-	decider: func(v *fsm.View, now time.Time) decision {
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		return func(id string) (cmds []fsm.Command, next time.Time) {
 			t, ok := v.Tasks.Get(id)
 			if !ok || t.Retention == (fsm.Retention{}) || !changedSince(v, t, fsm.At(now.Add(-retainWindow))) {
@@ -57,7 +57,7 @@ var retainPlan = objectPlan{
 					cmds = append(cmds, &catalogcmd.DeleteBackup{
 						ID:      b.ID,
 						IfIndex: b.Index,
-						Job:     idOf("forget", b.ID),
+						Job:     deriveID("forget", b.ID),
 					})
 				}
 

@@ -11,14 +11,14 @@ import (
 // The pause between an interruption and the next attempt doubles with each attempt. The first one
 // is long enough for storages to learn that the interrupted attempt must not write any more.
 const (
-	firstRetry = 5 * time.Second
-	maxRetry   = 5 * time.Minute
+	firstRunRetryPause = 5 * time.Second
+	maxRunRetryPause   = 5 * time.Minute
 )
 
 // The pause between a failed job on a storage and the next one doubles with each failure.
 const (
-	firstRepeat = time.Minute
-	maxRepeat   = 6 * time.Hour
+	firstJobRetryPause = time.Minute
+	maxJobRetryPause   = 6 * time.Hour
 )
 
 // retryAt returns when a run may be assigned. The pause after an interruption is at most maxPause.
@@ -27,18 +27,18 @@ func (w waitingRun) retryAt(maxPause time.Duration) time.Time {
 		return w.run.RetryAt.Time()
 	}
 
-	pause := backoff.Delay(firstRetry, min(maxRetry, maxPause), int(w.run.Counted()))
+	pause := backoff.Delay(firstRunRetryPause, min(maxRunRetryPause, maxPause), int(w.run.Counted()))
 
 	return w.meta.UpdatedAt.Add(pause).Time()
 }
 
-// repeatAt returns when the next job on a storage may be created.
-func repeatAt(h *catalog.RepositoryCopy, maxPause time.Duration) time.Time {
-	if h.Failures == 0 {
+// jobRetryAt returns when the next job on a storage may be created.
+func jobRetryAt(repoCopy *catalog.RepositoryCopy, maxPause time.Duration) time.Time {
+	if repoCopy.Failures == 0 {
 		return time.Time{}
 	}
 
-	pause := backoff.Delay(firstRepeat, maxPause, int(h.Failures))
+	pause := backoff.Delay(firstJobRetryPause, maxPause, int(repoCopy.Failures))
 
-	return h.TriedAt.Add(pause).Time()
+	return repoCopy.TriedAt.Add(pause).Time()
 }

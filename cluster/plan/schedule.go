@@ -31,7 +31,7 @@ func Schedule(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // schedulePlan considers each task that has a schedule.
 var schedulePlan = objectPlan{
-	all: func(v *fsm.View, _ time.Time) iter.Seq[string] {
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		return func(yield func(string) bool) {
 			for _, t := range v.Tasks.Walk("schedule", false, nil) {
 				if !yield(t.ID) {
@@ -40,7 +40,7 @@ var schedulePlan = objectPlan{
 			}
 		}
 	},
-	touched: func(old, v *fsm.View, touch func(string)) bool {
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 		return bytes.Equal(old.Setting(fsm.ClusterID), v.Setting(fsm.ClusterID)) &&
 			eachChange(old.Tasks, v.Tasks, func(before, after *catalog.Task) { touch(cmp.Or(after, before).ID) }) &&
 			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
@@ -52,7 +52,7 @@ var schedulePlan = objectPlan{
 				}
 			})
 	},
-	decider: func(v *fsm.View, now time.Time) decision {
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
 		cluster := string(v.Setting(fsm.ClusterID))
 		passes := make(map[string]*schedulePass)
 		return func(id string) ([]fsm.Command, time.Time) {
@@ -69,12 +69,12 @@ var schedulePlan = objectPlan{
 				return nil, c.schedule.PausedUntil.Time()
 			}
 
-			slot, next := c.due(t)
+			slot, next := c.dueSlot(t)
 			if slot.IsZero() || hasUnfinishedBackup(v, t) || coveredByLateBackup(v, t, c.startTime(t, slot), now) {
 				return nil, next
 			}
 
-			id = idOf(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
+			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
 			return []fsm.Command{&catalogcmd.CreateBackup{
 				ID:   id,
 				Task: t.ID,
@@ -134,10 +134,10 @@ type schedulePass struct {
 	cache    map[slotQuery]time.Time
 }
 
-// slotQuery asks for the next slot after a time, or for the last one up to it.
+// slotQuery asks for the next slot after a time or, if backward is set, for the last one up to it.
 type slotQuery struct {
-	last bool
-	at   fsm.Time
+	backward bool
+	at       fsm.Time
 }
 
 func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.Time {
@@ -150,32 +150,37 @@ func (c *schedulePass) lookUp(q slotQuery, work func(time.Time) time.Time) time.
 	return answer
 }
 
-// after returns the first slot after t.
-func (c *schedulePass) after(t time.Time) time.Time {
+// slotAfter returns the first slot after t.
+func (c *schedulePass) slotAfter(t time.Time) time.Time {
 	return c.lookUp(slotQuery{false, fsm.At(t)}, c.slots.Next)
 }
 
-// before returns the last slot up to t. used is the slot that the task has used last.
-func (c *schedulePass) before(t, used time.Time) time.Time {
+// slotUpTo returns the last slot up to t. used is the slot that the task has used last.
+func (c *schedulePass) slotUpTo(t, used time.Time) time.Time {
 	if !c.slots.Shared() {
 		return c.slots.LastOf(used, t)
 	}
 	return c.lookUp(slotQuery{true, fsm.At(t)}, c.slots.Last)
 }
 
-// due returns the slot for which the task needs a backup now, or zero, and when to decide again.
-func (c *schedulePass) due(t *catalog.Task) (slot, next time.Time) {
+// dueSlot returns the slot for which the task needs a backup now, or zero, and when to decide
+// again.
+func (c *schedulePass) dueSlot(t *catalog.Task) (slot, next time.Time) {
 	used := max(t.LastSlot, c.schedule.PausedUntil-1)
-	first := c.after(used.Time())
+	first := c.slotAfter(used.Time())
 	if first.IsZero() || first.After(c.now) {
 		return time.Time{}, c.startTime(t, first)
 	}
 
-	last := c.before(c.now, used.Time())
-	next = c.startTime(t, c.after(last))
+	last := c.slotUpTo(c.now, used.Time())
+	next = c.startTime(t, c.slotAfter(last))
 	tries := []time.Time{last}
-	if c.schedule.Jitter > 0 { // the last slot may not have come for this task yet, unlike the one before
-		tries = append(tries, c.before(last.Add(-1), used.Time()), c.before(c.now.Add(-c.schedule.Jitter), used.Time()))
+	if c.schedule.Jitter > 0 { // jitter may still delay the last slot, so try earlier ones too
+		tries = append(
+			tries,
+			c.slotUpTo(last.Add(-1), used.Time()),
+			c.slotUpTo(c.now.Add(-c.schedule.Jitter), used.Time()),
+		)
 	}
 
 	for _, slot := range tries {

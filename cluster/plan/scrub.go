@@ -21,14 +21,14 @@ const suspectScrubPause = time.Hour
 // often, and the scrubs are spread evenly. A repository is scrubbed soon after damage was found. A
 // storage scrubs one repository at a time.
 func Scrub(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
-	return new(scrubs).decide(v, now)
+	return new(scrubSchedule).decide(v, now)
 }
 
 // incrementalScrub returns [Scrub] as a plan that remembers when each repository is due, and makes
 // the same decisions.
 func incrementalScrub() Func {
 	var mu sync.Mutex // two terms of one manager may overlap
-	memory := new(scrubs)
+	memory := new(scrubSchedule)
 	return func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -36,19 +36,19 @@ func incrementalScrub() Func {
 	}
 }
 
-// scrubs stores when each storage has to scrub each of its repositories.
-type scrubs struct {
+// scrubSchedule stores when each storage has to scrub each of its repositories.
+type scrubSchedule struct {
 	view         *fsm.View
-	every        time.Duration
+	interval     time.Duration
 	dueByStorage map[string]*dueTimes // due times of repositories, by storage
 	suspect      map[string]bool      // storages that have lost more data than their scrubs explain
 }
 
-func (s *scrubs) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	old, every := s.view, v.Maintenance().ScrubEvery
 	s.view = v
-	if old == nil || every != s.every || v.Index < old.Index || !s.update(old, v) {
-		s.every = every
+	if old == nil || every != s.interval || v.Index < old.Index || !s.update(old, v) {
+		s.interval = every
 		s.dueByStorage = make(map[string]*dueTimes)
 		s.suspect = make(map[string]bool)
 		for id := range filledRepositories(v) {
@@ -62,7 +62,7 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next ti
 			continue
 		}
 
-		at := s.dueByStorage[storage].first()
+		at := s.dueByStorage[storage].earliest()
 		if at.IsZero() || at.After(now) {
 			next = earlier(next, at)
 			continue
@@ -73,7 +73,7 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next ti
 			Kind:       catalog.ScrubJob,
 			Repository: repository,
 			Node:       storage,
-			ID:         idOf("scrub", repository, storage, scrubState(copyOf(v, repository, storage))),
+			ID:         deriveID("scrub", repository, storage, scrubIDSuffix(copyOf(v, repository, storage))),
 		})
 	}
 
@@ -81,10 +81,10 @@ func (s *scrubs) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, next ti
 }
 
 // update applies the changes since the last run. It returns false if they are unknown.
-func (s *scrubs) update(old, v *fsm.View) bool {
+func (s *scrubSchedule) update(old, v *fsm.View) bool {
 	lost := make(map[string]bool) // storages whose number of lost blobs has changed
 	ok := eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
-		for r := range versions(before, after) {
+		for r := range rowVersions(before, after) {
 			for _, storage := range r.Storages {
 				s.schedule(r.ID, storage, time.Time{})
 			}
@@ -94,14 +94,14 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 			s.scheduleAll(after)
 		}
 	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
-		h := cmp.Or(after, before)
+		repoCopy := cmp.Or(after, before)
 		if before == nil || after == nil || before.Lost != after.Lost {
-			lost[h.Storage] = true
+			lost[repoCopy.Storage] = true
 		}
 
-		r, ok := v.Repositories.Get(h.Repository)
-		if ok && r.Filled && slices.Contains(r.Storages, h.Storage) {
-			s.schedule(r.ID, h.Storage, s.nextScrub(r, h.Storage))
+		r, ok := v.Repositories.Get(repoCopy.Repository)
+		if ok && r.Filled && slices.Contains(r.Storages, repoCopy.Storage) {
+			s.schedule(r.ID, repoCopy.Storage, s.nextScrub(r, repoCopy.Storage))
 		}
 	}) && eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
 		if before == nil || after == nil || before.Capacity.Lost != after.Capacity.Lost {
@@ -127,35 +127,35 @@ func (s *scrubs) update(old, v *fsm.View) bool {
 }
 
 // scheduleAll calculates when a repository is due on each of its storages.
-func (s *scrubs) scheduleAll(r *catalog.Repository) {
+func (s *scrubSchedule) scheduleAll(r *catalog.Repository) {
 	for _, storage := range r.Storages {
 		s.schedule(r.ID, storage, s.nextScrub(r, storage))
 	}
 }
 
-func (s *scrubs) schedule(repository, storage string, at time.Time) {
+func (s *scrubSchedule) schedule(repository, storage string, at time.Time) {
 	cached(s.dueByStorage, storage, func() *dueTimes { return new(dueTimes) }).set(repository, at)
 }
 
 // nextScrub returns when a storage should scrub a repository again, or zero for never.
-func (s *scrubs) nextScrub(r *catalog.Repository, storage string) (at time.Time) {
-	h := copyOf(s.view, r.ID, storage)
+func (s *scrubSchedule) nextScrub(r *catalog.Repository, storage string) (at time.Time) {
+	repoCopy := copyOf(s.view, r.ID, storage)
 	switch {
-	case s.every <= 0:
-	case h.ScrubbedAt != 0:
-		at = h.ScrubbedAt.Add(s.every).Time()
+	case s.interval <= 0:
+	case repoCopy.ScrubbedAt != 0:
+		at = repoCopy.ScrubbedAt.Add(s.interval).Time()
 	default:
-		at = r.CreatedAt.Add(time.Duration(hash(idOf("scrub", h.ID)) % uint64(s.every))).Time()
+		at = r.CreatedAt.Add(time.Duration(hash(deriveID("scrub", repoCopy.ID)) % uint64(s.interval))).Time()
 	}
 
-	if h.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
-		soon := max(h.ScrubbedAt, h.TriedAt).Add(suspectScrubPause).Time()
+	if repoCopy.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
+		soon := max(repoCopy.ScrubbedAt, repoCopy.TriedAt).Add(suspectScrubPause).Time()
 		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}
 	}
 
-	again := repeatAt(h, maxRepeat)
+	again := jobRetryAt(repoCopy, maxJobRetryPause)
 	if !at.IsZero() && again.After(at) {
 		at = again
 	}
@@ -167,14 +167,16 @@ func (s *scrubs) nextScrub(r *catalog.Repository, storage string) (at time.Time)
 // reported it.
 func copyOf(v *fsm.View, repository, storage string) *catalog.RepositoryCopy {
 	id := catalog.RepositoryCopyID(repository, storage)
-	if h, ok := v.RepositoryCopies.Get(id); ok {
-		return h
+	if repoCopy, ok := v.RepositoryCopies.Get(id); ok {
+		return repoCopy
 	}
 	return &catalog.RepositoryCopy{Meta: fsm.Meta{ID: id}}
 }
 
-// scrubState distinguishes a new scrub from the last one in the job's id.
-func scrubState(h *catalog.RepositoryCopy) string { return fmt.Sprint(h.ScrubbedAt, h.TriedAt) }
+// scrubIDSuffix distinguishes a new scrub from the last one in the job's id.
+func scrubIDSuffix(repoCopy *catalog.RepositoryCopy) string {
+	return fmt.Sprint(repoCopy.ScrubbedAt, repoCopy.TriedAt)
+}
 
 // hasUnexplainedLoss reports whether a storage has lost more data than its scrubs explain.
 func hasUnexplainedLoss(v *fsm.View, storage string) bool {
@@ -184,9 +186,9 @@ func hasUnexplainedLoss(v *fsm.View, storage string) bool {
 	}
 
 	var known int64
-	for _, h := range v.RepositoryCopies.Walk("lost", false, nil) {
-		if h.Storage == storage {
-			known += h.Lost
+	for _, repoCopy := range v.RepositoryCopies.Walk("lost", false, nil) {
+		if repoCopy.Storage == storage {
+			known += repoCopy.Lost
 		}
 	}
 

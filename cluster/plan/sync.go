@@ -25,7 +25,7 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		return nil, time.Time{}
 	}
 
-	s.expire()
+	s.expirePasswords()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
 		n, ok := v.Nodes.Get(server.ID)
@@ -33,7 +33,7 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 			continue // it is only monitored; changes follow after the maintenance
 		}
 
-		s.assign(server)
+		s.assignJobs(server)
 		s.compare(server)
 	}
 
@@ -48,8 +48,8 @@ type syncPass struct {
 	next time.Time
 }
 
-// due reports whether a time has come.
-func (s *syncPass) due(at fsm.Time) bool {
+// isDue reports whether a time has come.
+func (s *syncPass) isDue(at fsm.Time) bool {
 	if t := at.Time(); t.After(s.now) {
 		s.next = earlier(s.next, t)
 		return false
@@ -57,10 +57,10 @@ func (s *syncPass) due(at fsm.Time) bool {
 	return true
 }
 
-// expire deletes passwords that waited too long for servers that did not come back.
-func (s *syncPass) expire() {
+// expirePasswords deletes passwords that waited too long for servers that did not come back.
+func (s *syncPass) expirePasswords() {
 	for _, p := range s.v.Passwords.Walk("expires", false, nil) {
-		if !s.due(p.Expires) {
+		if !s.isDue(p.Expires) {
 			return
 		}
 		s.cmds = append(s.cmds, &sesamcmd.ExpirePassword{ID: p.ID})
@@ -101,7 +101,7 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	}
 
 	return slices.MaxFunc(all, func(a, b string) int { // distributes servers over the managers
-		return cmp.Compare(hash(idOf(server.ID, a)), hash(idOf(server.ID, b)))
+		return cmp.Compare(hash(deriveID(server.ID, a)), hash(deriveID(server.ID, b)))
 	})
 }
 
@@ -114,21 +114,21 @@ func readyMonitor(v *fsm.View, id string) string {
 	return ""
 }
 
-// assign gives waiting orders of a server to the node that monitors it.
-func (s *syncPass) assign(server *sesamstate.SesamServer) {
-	s.assignFrom("sync", server)
-	s.assignFrom("launched", server)
+// assignJobs gives waiting orders of a server to the node that monitors it.
+func (s *syncPass) assignJobs(server *sesamstate.SesamServer) {
+	s.assignJobsInIndex("sync", server)
+	s.assignJobsInIndex("launched", server)
 }
 
-// assignFrom assigns the waiting jobs of a server that an index of the jobs lists.
-func (s *syncPass) assignFrom(index string, server *sesamstate.SesamServer) {
+// assignJobsInIndex assigns the waiting jobs of a server that an index of the jobs lists.
+func (s *syncPass) assignJobsInIndex(index string, server *sesamstate.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
 		// assignMonitor finds another node in the same pass
 		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" {
 			continue
 		}
 
-		if s.due(fsm.At(waitingJob(j).retryAt(maxRetry))) {
+		if s.isDue(fsm.At(waitingJob(j).retryAt(maxRunRetryPause))) {
 			s.cmds = append(s.cmds, &jobcmd.AssignJob{
 				ID:      j.ID,
 				From:    j.Status,
@@ -159,20 +159,21 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 		}
 	case server.Policy != sesamstate.Repair &&
 		len(fresh) == 0 &&
-		s.drift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
+		s.handleDrift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
-	case s.due(server.Sync.RetryAt):
-		s.order(server, changed, revision)
+	case s.isDue(server.Sync.RetryAt):
+		s.createSyncJob(server, changed, revision)
 	case len(server.Sync.Refused) > 0:
-		s.order(server, fresh, revision)
+		s.createSyncJob(server, fresh, revision)
 	}
 }
 
-// order creates an order to carry out steps on a server, if there are any.
-func (s *syncPass) order(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
+// createSyncJob creates an order to carry out steps on a server, if there are any.
+func (s *syncPass) createSyncJob(server *sesamstate.SesamServer, steps []fsm.Step, revision uint64) {
 	if len(steps) > 0 {
 		s.cmds = append(s.cmds, &sesamcmd.CreateSync{
-			ID:       idOf("sync", server.ID, strconv.FormatUint(server.Index, 10), strconv.FormatUint(revision, 10)),
+			ID: deriveID("sync", server.ID, strconv.FormatUint(server.Index, 10),
+				strconv.FormatUint(revision, 10)),
 			Server:   server.ID,
 			Revision: revision,
 			Steps:    steps[:min(len(steps), sesamstate.MaxSteps)],
@@ -180,10 +181,15 @@ func (s *syncPass) order(server *sesamstate.SesamServer, steps []fsm.Step, revis
 	}
 }
 
-// drift handles changes that were made on a server according to its policy, and reports whether
-// there was anything to do. It does not include the cluster's own changes that the server still
-// lacks (owed).
-func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed []uint64, revision uint64) bool {
+// handleDrift handles changes that were made on a server according to its policy, and reports
+// whether there was anything to do. steps excludes pendingChanges, the cluster's own changes that
+// the server still lacks.
+func (s *syncPass) handleDrift(
+	server *sesamstate.SesamServer,
+	steps []fsm.Step,
+	pendingChanges []uint64,
+	revision uint64,
+) bool {
 	noted := make(map[uint64][]string)
 	for _, d := range server.Sync.Drift {
 		noted[d.Wish] = d.Fields
@@ -212,7 +218,7 @@ func (s *syncPass) drift(server *sesamstate.SesamServer, steps []fsm.Step, owed 
 		s.cmds = append(s.cmds, &sesamcmd.NoteDrift{
 			ID:       server.ID,
 			Drift:    drift,
-			Owed:     owed,
+			Owed:     pendingChanges,
 			Revision: revision,
 			From:     server.Index,
 		})

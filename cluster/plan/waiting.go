@@ -38,8 +38,8 @@ func (w waitingRun) windowPassed(now time.Time) bool {
 	return w.backup != nil && w.backup.Until != 0 && fsm.At(now) > w.backup.Until
 }
 
-// waiting returns the runs to place, the most urgent first.
-func (p *placePass) waiting() iter.Seq[waitingRun] {
+// waitingRuns returns the runs to place, the most urgent first.
+func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 	return func(yield func(waitingRun) bool) {
 		var last *table.Position // last restore; they come first
 		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
@@ -54,7 +54,7 @@ func (p *placePass) waiting() iter.Seq[waitingRun] {
 		}
 
 		for _, b := range p.v.Backups.Walk("waiting", false, nil) {
-			if p.full && !p.hasClientAgents {
+			if p.allFull && !p.hasClientAgents {
 				break // a free slot changes the state, and so starts a new pass
 			}
 

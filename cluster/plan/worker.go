@@ -10,11 +10,11 @@ import (
 // worker is a node that accepts work.
 type worker struct {
 	node      *grid.Node
-	busy      int
-	heapIndex int // index in the heap of idle nodes, or -1
+	usedSlots int
+	heapIndex int // index in placePass.byLoad, or -1
 }
 
-func (w *worker) full() bool { return w.busy >= w.node.Slots }
+func (w *worker) full() bool { return w.usedSlots >= w.node.Slots }
 
 // acceptsBackup reports whether w, which may be nil, is a ready backup manager with a free slot.
 func (w *worker) acceptsBackup() bool {
@@ -32,7 +32,7 @@ func (p *placePass) worker(id string) *worker {
 
 		return &worker{
 			node:      n,
-			busy:      p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
+			usedSlots: p.v.Backups.Count("active", id) + p.v.Jobs.Count("active", id),
 			heapIndex: -1,
 		}
 	})
@@ -40,18 +40,18 @@ func (p *placePass) worker(id string) *worker {
 
 // occupySlot counts another run of a worker.
 func (p *placePass) occupySlot(w *worker) {
-	w.busy++
-	if p.idle != nil && w.heapIndex >= 0 {
-		heap.Fix(p.idle, w.heapIndex)
+	w.usedSlots++
+	if p.byLoad != nil && w.heapIndex >= 0 {
+		heap.Fix(p.byLoad, w.heapIndex)
 	}
 }
 
 // leastBusy returns the node with the smallest share of its slots in use, or nil if all are full.
-// If only is not empty, it chooses among those nodes.
-func (p *placePass) leastBusy(only []string) *worker {
-	if len(only) > 0 {
+// If allowedNodes is not empty, it chooses among those nodes.
+func (p *placePass) leastBusy(allowedNodes []string) *worker {
+	if len(allowedNodes) > 0 {
 		var best *worker
-		for _, id := range only {
+		for _, id := range allowedNodes {
 			w := p.worker(id)
 			if w.acceptsBackup() && (best == nil || lessBusy(w, best)) {
 				best = w
@@ -61,22 +61,22 @@ func (p *placePass) leastBusy(only []string) *worker {
 		return best
 	}
 
-	if p.idle == nil {
-		p.fillQueue()
+	if p.byLoad == nil {
+		p.buildLoadHeap()
 	}
 
-	if len(*p.idle) == 0 || (*p.idle)[0].full() {
-		p.full = true
+	if len(*p.byLoad) == 0 || (*p.byLoad)[0].full() {
+		p.allFull = true
 		return nil
 	}
 
-	return (*p.idle)[0]
+	return (*p.byLoad)[0]
 }
 
-// fillQueue determines the load of all backup managers. This is only needed in the rare case that
-// all managers assigned to a client are full. It counts the running work, which is cheaper than a
-// query for each node.
-func (p *placePass) fillQueue() {
+// buildLoadHeap determines the load of all backup managers. This is only needed in the rare case
+// that all managers assigned to a client are full. It counts the running work, which is cheaper
+// than a query for each node.
+func (p *placePass) buildLoadHeap() {
 	busy := make(map[string]int)
 	for _, b := range p.v.Backups.Walk("active", false, nil) {
 		busy[b.Node]++
@@ -86,7 +86,7 @@ func (p *placePass) fillQueue() {
 		busy[j.Node]++
 	}
 
-	p.idle = &workerHeap{}
+	p.byLoad = &workerHeap{}
 	for n := range p.v.Nodes.By("role", grid.RoleBackupManager) {
 		if !n.Ready(grid.RoleBackupManager) {
 			continue
@@ -94,18 +94,18 @@ func (p *placePass) fillQueue() {
 
 		w := p.workers[n.ID] // it already includes the decisions of this pass
 		if w == nil {
-			w = &worker{node: n, busy: busy[n.ID]}
+			w = &worker{node: n, usedSlots: busy[n.ID]}
 			p.workers[n.ID] = w
 		}
 
 		w.heapIndex = -1
 		if !w.full() {
-			w.heapIndex = len(*p.idle)
-			*p.idle = append(*p.idle, w)
+			w.heapIndex = len(*p.byLoad)
+			*p.byLoad = append(*p.byLoad, w)
 		}
 	}
 
-	heap.Init(p.idle)
+	heap.Init(p.byLoad)
 }
 
 // workerHeap is a heap of workers, the least busy first. Full workers sink to the bottom.
@@ -113,7 +113,10 @@ type workerHeap []*worker
 
 // lessBusy reports whether a has a smaller share of its slots in use than b.
 func lessBusy(a, b *worker) bool {
-	return cmp.Or(cmp.Compare(a.busy*b.node.Slots, b.busy*a.node.Slots), cmp.Compare(a.node.ID, b.node.ID)) < 0
+	return cmp.Or(
+		cmp.Compare(a.usedSlots*b.node.Slots, b.usedSlots*a.node.Slots),
+		cmp.Compare(a.node.ID, b.node.ID),
+	) < 0
 }
 
 func (q workerHeap) Len() int           { return len(q) }

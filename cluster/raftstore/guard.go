@@ -17,28 +17,28 @@ import (
 // any state after a failed access, so the member must be restarted and read them again.
 var ErrStorage = errors.New("storage failed")
 
-// JoinAgain is the advice for a member with a damaged log or state.
-const JoinAgain = "remove the member and join again with an empty directory"
+// RejoinAdvice is the advice for a member with a damaged log or state.
+const RejoinAdvice = "remove the member and join again with an empty directory"
 
 // guard stands between raft and the disk. After the first error, all accesses fail. It also
 // refuses changes when the disk is almost full.
 type guard struct {
-	logs    raft.LogStore
-	vote    raft.StableStore
-	dir     string
-	fault   func(op string) error
-	measure func(dir string) (Space, error)
-	reserve int64
-	log     hclog.Logger
+	logs         raft.LogStore
+	stableStore  raft.StableStore
+	dir          string
+	injectFault  func(op string) error
+	measureSpace func(dir string) (Space, error)
+	reserve      int64
+	log          hclog.Logger
 
 	highWater highWater
 	running   atomic.Bool // raft is using the guard; until then, only the goroutine that opens the files does
 	closed    atomic.Bool
 
-	// broken is the first storage error. Only the access that sets it sends to failed, which has
+	// firstErr is the first storage error. Only the access that sets it sends to failed, which has
 	// room for one value, so no access blocks.
-	broken atomic.Pointer[error]
-	failed chan error // receives the reason why the member must stop
+	firstErr atomic.Pointer[error]
+	failed   chan error // receives the reason why the member must stop
 
 	// measuredAt is when the disk was last measured, in Unix nanoseconds. The goroutine that swaps
 	// it measures again; all others use the last result in space meanwhile.
@@ -52,28 +52,28 @@ type guard struct {
 
 func newGuard(cfg Config, logs raft.LogStore, vote raft.StableStore, log hclog.Logger) *guard {
 	return &guard{
-		logs:    logs,
-		vote:    vote,
-		dir:     cfg.Dir,
-		fault:   cfg.Fault,
-		measure: cfg.Free,
-		reserve: cfg.Reserve,
-		log:     log,
-		failed:  make(chan error, 1),
+		logs:         logs,
+		stableStore:  vote,
+		dir:          cfg.Dir,
+		injectFault:  cfg.Fault,
+		measureSpace: cfg.Free,
+		reserve:      cfg.Reserve,
+		log:          log,
+		failed:       make(chan error, 1),
 	}
 }
 
 // access performs an access, unless an earlier one has failed. A panic of a library counts as a
 // storage error.
 func (g *guard) access(op string, access func() error) error {
-	if err := g.broken.Load(); err != nil {
+	if err := g.firstErr.Load(); err != nil {
 		return *err
 	}
 
 	err := func() (err error) {
 		defer RecoverAsDamage(&err, op)
-		if g.fault != nil {
-			if err := g.fault(op); err != nil {
+		if g.injectFault != nil {
+			if err := g.injectFault(op); err != nil {
 				return err
 			}
 		}
@@ -91,7 +91,7 @@ func (g *guard) access(op string, access func() error) error {
 
 func (g *guard) fail(op string, err error) error {
 	err = fmt.Errorf("%w: %s: %w", ErrStorage, op, err)
-	if g.broken.CompareAndSwap(nil, &err) {
+	if g.firstErr.CompareAndSwap(nil, &err) {
 		g.failed <- err
 	}
 	return err
@@ -140,7 +140,7 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 				"error", err)
 			return raft.ErrLogNotFound
 		case errors.Is(err, ErrDamaged):
-			return fmt.Errorf("%w; %s", err, JoinAgain)
+			return fmt.Errorf("%w; %s", err, RejoinAdvice)
 		case !errors.Is(err, raft.ErrLogNotFound) || index <= g.snapshotIndex.Load():
 			return err
 		}
@@ -150,7 +150,7 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 		inRange := first <= index && index <= last
 		if ferr != nil || lerr != nil || inRange {
 			return fmt.Errorf("%w: entry %d is missing from a log of %d to %d; %s",
-				ErrDamaged, index, first, last, JoinAgain)
+				ErrDamaged, index, first, last, RejoinAdvice)
 		}
 
 		return err
@@ -205,7 +205,7 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 // checkEntries refuses damaged entries, and commands while the disk is almost full.
 func (g *guard) checkEntries(logs []*raft.Log) error {
 	if slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogCommand }) {
-		if err := g.Room(); err != nil {
+		if err := g.CheckSpace(); err != nil {
 			return err
 		}
 	}
@@ -236,13 +236,13 @@ func (g *guard) IsMonotonic() bool { return true }
 
 // Set implements [raft.StableStore].
 func (g *guard) Set(key, value []byte) error {
-	return g.accessOrExit("write vote", func() error { return g.vote.Set(key, value) })
+	return g.accessOrExit("write vote", func() error { return g.stableStore.Set(key, value) })
 }
 
 // Get implements [raft.StableStore].
 func (g *guard) Get(key []byte) (value []byte, err error) {
 	err = g.accessOrExit("read vote", func() error {
-		value, err = g.vote.Get(key)
+		value, err = g.stableStore.Get(key)
 		return err
 	})
 	return value, err
@@ -250,26 +250,26 @@ func (g *guard) Get(key []byte) (value []byte, err error) {
 
 // SetUint64 implements [raft.StableStore].
 func (g *guard) SetUint64(key []byte, value uint64) error {
-	return g.accessOrExit("write term", func() error { return g.vote.SetUint64(key, value) })
+	return g.accessOrExit("write term", func() error { return g.stableStore.SetUint64(key, value) })
 }
 
 // GetUint64 implements [raft.StableStore].
 func (g *guard) GetUint64(key []byte) (value uint64, err error) {
 	err = g.accessOrExit("read term", func() error {
-		value, err = g.vote.GetUint64(key)
+		value, err = g.stableStore.GetUint64(key)
 		return err
 	})
 	return value, err
 }
 
-// appliedKey is the key, next to term and vote, of the last entry that this member has
+// appliedKey is the key in the stable store for the index of the last entry that this member has
 // applied.
 const appliedKey = "bcm.applied"
 
 // Applied returns the index of the last entry that this member had applied, or 0.
 func (g *guard) Applied() (index uint64, err error) {
 	err = g.access("read applied", func() error {
-		index, err = g.vote.GetUint64([]byte(appliedKey))
+		index, err = g.stableStore.GetUint64([]byte(appliedKey))
 		return err
 	})
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
@@ -281,5 +281,5 @@ func (g *guard) Applied() (index uint64, err error) {
 
 // SetApplied stores the index of the last applied entry.
 func (g *guard) SetApplied(index uint64) error {
-	return g.access("write applied", func() error { return g.vote.SetUint64([]byte(appliedKey), index) })
+	return g.access("write applied", func() error { return g.stableStore.SetUint64([]byte(appliedKey), index) })
 }

@@ -102,7 +102,7 @@ func TestGuardEndsRaftsGoroutine(t *testing.T) {
 	}
 	defer d.Close()
 
-	d.fault = cfg.Fault
+	d.injectFault = cfg.Fault
 	d.running.Store(true)
 	ended := make(chan bool)
 	returned := false

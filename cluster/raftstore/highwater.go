@@ -10,7 +10,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// highWaterKey is the key, next to term and vote, of the high-water mark: the highest index that
+// highWaterKey is the key in the stable store for the high-water mark: the highest index that
 // the log has reached. raft-wal treats damage at the end of its log as an interrupted write and
 // drops the entries there, although they may have been acknowledged. The high-water mark reveals
 // that.
@@ -64,7 +64,7 @@ func (g *guard) lowerHighWater(from, to uint64) error {
 
 // saveHighWater stores the mark. The caller must hold the lock.
 func (g *guard) saveHighWater(index uint64) error {
-	if err := g.vote.SetUint64([]byte(highWaterKey), index); err != nil {
+	if err := g.stableStore.SetUint64([]byte(highWaterKey), index); err != nil {
 		return err
 	}
 	g.highWater.saved, g.highWater.savedAt = index, time.Now()
@@ -75,7 +75,7 @@ func (g *guard) saveHighWater(index uint64) error {
 func (g *guard) flushHighWater() error {
 	g.highWater.mu.Lock()
 	defer g.highWater.mu.Unlock()
-	if g.broken.Load() != nil || g.highWater.last == g.highWater.saved {
+	if g.firstErr.Load() != nil || g.highWater.last == g.highWater.saved {
 		return nil
 	}
 
@@ -85,7 +85,7 @@ func (g *guard) flushHighWater() error {
 // checkHighWater returns an error if the log ends before the mark, unless a snapshot covers the
 // missing entries.
 func (g *guard) checkHighWater(covered uint64) error {
-	noted, err := g.vote.GetUint64([]byte(highWaterKey))
+	noted, err := g.stableStore.GetUint64([]byte(highWaterKey))
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}

@@ -14,7 +14,7 @@ import (
 //   - Entries that this member refuses. Raft would first delete the entries that these are to
 //     replace.
 //   - Snapshots that end with an entry of the log here, or are no newer than the newest
-//     snapshot here. Raft would delete the log behind them, and continue as if it still existed.
+//     snapshot here. Raft would delete the entries after them, and continue as if it still existed.
 func (s *Store) Intercept(rpc raft.RPC) bool {
 	switch sent := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -30,7 +30,7 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 
 		s.skipCovered(sent)
 		if len(sent.Entries) > 0 || sent.PrevLogEntry > s.snapshotIndex.Load() {
-			return false // entries of a former leader too: raft refuses them
+			return false // raft handles it, and itself refuses entries of a former leader
 		}
 
 		rpc.Respond(&raft.AppendEntriesResponse{
@@ -61,9 +61,10 @@ func (s *Store) Intercept(rpc raft.RPC) bool {
 	return false
 }
 
-// skipCovered removes the entries that this member has from a message that starts before its
-// log. Raft would refuse the message, because the entry before it is no longer in the log. But
-// this member's snapshot contains that entry, and all members agree on the entries in a snapshot.
+// skipCovered trims a message that starts before this member's log: it drops the entries that the
+// member already has. Raft would refuse the message, because the entry before it is no longer in
+// the log. But this member's snapshot contains that entry, and all members agree on the entries in
+// a snapshot.
 func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 	var at raft.Log
 	covered := s.snapshotIndex.Load()
@@ -76,7 +77,7 @@ func (s *Store) skipCovered(sent *raft.AppendEntriesRequest) {
 		return
 	}
 
-	last := sent.Entries[len(sent.Entries)-1].Index // entries behind it may come from another leader
+	last := sent.Entries[len(sent.Entries)-1].Index // entries after it may come from another leader
 	sent.LeaderCommitIndex = min(sent.LeaderCommitIndex, last)
 	for len(sent.Entries) > 0 {
 		l := sent.Entries[0]
@@ -99,7 +100,7 @@ func (s *Store) hasEntry(index, term uint64) bool {
 // knowsNewerTerm reports whether this member has seen a newer term than that of a message. Only a
 // leader of the newest term is certain to have everything that snapshots cover.
 func (s *Store) knowsNewerTerm(term uint64) bool {
-	current, err := s.guard.vote.GetUint64([]byte("CurrentTerm"))
+	current, err := s.guard.stableStore.GetUint64([]byte("CurrentTerm"))
 	unreadable := err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound)
 	return unreadable || current > term
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Limits of each run of cached entries.
+// Limits of each [entryRun].
 const (
-	cachedEntries = 1024
-	cachedBytes   = 32 << 20
+	maxCachedEntries = 1024
+	maxCachedBytes   = 32 << 20
 )
 
 // entryOverhead is the approximate size of an entry in bytes, in addition to its data.
@@ -20,22 +20,22 @@ const entryOverhead = 64
 // returns the errors of the store unchanged, so that callers can recognise a full disk.
 type logCache struct {
 	*guard
-	written, sent entryRun
+	recentWrites, recentReads entryRun
 }
 
 // GetLog implements [raft.LogStore].
 func (c *logCache) GetLog(index uint64, log *raft.Log) error {
-	if c.written.get(index, log) || c.sent.get(index, log) {
+	if c.recentWrites.get(index, log) || c.recentReads.get(index, log) {
 		return nil
 	}
 
-	clears := c.sent.clearCount()
+	clears := c.recentReads.clearCount()
 	if err := c.guard.GetLog(index, log); err != nil {
 		return err
 	}
 
 	kept := *log
-	c.sent.add(clears, &kept)
+	c.recentReads.add(clears, &kept)
 	return nil
 }
 
@@ -44,19 +44,19 @@ func (c *logCache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Lo
 
 // StoreLogs implements [raft.LogStore].
 func (c *logCache) StoreLogs(logs []*raft.Log) error {
-	clears := c.written.clearCount()
+	clears := c.recentWrites.clearCount()
 	if err := c.guard.StoreLogs(logs); err != nil {
 		return err
 	}
 
-	c.written.add(clears, logs...)
+	c.recentWrites.add(clears, logs...)
 	return nil
 }
 
 // DeleteRange implements [raft.LogStore].
 func (c *logCache) DeleteRange(from, to uint64) error {
-	defer c.written.clear() // after the deletion: until then, others may read the entries into the cache again
-	defer c.sent.clear()
+	defer c.recentWrites.clear() // after the deletion: until then, others may read the entries into the cache again
+	defer c.recentReads.clear()
 	return c.guard.DeleteRange(from, to)
 }
 
@@ -117,8 +117,8 @@ func (r *entryRun) add(clears int, entries ...*raft.Log) {
 // overLimit reports whether the oldest entry must be dropped. A single entry stays, whatever its
 // size. The caller holds the lock.
 func (r *entryRun) overLimit() bool {
-	tooLarge := r.bytes > cachedBytes && len(r.entries) > 1
-	return len(r.entries) > cachedEntries || tooLarge
+	tooLarge := r.bytes > maxCachedBytes && len(r.entries) > 1
+	return len(r.entries) > maxCachedEntries || tooLarge
 }
 
 func (r *entryRun) clear() {

@@ -34,7 +34,7 @@ func TestLogCacheForgetsReplacedEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c.written.clear() // as after many more entries
+	c.recentWrites.clear() // as after many more entries
 	log.meanwhile = func() {
 		next := entries(3, 3)
 		next[0].Term = 2
@@ -42,7 +42,7 @@ func TestLogCacheForgetsReplacedEntries(t *testing.T) {
 			t.Error(err)
 		}
 
-		c.written.clear()
+		c.recentWrites.clear()
 	}
 
 	var before, after raft.Log

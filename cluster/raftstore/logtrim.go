@@ -25,8 +25,8 @@ func (s *Store) deleteReplaced(newest *raft.SnapshotMeta) error {
 	}
 
 	var until uint64
-	if s.gap <= newest.Index {
-		until = s.gap // entries before a gap may never have been committed
+	if s.lastMissingIndex <= newest.Index {
+		until = s.lastMissingIndex // entries before a gap may never have been committed
 	}
 
 	var at raft.Log
@@ -53,7 +53,7 @@ func (s *Store) deleteReplaced(newest *raft.SnapshotMeta) error {
 func lastGap(path string) (gap uint64, err error) {
 	defer RecoverAsDamage(&err, path)
 
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockWait, ReadOnly: true})
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: fileLockTimeout, ReadOnly: true})
 	if err != nil {
 		return 0, err
 	}

@@ -19,11 +19,11 @@ const metadataFile = "cluster.json"
 
 // Errors about data directories. The errors that wrap them say what to do.
 var (
-	ErrNoMember = errors.New("the data directory does not belong to a cluster yet")
-	ErrForeign  = errors.New("the data directory belongs to another member")
-	ErrNewer    = jsonfile.ErrNewer
-	ErrLogGone  = errors.New("the log is missing from the data directory")
-	ErrDamaged  = errors.New("the data directory is damaged")
+	ErrNoMember    = errors.New("the data directory does not belong to a cluster yet")
+	ErrOtherMember = errors.New("the data directory belongs to another member")
+	ErrNewer       = jsonfile.ErrNewer
+	ErrLogGone     = errors.New("the log is missing from the data directory")
+	ErrDamaged     = errors.New("the data directory is damaged")
 )
 
 // Metadata describes the member to which a data directory belongs. Once it exists, the directory is
@@ -87,15 +87,15 @@ func Load(dir string) (Metadata, error) {
 func (m Metadata) checkOwner(cfg Config) error {
 	if m.Cluster != cfg.Cluster {
 		return fmt.Errorf("%w: %s belongs to cluster %s, not %s; use another directory",
-			ErrForeign, cfg.Dir, m.Cluster, cfg.Cluster)
+			ErrOtherMember, cfg.Dir, m.Cluster, cfg.Cluster)
 	}
 	if m.ID != cfg.ID {
 		return fmt.Errorf("%w: %s belongs to member %s, not %s; use another directory",
-			ErrForeign, cfg.Dir, m.ID, cfg.ID)
+			ErrOtherMember, cfg.Dir, m.ID, cfg.ID)
 	}
 	if m.Log != "" && m.Log != cfg.Log {
 		return fmt.Errorf("%w: %s has a log of type %q, not %q; restore that setting, or join with a new directory",
-			ErrForeign, cfg.Dir, m.Log, cfg.Log)
+			ErrOtherMember, cfg.Dir, m.Log, cfg.Log)
 	}
 
 	return nil

@@ -68,7 +68,7 @@ func (s *Survivor) Close() error { return s.store.Close() }
 
 // replay applies the log to its end.
 func (s *Survivor) replay() error {
-	index, servers, err := s.newestSnapshot()
+	index, servers, err := s.restoreNewestSnapshot()
 	if err != nil {
 		return err
 	}
@@ -110,8 +110,8 @@ func (s *Survivor) replay() error {
 	return nil
 }
 
-// newestSnapshot restores the newest snapshot that can be read.
-func (s *Survivor) newestSnapshot() (index uint64, servers []raft.Server, err error) {
+// restoreNewestSnapshot restores the newest snapshot that can be read.
+func (s *Survivor) restoreNewestSnapshot() (index uint64, servers []raft.Server, err error) {
 	all, err := s.store.Snapshots().List()
 	if err != nil {
 		return 0, nil, err

@@ -15,7 +15,7 @@ import (
 
 const (
 	incompleteSuffix = ".tmp"  // suffix of a snapshot's directory until it is complete
-	measureBytes     = 4 << 20 // the free space is checked each time after writing so many bytes
+	spaceCheckBytes  = 4 << 20 // the free space is checked each time after writing so many bytes
 )
 
 // snapStore is a [raft.FileSnapshotStore] that refuses snapshots for which the disk has no room,
@@ -71,7 +71,7 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	if err == nil && len(all) > 0 {
 		size = all[0].Size
 	}
-	if err := s.checkRoom(size); err != nil {
+	if err := s.checkSpace(size); err != nil {
 		return nil, err
 	}
 
@@ -93,8 +93,8 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	}, nil
 }
 
-func (s *snapStore) checkRoom(bytes int64) error {
-	if err := s.guard.roomFor(bytes, s.guard.reserve/snapshotReserveDivisor); err != nil {
+func (s *snapStore) checkSpace(bytes int64) error {
+	if err := s.guard.checkSpaceFor(bytes, s.guard.reserve/snapshotReserveDivisor); err != nil {
 		return fmt.Errorf("no room for a snapshot of %d MiB: %w", bytes>>20, err)
 	}
 	return nil
@@ -128,21 +128,21 @@ func (s *snapStore) finish(id string) error {
 // snapSink is a snapshot that is being written.
 type snapSink struct {
 	raft.SnapshotSink
-	store   *snapStore
-	index   uint64
-	written int   // since the free space was checked
-	size    int64 // total size
+	store          *snapStore
+	index          uint64
+	uncheckedBytes int   // since the free space was checked
+	size           int64 // total size
 
-	entries, bytes int64 // growth of the log up to this snapshot
-	counted        bool  // whether these were subtracted
+	entries, bytes   int64 // growth of the log up to this snapshot
+	growthSubtracted bool  // entries and bytes were subtracted from the guard's growth
 }
 
 // Write implements [io.Writer].
 func (s *snapSink) Write(b []byte) (int, error) {
 	s.size += int64(len(b))
-	if s.written += len(b); s.written >= measureBytes {
-		s.written = 0
-		if err := s.store.checkRoom(int64(len(b))); err != nil {
+	if s.uncheckedBytes += len(b); s.uncheckedBytes >= spaceCheckBytes {
+		s.uncheckedBytes = 0
+		if err := s.store.checkSpace(int64(len(b))); err != nil {
 			return 0, err
 		}
 	}
@@ -154,8 +154,8 @@ func (s *snapSink) Write(b []byte) (int, error) {
 // calls it again.
 func (s *snapSink) Close() error {
 	err := s.SnapshotSink.Close()
-	if err == nil && !s.counted {
-		s.counted = true
+	if err == nil && !s.growthSubtracted {
+		s.growthSubtracted = true
 		s.store.guard.snapshotIndex.Store(s.index)
 		s.store.guard.growth.add(-s.entries, -s.bytes)
 		s.store.size.Store(s.size)

@@ -20,7 +20,7 @@ const (
 	measureEvery           = 200 * time.Millisecond // limits how often the file system is queried
 	minFreeInodes          = 64                     // with fewer free inodes, changes are refused
 	snapshotReserveDivisor = 8                      // snapshots leave this fraction of the reserve free: an eighth
-	lowFactor              = 4                      // a warning appears below four times the required free space
+	lowSpaceFactor         = 4                      // a warning appears below four times the required free space
 )
 
 // MeasureSpace measures the file system of a directory. The error wraps [fs.ErrNotExist]
@@ -39,7 +39,7 @@ func MeasureSpace(dir string) (Space, error) {
 	}, nil
 }
 
-// shortage describes a shortage because of which changes are refused, or returns "".
+// shortage explains why the disk is too full for changes, or returns "" if it is not.
 func (s Space) shortage(dir string, minFree int64) string {
 	switch {
 	case s.Free < minFree:
@@ -52,13 +52,13 @@ func (s Space) shortage(dir string, minFree int64) string {
 	return ""
 }
 
-// shortageWarning describes a shortage that is near, or returns "".
+// shortageWarning warns that the disk will soon be too full, or returns "".
 func (s Space) shortageWarning(dir string, minFree int64) string {
 	switch {
-	case s.Free < lowFactor*minFree:
+	case s.Free < lowSpaceFactor*minFree:
 		return fmt.Sprintf("the disk of %s has %d MiB free; changes are refused below %d MiB",
 			dir, s.Free>>20, minFree>>20)
-	case s.Files > 0 && s.FreeFiles < max(lowFactor*minFreeInodes, s.Files/20):
+	case s.Files > 0 && s.FreeFiles < max(lowSpaceFactor*minFreeInodes, s.Files/20):
 		return fmt.Sprintf(
 			"the file system of %s has %d free inodes left of %d (see df -i); changes are refused below %d",
 			dir, s.FreeFiles, s.Files, minFreeInodes)
@@ -69,33 +69,33 @@ func (s Space) shortageWarning(dir string, minFree int64) string {
 
 // DiskState describes the file system of a manager's data directory.
 type DiskState struct {
-	Space Space  `cbor:"space"`
-	Full  string `cbor:"full,omitempty"` // what it lacks to accept changes
-	Low   string `cbor:"low,omitempty"`  // what it will soon lack
+	Space    Space  `cbor:"space"`
+	Shortage string `cbor:"full,omitempty"` // why changes are refused; empty if there is enough space
+	Warning  string `cbor:"low,omitempty"`  // says that space or inodes will soon run out; usually empty
 }
 
 // DiskState returns the state of the disk, as last measured.
 func (g *guard) DiskState() (disk DiskState) {
-	_ = g.Room() // updates the measurement
+	_ = g.CheckSpace() // updates the measurement
 	if s := g.space.Load(); s != nil {
-		disk.Space, disk.Full = *s, s.shortage(g.dir, g.reserve)
-		if disk.Full == "" {
-			disk.Low = s.shortageWarning(g.dir, g.reserve)
+		disk.Space, disk.Shortage = *s, s.shortage(g.dir, g.reserve)
+		if disk.Shortage == "" {
+			disk.Warning = s.shortageWarning(g.dir, g.reserve)
 		}
 	}
 
 	return disk
 }
 
-// Room returns an error if less than the reserve is free.
-func (g *guard) Room() error { return g.roomFor(0, g.reserve) }
+// CheckSpace returns an error if less than the reserve is free.
+func (g *guard) CheckSpace() error { return g.checkSpaceFor(0, g.reserve) }
 
-// roomFor returns an error if writing that many bytes would leave less than minFree free.
-func (g *guard) roomFor(bytes, minFree int64) error {
+// checkSpaceFor returns an error if writing that many bytes would leave less than minFree free.
+func (g *guard) checkSpaceFor(bytes, minFree int64) error {
 	now := time.Now().UnixNano()
 	last := g.measuredAt.Load()
 	if now-last > int64(measureEvery) && g.measuredAt.CompareAndSwap(last, now) {
-		space, err := g.measure(g.dir)
+		space, err := g.measureSpace(g.dir)
 		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "%v", err)
 		}

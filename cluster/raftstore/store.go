@@ -19,11 +19,11 @@ import (
 
 // Files of a data directory, besides its metadata.
 const (
-	voteFile    = "raft.db" // term and vote; also the log, if it is kept by raft-boltdb
-	walDir      = "wal"     // the log, if it is kept by raft-wal
-	walMeta     = "wal-meta.db"
-	snapshotDir = "snapshots" // the name is fixed by raft
-	lockWait    = 2 * time.Second
+	voteFile        = "raft.db" // term and vote; also the log, if it is kept by raft-boltdb
+	walDir          = "wal"     // the log, if it is kept by raft-wal
+	walMeta         = "wal-meta.db"
+	snapshotDir     = "snapshots" // the name is fixed by raft
+	fileLockTimeout = 2 * time.Second
 )
 
 // KeepSnapshots is the number of snapshots that are kept.
@@ -47,7 +47,8 @@ type Config struct {
 	Reserve int64  // bytes to keep free; with less free space, changes are refused
 
 	Free func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
-	// for tests: called before each access, which fails if it returns an error; may be nil
+	// Fault lets tests inject errors. If it is not nil, it is called before each access, and its
+	// error fails the access.
 	Fault func(op string) error
 }
 
@@ -55,11 +56,11 @@ type Config struct {
 // [raft.LogStore] without a cache; see also [Store.Log].
 type Store struct {
 	*guard
-	cache   *logCache
-	snaps   *snapStore
-	format  int    // of the directory, as last read; see [Store.RaiseFormat]
-	gap     uint64 // see [lastGap]
-	closers []io.Closer
+	cache            *logCache
+	snaps            *snapStore
+	format           int    // of the directory, as last read; see [Store.RaiseFormat]
+	lastMissingIndex uint64 // see [lastGap]
+	closers          []io.Closer
 }
 
 // Open opens the files of a member, and creates them at its first start. It returns an error if the
@@ -79,7 +80,7 @@ func Open(cfg Config, log hclog.Logger) (*Store, error) {
 	s := &Store{}
 	path := filepath.Join(cfg.Dir, voteFile)
 	if cfg.Log == Bolt && m.Log != "" {
-		if s.gap, err = lastGap(path); err != nil {
+		if s.lastMissingIndex, err = lastGap(path); err != nil {
 			return nil, openError(path, err)
 		}
 	}
@@ -208,7 +209,7 @@ func openBolt(path string) (_ *raftboltdb.BoltStore, err error) {
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
-			Timeout:        lockWait,
+			Timeout:        fileLockTimeout,
 			NoFreelistSync: true,
 			FreelistType:   bbolt.FreelistMapType,
 		},

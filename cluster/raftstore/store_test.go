@@ -278,7 +278,7 @@ func TestSnapshotsLeaveRoom(t *testing.T) {
 
 	free = 1 << 20
 	d.measuredAt.Store(0)
-	if _, err := sink.Write(make([]byte, measureBytes)); fsm.CodeOf(err) != fsm.NoRoom {
+	if _, err := sink.Write(make([]byte, spaceCheckBytes)); fsm.CodeOf(err) != fsm.NoRoom {
 		t.Errorf("a disk that is full in the middle of a snapshot: %v", err)
 	}
 	if err := sink.Cancel(); err != nil {
@@ -315,8 +315,8 @@ func TestLogCache(t *testing.T) {
 			}
 		}
 
-		w, s := d.cache.written.bytes, d.cache.sent.bytes
-		if w > cachedBytes || s > cachedBytes || w == 0 || s == 0 {
+		w, s := d.cache.recentWrites.bytes, d.cache.recentReads.bytes
+		if w > maxCachedBytes || s > maxCachedBytes || w == 0 || s == 0 {
 			t.Errorf("the cache holds %d and %d bytes", w, s)
 		}
 	})
@@ -336,7 +336,7 @@ func TestReadErrorsAreNoDamage(t *testing.T) {
 	cfg := newConfig(t)
 	d := openTestStore(t, cfg)
 	storeEntries(t, d, entries(1, 3))
-	d.fault = func(string) error { return syscall.EIO }
+	d.injectFault = func(string) error { return syscall.EIO }
 	d.snapshotIndex.Store(3)
 
 	err := d.GetLog(1, new(raft.Log))

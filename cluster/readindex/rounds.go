@@ -16,7 +16,7 @@ type Rounds struct {
 	// only ever gets a value that was fetched after it arrived. Linearizability depends on that.
 	mu      sync.Mutex
 	next    *round // not started yet; nil if nobody waits
-	running bool   // a goroutine executes run
+	running bool   // the goroutine of Rounds.run is active
 }
 
 // round is one call of fetch.

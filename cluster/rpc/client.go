@@ -115,14 +115,22 @@ func decodeResponse(id string, status int, data []byte, out any) error {
 		return nil
 	case http.StatusOK:
 		if err := fsm.Decode(data, out); err != nil {
-			return &LeaderError{Cause: fmt.Errorf("manager %s sent an unreadable answer: %w", id, err), Unknown: true}
+			return &LeaderError{
+				Cause:   fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
+				Unknown: true,
+			}
 		}
+
 		return nil
-	case StatusRefused, StatusMoved, StatusUnknown:
+	case StatusRefused, StatusNotLeader, StatusOutcomeUnknown:
 		refusal := new(fsm.Error)
 		if err := fsm.Decode(data, refusal); err != nil {
-			return &LeaderError{Cause: fmt.Errorf("manager %s sent an unreadable answer: %w", id, err), Unknown: true}
+			return &LeaderError{
+				Cause:   fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
+				Unknown: true,
+			}
 		}
+
 		return ErrorOf(id, status, refusal)
 	case http.StatusNotFound: // nothing was done
 		return &LeaderError{Cause: fmt.Errorf("manager %s %w: upgrade it", id, ErrUnknownCall)}

@@ -11,9 +11,9 @@ import (
 
 // Status codes of the calls, besides 200 and 204.
 const (
-	StatusRefused = http.StatusConflict           // an fsm.Error is in the body
-	StatusMoved   = http.StatusMisdirectedRequest // not the leader: nothing was done
-	StatusUnknown = http.StatusGatewayTimeout     // may have been done
+	StatusRefused        = http.StatusConflict           // an fsm.Error is in the body
+	StatusNotLeader      = http.StatusMisdirectedRequest // not the leader: nothing was done
+	StatusOutcomeUnknown = http.StatusGatewayTimeout     // may have been done
 )
 
 // LeaderError means that the called member is not or no longer the leader, or did not answer.
@@ -24,8 +24,8 @@ type LeaderError struct {
 
 func (e *LeaderError) Error() string { return e.Cause.Error() }
 
-// Final returns the error for callers that do not try again.
-func (e *LeaderError) Final() *fsm.Error {
+// AsFSMError returns the error for callers that do not try again.
+func (e *LeaderError) AsFSMError() *fsm.Error {
 	if e.Unknown {
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"the leader failed before it answered (%v): the change may have been made; "+
@@ -57,9 +57,9 @@ func StatusOf(err error) (status int, refusal *fsm.Error) {
 	case err == nil:
 		return http.StatusOK, nil
 	case errors.As(err, &m) && m.Unknown:
-		return StatusUnknown, m.Final()
+		return StatusOutcomeUnknown, m.AsFSMError()
 	case errors.As(err, &m):
-		return StatusMoved, m.Final()
+		return StatusNotLeader, m.AsFSMError()
 	case errors.As(err, &refusal):
 		return StatusRefused, refusal
 	default:
@@ -78,6 +78,6 @@ func ErrorOf(id string, status int, refusal *fsm.Error) error {
 	case status == StatusRefused:
 		return refusal
 	default:
-		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, refusal), Unknown: status != StatusMoved}
+		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, refusal), Unknown: status != StatusNotLeader}
 	}
 }

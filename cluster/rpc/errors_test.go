@@ -36,7 +36,7 @@ func TestReplyRoundTrip(t *testing.T) {
 
 		isMoved := errors.As(err, &m)
 		if isMoved {
-			err = m.Final()
+			err = m.AsFSMError()
 		}
 		if isMoved != tt.moved || fsm.CodeOf(err) != tt.code {
 			t.Errorf("%s: moved %v, %v", tt.name, isMoved, err)
@@ -46,7 +46,7 @@ func TestReplyRoundTrip(t *testing.T) {
 		}
 	}
 
-	for _, status := range []int{http.StatusOK, StatusRefused, StatusMoved, http.StatusInternalServerError} {
+	for _, status := range []int{http.StatusOK, StatusRefused, StatusNotLeader, http.StatusInternalServerError} {
 		var m *LeaderError
 		err := decodeResponse("m", status, []byte("\xff"), new(fsm.Result))
 		if !errors.As(err, &m) || !m.Unknown {

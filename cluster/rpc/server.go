@@ -36,7 +36,7 @@ func PeerOf(r *http.Request) (Peer, error) {
 // The peer is always a manager, since the port admits nobody else to this protocol.
 func Handle[In, Out any](
 	log hclog.Logger,
-	do func(ctx context.Context, from Peer, in In) (Out, error),
+	handle func(ctx context.Context, from Peer, in In) (Out, error),
 ) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		from, err := PeerOf(r)
@@ -57,7 +57,7 @@ func Handle[In, Out any](
 			return
 		}
 
-		out, err := do(r.Context(), from, in)
+		out, err := handle(r.Context(), from, in)
 		Reply(w, log, out, err)
 	}
 }

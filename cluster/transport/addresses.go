@@ -16,8 +16,8 @@ type MemberAddress struct {
 
 // AddressExchange is the message with which two managers exchange addresses.
 type AddressExchange struct {
-	Here  MemberAddress            `cbor:"here"`
-	Known map[string]MemberAddress `cbor:"known,omitempty"` // of others, by id
+	Sender MemberAddress            `cbor:"here"`
+	Others map[string]MemberAddress `cbor:"known,omitempty"` // addresses of the other managers, by id
 }
 
 // AddressBook stores the addresses of managers: those that they have reported, and those at
@@ -60,13 +60,13 @@ func (b *AddressBook) SetReached(id, address string) {
 func (b *AddressBook) Merge(from string, m AddressExchange) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for id, p := range m.Known {
+	for id, p := range m.Others {
 		if id != b.self && p.Since > b.reported[id].Since {
 			b.reported[id] = p
 		}
 	}
 
-	b.reported[from] = m.Here
+	b.reported[from] = m.Sender
 }
 
 // Message returns the known addresses, to send them to another manager.
@@ -74,9 +74,9 @@ func (b *AddressBook) Message() AddressExchange {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	m := AddressExchange{Here: b.own, Known: make(map[string]MemberAddress, len(b.reported))}
+	m := AddressExchange{Sender: b.own, Others: make(map[string]MemberAddress, len(b.reported))}
 	for id, p := range b.reported {
-		m.Known[id] = p
+		m.Others[id] = p
 	}
 
 	return m

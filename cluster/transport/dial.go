@@ -17,8 +17,8 @@ const nextAddressDelay = 300 * time.Millisecond
 
 var errNoAddress = errors.New("its address is not known yet")
 
-// attempt is the result of connecting to one address.
-type attempt struct {
+// dialResult is the result of connecting to one address.
+type dialResult struct {
 	conn    *tls.Conn
 	address string
 	err     error
@@ -35,7 +35,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 		return nil, fmt.Errorf("member %s: %w", id, errNoAddress)
 	}
 
-	attempts := make(chan attempt, len(addrs))
+	attempts := make(chan dialResult, len(addrs))
 	next := time.NewTimer(0)
 	defer next.Stop()
 
@@ -48,7 +48,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 				begun++
 				go func() {
 					conn, err := p.dialAt(ctx, addr, id, alpn)
-					attempts <- attempt{conn, addr, err}
+					attempts <- dialResult{conn, addr, err}
 				}()
 
 				next.Reset(nextAddressDelay)
@@ -57,7 +57,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 			ended++
 			if a.err == nil {
 				go closeAll(attempts, begun-ended)
-				p.cfg.Reached(id, a.address)
+				p.cfg.OnReached(id, a.address)
 				if alpn == ALPNRPC {
 					return &noticeConn{Conn: a.conn, port: p}, nil
 				}
@@ -76,7 +76,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 }
 
 // closeAll closes the connections of the n remaining attempts.
-func closeAll(attempts <-chan attempt, n int) {
+func closeAll(attempts <-chan dialResult, n int) {
 	for range n {
 		if a := <-attempts; a.err == nil {
 			a.conn.Close()

@@ -32,9 +32,9 @@ const (
 )
 
 const (
-	handshakeTimeout = 5 * time.Second
-	maxHandshakes    = 256 // at once
-	maxHandshakesIP  = 32  // at once from one address
+	handshakeTimeout   = 5 * time.Second
+	maxHandshakes      = 256 // concurrent handshakes in total
+	maxHandshakesPerIP = 32  // concurrent handshakes from one address
 )
 
 // Config configures a [Port]. All functions are required.
@@ -42,24 +42,24 @@ type Config struct {
 	Identity *pki.Holder // certificate and key of the member
 	Network  network.Network
 
-	// Admits returns an error if a peer may not use a protocol. Its certificate is verified
+	// CheckAdmission returns an error if a peer may not use a protocol. Its certificate is verified
 	// already.
-	Admits        func(peer pki.Identity, cert *x509.Certificate, alpn string) error
-	Removed       func(id string) bool // reports whether a node was removed from the grid
-	AwaitsRemoval func(id string) bool // reports whether raft still calls this removed manager
+	CheckAdmission func(peer pki.Identity, cert *x509.Certificate, alpn string) error
+	WasRemoved     func(id string) bool // reports whether a node was removed from the grid
+	AwaitsRemoval  func(id string) bool // reports whether raft still calls this removed manager
 
 	Addresses func(id string) []string // returns where a manager may be reached, the most likely address first
-	Reached   func(id, address string) // is told the address at which a manager has answered
+	OnReached func(id, address string) // is called with the address at which a manager has answered
 }
 
 // Port is the TCP port of a member. It passes each connection to the listener of its
 // protocol, and closes those that the peer may not have.
 type Port struct {
-	cfg            Config
-	ln             net.Listener
-	removalNoticed atomic.Pointer[time.Time] // see [Port.RemovalNoticed]
-	log            hclog.Logger
-	queues         map[string]*queue
+	cfg             Config
+	ln              net.Listener
+	removalNoticeAt atomic.Pointer[time.Time] // see [Port.RemovalNoticeAt]
+	log             hclog.Logger
+	listeners       map[string]*protocolListener
 
 	// mu guards conns, handshakes, and the peer, cert and alpn of each connection. Sweep calls the
 	// functions of cfg while it holds the lock, so they must not call the port.
@@ -79,14 +79,14 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 		cfg:        cfg,
 		ln:         ln,
 		log:        log,
-		queues:     map[string]*queue{},
+		listeners:  map[string]*protocolListener{},
 		conns:      map[*trackedConn]struct{}{},
 		handshakes: map[string]int{},
 		done:       make(chan struct{}),
 	}
 
 	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership} {
-		p.queues[alpn] = &queue{
+		p.listeners[alpn] = &protocolListener{
 			conns: make(chan net.Conn),
 			done:  make(chan struct{}),
 			addr:  ln.Addr(),
@@ -141,7 +141,7 @@ func (p *Port) Serve() error {
 
 // Listener returns the listener for connections that have negotiated a protocol. It is closed with
 // the port.
-func (p *Port) Listener(alpn string) net.Listener { return p.queues[alpn] }
+func (p *Port) Listener(alpn string) net.Listener { return p.listeners[alpn] }
 
 // receive performs the handshake and passes the connection to the listener of its protocol.
 func (p *Port) receive(raw net.Conn, config *tls.Config) {
@@ -167,7 +167,7 @@ func (p *Port) receive(raw net.Conn, config *tls.Config) {
 			return
 		}
 
-		p.queues[alpn].put(conn)
+		p.listeners[alpn].put(conn)
 	}()
 }
 
@@ -205,11 +205,11 @@ func (p *Port) check(c *trackedConn) error {
 	if c.dialled && c.alpn == ALPNRaft && p.cfg.AwaitsRemoval(c.peer.ID) {
 		return nil
 	}
-	return p.cfg.Admits(c.peer, c.cert, c.alpn)
+	return p.cfg.CheckAdmission(c.peer, c.cert, c.alpn)
 }
 
-// Sweep closes the connections that are no longer allowed.
-func (p *Port) Sweep() {
+// CloseDisallowed closes the connections that are no longer allowed.
+func (p *Port) CloseDisallowed() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for c := range p.conns {
@@ -241,7 +241,7 @@ func (p *Port) Close() error {
 	close(p.done)
 	err := p.ln.Close()
 
-	for _, q := range p.queues {
+	for _, q := range p.listeners {
 		_ = q.Close() // never fails
 	}
 
@@ -260,7 +260,7 @@ func (p *Port) beginHandshake(ip string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.handshakes[""] >= maxHandshakes || p.handshakes[ip] >= maxHandshakesIP {
+	if p.handshakes[""] >= maxHandshakes || p.handshakes[ip] >= maxHandshakesPerIP {
 		return false
 	}
 
@@ -316,15 +316,15 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// queue is the listener of one protocol. The port puts accepted connections into it.
-type queue struct {
+// protocolListener is the listener of one protocol. The port puts accepted connections into it.
+type protocolListener struct {
 	conns chan net.Conn
 	once  sync.Once
 	done  chan struct{}
 	addr  net.Addr
 }
 
-func (q *queue) put(conn net.Conn) {
+func (q *protocolListener) put(conn net.Conn) {
 	select {
 	case q.conns <- conn:
 	case <-q.done:
@@ -332,7 +332,7 @@ func (q *queue) put(conn net.Conn) {
 	}
 }
 
-func (q *queue) Accept() (net.Conn, error) {
+func (q *protocolListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-q.conns:
 		return conn, nil
@@ -341,12 +341,12 @@ func (q *queue) Accept() (net.Conn, error) {
 	}
 }
 
-func (q *queue) Close() error {
+func (q *protocolListener) Close() error {
 	q.once.Do(func() { close(q.done) })
 	return nil
 }
 
-func (q *queue) Addr() net.Addr { return q.addr }
+func (q *protocolListener) Addr() net.Addr { return q.addr }
 
 func hostOf(addr net.Addr) string {
 	host, _, err := net.SplitHostPort(addr.String())

@@ -31,20 +31,20 @@ func TestSilentConnectionsTimeOut(t *testing.T) {
 		go func() { served <- p.Serve() }()
 
 		var ends []net.Conn
-		for range maxHandshakesIP + 1 {
+		for range maxHandshakesPerIP + 1 {
 			near, far := net.Pipe()
 			ln.conns <- far
 			ends = append(ends, near)
 		}
 
 		synctest.Wait()
-		last := ends[maxHandshakesIP]
+		last := ends[maxHandshakesPerIP]
 		if _, err := last.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			t.Errorf("one connection too many: %v", err)
 		}
 
 		begin := time.Now()
-		for _, c := range ends[:maxHandshakesIP] {
+		for _, c := range ends[:maxHandshakesPerIP] {
 			if _, err := io.ReadAll(c); err != nil {
 				t.Error(err)
 			}

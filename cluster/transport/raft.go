@@ -24,8 +24,8 @@ const (
 // same timeout. Entries have between a few hundred bytes and megabytes, so a follower behind a
 // slow link would never receive a message of large ones completely.
 const (
-	maxMessage  = 256 << 10 // bytes of entries in a message, unless a single entry is larger
-	slowestLink = 32 << 10  // bytes per second; a message gets as much time as it needs on such a link
+	maxMessageBytes   = 256 << 10 // bytes of entries in a message, unless a single entry is larger
+	minBytesPerSecond = 32 << 10  // a message gets as much time as it needs at this speed
 
 	entryOverhead = 64 // approximate size of an entry in a message, in addition to its data
 )
@@ -40,10 +40,10 @@ type Raft struct {
 }
 
 // NewRaft returns the transport of the member with an id, over its port. It passes incoming
-// messages on to raft, except for those that intercept answers.
+// messages on to raft, unless the function intercept has answered them.
 func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger) *Raft {
 	under := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:                  raftStream{p.queues[ALPNRaft], p, id},
+		Stream:                  raftStream{p.listeners[ALPNRaft], p, id},
 		MaxPool:                 raftConns,
 		MaxRPCsInFlight:         noPipelining,
 		Timeout:                 raftTimeout,
@@ -113,8 +113,8 @@ func (t *Raft) InjectCommit(ctx context.Context, leader string, index, term uint
 
 // FollowerReply is a member's answer to a raft heartbeat.
 type FollowerReply struct {
-	Term uint64
-	Last uint64 // last index of its log
+	Term      uint64
+	LastIndex uint64 // last index of its log
 }
 
 // Heartbeat sends an append message without entries, as a leader does regularly.
@@ -140,7 +140,7 @@ func headerOf(id string) raft.RPCHeader {
 }
 
 // AppendEntries implements [raft.Transport]. It sends as many of the entries as fit into a
-// message. Raft reads from args afterwards which ones were sent, and continues behind them.
+// message. Raft reads from args afterwards which ones were sent, and continues after them.
 func (t *Raft) AppendEntries(
 	id raft.ServerID,
 	to raft.ServerAddress,
@@ -159,7 +159,7 @@ func fittingEntries(entries []*raft.Log) int {
 	size := 0
 	for i, l := range entries {
 		size += len(l.Data) + entryOverhead
-		if size > maxMessage && i > 0 {
+		if size > maxMessageBytes && i > 0 {
 			return i
 		}
 	}
@@ -167,23 +167,23 @@ func fittingEntries(entries []*raft.Log) int {
 	return len(entries)
 }
 
-// sizedConn is a connection of raft to another member. Each write extends the deadline of the
+// sizeAwareConn is a connection of raft to another member. Each write extends the deadline of the
 // message according to its size.
-type sizedConn struct {
+type sizeAwareConn struct {
 	net.Conn
 	deadline time.Time
 }
 
 // SetDeadline starts a new message.
-func (c *sizedConn) SetDeadline(t time.Time) error {
+func (c *sizeAwareConn) SetDeadline(t time.Time) error {
 	c.deadline = t
 	return c.Conn.SetDeadline(t)
 }
 
 // Write implements [io.Writer].
-func (c *sizedConn) Write(b []byte) (int, error) {
+func (c *sizeAwareConn) Write(b []byte) (int, error) {
 	if !c.deadline.IsZero() {
-		c.deadline = c.deadline.Add(time.Duration(len(b)) * time.Second / slowestLink)
+		c.deadline = c.deadline.Add(time.Duration(len(b)) * time.Second / minBytesPerSecond)
 		if err := c.Conn.SetDeadline(c.deadline); err != nil {
 			return 0, err
 		}
@@ -195,7 +195,7 @@ func (c *sizedConn) Write(b []byte) (int, error) {
 // raftStream is the [raft.StreamLayer] on the port. Raft uses the ids of members as their
 // addresses, so a member that moves needs no change of raft's configuration.
 type raftStream struct {
-	*queue
+	*protocolListener
 	port *Port
 	id   string
 }
@@ -209,7 +209,7 @@ func (s raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net
 		return nil, err
 	}
 
-	return &sizedConn{Conn: conn}, nil
+	return &sizeAwareConn{Conn: conn}, nil
 }
 
 func (s raftStream) Addr() net.Addr { return idAddr(s.id) }

@@ -15,7 +15,7 @@ var removalNotice = []byte("bcm: this manager was removed from the cluster\n")
 // sendRemovalNotice writes the notice if the peer was removed.
 func (p *Port) sendRemovalNotice(conn *tls.Conn, alpn string) {
 	raw, ok := conn.NetConn().(*trackedConn)
-	if alpn != ALPNRPC || !ok || !p.cfg.Removed(raw.peer.ID) {
+	if alpn != ALPNRPC || !ok || !p.cfg.WasRemoved(raw.peer.ID) {
 		return
 	}
 	if err := conn.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
@@ -39,16 +39,16 @@ func (c *noticeConn) Read(b []byte) (int, error) {
 		c.hasRead = true
 		if bytes.HasPrefix(b[:n], removalNotice) {
 			now := time.Now()
-			c.port.removalNoticed.Store(&now)
+			c.port.removalNoticeAt.Store(&now)
 		}
 	}
 
 	return n, err
 }
 
-// RemovalNoticed returns when another manager last said that this one was removed, or zero.
-func (p *Port) RemovalNoticed() time.Time {
-	if at := p.removalNoticed.Load(); at != nil {
+// RemovalNoticeAt returns when another manager last said that this one was removed, or zero.
+func (p *Port) RemovalNoticeAt() time.Time {
+	if at := p.removalNoticeAt.Load(); at != nil {
 		return *at
 	}
 	return time.Time{}

@@ -47,8 +47,8 @@ func Named(name string) (Type, bool) {
 	return all[i], true
 }
 
-// Check returns an error that suggests the nearest type if a name is unknown. It accepts the
-// stored names, so that a receiver with an old mistake can still be changed.
+// Check returns an error that suggests the nearest type if a name is unknown. Names in stored are
+// always accepted, so that a receiver that was saved with a misspelt type can still be changed.
 func Check(names, stored []string) error {
 	for _, name := range names {
 		_, ok := Named(name)

@@ -33,7 +33,8 @@ func Is(text string) bool {
 	return strings.HasPrefix(text, allExcept) || strings.HasPrefix(text, onlyTo)
 }
 
-// Pending returns the addresses that still need an e-mail with this error text, and the reason.
+// Pending parses the error text of a delivery. It returns the addresses that still need the e-mail,
+// and why they did not get it.
 func Pending(all []string, text string) (pending []string, reason string) {
 	if !Is(text) {
 		return all, text
