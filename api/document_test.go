@@ -73,14 +73,14 @@ func TestRequiredParameters(t *testing.T) {
 	w := newGoldenEnv(t)
 	checked := 0
 	for _, r := range w.api.Routes {
-		if r.Required == "" {
+		if r.RequiredParam == "" {
 			continue
 		}
 
 		checked++
 		p := problemIn(t, w.ask(t, r.Method, strings.Replace(r.Path, "{client}", "c1", 1), ""))
-		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.Required {
-			t.Errorf("%s without %s: %+v", r.ID, r.Required, p)
+		if p.Status != 422 || len(p.Errors) != 1 || p.Errors[0].Field != r.RequiredParam {
+			t.Errorf("%s without %s: %+v", r.ID, r.RequiredParam, p)
 		}
 	}
 

@@ -21,7 +21,7 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 
 	leader := testenv.UnstartedServer(t, http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		got = r
-		rw.Header().Set(rest.ServedHeader, "manager-2")
+		rw.Header().Set(rest.ServedByHeader, "manager-2")
 		rw.Header().Set("Content-Security-Policy", "sandbox")
 		_, _ = io.WriteString(rw, "from the leader")
 	}))
@@ -58,7 +58,7 @@ func TestFollowersSendRequestsToTheLeader(t *testing.T) {
 	rec = w.ask(t, "POST", "/v1/nodes/sesam-1/proxy/sep/a%2Fb?c=d;e", "body", "Authorization", "", "Cookie", cookie)
 	if rec.Code != 200 ||
 		rec.Body.String() != "from the leader" ||
-		fmt.Sprint(rec.Header()[rest.ServedHeader]) != "[manager-2]" {
+		fmt.Sprint(rec.Header()[rest.ServedByHeader]) != "[manager-2]" {
 		t.Fatalf("request of the console: %d %s %v", rec.Code, rec.Body, rec.Header())
 	}
 

@@ -16,7 +16,7 @@ import (
 func TestPagesIncludeServerObjects(t *testing.T) {
 	w := newPopulatedEnv(t)
 	w.serve(t, "v1", "sesam-1")
-	const own, seen = listing.FewRows + 10, 25
+	const own, seen = listing.MaxRowsToSort + 10, 25
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Failed}})
 
 	cmds := make([]fsm.Command, own)

@@ -67,7 +67,7 @@ func TestRouteWithoutRightIsRejected(t *testing.T) {
 		"no right": {rest.Get("/v1/x", "", "x", "", nil)},
 		"unknown":  {rest.Get("/v1/x", "x:read", "x", "", nil)},
 	} {
-		if err := rest.CheckTable(table); err == nil {
+		if err := rest.CheckRouteRights(table); err == nil {
 			t.Errorf("%s: the table was accepted", name)
 		}
 	}

@@ -150,7 +150,7 @@ func TestDocuments(t *testing.T) {
 
 	page := w.ask(t, "GET", "/docs", "", "Authorization", "").Body.String()
 	for _, r := range w.api.Routes {
-		op := doc.Paths[r.Path][strings.ToLower(r.Documented())]
+		op := doc.Paths[r.Path][strings.ToLower(r.DocumentedMethod())]
 		if op["operationId"] != r.ID || op["x-right"] != string(r.Right) {
 			t.Errorf("%s %s is documented as %v", r.Method, r.Path, op["operationId"])
 		}
@@ -205,7 +205,7 @@ func TestResponseHeaders(t *testing.T) {
 		h := w.ask(t, "GET", path, "").Header()
 		if h.Get("X-Content-Type-Options") != "nosniff" ||
 			h.Get("Strict-Transport-Security") == "" ||
-			h.Get(rest.ServedHeader) != "manager-1" ||
+			h.Get(rest.ServedByHeader) != "manager-1" ||
 			h.Get(rest.RequestHeader) == "" ||
 			h.Get("Access-Control-Allow-Origin") != "" {
 			t.Errorf("%s: wrong headers: %v", path, h)

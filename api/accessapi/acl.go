@@ -76,7 +76,7 @@ func ACLNoun() rest.Noun[access.ACL, ACL] {
 		Table:       aclTable,
 		Meta:        aclMeta,
 		Show:        showACL,
-		Sort:        "object",
+		DefaultSort: "object",
 		Filters: []listing.Filter[access.ACL]{
 			{
 				Name:          "kind",
@@ -86,7 +86,9 @@ func ACLNoun() rest.Noun[access.ACL, ACL] {
 			},
 		},
 		Orders: []listing.Order[access.ACL]{
-			listing.ByText("object", func(v *fsm.View, a *access.ACL) string { return showACL(nil, v, a).Object }),
+			listing.ByComputedText("object", func(v *fsm.View, a *access.ACL) string {
+				return showACL(nil, v, a).Object
+			}),
 			listing.ByCreation("", aclMeta),
 			listing.ByChange(aclMeta),
 		},

@@ -25,11 +25,11 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 		Right:       access.DataRead,
 		OperationID: "listApprovals",
 		Summary:     "List approval requests",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       approvalTable,
 		Meta:        approvalMeta,
 		Show:        rest.ShowApproval,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[access.Approval]{
 			{
 				Name:          "status",
@@ -49,7 +49,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 			listing.ByName("by", func(a *access.Approval) string { return a.By }),
 			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
 			listing.ByNumber("status", func(a *access.Approval) int64 {
-				return rest.Severity(approvalStatuses(), a.At(fsm.At(now())))
+				return rest.SeverityRank(approvalStatuses(), a.At(fsm.At(now())))
 			}),
 			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
 		},

@@ -34,7 +34,7 @@ type Explanation struct {
 // maxObjectName is the maximum length of an object name in a query.
 const maxObjectName = 256
 
-// AccessArea defines the explanation of rights.
+// AccessArea defines the route that explains a user's rights.
 func AccessArea() rest.Area {
 	about := []rest.Param{
 		{

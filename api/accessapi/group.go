@@ -97,17 +97,17 @@ func GroupNoun() rest.Noun[access.Group, Group] {
 		Right:       access.GroupsRead,
 		OperationID: "listGroups",
 		Summary:     "List groups",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       groupTable,
 		Meta:        groupMeta,
 		Show:        showGroup,
 		Foreign:     foreign.All(fsm.ServerGroup, foreign.Group),
-		Sort:        "-rank,name",
+		DefaultSort: "-rank,name",
 		Filters: []listing.Filter[access.Group]{
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {
 				return g.Predefined
 			}),
-			rest.ByOrigins(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
+			rest.ByAnyOrigin(fsm.ServerGroup, func(g *access.Group) (string, string) { return g.ID, g.Name }),
 		},
 		Orders: []listing.Order[access.Group]{
 			listing.ByName("name", func(g *access.Group) string { return g.Name }),
@@ -142,7 +142,7 @@ func applyGroupCommand(c *rest.Call, cmd fsm.Command) (Group, error) {
 }
 
 func getGroup(c *rest.Call) (Group, error) {
-	if row := rest.SeenOnServer(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
+	if row := rest.FindRemote(c, "group", fsm.ServerGroup, foreign.Group); row != nil {
 		return showGroup(c.API, c.View, row), nil
 	}
 

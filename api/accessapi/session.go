@@ -67,7 +67,7 @@ type PasswordChange struct {
 	New string `json:"new_password"`
 }
 
-// SessionArea defines the login, and what users do with their own account.
+// SessionArea defines the routes for login, logout and the user's own account.
 func SessionArea() rest.Area {
 	return rest.Area{
 		rest.Post("/v1/login", rest.Anyone, "login", "Log in", rest.HandleJSON(login)),
@@ -88,17 +88,17 @@ func login(c *rest.Call, in *Login) (LoggedIn, error) {
 	user, err := attemptLogin(c, in)
 	switch {
 	case fsm.CodeOf(err) == fsm.Exhausted:
-		c.Metrics.Login("limited")
+		c.Metrics.CountLogin("limited")
 		return LoggedIn{}, err
 	case err != nil:
 		return LoggedIn{}, err
 	case user == nil:
-		c.Metrics.Login("refused")
+		c.Metrics.CountLogin("refused")
 		c.Logger.Info("login refused", "user", in.Name, "from", address)
 		return LoggedIn{}, wrongLoginError()
 	}
 
-	c.Metrics.Login("ok")
+	c.Metrics.CountLogin("ok")
 	return beginSession(c, user, address)
 }
 
@@ -151,7 +151,7 @@ func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*access.User, er
 	var matches bool
 	var checkErr error
 	check := func() { matches, _, checkErr = pki.CheckPassword(hash, in.Password) }
-	if err := c.Limits.Hash(c.Context(), check); err != nil {
+	if err := c.Limits.RunHash(c.Context(), check); err != nil {
 		return nil, err
 	}
 	if checkErr != nil {
@@ -168,7 +168,7 @@ func checkCredentials(c *rest.Call, view *fsm.View, in *Login) (*access.User, er
 
 func beginSession(c *rest.Call, user *access.User, address string) (LoggedIn, error) {
 	token := pki.NewBearer(pki.BearerSession)
-	result, err := c.ApplyAs("login", &tokencmd.CreateSession{
+	result, err := c.ApplyAsSystem("login", &tokencmd.CreateSession{
 		ID:   pki.NewID(),
 		User: user.ID,
 		Hash: pki.HashSecret(token),

@@ -149,7 +149,7 @@ func onlyTokensOfKind(kind access.TokenKind) func(*rest.Call) ([]listing.Conditi
 			Has:   func(t *access.Token, key string) bool { return string(t.Kind) == key },
 		}
 
-		return listing.Only(byKind, string(kind)), nil
+		return listing.FixedCondition(byKind, string(kind)), nil
 	}
 }
 
@@ -180,7 +180,7 @@ func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 		Table:       tokenTable,
 		Meta:        tokenMeta,
 		Show:        showJoinToken,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[access.Token]{
 			{
 				Name:          "role",
@@ -191,7 +191,7 @@ func JoinTokenNoun() rest.Noun[access.Token, JoinToken] {
 			revokedFilter(),
 		},
 		Orders: tokenOrders(),
-		Within: onlyTokensOfKind(access.JoinToken),
+		Scope:  onlyTokensOfKind(access.JoinToken),
 		Routes: []rest.Route{
 			rest.Post("/v1/join-tokens", access.TokensWrite, "createJoinToken",
 				"Create a join token", rest.Create("/v1/join-tokens/", createJoinToken)),
@@ -211,7 +211,7 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 		Table:       tokenTable,
 		Meta:        tokenMeta,
 		Show:        showAPIToken,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[access.Token]{
 			{
 				Name:    "user",
@@ -228,11 +228,11 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 			},
 			revokedFilter(),
 		},
-		Orders: append(tokenOrders(), listing.ByText("user", func(v *fsm.View, t *access.Token) string {
+		Orders: append(tokenOrders(), listing.ByComputedText("user", func(v *fsm.View, t *access.Token) string {
 			return naming.User(v, t.User)
 		})),
-		Within: onlyTokensOfKind(access.APIToken),
-		Texts: func(v *fsm.View, q string) func(t *access.Token) bool {
+		Scope: onlyTokensOfKind(access.APIToken),
+		MatchRelated: func(v *fsm.View, q string) func(t *access.Token) bool {
 			users := naming.Matching(v.Users, q, userID, func(u *access.User) string { return u.Name })
 			return func(t *access.Token) bool { return users[t.User] }
 		},

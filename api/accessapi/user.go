@@ -100,7 +100,8 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 	return out
 }
 
-// syncWaiting applies only to users; they share the other values with servers.
+// syncWaiting is the sync status of a user whose newest password has not reached all managed
+// servers.
 const syncWaiting = "waiting"
 
 // userSyncStatus returns the synchronisation status of a user on managed servers.
@@ -132,21 +133,21 @@ func UserNoun() rest.Noun[access.User, User] {
 		Right:       access.UsersRead,
 		OperationID: "listUsers",
 		Summary:     "List users",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       userTable,
 		Meta:        userMeta,
 		Show:        showUser,
 		Foreign:     foreign.All(fsm.ServerUser, foreign.User),
-		Sort:        "name",
+		DefaultSort: "name",
 		Filters: []listing.Filter[access.User]{
 			listing.Bool("enabled", "Only enabled or only disabled users", func(u *access.User) bool {
 				return u.Enabled
 			}),
 			{
-				Name:    "group",
-				Summary: "Id or name of a group that the user belongs to",
-				Index:   "group",
-				Named:   true,
+				Name:        "group",
+				Summary:     "Id or name of a group that the user belongs to",
+				Index:       "group",
+				KeyedByName: true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if g, ok := v.Groups.Find(value); ok {
 						return g.ID, nil
@@ -159,18 +160,18 @@ func UserNoun() rest.Noun[access.User, User] {
 				},
 				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) },
 			},
-			rest.ByOrigins(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
+			rest.ByAnyOrigin(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
 			{
 				Name:          "sync",
 				Summary:       "Sync status of the user on managed SEP sesam servers",
 				AllowedValues: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
-				HasIn: func(v *fsm.View, u *access.User, key string) bool {
+				HasInView: func(v *fsm.View, u *access.User, key string) bool {
 					return userSyncStatus(v, u) == key
 				},
 			},
 		},
 		Orders: []listing.Order[access.User]{
-			listing.ByLabel("name", func(u *access.User) string { return u.Name }),
+			listing.ByIndexedName("name", func(u *access.User) string { return u.Name }),
 			listing.ByName("full_name", func(u *access.User) string { return u.FullName }),
 			listing.ByName("email", func(u *access.User) string { return u.Email }),
 			listing.ByNumber("enabled", func(u *access.User) int64 { return rest.BoolOrder(u.Enabled) }),
@@ -178,7 +179,7 @@ func UserNoun() rest.Noun[access.User, User] {
 			listing.ByCreation("", userMeta),
 			listing.ByChange(userMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(u *access.User) bool {
+		MatchRelated: func(v *fsm.View, q string) func(u *access.User) bool {
 			groups := naming.Matching(
 				v.Groups,
 				q,
@@ -233,7 +234,7 @@ func applyUserCommand(c *rest.Call, cmd fsm.Command) (User, error) {
 
 func getUser(c *rest.Call) (User, error) {
 	if _, own := c.View.Users.Get(c.PathParam("user")); !own {
-		if u := rest.SeenOnServer(c, "user", fsm.ServerUser, foreign.User); u != nil {
+		if u := rest.FindRemote(c, "user", fsm.ServerUser, foreign.User); u != nil {
 			return showUser(c.API, c.View, u), nil
 		}
 	}
@@ -313,6 +314,6 @@ func hashPassword(c *rest.Call, password, user string) (string, error) {
 	}
 
 	var hash string
-	err := c.Limits.Hash(c.Context(), func() { hash = pki.HashPassword(password) })
+	err := c.Limits.RunHash(c.Context(), func() { hash = pki.HashPassword(password) })
 	return hash, err
 }

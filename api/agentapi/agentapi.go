@@ -62,12 +62,13 @@ func (a *API) Handler() http.Handler {
 	return mux
 }
 
-// ordersRequest asks for orders with another version than After.
+// ordersRequest asks for orders whose version differs from After.
 type ordersRequest struct {
 	After uint64 `cbor:"after"`
 }
 
-// Limits of how long a request for orders is held. Nodes that can wait longer than usual say so.
+// Limits of how long a request for orders is held. A node asks for a longer wait with the header
+// Prefer.
 const (
 	defaultWait = 3 * time.Second
 	maxWait     = 30 * time.Second

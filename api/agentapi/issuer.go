@@ -72,7 +72,7 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 }
 
 // Hosts returns the names and addresses for the certificate of a node with these roles. Only
-// managers have some: people and their browsers connect to them.
+// managers need them, because people and their browsers connect to them.
 func Hosts(roles []string, at grid.Addresses) []string {
 	if !slices.Contains(roles, grid.RoleManager) {
 		return nil

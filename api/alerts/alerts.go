@@ -72,7 +72,7 @@ type Alert struct {
 	outage bool
 }
 
-// Outage reports whether the cause of the alert is a node that is away, and may just be rebooting.
+// Outage reports whether the cause of the alert is an offline node, which may just be rebooting.
 func (a *Alert) Outage() bool { return a.outage }
 
 // Impact says what a problem means for backed up data.
@@ -85,8 +85,8 @@ const (
 	Other  Impact = "other"
 )
 
-// order returns the position of an alert's group in the list. Hints come last.
-func (a *Alert) order() int {
+// impactRank returns the position of an alert's group in the list. Hints come last.
+func (a *Alert) impactRank() int {
 	if a.Severity == notice {
 		return math.MaxInt
 	}
@@ -180,7 +180,7 @@ func Of(in Input) (Alerts, error) {
 	}
 
 	slices.SortStableFunc(a.items, func(a, b Alert) int {
-		return cmp.Or(cmp.Compare(a.order(), b.order()), cmp.Compare(severityRank(a), severityRank(b)),
+		return cmp.Or(cmp.Compare(a.impactRank(), b.impactRank()), cmp.Compare(severityRank(a), severityRank(b)),
 			strings.Compare(a.Kind, b.Kind), strings.Compare(a.Object.Name, b.Object.Name))
 	})
 

@@ -29,7 +29,7 @@ func (a *collector) checkMemberCertificate(n *grid.Node, node naming.Object) {
 		object:   node,
 		impact:   AtRisk,
 		nextStep: "Its log says why. Restart it to renew the certificate",
-		command:  "systemctl restart " + unitOf(n),
+		command:  "systemctl restart " + systemdUnit(n),
 	}
 
 	a.checkExpiry(p, n.NotAfter, memberExpiryWarning, n.Name+" loses its connection to the grid", "Its certificate")

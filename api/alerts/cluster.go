@@ -150,7 +150,7 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 		}
 
 		if m.Voter && !m.Healthy {
-			known := m.Damaged || m.Full != "" || a.plannedAbsence(m.ID)
+			known := m.Damaged || m.Full != "" || a.isPlannedAbsence(m.ID)
 			explained = explained || known
 			unexplained = unexplained || !known
 		}
@@ -159,9 +159,9 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 	return explained && !unexplained
 }
 
-// plannedAbsence reports whether a node is in maintenance, or was shut down and may just be
+// isPlannedAbsence reports whether a node is in maintenance, or was shut down and may just be
 // restarting.
-func (a *collector) plannedAbsence(id string) bool {
+func (a *collector) isPlannedAbsence(id string) bool {
 	n, ok := a.View.Nodes.Get(id)
 
 	return ok && (n.Status == grid.Left || n.Mode == grid.Maintenance)

@@ -68,7 +68,7 @@ func (a *collector) checkMissingCopies(r *catalog.Repository, repository naming.
 	}
 
 	for _, storage := range r.Storages[1:] {
-		since := protection.LacksSince(v, r, storage)
+		since := protection.IncompleteSince(v, r, storage)
 		name := naming.Node(v, storage)
 		if since == 0 || since.Add(protection.MaxCopyLag) >= fsm.At(a.Now) {
 			continue
@@ -191,7 +191,7 @@ func (a *collector) checkDamagedBackups(last stats.Last) {
 			continue
 		}
 
-		damaged := slices.DeleteFunc(stats.Damaged(v, j), func(b *catalog.Backup) bool { return !a.Sees(b) })
+		damaged := slices.DeleteFunc(stats.DamagedBackups(v, j), func(b *catalog.Backup) bool { return !a.Sees(b) })
 		if len(damaged) == 0 {
 			continue
 		}

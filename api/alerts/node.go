@@ -20,7 +20,7 @@ func (a *collector) checkNode(n *grid.Node) {
 
 	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
-	case protection.Missing(n):
+	case protection.IsNodeMissing(n):
 		a.reportOffline(n, node)
 	case n.Status == grid.Degraded:
 		if n.Has(grid.RoleManager) && a.Access.May(access.ClusterRead) {
@@ -35,7 +35,7 @@ func (a *collector) checkNode(n *grid.Node) {
 			harm:     n.Name + " works only in part",
 			cause:    capitalise(n.Reason),
 			nextStep: "Fix the cause. Its log has details",
-			command:  "journalctl -u " + unitOf(n),
+			command:  "journalctl -u " + systemdUnit(n),
 		})
 	}
 
@@ -51,8 +51,8 @@ func (a *collector) checkNode(n *grid.Node) {
 	a.checkHTTPSCertificate(n, node)
 }
 
-// unitOf returns the systemd unit that runs a node.
-func unitOf(n *grid.Node) string {
+// systemdUnit returns the systemd unit that runs a node.
+func systemdUnit(n *grid.Node) string {
 	if n.Has(grid.RoleManager) {
 		return "bcm-manager"
 	}
@@ -70,7 +70,7 @@ func (a *collector) reportOffline(n *grid.Node, node naming.Object) {
 		outage:   true,
 		cause:    capitalise(n.Reason),
 		nextStep: "Start its agent",
-		command:  "systemctl start " + unitOf(n),
+		command:  "systemctl start " + systemdUnit(n),
 	}
 
 	a.describeOutage(&p, n)
@@ -177,8 +177,8 @@ func (a *collector) strandedTasks(n *grid.Node) (names []string) {
 	return slices.Compact(names)
 }
 
-// clientsDependingOn returns the clients whose only copy is on a storage, and those of which other
-// storages have only older data.
+// clientsDependingOn returns the clients whose only copy is on a storage, and the clients whose
+// newest backups are only there.
 func (a *collector) clientsDependingOn(n *grid.Node) (only, newest []string) {
 	for _, r := range a.View.OnlyCopies(n) {
 		older := slices.ContainsFunc(r.Storages, func(id string) bool {

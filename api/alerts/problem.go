@@ -77,13 +77,13 @@ func sentence(text string) string {
 // formatTime formats a time for the text of an alert.
 func (a *collector) formatTime(t fsm.Time) string { return protection.FormatTime(t) }
 
-// maxNamed is the number of objects that a text names.
-const maxNamed = 3
+// maxListedNames is the number of objects that a text names.
+const maxListedNames = 3
 
 // joinNames joins names for a text: "a, b and c", or "a, b, c and 7 more".
 func joinNames(names []string) string {
-	if more := len(names) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
+	if more := len(names) - maxListedNames; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListedNames], ", "), more)
 	}
 	if len(names) < 2 {
 		return strings.Join(names, "")

@@ -43,8 +43,8 @@ func (a *collector) checkOldCopies(n *grid.Node, node naming.Object, old []copie
 	})
 }
 
-// describeReclaimableSpace says how much space old copies will free, and when. Each sentence begins
-// with the full stop of the one before.
+// describeReclaimableSpace says how much space old copies will free, and when. The result begins
+// with ". ", so that it can be appended to a sentence without a full stop.
 func (a *collector) describeReclaimableSpace(old []copies.OldCopies) string {
 	var text strings.Builder
 	for _, o := range old {
@@ -94,8 +94,8 @@ func (a *collector) checkQuota(r *catalog.Repository, repository naming.Object) 
 		return
 	}
 
-	used := copies.Used(a.View, r)
-	days := copies.QuotaFullIn(a.View, r)
+	used := copies.UsedBytes(a.View, r)
+	days := copies.DaysUntilQuotaFull(a.View, r)
 	clients := joinNames(a.clientsOf(r))
 	p := problem{
 		severity: warning,
@@ -149,7 +149,7 @@ func (a *collector) adviseRaisingQuota(p *problem, r *catalog.Repository) {
 		Label:  "Raise the quota",
 		Method: http.MethodPatch,
 		Path:   "/v1/repositories/" + r.ID,
-		Body:   map[string]any{"quota": 2 * max(r.Quota, copies.Used(a.View, r))},
+		Body:   map[string]any{"quota": 2 * max(r.Quota, copies.UsedBytes(a.View, r))},
 		Right:  string(access.DataWrite),
 	}
 }

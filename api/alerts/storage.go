@@ -25,7 +25,7 @@ const freeSpaceAdvice = "Add disk space. Moving clients to other storages or del
 
 // checkStorage reports a storage that is or will soon be full, or that has lost data.
 func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
-	c, old := n.Capacity, copies.OldOn(a.View, n.ID)
+	c, old := n.Capacity, copies.OldOnStorage(a.View, n.ID)
 	a.checkOldCopies(n, node, old)
 
 	p := problem{

@@ -22,13 +22,13 @@ type packer interface {
 	Close() error
 }
 
-// Types maps the archive formats to their media types.
-var Types = map[string]string{"tar.gz": "application/gzip", "zip": "application/zip"}
+// MediaTypes maps the archive formats to their media types.
+var MediaTypes = map[string]string{"tar.gz": "application/gzip", "zip": "application/zip"}
 
 // Writer writes an archive.
 type Writer struct{ packer packer }
 
-// New returns a writer for one of the formats in [Types].
+// New returns a writer for one of the formats in [MediaTypes].
 func New(format string, to io.Writer) *Writer {
 	if format == "zip" {
 		return &Writer{&zipPacker{zip.NewWriter(to)}}

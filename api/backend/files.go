@@ -8,7 +8,7 @@ import (
 	"bcm/fsm"
 )
 
-// Stored identifies a stored backup and has the access to its repository.
+// Stored identifies a stored backup, with the addresses and the password of its repository.
 type Stored struct {
 	Backup     string // id
 	Repository fsm.RepositoryAccess
@@ -72,7 +72,7 @@ type File struct {
 	SourcePath string `json:"source_path,omitempty"`
 }
 
-// FileQuery searches backups for files, in the order of In.
+// FileQuery searches backups for files, in the order of Backups.
 type FileQuery struct {
 	Backups []Stored // all from one repository
 	Name    string   // part of a name, or a pattern with * ? [a-z]

@@ -15,7 +15,7 @@ type Servers interface {
 	// https://host:port. It sends the server no request.
 	Probe(ctx context.Context, address string) (ServerCertificate, error)
 	// CheckLogin logs in to a server that is not part of the cluster yet. The error names the wrong
-	// field of a [bcm/api.ServerInput]: address, fingerprint or password.
+	// field of a [bcm/api/clusterapi.ServerInput]: address, fingerprint or password.
 	CheckLogin(ctx context.Context, to fsm.ServerAccess) error
 	// Tunnels returns the nodes through which this manager reaches servers.
 	Tunnels() []Tunnel

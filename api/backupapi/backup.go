@@ -130,7 +130,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 
 // showForeignBackup adds the server's own data about a backup.
 func showForeignBackup(v *fsm.View, b *catalog.Backup, out *Backup) {
-	out.Origin = rest.SeenOn(v, b.Node, b.UpdatedAt)
+	out.Origin = rest.RemoteOrigin(v, b.Node, b.UpdatedAt)
 	m, ok := v.RemoteObject(b.Node, fsm.ServerResult, b.Snapshot)
 	if !ok {
 		return
@@ -155,11 +155,11 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 		Right:       access.BackupsRead,
 		OperationID: "listBackups",
 		Summary:     "List backups",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       backupTable,
 		Meta:        backupMeta,
 		Show:        showBackup,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Foreign:     foreign.Backups,
 		Filters: []listing.Filter[catalog.Backup]{
 			{
@@ -180,7 +180,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 				Name:          "lost",
 				Summary:       "Only backups missing from every storage, or only the others",
 				AllowedValues: []string{"true", "false"},
-				HasIn: func(v *fsm.View, b *catalog.Backup, key string) bool {
+				HasInView: func(v *fsm.View, b *catalog.Backup, key string) bool {
 					return strconv.FormatBool(v.IsBackupLost(b)) == key
 				},
 			},
@@ -197,15 +197,21 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 			listing.ByTime("started_at", "", func(b *catalog.Backup) fsm.Time { return b.StartedAt }),
 			listing.ByTime("finished_at", "", func(b *catalog.Backup) fsm.Time { return b.FinishedAt }),
 			listing.ByNumber("status", func(b *catalog.Backup) int64 {
-				return rest.Severity(stats.RunStatuses(), b.Status)
+				return rest.SeverityRank(stats.RunStatuses(), b.Status)
 			}),
-			listing.ByText("task", func(v *fsm.View, b *catalog.Backup) string { return naming.Task(v, b.Task) }),
-			listing.ByText("client", func(v *fsm.View, b *catalog.Backup) string { return naming.Client(v, b.Client) }),
-			listing.ByText("node", func(v *fsm.View, b *catalog.Backup) string { return naming.Node(v, b.Node) }),
+			listing.ByComputedText("task", func(v *fsm.View, b *catalog.Backup) string {
+				return naming.Task(v, b.Task)
+			}),
+			listing.ByComputedText("client", func(v *fsm.View, b *catalog.Backup) string {
+				return naming.Client(v, b.Client)
+			}),
+			listing.ByComputedText("node", func(v *fsm.View, b *catalog.Backup) string {
+				return naming.Node(v, b.Node)
+			}),
 			listing.ByNumber("bytes", func(b *catalog.Backup) int64 { return b.Stats.Bytes }),
 			listing.ByNumber("files", func(b *catalog.Backup) int64 { return b.Stats.Files }),
 		},
-		Texts: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
+		MatchRelated: func(v *fsm.View, q string) func(b *catalog.Backup) bool {
 			clients := naming.ClientsLike(v, q)
 			tasks := naming.TasksLike(v, q)
 			nodes := naming.NodesLike(v, q)
@@ -215,20 +221,20 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 					return true
 				}
 
-				return foreign.ServerOfBackup(b) != "" && naming.Contains(q, b.Task, b.Client)
+				return foreign.ServerOfBackup(b) != "" && naming.AnyContains(q, b.Task, b.Client)
 			}
 		},
-		Matches: func(v *fsm.View, q string) map[string]map[string]bool {
+		RelatedKeys: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{
 				"client": naming.ClientsLike(v, q),
 				"task":   naming.TasksLike(v, q),
 				"node":   naming.NodesLike(v, q),
 			}
 		},
-		Changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
+		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
 			return listing.Chain(v.Backups.Since(index), foreign.LaunchedSince(v, index))
 		},
-		Live: func(b *catalog.Backup) bool { return b.Status.Live() },
+		IsRunning: func(b *catalog.Backup) bool { return b.Status.Live() },
 		Routes: []rest.Route{
 			rest.Post("/v1/backups", access.BackupsRun, "createBackup",
 				"Run a task, or back up a source without a task", rest.Create("/v1/backups/", createBackup)),
@@ -290,7 +296,7 @@ func createBackup(c *rest.Call, in *BackupInput) (Backup, error) {
 		if err != nil {
 			return Backup{}, err
 		}
-		return showBackup(c.API, c.View, foreign.Launched(c.View, j)), nil
+		return showBackup(c.API, c.View, foreign.BackupOfLaunch(c.View, j)), nil
 	}
 
 	commands, err := in.commandOptions(c)

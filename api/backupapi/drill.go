@@ -73,7 +73,7 @@ func showReport(v *fsm.View, r *fsm.Report) *DrillReport {
 		Mismatches:     r.Mismatches,
 		Signature:      r.Signature,
 		Certificate:    r.Certificate,
-		SignatureValid: stats.Signed(v, r),
+		SignatureValid: stats.HasValidSignature(v, r),
 	}
 }
 

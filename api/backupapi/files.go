@@ -51,7 +51,7 @@ func BackupFileArea() rest.Area {
 	}
 }
 
-// storedBackup returns the backup in the request path, with the access to its repository.
+// storedBackup returns the backup in the request path, with the credentials of its repository.
 func storedBackup(c *rest.Call) (backend.Stored, error) {
 	b, err := rest.FindVisible(c, c.View.Backups, "backup")
 	if err != nil {
@@ -63,7 +63,7 @@ func storedBackup(c *rest.Call) (backend.Stored, error) {
 // repositoryAccess returns a backup with the access to its repository, including the decrypted
 // password.
 func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
-	c.WhileVisible(b)
+	c.EndWhenHidden(b)
 	if b.Snapshot == "" || b.Status == fsm.Deleted {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "backup %s is %s and has no stored files", b.ID, b.Status)
 	}
@@ -207,7 +207,7 @@ func sendArchive(c *rest.Call) error {
 	if format == "" {
 		format = "tar.gz"
 	}
-	if archive.Types[format] == "" {
+	if archive.MediaTypes[format] == "" {
 		return rest.Invalid("format", "%q is not one of tar.gz, zip", format)
 	}
 
@@ -248,7 +248,7 @@ func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 		top = s.Backup
 	}
 
-	c.SetHeader("Content-Type", archive.Types[format])
+	c.SetHeader("Content-Type", archive.MediaTypes[format])
 	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
 	c.Writer.WriteHeader(http.StatusOK)

@@ -21,7 +21,7 @@ import (
 // Limits of a search in the backups of a client.
 const (
 	clientSearchTimeout = 20 * time.Second // maximum duration; the response has what was found by then
-	maxFound            = 10_000
+	maxFoundFiles       = 10_000
 	maxNameLength       = 255 // maximum length of a name in bytes
 )
 
@@ -188,25 +188,25 @@ func openBackups(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, err
 	return in, nil
 }
 
-// fileQuery returns the query for the parameter name, and the parameter limit.
-func fileQuery(c *rest.Call) (backend.FileQuery, int, error) {
+// parseFileQuery returns the query for the parameter name, and the parameter limit.
+func parseFileQuery(c *rest.Call) (backend.FileQuery, int, error) {
 	q := backend.FileQuery{Name: c.Query.Get("name")}
 	if q.Name == "" || len(q.Name) > maxNameLength || strings.ContainsAny(q.Name, "/\x00") {
 		return q, 0, rest.Invalid("name", "must be part of a file name or a pattern with * ? [a-z], without /")
 	}
 
-	limit, err := listing.Limit(c.Query)
+	limit, err := listing.ParseLimit(c.Query)
 	return q, limit, err
 }
 
 // findFiles searches the backups of a client for files by name.
 func findFiles(c *rest.Call) (FoundFiles, error) {
-	q, limit, err := fileQuery(c)
+	q, limit, err := parseFileQuery(c)
 	if err != nil {
 		return FoundFiles{}, err
 	}
 
-	q.Timeout, q.Limit = clientSearchTimeout, maxFound
+	q.Timeout, q.Limit = clientSearchTimeout, maxFoundFiles
 	backups, err := backupsToSearch(c)
 	if err != nil {
 		return FoundFiles{}, err
@@ -225,12 +225,17 @@ func findFiles(c *rest.Call) (FoundFiles, error) {
 		return FoundFiles{}, err
 	}
 
-	return foundPage(c, backups, found, limit)
+	return searchResultPage(c, backups, found, limit)
 }
 
-// foundPage returns the requested page of the results. The cursor is the last backup and path,
-// so that pages stay stable when backups are added or deleted.
-func foundPage(c *rest.Call, backups []*catalog.Backup, found backend.FileFindings, limit int) (FoundFiles, error) {
+// searchResultPage returns the requested page of the results. The cursor is the last backup and
+// path, so that pages stay stable when backups are added or deleted.
+func searchResultPage(
+	c *rest.Call,
+	backups []*catalog.Backup,
+	found backend.FileFindings,
+	limit int,
+) (FoundFiles, error) {
 	order := make(map[string]int, len(backups))
 	for i, b := range backups {
 		order[b.ID] = i

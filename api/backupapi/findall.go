@@ -38,7 +38,7 @@ type FoundAnywhere struct {
 
 // findAnywhere searches the backups of all clients, those with the newest backups first.
 func findAnywhere(c *rest.Call) (FoundAnywhere, error) {
-	q, limit, err := fileQuery(c)
+	q, limit, err := parseFileQuery(c)
 	if err != nil {
 		return FoundAnywhere{}, err
 	}

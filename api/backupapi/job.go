@@ -153,7 +153,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 		out.Wanted = naming.Node(v, j.Wish)
 	}
 
-	for _, b := range stats.Damaged(v, j) {
+	for _, b := range stats.DamagedBackups(v, j) {
 		out.Damaged = append(out.Damaged, b.ID)
 	}
 
@@ -163,13 +163,13 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 // redactJob removes the damaged backups that access lists hide from the user, and an error that may
 // be about them.
 func redactJob(c *rest.Call, j *catalog.Job, shown *Job) {
-	if shown.Error != nil && !c.Sees(hiding.ReportOf(c.View, j)) {
+	if shown.Error != nil && !c.Sees(hiding.JobLogGuards(c.View, j)) {
 		shown.Error = rest.NullIfEmpty(
 			"the details are hidden, because an access list restricts some data in this repository")
 	}
 
 	shown.Damaged = nil
-	for _, b := range stats.Damaged(c.View, j) {
+	for _, b := range stats.DamagedBackups(c.View, j) {
 		if c.Sees(b) {
 			shown.Damaged = append(shown.Damaged, b.ID)
 		}
@@ -201,8 +201,8 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 	n.Name = "jobs"
 	n.OperationID = "listJobs"
 	n.Summary = "List jobs"
-	n.Streams = false
-	n.Within = nil
+	n.HasTopic = false
+	n.Scope = nil
 
 	n.Routes = []rest.Route{
 		rest.Get("/v1/jobs/{job}", access.BackupsRead, "getJob", "Get a job", rest.Handle(getJob(""))),
@@ -240,8 +240,8 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 
 	n.Orders = append(
 		n.Orders,
-		listing.ByText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
-		listing.ByText("repository", func(v *fsm.View, j *catalog.Job) string {
+		listing.ByComputedText("kind", func(_ *fsm.View, j *catalog.Job) string { return string(j.Kind) }),
+		listing.ByComputedText("repository", func(v *fsm.View, j *catalog.Job) string {
 			return naming.Repository(v, j.Repository)
 		}),
 	)
@@ -252,13 +252,13 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 // commonJobNoun returns the part of the definition that all kinds of jobs share.
 func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 	return rest.Noun[catalog.Job, Job]{
-		Right:   access.BackupsRead,
-		Streams: true,
-		Table:   jobTable,
-		Meta:    jobMeta,
-		Show:    ShowJob,
-		Redact:  redactJob,
-		Sort:    "-created_at",
+		Right:       access.BackupsRead,
+		HasTopic:    true,
+		Table:       jobTable,
+		Meta:        jobMeta,
+		Show:        ShowJob,
+		Redact:      redactJob,
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[catalog.Job]{
 			{
 				Name:          "status",
@@ -292,18 +292,21 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 			listing.ByChange(jobMeta),
 			listing.ByTime("finished_at", "", func(j *catalog.Job) fsm.Time { return j.FinishedAt }),
 			listing.ByNumber("status", func(j *catalog.Job) int64 {
-				return rest.Severity(stats.RunStatuses(), j.Status)
+				return rest.SeverityRank(stats.RunStatuses(), j.Status)
 			}),
-			listing.ByText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
+			listing.ByComputedText("node", func(v *fsm.View, j *catalog.Job) string { return naming.Node(v, j.Node) }),
 		},
-		Texts: func(v *fsm.View, q string) func(j *catalog.Job) bool {
+		MatchRelated: func(v *fsm.View, q string) func(j *catalog.Job) bool {
 			nodes := naming.NodesLike(v, q)
 			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.Wish] }
 		},
-		Within: func(*rest.Call) ([]listing.Condition[catalog.Job], error) {
-			return listing.Only(listing.Filter[catalog.Job]{Index: "kind", Has: jobHasKind}, string(kind)), nil
+		Scope: func(*rest.Call) ([]listing.Condition[catalog.Job], error) {
+			return listing.FixedCondition(
+				listing.Filter[catalog.Job]{Index: "kind", Has: jobHasKind},
+				string(kind),
+			), nil
 		},
-		Changed: func(v *fsm.View, index uint64) iter.Seq[*catalog.Job] {
+		ChangedSince: func(v *fsm.View, index uint64) iter.Seq[*catalog.Job] {
 			return func(yield func(*catalog.Job) bool) {
 				for j := range v.Jobs.Since(index) {
 					if j.Kind == kind && !yield(j) {
@@ -312,7 +315,7 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 				}
 			}
 		},
-		Live: func(j *catalog.Job) bool { return j.Kind == kind && j.Status.Live() },
+		IsRunning: func(j *catalog.Job) bool { return j.Kind == kind && j.Status.Live() },
 	}
 }
 

@@ -214,5 +214,5 @@ func jobWithVisibleLog(c *rest.Call) (*catalog.Job, error) {
 		return nil, err
 	}
 
-	return j, c.MustSeeRow(hiding.ReportOf(c.View, j))
+	return j, c.MustSeeRow(hiding.JobLogGuards(c.View, j))
 }

@@ -27,7 +27,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 		return Reclaimed{}, err
 	}
 
-	chosen := rest.Visible(c, c.View.Repositories, copies.KeptOn(c.View, n.ID))
+	chosen := rest.Visible(c, c.View.Repositories, copies.KeptRepositories(c.View, n.ID))
 	if in.Repository != "" {
 		r, ok := c.View.Repositories.Find(in.Repository)
 		if !ok || !c.Sees(r) {

@@ -71,9 +71,9 @@ func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository 
 		Origin:   rest.OriginOf(v, r.ID),
 	}
 
-	out.Used = copies.Used(v, r)
-	out.QuotaFullIn = copies.QuotaFullIn(v, r)
-	out.OldCopies = copies.OldOf(v, r)
+	out.Used = copies.UsedBytes(v, r)
+	out.QuotaFullIn = copies.DaysUntilQuotaFull(v, r)
+	out.OldCopies = copies.OldOfRepository(v, r)
 	for c := range v.Clients.By("repository", r.ID) {
 		out.Clients = append(out.Clients, c.Name)
 	}
@@ -92,12 +92,12 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 		Right:       access.DataRead,
 		OperationID: "listRepositories",
 		Summary:     "List repositories",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       repositoryTable,
 		Meta:        repositoryMeta,
 		Show:        showRepository,
 		Redact:      redactRepository,
-		Sort:        "name",
+		DefaultSort: "name",
 		Foreign:     foreign.All(fsm.ServerDatastore, foreign.Repository),
 		Filters: []listing.Filter[catalog.Repository]{
 			rest.ByOrigin(repositoryMeta),
@@ -106,13 +106,13 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 			}),
 		},
 		Orders: []listing.Order[catalog.Repository]{
-			listing.ByLabel("name", func(r *catalog.Repository) string { return r.Name }),
+			listing.ByIndexedName("name", func(r *catalog.Repository) string { return r.Name }),
 			listing.ByNumber("quota", func(r *catalog.Repository) int64 { return r.Quota }),
-			listing.ByComputedNumber("used", copies.Used),
+			listing.ByComputedNumber("used", copies.UsedBytes),
 			listing.ByCreation("", repositoryMeta),
 			listing.ByChange(repositoryMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(r *catalog.Repository) bool {
+		MatchRelated: func(v *fsm.View, q string) func(r *catalog.Repository) bool {
 			nodes := naming.NodesLike(v, q)
 			return func(r *catalog.Repository) bool {
 				for _, id := range r.Storages {
@@ -156,7 +156,7 @@ func ShowRepository(c *rest.Call, r *catalog.Repository) Repository {
 }
 
 func getRepository(c *rest.Call) (Repository, error) {
-	if row := rest.SeenOnServer(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
+	if row := rest.FindRemote(c, "repository", fsm.ServerDatastore, foreign.Repository); row != nil {
 		return ShowRepository(c, row), nil
 	}
 

@@ -77,7 +77,8 @@ func SnapshotArea() rest.Area {
 	}
 }
 
-// storedRepository returns the access to the repository in the path, now or as of an earlier time.
+// storedRepository returns the addresses and credentials of the repository in the path, now or as
+// of an earlier time.
 func storedRepository(c *rest.Call) (backend.Stored, error) {
 	r, err := rest.Find(c.View.Repositories, "repository", c.PathParam("repository"))
 	if err != nil {

@@ -51,7 +51,7 @@ func jobWarnings(c *rest.Call) (RunWarnings, error) {
 
 // warningsPage returns the requested page of a run's warnings.
 func warningsPage(c *rest.Call, id string, r *fsm.Run, stats fsm.Stats) (RunWarnings, error) {
-	limit, err := listing.Limit(c.Query)
+	limit, err := listing.ParseLimit(c.Query)
 	if err != nil {
 		return RunWarnings{}, err
 	}
@@ -94,8 +94,8 @@ func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []warninglist.War
 	listed = listed && list.Count > 0
 	if w, ok := v.Warnings.Get(id); ok {
 		for _, text := range w.Texts {
-			path, reason, about := strings.Cut(text, ": ")
-			if !about { // a warning of the managers, not about a path
+			path, reason, hasPath := strings.Cut(text, ": ")
+			if !hasPath { // a warning of the managers, not about a path
 				all = append(all, warninglist.Warning{Reason: text})
 			} else if !listed {
 				all = append(all, warninglist.Warning{Path: path, Reason: reason})

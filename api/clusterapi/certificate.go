@@ -160,11 +160,11 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 		Right:       access.CertificatesRead,
 		OperationID: "listCertificates",
 		Summary:     "List certificates",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       certificateTable,
 		Meta:        certificateMeta,
 		Show:        showCertificate,
-		Sort:        "not_after",
+		DefaultSort: "not_after",
 		Filters: []listing.Filter[grid.Certificate]{
 			rest.ByNode("node", func(c *grid.Certificate, key string) bool { return c.Node == key }),
 			{
@@ -179,12 +179,14 @@ func CertificateNoun() rest.Noun[grid.Certificate, Certificate] {
 		},
 		Orders: []listing.Order[grid.Certificate]{
 			listing.ByTime("not_after", "not_after", func(c *grid.Certificate) fsm.Time { return c.NotAfter }),
-			listing.ByText("node", func(v *fsm.View, c *grid.Certificate) string { return naming.Node(v, c.Node) }),
-			listing.ByText("kind", func(_ *fsm.View, c *grid.Certificate) string { return certificateKind(c) }),
+			listing.ByComputedText("node", func(v *fsm.View, c *grid.Certificate) string {
+				return naming.Node(v, c.Node)
+			}),
+			listing.ByComputedText("kind", func(_ *fsm.View, c *grid.Certificate) string { return certificateKind(c) }),
 			listing.ByCreation("", certificateMeta),
 			listing.ByChange(certificateMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(c *grid.Certificate) bool {
+		MatchRelated: func(v *fsm.View, q string) func(c *grid.Certificate) bool {
 			nodes := naming.NodesLike(v, q)
 			return func(c *grid.Certificate) bool { return nodes[c.Node] }
 		},

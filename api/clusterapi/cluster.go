@@ -53,8 +53,8 @@ type LeaderInput struct {
 	To string `json:"to,omitempty"`
 }
 
-// ClusterArea defines the group of managers. It is not part of the state, so a resumed stream gets
-// only its newest status.
+// ClusterArea defines the routes and the topic for the raft group. The group is not part of the
+// state, so a resumed stream gets only its newest status.
 type ClusterArea struct{}
 
 // Topics returns the topic for the status of the managers.

@@ -32,5 +32,5 @@ func sendDocument(c *rest.Call) error {
 func sendPage(c *rest.Call) error {
 	c.SetHeader("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
 	c.SetHeader("Content-Type", "text/html; charset=utf-8")
-	return c.Document.Page(c.Writer)
+	return c.Document.WritePage(c.Writer)
 }

@@ -88,15 +88,15 @@ func showEvent(_ *rest.API, v *fsm.View, e *audit.Event) Event {
 	}
 }
 
-// loginRefusal is the action of entries about refused logins. Recording them succeeds, but for
-// people the result is that of the login.
-var loginRefusal = machine.KindOf(&clustercmd.RefuseLogins{})
+// refusedLoginAction is the action of entries about refused logins. Recording them succeeds, but
+// for people the result is that of the login.
+var refusedLoginAction = machine.KindOf(&clustercmd.RefuseLogins{})
 
 func resultOf(e *audit.Event) string {
 	switch {
 	case e.Result != "":
 		return string(e.Result)
-	case e.Action == loginRefusal:
+	case e.Action == refusedLoginAction:
 		return string(fsm.Unauthorized)
 	}
 
@@ -118,11 +118,11 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 		Right:       access.EventsRead,
 		OperationID: "listEvents",
 		Summary:     "List audit events",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       func(v *fsm.View) fsm.Table[audit.Event] { return v.Events },
 		Meta:        eventMeta,
 		Show:        showEvent,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[audit.Event]{
 			equals("by", "Author of the change, such as user:ada", func(e *audit.Event) string { return e.By }),
 			equals("action", "Action, such as user.create", func(e *audit.Event) string { return e.Action }),
@@ -153,7 +153,7 @@ func EventNoun() rest.Noun[audit.Event, Event] {
 			listing.ByName("by", func(e *audit.Event) string { return e.By }),
 			listing.ByName("action", func(e *audit.Event) string { return e.Action }),
 		},
-		Texts: func(v *fsm.View, q string) func(e *audit.Event) bool {
+		MatchRelated: func(v *fsm.View, q string) func(e *audit.Event) bool {
 			nodes := naming.NodesLike(v, q)
 			return func(e *audit.Event) bool {
 				id, ok := rest.CutActorKind(e.By, "node")
@@ -184,15 +184,15 @@ func NodeEventNoun() rest.Noun[audit.Event, Event] {
 	n.Name = "nodes/{node}/events"
 	n.OperationID = "listNodeEvents"
 	n.Summary = "List the audit events of a node"
-	n.Streams, n.Routes = false, nil
+	n.HasTopic, n.Routes = false, nil
 
-	n.Within = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
+	n.Scope = func(c *rest.Call) ([]listing.Condition[audit.Event], error) {
 		node, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 		if err != nil {
 			return nil, err
 		}
 
-		return listing.Only(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
+		return listing.FixedCondition(listing.Filter[audit.Event]{Has: func(e *audit.Event, id string) bool {
 			return e.Object.ID == id || e.By == "node:"+id
 		}}, node.ID), nil
 	}

@@ -13,11 +13,11 @@ import (
 	"bcm/fsm/access"
 )
 
-// maxSilence is the time without contact to the leader after which a manager is no longer
+// maxLeaderSilence is the time without contact to the leader after which a manager is no longer
 // ready.
-const maxSilence = 10 * time.Second
+const maxLeaderSilence = 10 * time.Second
 
-// HealthArea defines what load balancers and monitors ask.
+// HealthArea defines the health checks and metrics for load balancers and monitoring.
 func HealthArea() rest.Area {
 	verbose := []rest.Param{{
 		Name:    "verbose",
@@ -54,7 +54,7 @@ type readinessCheck struct {
 // leader, has recent contact with it, and has free disk space.
 func readinessChecks(a *rest.API, v *fsm.View) []readinessCheck {
 	s := a.Cluster.Status()
-	heard := s.LastContact >= 0 && s.LastContact <= maxSilence
+	heard := s.LastContact >= 0 && s.LastContact <= maxLeaderSilence
 	hasRoom, diskDetail := checkDisk(s.Members, a.Name)
 
 	return []readinessCheck{

@@ -86,7 +86,7 @@ func JoinArea() rest.Area {
 // join adds a node that has a join token. A retry with the same token and key returns the same
 // certificate.
 func join(c *rest.Call, in *JoinRequest) (Joined, error) {
-	if !c.Limits.Join(c.ClientIP()) {
+	if !c.Limits.AllowJoin(c.ClientIP()) {
 		return Joined{}, fsm.Errorf(fsm.Exhausted, "too many join requests from this address; try again in a moment")
 	}
 
@@ -103,7 +103,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 		return Joined{}, err
 	}
 
-	lost, err := lostManager(c, v, &in.Node)
+	lost, err := managerToReplace(c, v, &in.Node)
 	if err != nil {
 		return Joined{}, err
 	}
@@ -123,7 +123,7 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	}
 
 	n := in.Node
-	result, err := c.ApplyAs("join", &gridcmd.JoinNode{
+	result, err := c.ApplyAsSystem("join", &gridcmd.JoinNode{
 		Token:       token.ID,
 		Secret:      token.Hash(),
 		Key:         key,
@@ -148,14 +148,14 @@ func join(c *rest.Call, in *JoinRequest) (Joined, error) {
 	return joinResponse(c, result.ID)
 }
 
-// maxSkew is how far the clock of a new node may be off. Storages compare the age of data with the
-// times that nodes report.
-const maxSkew = 5 * time.Minute
+// maxClockSkew is how far the clock of a new node may be off. Storages compare the age of data with
+// the times that nodes report.
+const maxClockSkew = 5 * time.Minute
 
 // check returns an error if the token does not allow the roles, an address is invalid, or the
 // node's clock is wrong.
 func (n *JoinNode) check(token pki.Token, now time.Time) error {
-	if n.Clock != nil && n.Clock.Sub(now).Abs() > maxSkew {
+	if n.Clock != nil && n.Clock.Sub(now).Abs() > maxClockSkew {
 		return fsm.Errorf(fsm.Invalid,
 			"the clock of this host shows %s, but it is %s; set it, for example with NTP, and join again",
 			n.Clock.UTC().Format(time.DateTime), now.UTC().Format(time.DateTime))
@@ -198,7 +198,7 @@ func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 		return c.View, nil
 	}
 
-	if c.Limits.Lookup(c.ClientIP()) {
+	if c.Limits.AllowLookup(c.ClientIP()) {
 		v, err := c.LatestView(rest.LookupTimeout)
 		if err == nil && known(v) {
 			return v, nil
@@ -250,10 +250,10 @@ func joinResponse(c *rest.Call, serial string) (Joined, error) {
 	return out, nil
 }
 
-// lostManager returns the id of the lost manager whose name a new one takes over, "" if the name
-// is free. That needs a manager that is offline and no longer in the raft group; otherwise the
+// managerToReplace returns the id of the lost manager whose name a new one takes over, "" if the
+// name is free. That needs a manager that is offline and no longer in the raft group; otherwise the
 // error says what to do.
-func lostManager(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) {
+func managerToReplace(c *rest.Call, v *fsm.View, n *JoinNode) (id string, err error) {
 	if !slices.Contains(n.Roles, grid.RoleManager) {
 		return "", nil
 	}

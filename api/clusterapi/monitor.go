@@ -56,15 +56,15 @@ func MonitorArea() rest.Area {
 // logLines buffers lines of the log for a client that follows it. Logging never waits for the
 // client: lines that don't fit are counted and dropped.
 type logLines struct {
-	lines  chan []byte
-	missed atomic.Int64
+	lines   chan []byte
+	dropped atomic.Int64
 }
 
 func (l *logLines) Write(p []byte) (int, error) {
 	select {
 	case l.lines <- slices.Clone(p):
 	default:
-		l.missed.Add(1)
+		l.dropped.Add(1)
 	}
 
 	return len(p), nil
@@ -101,7 +101,7 @@ func followLog(c *rest.Call) error {
 		select {
 		case line := <-l.lines:
 			_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // test servers don't support deadlines
-			if n := l.missed.Swap(0); n > 0 {
+			if n := l.dropped.Swap(0); n > 0 {
 				fmt.Fprintf(c.Writer, "(%d lines were left out: they came faster than they were read)\n", n)
 			}
 			_, _ = c.Writer.Write(line) // Flush returns the error

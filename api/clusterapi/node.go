@@ -140,7 +140,7 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		Parallel:    n.Parallel,
 		Running:     v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
 		NotAfter:    model.TimeOrNil(n.NotAfter),
-		OldCopies:   copies.OldOn(v, n.ID),
+		OldCopies:   copies.OldOnStorage(v, n.ID),
 	}
 }
 
@@ -162,11 +162,11 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 		Right:       access.NodesRead,
 		OperationID: "listNodes",
 		Summary:     "List nodes",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       nodeTable,
 		Meta:        nodeMeta,
 		Show:        showNode,
-		Sort:        "name",
+		DefaultSort: "name",
 		Filters: []listing.Filter[grid.Node]{
 			{
 				Name:          "status",
@@ -197,7 +197,7 @@ func NodeNoun() rest.Noun[grid.Node, Node] {
 		Orders: []listing.Order[grid.Node]{
 			listing.ByName("name", func(n *grid.Node) string { return n.Name }),
 			listing.ByNumber("status", func(n *grid.Node) int64 {
-				return rest.Severity(stats.NodeStatuses(), n.Status)
+				return rest.SeverityRank(stats.NodeStatuses(), n.Status)
 			}),
 			listing.ByName("mode", func(n *grid.Node) string { return string(n.Mode) }),
 			listing.ByName("site", func(n *grid.Node) string { return n.Site }),

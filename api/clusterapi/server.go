@@ -89,7 +89,7 @@ type ServerChange struct {
 // hasFields reports whether the change has any fields.
 func (s *ServerChange) hasFields() bool { return *s != ServerChange{} }
 
-// ServerArea defines what SEP sesam servers have beyond other nodes.
+// ServerArea defines the routes that only apply to SEP sesam servers.
 func ServerArea() rest.Area {
 	return rest.Area{
 		rest.Post("/v1/nodes", access.NodesWrite, "addNode", "Add a SEP sesam server",

@@ -47,21 +47,21 @@ func snapshotReader(v *fsm.View) io.ReadCloser {
 	return r
 }
 
-// maxSnapshot is the maximum size of an uploaded snapshot. Only users who may replace the
+// maxSnapshotSize is the maximum size of an uploaded snapshot. Only users who may replace the
 // whole state can upload one.
-const maxSnapshot = 64 << 30
+const maxSnapshotSize = 64 << 30
 
 // restoreSnapshot replaces the whole state with a saved snapshot.
 func restoreSnapshot(c *rest.Call) error {
 	c.Logger.Warn("the whole state is being replaced", "by", c.User.Name)
-	err := c.Cluster.RestoreSnapshot(c.Context(), http.MaxBytesReader(c.Writer, c.Request.Body, maxSnapshot))
+	err := c.Cluster.RestoreSnapshot(c.Context(), http.MaxBytesReader(c.Writer, c.Request.Body, maxSnapshotSize))
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return fsm.Errorf(problem.TooLarge, "the snapshot is larger than %d bytes", int64(maxSnapshot))
+		return fsm.Errorf(problem.TooLarge, "the snapshot is larger than %d bytes", int64(maxSnapshotSize))
 	}
 	if err != nil {
 		return err
 	}
-	if _, err := c.ApplyAs("restore", &clustercmd.RestoreSnapshot{User: c.User.Name}); err != nil {
+	if _, err := c.ApplyAsSystem("restore", &clustercmd.RestoreSnapshot{User: c.User.Name}); err != nil {
 		return notAuditedError(err, "the cluster state was replaced")
 	}
 

@@ -146,7 +146,7 @@ type RecoveryKitInput struct {
 	Proof []byte `json:"proof"`
 }
 
-// StateCopyArea defines what a recovery needs after the loss of all managers.
+// StateCopyArea defines the routes for recovery kits and for copies of the state.
 func StateCopyArea() rest.Area {
 	return rest.Area{
 		rest.Post("/v1/cluster/recovery-kit", access.ClusterWrite, "saveRecoveryKit",

@@ -95,7 +95,7 @@ func serveStream(c *rest.Call) error {
 	}
 
 	for _, t := range chosen {
-		c.WhileAllowed(t.Right)
+		c.EndWithoutRight(t.Right)
 	}
 
 	es := &eventStream{

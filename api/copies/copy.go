@@ -99,8 +99,8 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 	return "empty"
 }
 
-// reportedSize returns the figures of a copy as its storage has reported them. Until it does, which
-// older versions never do, they are those of the last job.
+// reportedSize returns the figures of a copy as its storage has reported them. Without a report, it
+// returns the figures of the last job. Older storages never report.
 func reportedSize(v *fsm.View, repository, storage string) usage.Report {
 	u := v.UsageOf(repository, storage)
 	c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))

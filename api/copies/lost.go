@@ -10,7 +10,7 @@ import (
 
 // LostBackups returns the lost backups of a repository, the oldest first.
 func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
-	if !hasLost(v, r) {
+	if !hasLostData(v, r) {
 		return nil
 	}
 
@@ -26,7 +26,7 @@ func LostBackups(v *fsm.View, r *catalog.Repository) (lost []*catalog.Backup) {
 	return lost
 }
 
-func hasLost(v *fsm.View, r *catalog.Repository) bool {
+func hasLostData(v *fsm.View, r *catalog.Repository) bool {
 	for h := range v.RepositoryCopies.By("repository", r.ID) {
 		if h.LostTo != 0 {
 			return true

@@ -49,8 +49,8 @@ var keptReasons = map[usage.Reason]string{
 	usage.NeedsApproval: "its deletion needs approval",
 }
 
-// OldOf returns the old copies of a repository, one for each storage.
-func OldOf(v *fsm.View, r *catalog.Repository) (all []OldCopies) {
+// OldOfRepository returns the old copies of a repository, one for each storage.
+func OldOfRepository(v *fsm.View, r *catalog.Repository) (all []OldCopies) {
 	for u := range v.Usages.By("repository", r.ID) {
 		if u.Old {
 			all = append(all, showOld(v, u))
@@ -60,8 +60,8 @@ func OldOf(v *fsm.View, r *catalog.Repository) (all []OldCopies) {
 	return all
 }
 
-// OldOn returns the old copies on a storage, added up by state and reason.
-func OldOn(v *fsm.View, storage string) (sums []OldCopies) {
+// OldOnStorage returns the old copies on a storage, added up by state and reason.
+func OldOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 	for u := range v.Usages.By("old", storage) {
 		one := showOld(v, u)
 
@@ -82,9 +82,9 @@ func OldOn(v *fsm.View, storage string) (sums []OldCopies) {
 	return sums
 }
 
-// KeptOn returns the ids of the repositories whose old copies stay on a storage until a user
-// releases them.
-func KeptOn(v *fsm.View, storage string) (ids []string) {
+// KeptRepositories returns the ids of the repositories whose old copies stay on a storage until a
+// user releases them.
+func KeptRepositories(v *fsm.View, storage string) (ids []string) {
 	for u := range v.Usages.By("old", storage) {
 		if !u.Released(v.Epoch()) {
 			ids = append(ids, u.Repository)
@@ -113,7 +113,7 @@ func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 	return out
 }
 
-// whyWaiting returns why nobody can say when a released copy is deleted, "" if the time is known.
+// whyWaiting returns why the deletion of a released copy has no date yet, or "" if it has one.
 func whyWaiting(v *fsm.View, u *catalog.Usage) string {
 	n, ok := v.Nodes.Get(u.Storage)
 

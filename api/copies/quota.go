@@ -5,8 +5,8 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// Used returns the bytes of the largest copy of a repository, as they count towards the quota.
-func Used(v *fsm.View, r *catalog.Repository) (largest int64) {
+// UsedBytes returns the bytes of the largest copy of a repository, as they count towards the quota.
+func UsedBytes(v *fsm.View, r *catalog.Repository) (largest int64) {
 	for _, storage := range r.Storages {
 		largest = max(largest, reportedSize(v, r.ID, storage).Used())
 	}
@@ -33,9 +33,9 @@ func QuotaFull(v *fsm.View, r *catalog.Repository) bool {
 	return refusal.Quota >= r.Quota
 }
 
-// QuotaFullIn returns in how many days the quota of a repository is used up: 0 if it is already,
-// nil if there is no quota or the repository does not grow.
-func QuotaFullIn(v *fsm.View, r *catalog.Repository) *int64 {
+// DaysUntilQuotaFull returns in how many days the quota of a repository is used up: 0 if it is
+// already, nil if there is no quota or the repository does not grow.
+func DaysUntilQuotaFull(v *fsm.View, r *catalog.Repository) *int64 {
 	if r.Quota == 0 || len(r.Storages) == 0 {
 		return nil
 	}

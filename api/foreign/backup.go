@@ -19,7 +19,7 @@ func Backups(v *fsm.View) iter.Seq[*catalog.Backup] {
 	return func(yield func(*catalog.Backup) bool) {
 		launched := make(map[string]bool) // ids of results, and of tasks that are running
 		for j := range v.Jobs.By("kind", string(catalog.LaunchJob)) {
-			if !yield(Launched(v, j)) {
+			if !yield(BackupOfLaunch(v, j)) {
 				return
 			}
 
@@ -65,8 +65,8 @@ func resultBackup(v *fsm.View, m *sesamstate.RemoteObject) *catalog.Backup {
 	return b
 }
 
-// Launched converts a launch of a server's task to a backup.
-func Launched(v *fsm.View, j *catalog.Job) *catalog.Backup {
+// BackupOfLaunch converts a launch of a server's task to a backup.
+func BackupOfLaunch(v *fsm.View, j *catalog.Job) *catalog.Backup {
 	b := &catalog.Backup{
 		Meta:     j.Meta,
 		Run:      *RunOf(j),
@@ -85,7 +85,7 @@ func Launched(v *fsm.View, j *catalog.Job) *catalog.Backup {
 func LaunchedSince(v *fsm.View, index uint64) iter.Seq[*catalog.Backup] {
 	return func(yield func(*catalog.Backup) bool) {
 		for j := range v.Jobs.Since(index) {
-			if j.Kind == catalog.LaunchJob && !yield(Launched(v, j)) {
+			if j.Kind == catalog.LaunchJob && !yield(BackupOfLaunch(v, j)) {
 				return
 			}
 		}
@@ -132,7 +132,7 @@ func ServerOfBackup(b *catalog.Backup) string {
 func Backup(v *fsm.View, id string) *catalog.Backup {
 	j, ok := v.Jobs.Get(id)
 	if ok && j.Kind == catalog.LaunchJob {
-		return Launched(v, j)
+		return BackupOfLaunch(v, j)
 	}
 
 	m, ok := v.RemoteObjects.Get(id)

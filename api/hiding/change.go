@@ -18,9 +18,9 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// CheckChange returns an error if a command would change or use a hidden object by way of another
-// one, or would give the user the access of somebody who is on a list. Direct changes of hidden
-// objects are refused by the state.
+// CheckChange returns an error if a command would change or use a hidden object indirectly, or
+// would let the user act as somebody with more access. Direct changes of hidden objects are refused
+// by the state.
 func (f *Filter) CheckChange(cmd fsm.Command) error {
 	if !f.HidesAnything() {
 		return nil
@@ -31,15 +31,15 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 	case *gridcmd.UpdateNode:
 		return f.Check(find(v.Nodes, c.ID))
 	case *gridcmd.RemoveNode:
-		return f.checkRemoval(c.ID)
+		return f.checkNodeRemoval(c.ID)
 	case *certcmd.RevokeCertificate:
 		return f.Check(find(v.Certificates, c.ID))
 	case *tokencmd.RevokeToken:
 		return f.Check(find(v.Tokens, c.ID))
 	case *accesscmd.PutACL:
-		return f.checkList(c.Noun, c.Object)
+		return f.checkACLChange(c.Noun, c.Object)
 	case *accesscmd.RemoveACL:
-		return f.checkList(c.Noun, c.Object)
+		return f.checkACLChange(c.Noun, c.Object)
 	case *notifycmd.SilenceAlert:
 		return f.checkAlert(c.Alert)
 	case *machine.GrantApproval:
@@ -63,15 +63,15 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 	return nil
 }
 
-// checkRemoval refuses to remove the agent of a hidden client, or a storage with hidden data.
-func (f *Filter) checkRemoval(node string) error {
+// checkNodeRemoval refuses to remove the agent of a hidden client, or a storage with hidden data.
+func (f *Filter) checkNodeRemoval(node string) error {
 	n, ok := f.view.Nodes.Get(node)
 	if !ok {
 		return nil
 	}
 
 	for r := range f.view.Repositories.By("storage", n.ID) {
-		if r.Filled && !f.Sees(AllData(f.view, r.ID)) {
+		if r.Filled && !f.Sees(RepositoryGuards(f.view, r.ID)) {
 			return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
 				"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
 		}
@@ -80,9 +80,9 @@ func (f *Filter) checkRemoval(node string) error {
 	return f.Check(n)
 }
 
-// checkList refuses to change the access list of an object that is hidden by the list of another
-// one.
-func (f *Filter) checkList(noun, ref string) error {
+// checkACLChange refuses to change the access list of an object that is hidden by the list of
+// another one.
+func (f *Filter) checkACLChange(noun, ref string) error {
 	o, err := f.view.NamedObject(noun, ref)
 	if err == nil && f.Sees(Guards{o}) {
 		return f.Check(Guards(f.view.Guards(o)))

@@ -6,8 +6,8 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// AllData returns the guards of everything in a repository: its clients, and their tasks.
-func AllData(v *fsm.View, repository string) Guards {
+// RepositoryGuards returns the guards of everything in a repository: its clients, and their tasks.
+func RepositoryGuards(v *fsm.View, repository string) Guards {
 	guards := v.GuardsWithin(repository)
 	for c := range v.Clients.By("repository", repository) {
 		for t := range v.Tasks.By("client", c.ID) {
@@ -18,22 +18,22 @@ func AllData(v *fsm.View, repository string) Guards {
 	return guards
 }
 
-// ReportOf returns the guards of a job's log and error, beside those of the job. The verification
-// of a whole repository reports on the files of all tasks in it.
-func ReportOf(v *fsm.View, j *catalog.Job) Guards {
+// JobLogGuards returns the guards of a job's log and error, in addition to those of the job. The
+// verification of a whole repository reports on the files of all tasks in it.
+func JobLogGuards(v *fsm.View, j *catalog.Job) Guards {
 	if j.Kind != catalog.VerifyJob || j.Backup != "" {
 		return nil
 	}
 
-	return AllData(v, j.Repository)
+	return RepositoryGuards(v, j.Repository)
 }
 
-// Finds reports whether a search may return a row. A search must not match a text that the user
-// can't read.
-func (f *Filter) Finds(row any) bool {
+// SeesInSearch reports whether a search may return a row. A search must not match a text that the
+// user can't read.
+func (f *Filter) SeesInSearch(row any) bool {
 	j, ok := row.(*catalog.Job)
 	if ok && j.Error != "" {
-		return f.Sees(j) && f.Sees(ReportOf(f.view, j))
+		return f.Sees(j) && f.Sees(JobLogGuards(f.view, j))
 	}
 
 	return f.Sees(row)
@@ -55,7 +55,7 @@ func (f *Filter) CheckSnapshot(repository, snapshot string) error {
 		}
 	}
 
-	return f.Check(AllData(f.view, r.ID))
+	return f.Check(RepositoryGuards(f.view, r.ID))
 }
 
 // SeesSnapshot reports whether the user may see a snapshot of a visible repository, given the id of

@@ -31,13 +31,16 @@ func For(v *fsm.View, u *access.User) *Filter {
 	}
 }
 
-// Is reports whether the filter is the one for this state and user.
-func (f *Filter) Is(v *fsm.View, u *access.User) bool { return f != nil && f.view == v && f.user == u }
+// IsFor reports whether the filter is the one for this state and user.
+func (f *Filter) IsFor(v *fsm.View, u *access.User) bool {
+	return f != nil && f.view == v && f.user == u
+}
 
 // HidesAnything reports whether there is an access list that doesn't include the user.
 func (f *Filter) HidesAnything() bool { return !f.exempt && len(f.hidden().lists) > 0 }
 
-// Guards stands for data to which the access lists of all these objects apply.
+// Guards lists the objects whose access lists protect some data. A user must be on all of these
+// lists to see the data.
 type Guards []audit.Object
 
 // Sees reports whether the user may see a row of any table, or the data behind [Guards].
@@ -45,7 +48,7 @@ func (f *Filter) Sees(row any) bool {
 	if f.exempt {
 		return true
 	}
-	if f.blockingList(row) != nil {
+	if f.blockingACL(row) != nil {
 		return false
 	}
 
@@ -73,7 +76,7 @@ func (f *Filter) Check(row any) error {
 	if f.Sees(row) {
 		return nil
 	}
-	if list := f.blockingList(row); list != nil {
+	if list := f.blockingACL(row); list != nil {
 		return f.view.DeniedBy(f.user, list)
 	}
 
@@ -81,7 +84,7 @@ func (f *Filter) Check(row any) error {
 		f.user.Name)
 }
 
-func (f *Filter) blockingList(row any) *access.ACL {
+func (f *Filter) blockingACL(row any) *access.ACL {
 	guards, ok := row.(Guards)
 	if !ok {
 		guards = f.view.GuardsOf(row)
@@ -117,7 +120,8 @@ func (f *Filter) SeesObject(noun, id string) bool {
 	return !slices.Contains(access.ACLNouns(), noun) && !slices.Contains(others, noun)
 }
 
-// SeesAlert reports whether the user may see the object of the alert with an id; see [alerting.AlertID].
+// SeesAlert reports whether the user may see the object of the alert with an id; see
+// [alerting.AlertID].
 func (f *Filter) SeesAlert(id string) bool { return f.SeesObject(objectOfAlert(id)) }
 
 func objectOfAlert(alert string) (noun, id string) {

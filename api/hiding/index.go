@@ -12,7 +12,7 @@ type hiddenIndex struct {
 	agents        map[string]bool // ids of the nodes of hidden clients
 	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
 	names         map[objectName]bool
-	longest       int // bytes of the longest name
+	maxNameLength int // bytes of the longest name
 }
 
 // objectName is the name of an object in the table noun. With an empty noun, it stands for any
@@ -68,7 +68,7 @@ func (f *Filter) addClient(c *catalog.Client) {
 	}
 
 	r, ok := v.Repositories.Get(c.Repository)
-	if ok && f.blockingList(r) != nil {
+	if ok && f.blockingACL(r) != nil {
 		f.index.add(v.Repositories.Name(), r.Name)
 	}
 
@@ -81,5 +81,5 @@ func (f *Filter) addClient(c *catalog.Client) {
 func (x *hiddenIndex) add(noun, text string) {
 	x.names[objectName{noun, text}] = true
 	x.names[objectName{"", text}] = true
-	x.longest = max(x.longest, len(text))
+	x.maxNameLength = max(x.maxNameLength, len(text))
 }

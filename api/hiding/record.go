@@ -15,18 +15,18 @@ import (
 
 // The state has these phrases before names.
 const (
-	dataOnStorage = "has data of repository " // in the reason of an approval
-	enrolmentOf   = "agent of "               // in the name of a token
+	repositoryPhrase = "has data of repository " // in the reason of an approval
+	enrolmentPrefix  = "agent of "               // in the name of a token
 )
 
-var removeNode = machine.KindOf(&gridcmd.RemoveNode{})
+var removeNodeAction = machine.KindOf(&gridcmd.RemoveNode{})
 
 func (f *Filter) seesApproval(a *access.Approval) bool {
 	v := f.view
 	if a.Object.Noun == v.Nodes.Name() && !f.seesNode(a.Object.ID) {
 		return false
 	}
-	if _, repository, ok := strings.Cut(a.Reason, dataOnStorage); ok {
+	if _, repository, ok := strings.Cut(a.Reason, repositoryPhrase); ok {
 		return f.SeesObject(v.Repositories.Name(), repository)
 	}
 
@@ -65,9 +65,9 @@ func (f *Filter) seesEvent(e *audit.Event) bool {
 		return !f.mentions(e.Object.Name) && !f.mentions(e.Detail)
 	case e.Result == "":
 		return true
-	case e.Action == removeNode && strings.Contains(e.Detail, "repository "):
+	case e.Action == removeNodeAction && strings.Contains(e.Detail, "repository "):
 		return false // the refusal lists data on the storage
-	case noun == "token" && strings.HasPrefix(e.Object.Name, enrolmentOf):
+	case noun == "token" && strings.HasPrefix(e.Object.Name, enrolmentPrefix):
 		return false // as with other refused changes of clients
 	}
 

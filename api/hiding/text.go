@@ -80,7 +80,7 @@ func (f *Filter) mentions(text string) bool {
 
 // nameAt returns the longest hidden name that begins at a position of a text, or "".
 func (x *hiddenIndex) nameAt(noun, text string, start int) string {
-	for end := min(len(text), start+x.longest); end > start; end-- {
+	for end := min(len(text), start+x.maxNameLength); end > start; end-- {
 		if endsWord(text, end) && x.names[objectName{noun, text[start:end]}] {
 			return text[start:end]
 		}
@@ -102,7 +102,7 @@ func hasWord(text, word string) bool {
 func beginsWord(text string, at int) bool {
 	before, _ := utf8.DecodeLastRuneInString(text[:at])
 
-	return !inWord(before) && before != '.'
+	return !isWordRune(before) && before != '.'
 }
 
 // endsWord reports whether a word ends at a position. A dot only ends it at the end of a sentence,
@@ -110,7 +110,9 @@ func beginsWord(text string, at int) bool {
 func endsWord(text string, at int) bool {
 	next, _ := utf8.DecodeRuneInString(strings.TrimPrefix(text[at:], "."))
 
-	return !inWord(next)
+	return !isWordRune(next)
 }
 
-func inWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' }
+func isWordRune(r rune) bool {
+	return unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_'
+}

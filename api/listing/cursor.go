@@ -30,8 +30,9 @@ func (c *cursor) String() string {
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
-// readCursor reads the cursor of a list that is sorted by sort, which has that many fields.
-func readCursor(s, sort string, fields int) (*cursor, error) {
+// parseCursor decodes a cursor. It returns an error if the cursor was made for another sort order
+// or another number of sort fields.
+func parseCursor(s, sort string, fields int) (*cursor, error) {
 	var c cursor
 	data, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || fsm.Decode(data, &c) != nil || c.ID == "" || len(c.Keys) == 0 {

@@ -22,28 +22,29 @@ type Filter[T any] struct {
 	AllowedValues []string // all valid values; nil if there is no fixed set
 	Index         string   // an index of the table with the same keys; "" if there is none
 
-	// Named is set if rows of SEP sesam servers have the name of the object as their key. A name
-	// stands for the cluster's object, and together with a filter for the origin also for those of
-	// servers.
-	Named bool
+	// KeyedByName is set if rows from SEP sesam servers refer to the object by its name instead of
+	// its id. If the request also filters by origin, the name then matches those rows too.
+	KeyedByName bool
 	// Key converts a value to the key that Has gets; nil if they are the same.
 	Key func(v *fsm.View, value string) (string, error)
 	// IDs returns the keys for a value that names objects. Key is only used if there are none.
 	IDs func(v *fsm.View, value string) []string
 	// Has reports whether a row has a key.
 	Has func(row *T, key string) bool
-	// HasIn replaces Has if the answer depends on other rows, too.
-	HasIn func(v *fsm.View, row *T, key string) bool
+	// HasInView replaces Has if the answer depends on other rows, too.
+	HasInView func(v *fsm.View, row *T, key string) bool
 }
 
-// Condition is a filter with the keys of which a row must have one.
+// Condition is a filter with the requested keys. A row matches if it has one of them.
 type Condition[T any] struct {
 	Filter[T]
 	Keys []string
 }
 
-// Only returns a condition that does not depend on the query.
-func Only[T any](f Filter[T], keys ...string) []Condition[T] { return []Condition[T]{{f, keys}} }
+// FixedCondition returns a condition that does not depend on the query.
+func FixedCondition[T any](f Filter[T], keys ...string) []Condition[T] {
+	return []Condition[T]{{f, keys}}
+}
 
 // keys returns the keys for a value of the query.
 func (f *Filter[T]) keys(v *fsm.View, value string) ([]string, error) {
@@ -53,12 +54,12 @@ func (f *Filter[T]) keys(v *fsm.View, value string) ([]string, error) {
 		}
 	}
 
-	key, err := f.read(v, value)
+	key, err := f.parseKey(v, value)
 	return []string{key}, err
 }
 
-// read returns the key for a value of the query.
-func (f *Filter[T]) read(v *fsm.View, value string) (string, error) {
+// parseKey returns the key for a value of the query.
+func (f *Filter[T]) parseKey(v *fsm.View, value string) (string, error) {
 	if f.AllowedValues != nil && !slices.Contains(f.AllowedValues, value) {
 		return "", problem.Invalid(f.Name, "%q is not one of %s", value, strings.Join(f.AllowedValues, ", "))
 	}
@@ -74,7 +75,7 @@ func Since[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
 		Summary: summary,
-		Key:     timeKey(name),
+		Key:     timeKeyParser(name),
 		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) >= key },
 	}
 }
@@ -84,12 +85,12 @@ func Before[T any](name, summary string, at func(*T) fsm.Time) Filter[T] {
 	return Filter[T]{
 		Name:    name,
 		Summary: summary,
-		Key:     timeKey(name),
+		Key:     timeKeyParser(name),
 		Has:     func(row *T, key string) bool { return table.TimeKey(at(row)) < key },
 	}
 }
 
-func timeKey(name string) func(*fsm.View, string) (string, error) {
+func timeKeyParser(name string) func(*fsm.View, string) (string, error) {
 	return func(_ *fsm.View, value string) (string, error) {
 		at, err := time.Parse(time.RFC3339, value)
 		if err != nil || at.Year() < 1970 || at.Year() > 2261 {

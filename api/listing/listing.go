@@ -12,26 +12,28 @@ import (
 	"bcm/fsm"
 )
 
-// Bounds on pages.
+// The default and the maximum number of rows on a page.
 const (
 	defaultLimit = 100
 	maxLimit     = 1000
 )
 
-// Listing declares the list of one noun.
+// Listing declares how the rows of one table can be filtered, sorted and searched. Table returns
+// that table, and Meta the id and the timestamps of a row.
 type Listing[T any] struct {
-	Table   func(v *fsm.View) fsm.Table[T]
-	Meta    func(row *T) *fsm.Meta
-	Filters []Filter[T]
-	Orders  []Order[T]
-	Sort    string // the default order
+	Table       func(v *fsm.View) fsm.Table[T]
+	Meta        func(row *T) *fsm.Meta
+	Filters     []Filter[T]
+	Orders      []Order[T]
+	DefaultSort string // the default order
 
-	// Texts returns a function that reports whether the search text q matches a related object
-	// that a row shows, such as the name of its client; may be nil.
-	Texts func(v *fsm.View, q string) func(row *T) bool
-	// Found returns, by the name of an index, the keys of the rows that Texts matches. A search
-	// then need not look at every row of a large table; may be nil.
-	Found func(v *fsm.View, q string) map[string]map[string]bool
+	// MatchRelated returns a function that reports whether the search text q matches a related
+	// object that a row shows, such as the name of its client; may be nil.
+	MatchRelated func(v *fsm.View, q string) func(row *T) bool
+	// RelatedKeys speeds up MatchRelated for large tables; may be nil. It maps the name of an index
+	// to the keys that match q. For example, it maps "client" to the ids of the clients whose name
+	// contains q.
+	RelatedKeys func(v *fsm.View, q string) map[string]map[string]bool
 	// Foreign returns rows that are not in the table, such as objects of SEP sesam servers;
 	// may be nil.
 	Foreign func(v *fsm.View) iter.Seq[*T]
@@ -49,7 +51,7 @@ func (l *Listing[T]) Params() []Param {
 	params := []Param{
 		{"q", "string", "Returns only objects whose id, name or other texts contain this, regardless of case"},
 		{"sort", "string", "Fields to sort by, separated by commas; - before a field sorts it in descending order: " +
-			strings.Join(l.sortable(), ", ") + ". Default: " + l.Sort},
+			strings.Join(l.orderNames(), ", ") + ". Default: " + l.DefaultSort},
 		{
 			Name: "limit",
 			Kind: "integer",
@@ -70,8 +72,8 @@ func (l *Listing[T]) Params() []Param {
 	return params
 }
 
-// sortable returns the names of all orders.
-func (l *Listing[T]) sortable() []string {
+// orderNames returns the names of all orders.
+func (l *Listing[T]) orderNames() []string {
 	var names []string
 	for _, o := range l.Orders {
 		names = append(names, o.Name)
@@ -79,29 +81,30 @@ func (l *Listing[T]) sortable() []string {
 	return names
 }
 
-// Read reads the query parameters of a request. within are conditions that all rows must meet.
-func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T]) (*Query[T], error) {
+// ParseQuery parses the query parameters of a request. All rows must also meet the conditions in
+// scope.
+func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Condition[T]) (*Query[T], error) {
 	q := &Query[T]{
 		view:       v,
 		table:      l.Table(v),
 		meta:       l.Meta,
 		searchText: strings.ToLower(params.Get("q")),
-		sortParam:  cmp.Or(params.Get("sort"), l.Sort),
+		sortParam:  cmp.Or(params.Get("sort"), l.DefaultSort),
 	}
 
 	var err error
-	if q.conditions, err = l.conditions(v, params, within); err != nil {
+	if q.conditions, err = l.parseFilters(v, params, scope); err != nil {
 		return nil, err
 	}
-	if q.sort, err = l.sort(q.sortParam); err != nil {
+	if q.sort, err = l.parseSort(q.sortParam); err != nil {
 		return nil, err
 	}
-	if q.limit, err = Limit(params); err != nil {
+	if q.limit, err = ParseLimit(params); err != nil {
 		return nil, err
 	}
 
 	if s := params.Get("next"); s != "" {
-		if q.from, err = readCursor(s, q.sortParam, len(q.sort)); err != nil {
+		if q.after, err = parseCursor(s, q.sortParam, len(q.sort)); err != nil {
 			return nil, err
 		}
 	}
@@ -109,18 +112,18 @@ func (l *Listing[T]) Read(v *fsm.View, params url.Values, within []Condition[T])
 	if l.Foreign != nil {
 		q.foreign = slices.Collect(l.Foreign(v))
 	}
-	if q.searchText != "" && l.Texts != nil {
-		q.matchesRelated = l.Texts(v, q.searchText)
+	if q.searchText != "" && l.MatchRelated != nil {
+		q.matchesRelated = l.MatchRelated(v, q.searchText)
 	}
-	if q.searchText != "" && l.Found != nil && q.table.Len() > FewRows {
-		q.search(l.Found(v, q.searchText))
+	if q.searchText != "" && l.RelatedKeys != nil && q.table.Len() > MaxRowsToSort {
+		q.collectHits(l.RelatedKeys(v, q.searchText))
 	}
 
 	return q, nil
 }
 
-// Limit reads how many rows a page may have.
-func Limit(params url.Values) (int, error) {
+// ParseLimit returns the page size that the parameter limit requests, or the default.
+func ParseLimit(params url.Values) (int, error) {
 	s := params.Get("limit")
 	if s == "" {
 		return defaultLimit, nil
@@ -134,8 +137,8 @@ func Limit(params url.Values) (int, error) {
 	return n, nil
 }
 
-// conditions reads the filters of a request.
-func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[T]) ([]Condition[T], error) {
+// parseFilters appends a condition to all for each filter that the request uses.
+func (l *Listing[T]) parseFilters(v *fsm.View, params url.Values, all []Condition[T]) ([]Condition[T], error) {
 	for _, f := range l.Filters {
 		values := params[f.Name]
 		if len(values) == 0 {
@@ -143,8 +146,8 @@ func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[
 		}
 
 		c := Condition[T]{Filter: f}
-		if f.HasIn != nil {
-			c.Has = func(row *T, key string) bool { return f.HasIn(v, row, key) }
+		if f.HasInView != nil {
+			c.Has = func(row *T, key string) bool { return f.HasInView(v, row, key) }
 		}
 
 		for _, value := range values {
@@ -154,7 +157,7 @@ func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[
 			}
 
 			c.Keys = append(c.Keys, keys...)
-			if f.Named && params.Has(OriginFilter) {
+			if f.KeyedByName && params.Has(OriginFilter) {
 				c.Keys = append(c.Keys, value)
 			}
 		}
@@ -167,15 +170,15 @@ func (l *Listing[T]) conditions(v *fsm.View, params url.Values, all []Condition[
 	return all, nil
 }
 
-// sort reads the fields to sort by.
-func (l *Listing[T]) sort(text string) ([]sortField[T], error) {
+// parseSort parses a list of fields to sort by, such as "-rank,name".
+func (l *Listing[T]) parseSort(text string) ([]sortField[T], error) {
 	var sort []sortField[T]
 	for field := range strings.SplitSeq(text, ",") {
 		name, descending := strings.CutPrefix(strings.TrimSpace(field), "-")
 		i := slices.IndexFunc(l.Orders, func(o Order[T]) bool { return o.Name == name })
 		if i < 0 {
 			return nil, problem.Invalid("sort", "no such field %q; there are %s",
-				name, strings.Join(l.sortable(), ", "))
+				name, strings.Join(l.orderNames(), ", "))
 		}
 
 		sort = append(sort, sortField[T]{l.Orders[i], descending})

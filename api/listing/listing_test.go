@@ -33,9 +33,9 @@ func backups() *Listing[catalog.Backup] {
 	}
 
 	return &Listing[catalog.Backup]{
-		Table: func(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups },
-		Meta:  meta,
-		Sort:  "-created_at",
+		Table:       func(v *fsm.View) fsm.Table[catalog.Backup] { return v.Backups },
+		Meta:        meta,
+		DefaultSort: "-created_at",
 		Filters: []Filter[catalog.Backup]{
 			{
 				Name:          "status",
@@ -51,14 +51,14 @@ func backups() *Listing[catalog.Backup] {
 		Orders: []Order[catalog.Backup]{
 			ByCreation(table.CreatedIndex, meta),
 			ByChange(meta),
-			ByText("client", func(_ *fsm.View, b *catalog.Backup) string { return b.Client }),
+			ByComputedText("client", func(_ *fsm.View, b *catalog.Backup) string { return b.Client }),
 			ByName("status", func(b *catalog.Backup) string { return string(b.Status) }),
 		},
-		Texts: func(v *fsm.View, q string) func(*catalog.Backup) bool {
+		MatchRelated: func(v *fsm.View, q string) func(*catalog.Backup) bool {
 			found := clients(v, q)
 			return func(b *catalog.Backup) bool { return found[b.Client] }
 		},
-		Found: func(v *fsm.View, q string) map[string]map[string]bool {
+		RelatedKeys: func(v *fsm.View, q string) map[string]map[string]bool {
 			return map[string]map[string]bool{"client": clients(v, q)}
 		},
 	}
@@ -110,7 +110,7 @@ func full(t testing.TB, n int) *apitest.Cluster {
 // get returns one page.
 func get(t testing.TB, v *fsm.View, query url.Values) (ids []string, total int, next string) {
 	t.Helper()
-	q, err := backups().Read(v, query, nil)
+	q, err := backups().ParseQuery(v, query, nil)
 	if err != nil {
 		t.Fatalf("%v: %v", query, err)
 	}
@@ -143,7 +143,7 @@ func all(t testing.TB, c *apitest.Cluster, query url.Values, between func()) (id
 // All pages together have the rows that a plain loop finds, in order, and the total is right. There
 // are enough rows for both ways of making a page.
 func TestPagesAgreeWithAPlainLoop(t *testing.T) {
-	large, small := full(t, FewRows+100), full(t, 300)
+	large, small := full(t, MaxRowsToSort+100), full(t, 300)
 	for _, c := range []struct {
 		query string
 		keep  func(b *catalog.Backup) bool
@@ -221,7 +221,7 @@ func inOrder(v *fsm.View, ids []string, sort string) bool {
 
 // A row that exists all the time appears exactly once, even if others are added between the pages.
 func TestCursorsWhileRowsAreAdded(t *testing.T) {
-	for _, n := range []int{60, FewRows + 100} {
+	for _, n := range []int{60, MaxRowsToSort + 100} {
 		c, added := full(t, n), 0
 		for _, sort := range []string{"created_at", "-created_at", "-client,created_at"} {
 			var stay []string
@@ -278,7 +278,7 @@ func TestBadQueries(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = backups().Read(v, params, nil)
+		_, err = backups().ParseQuery(v, params, nil)
 		if fsm.CodeOf(err) != fsm.Invalid || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v", query, err)
 		}
@@ -293,7 +293,7 @@ func FuzzCursor(f *testing.F) {
 	f.Add("")
 
 	f.Fuzz(func(t *testing.T, s string) {
-		q, err := backups().Read(v, url.Values{"next": {s}}, nil)
+		q, err := backups().ParseQuery(v, url.Values{"next": {s}}, nil)
 		if err != nil {
 			if fsm.CodeOf(err) != fsm.Invalid {
 				t.Errorf("%q: %v", s, err)

@@ -17,8 +17,8 @@ func ByName[T any](field string, name func(*T) string) Order[T] {
 	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.Folded(name(row)) }}
 }
 
-// ByLabel is [ByName] for the name of a table with an index of names.
-func ByLabel[T any](field string, name func(*T) string) Order[T] {
+// ByIndexedName is like [ByName], but uses the table's sorted index of names.
+func ByIndexedName[T any](field string, name func(*T) string) Order[T] {
 	o := ByName(field, name)
 	o.Index = table.SortedIndex
 	return o
@@ -43,8 +43,8 @@ func ByComputedNumber[T any](field string, n func(v *fsm.View, row *T) int64) Or
 	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.TimeKey(fsm.Time(n(v, row))) }}
 }
 
-// ByText sorts by a text that depends on other rows, such as the name of another object.
-func ByText[T any](field string, text func(v *fsm.View, row *T) string) Order[T] {
+// ByComputedText sorts by a text that depends on other rows, such as the name of another object.
+func ByComputedText[T any](field string, text func(v *fsm.View, row *T) string) Order[T] {
 	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.Folded(text(v, row)) }}
 }
 

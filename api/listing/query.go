@@ -9,9 +9,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// FewRows is the number of rows up to which a page sorts all of them. For more rows it walks over
-// an index that has them in order.
-const FewRows = 4096
+// MaxRowsToSort is the number of rows up to which a page sorts all of them. For more rows it walks
+// over an index that has them in order.
+const MaxRowsToSort = 4096
 
 // Query is one request for a page.
 type Query[T any] struct {
@@ -26,7 +26,7 @@ type Query[T any] struct {
 	sort           []sortField[T]
 	sortParam      string // sort as the client wrote it
 	limit          int
-	from           *cursor // nil for the first page
+	after          *cursor // nil for the first page
 }
 
 // sortField is a field to sort by, with its direction.
@@ -38,18 +38,18 @@ type sortField[T any] struct {
 // Page returns the rows of the page, the number of rows on all pages, and the cursor of the next
 // page, which is "" on the last one.
 func (q *Query[T]) Page() (rows []*T, total int, next string) {
-	best, count := q.narrowest()
-	fewHits := q.hits != nil && len(q.hits) <= FewRows
-	manyRows := count > FewRows && !fewHits
+	best, count := q.mostSelective()
+	fewHits := q.hits != nil && len(q.hits) <= MaxRowsToSort
+	manyRows := count > MaxRowsToSort && !fewHits
 	sortedByIndex := len(q.sort) == 1 && q.sort[0].Index != ""
 
 	if sortedByIndex && manyRows {
-		walked := q.walk()
+		walked := q.walkIndex()
 		rows, total = q.sortPage(Chain(slices.Values(walked), q.matchingForeign()))
-		if q.from == nil || q.from.Total == 0 {
-			total += q.count(best, count) - len(walked) // walked is only a part of the table
+		if q.after == nil || q.after.Total == 0 {
+			total += q.countMatches(best, count) - len(walked) // walked is only a part of the table
 		} else {
-			total = q.from.Total
+			total = q.after.Total
 		}
 	} else {
 		rows, total = q.sortPage(Chain(q.matchingOwn(best, count), q.matchingForeign()))
@@ -88,8 +88,8 @@ func (q *Query[T]) matches(row *T, foreign bool) bool {
 	return q.matchesRelated != nil && q.matchesRelated(row)
 }
 
-// narrowest returns the condition whose index leaves the fewest rows, and their number.
-func (q *Query[T]) narrowest() (best *Condition[T], count int) {
+// mostSelective returns the condition whose index leaves the fewest rows, and their number.
+func (q *Query[T]) mostSelective() (best *Condition[T], count int) {
 	count = q.table.Len()
 	for i := range q.conditions {
 		c := &q.conditions[i]
@@ -169,11 +169,11 @@ func (q *Query[T]) candidates(best *Condition[T], count int) iter.Seq[*T] {
 	}
 }
 
-// walk returns the rows of the page and one more, in the order of an index.
-func (q *Query[T]) walk() []*T {
+// walkIndex returns the rows of the page and one more, in the order of an index.
+func (q *Query[T]) walkIndex() []*T {
 	var from *table.Position
-	if q.from != nil {
-		from = &table.Position{Key: string(q.from.Keys[0]), ID: q.from.ID}
+	if q.after != nil {
+		from = &table.Position{Key: string(q.after.Keys[0]), ID: q.after.ID}
 	}
 
 	var rows []*T
@@ -191,9 +191,9 @@ func (q *Query[T]) walk() []*T {
 	return rows
 }
 
-// count returns the number of matching rows in the table. If an index knows it, count looks at no
-// row.
-func (q *Query[T]) count(best *Condition[T], count int) int {
+// countMatches returns the number of matching rows in the table. If an index knows it, it looks at
+// no row.
+func (q *Query[T]) countMatches(best *Condition[T], count int) int {
 	singleIndexKey := len(q.conditions) == 1 && best != nil && len(best.Keys) == 1
 	if q.searchText == "" && (len(q.conditions) == 0 || singleIndexKey) {
 		return count
@@ -207,7 +207,7 @@ func (q *Query[T]) count(best *Condition[T], count int) int {
 	return n
 }
 
-// sortPage sorts rows. It returns those of the page and one more, and the number of all.
+// sortPage sorts rows. It returns the rows of the page plus one, and the total number of rows.
 func (q *Query[T]) sortPage(all iter.Seq[*T]) (rows []*T, total int) {
 	type sortable struct {
 		cursor
@@ -224,7 +224,7 @@ func (q *Query[T]) sortPage(all iter.Seq[*T]) (rows []*T, total int) {
 	for row := range all {
 		total++
 		s := sortable{*q.cursorOf(row), row}
-		if q.from == nil || q.compare(&s.cursor, q.from) > 0 {
+		if q.after == nil || q.compare(&s.cursor, q.after) > 0 {
 			found = append(found, s)
 			if len(found) == maxBuffered {
 				sort()
@@ -240,14 +240,14 @@ func (q *Query[T]) sortPage(all iter.Seq[*T]) (rows []*T, total int) {
 	return rows, total
 }
 
-// hitsDivisor limits the hits that a search remembers to this part of the table. Above that,
-// looking at each row is as fast.
+// hitsDivisor limits the collected hits of a search to the table's size divided by this number.
+// With more hits, checking each row is just as fast.
 const hitsDivisor = 8
 
-// search finds the matching rows of a large table by the table's search and by keys of indexes,
-// unless there are very many.
-func (q *Query[T]) search(keys map[string]map[string]bool) {
-	maxHits := max(q.table.Len()/hitsDivisor, FewRows)
+// collectHits sets q.hits to the rows that contain the search text or have one of the index keys.
+// It leaves q.hits nil if there are too many.
+func (q *Query[T]) collectHits(keys map[string]map[string]bool) {
+	maxHits := max(q.table.Len()/hitsDivisor, MaxRowsToSort)
 	hits := make(map[*T]bool)
 	for index, wanted := range keys {
 		for key := range wanted {

@@ -58,12 +58,12 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 		if replica.AsOf != 0 {
 			put("bcm_copy_as_of_timestamp_seconds",
 				"A storage's copy contains everything that was stored before this time.",
-				seconds(replica.AsOf), labels...)
+				unixSeconds(replica.AsOf), labels...)
 		}
 
 		if replica.ScrubbedAt != 0 {
 			put("bcm_storage_scrubbed_timestamp_seconds",
-				"When a storage last checked all its data of a repository.", seconds(replica.ScrubbedAt), labels...)
+				"When a storage last checked all its data of a repository.", unixSeconds(replica.ScrubbedAt), labels...)
 		}
 	}
 }

@@ -96,8 +96,8 @@ func (m *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	promhttp.HandlerFor(m.Registry, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }
 
-// Login counts a login with its outcome: ok, refused or limited.
-func (m *Metrics) Login(outcome string) { m.logins.WithLabelValues(outcome).Inc() }
+// CountLogin counts a login with its outcome: ok, refused or limited.
+func (m *Metrics) CountLogin(outcome string) { m.logins.WithLabelValues(outcome).Inc() }
 
 // Applied counts a change that this manager has passed to the cluster.
 func (m *Metrics) Applied(cmd fsm.Command, err error, took time.Duration) {
@@ -110,9 +110,9 @@ func (m *Metrics) Applied(cmd fsm.Command, err error, took time.Duration) {
 	m.applies.WithLabelValues(machine.KindOf(cmd), code).Inc()
 }
 
-// Request starts measuring a request. The caller calls done after the answer, with the path of
+// StartRequest starts measuring a request. The caller calls done after the answer, with the path of
 // the route, or "" if there was none.
-func (m *Metrics) Request(method string) (done func(route string, status int)) {
+func (m *Metrics) StartRequest(method string) (done func(route string, status int)) {
 	begin := time.Now()
 	m.inFlight.Inc()
 	return func(route string, status int) {

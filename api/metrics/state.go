@@ -33,7 +33,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 
-	put := gauges(ch)
+	put := gaugeEmitter(ch)
 	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version",
 		s.Version, "go", runtime.Version())
 	s.collectManagers(put, v)
@@ -41,7 +41,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.collectStateCopies(put, v)
 	s.collectNodes(put, v)
 	s.collectCopies(put, v)
-	s.collectTunnels(put, metricsOf(ch, prometheus.CounterValue), v)
+	s.collectTunnels(put, newEmitter(ch, prometheus.CounterValue), v)
 	s.collectBackups(put, v)
 	s.collectTasks(put)
 	s.finished.collect(ch)
@@ -50,9 +50,9 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 // emitFunc sends one value. Labels are pairs of name and value.
 type emitFunc func(name, help string, value float64, labels ...string)
 
-func gauges(ch chan<- prometheus.Metric) emitFunc { return metricsOf(ch, prometheus.GaugeValue) }
+func gaugeEmitter(ch chan<- prometheus.Metric) emitFunc { return newEmitter(ch, prometheus.GaugeValue) }
 
-func metricsOf(ch chan<- prometheus.Metric, kind prometheus.ValueType) emitFunc {
+func newEmitter(ch chan<- prometheus.Metric, kind prometheus.ValueType) emitFunc {
 	return func(name, help string, value float64, labels ...string) {
 		var names, values []string
 		for i := 0; i < len(labels); i += 2 {
@@ -170,7 +170,7 @@ func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 		}
 
 		put("bcm_certificate_not_after_timestamp_seconds",
-			"When a certificate of a node expires.", seconds(n.NotAfter), "node", n.Name, "kind", kind)
+			"When a certificate of a node expires.", unixSeconds(n.NotAfter), "node", n.Name, "kind", kind)
 	}
 
 	if target, err := v.CertificateTarget(n.ID); err == nil {
@@ -181,12 +181,12 @@ func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 		if ok {
 			put("bcm_certificate_not_before_timestamp_seconds",
 				"When the HTTPS certificate of a node became valid.",
-				seconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
+				unixSeconds(c.NotBefore), "node", n.Name, "kind", string(grid.HTTPSCertificate))
 		}
 
 		if ok && target.Server == nil {
 			put("bcm_certificate_not_after_timestamp_seconds",
-				"When a certificate of a node expires.", seconds(c.NotAfter), "node", n.Name,
+				"When a certificate of a node expires.", unixSeconds(c.NotAfter), "node", n.Name,
 				"kind", string(grid.HTTPSCertificate))
 		}
 	}
@@ -252,7 +252,7 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 	}
 	for k, at := range last.Succeeded {
 		put("bcm_backup_last_success_timestamp_seconds", "When a backup of a task last succeeded.",
-			seconds(at), labels(k)...)
+			unixSeconds(at), labels(k)...)
 	}
 
 	clients := protection.Of(protection.Input{
@@ -266,18 +266,18 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 			if t.TooOldAt != 0 {
 				put("bcm_backup_overdue_timestamp_seconds",
 					"From when on the newest good backup of a task is too old, or its first one is overdue.",
-					seconds(t.TooOldAt), "client", c.Client.Name, "task", t.Task.Name)
+					unixSeconds(t.TooOldAt), "client", c.Client.Name, "task", t.Task.Name)
 			}
 		}
 	}
 
 	for k, at := range last.DrillSucceeded {
 		put("bcm_backup_last_restore_test_timestamp_seconds",
-			"When a restore drill of a task last succeeded.", seconds(at), labels(k)...)
+			"When a restore drill of a task last succeeded.", unixSeconds(at), labels(k)...)
 	}
 }
 
-func seconds(t fsm.Time) float64 { return float64(t) / 1e9 }
+func unixSeconds(t fsm.Time) float64 { return float64(t) / 1e9 }
 
 // boolValue returns 1 for true.
 func boolValue(b bool) float64 {

@@ -55,8 +55,8 @@ func showConstraint(c *fsm.Constraint) Constraint {
 	return Constraint{Sites: List(c.Sites), Labels: Labels(c.Labels)}
 }
 
-// Command returns the change as commands have it.
-func (p *PlacementChange) Command() fsm.PlacementChange {
+// ToStored converts the change to the type that commands use.
+func (p *PlacementChange) ToStored() fsm.PlacementChange {
 	return fsm.PlacementChange{
 		Managers: fsm.ConstraintChange(p.Managers),
 		Storages: fsm.ConstraintChange(p.Storages),

@@ -19,8 +19,8 @@ type Object struct {
 // ObjectOf returns an [Object].
 func ObjectOf(kind, id, name string) Object { return Object{kind, id, name} }
 
-// In returns the name of the row with an id, or the id if the row no longer exists.
-func In[T any](t fsm.Table[T], id string, name func(*T) string) string {
+// NameOrID returns the name of the row with an id, or the id if the row no longer exists.
+func NameOrID[T any](t fsm.Table[T], id string, name func(*T) string) string {
 	if row, ok := t.Get(id); ok {
 		return name(row)
 	}
@@ -53,24 +53,24 @@ func Task(v *fsm.View, id string) string {
 
 // User returns the name of a user.
 func User(v *fsm.View, id string) string {
-	return In(v.Users, id, func(u *access.User) string { return u.Name })
+	return NameOrID(v.Users, id, func(u *access.User) string { return u.Name })
 }
 
 // Groups returns the names of groups.
 func Groups(v *fsm.View, ids []string) []string {
 	names := make([]string, 0, len(ids))
 	for _, id := range ids {
-		names = append(names, In(v.Groups, id, func(g *access.Group) string { return g.Name }))
+		names = append(names, NameOrID(v.Groups, id, func(g *access.Group) string { return g.Name }))
 	}
 	return names
 }
 
 // Repository returns the name of a repository.
 func Repository(v *fsm.View, id string) string {
-	return In(v.Repositories, id, func(r *catalog.Repository) string { return r.Name })
+	return NameOrID(v.Repositories, id, func(r *catalog.Repository) string { return r.Name })
 }
 
 // Schedule returns the name of a schedule.
 func Schedule(v *fsm.View, id string) string {
-	return In(v.Schedules, id, func(s *catalog.Schedule) string { return s.Name })
+	return NameOrID(v.Schedules, id, func(s *catalog.Schedule) string { return s.Name })
 }

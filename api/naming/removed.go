@@ -7,8 +7,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// IDs returns the ids of all objects that have or had an id or a name: that of the present one,
-// and those of removed ones.
+// IDs returns the ids of all objects, existing or removed, whose id or name is ref.
 func IDs[T any](v *fsm.View, t fsm.Table[T], ref string) (ids []string) {
 	if row, ok := t.Find(ref); ok {
 		ids = append(ids, t.Meta(row).ID)
@@ -25,9 +24,9 @@ func IDs[T any](v *fsm.View, t fsm.Table[T], ref string) (ids []string) {
 	return ids
 }
 
-// NodesOf returns the names of the nodes that may run a task. Removed nodes are marked, because a
+// TaskNodes returns the names of the nodes that may run a task. Removed nodes are marked, because a
 // new node with the same name does not take their place.
-func NodesOf(v *fsm.View, t *catalog.Task) []string {
+func TaskNodes(v *fsm.View, t *catalog.Task) []string {
 	names := Nodes(v, t.Nodes)
 	for i, id := range t.Nodes {
 		if !v.Nodes.Has(id) {
@@ -42,7 +41,7 @@ func NodesOf(v *fsm.View, t *catalog.Task) []string {
 func idsLike[T any](v *fsm.View, t fsm.Table[T], q string) map[string]bool {
 	ids := Matching(t, q, func(row *T) string { return t.Meta(row).ID }, t.Label)
 	for removed := range v.Tombstones.All() {
-		if removed.Object.Noun == t.Name() && Contains(q, removed.Object.Name) {
+		if removed.Object.Noun == t.Name() && AnyContains(q, removed.Object.Name) {
 			ids[removed.Object.ID] = true
 		}
 	}

@@ -35,8 +35,8 @@ func NodesLike(v *fsm.View, q string) map[string]bool {
 	return idsLike(v, v.Nodes, q)
 }
 
-// Contains reports whether one of the names contains q. Rows of servers have names instead of
+// AnyContains reports whether one of the names contains q. Rows of servers have names instead of
 // ids.
-func Contains(q string, names ...string) bool {
+func AnyContains(q string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(strings.ToLower(name), q) })
 }

@@ -52,7 +52,7 @@ func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
 		Table:       func(v *fsm.View) fsm.Table[alerting.Notification] { return v.Notifications },
 		Meta:        notificationMeta,
 		Show:        showNotification,
-		Sort:        "-created_at",
+		DefaultSort: "-created_at",
 		Filters: []listing.Filter[alerting.Notification]{
 			{
 				Name:          "status",

@@ -120,7 +120,7 @@ func ReceiverNoun() rest.Noun[alerting.Receiver, Receiver] {
 		Table:       receiverTable,
 		Meta:        receiverMeta,
 		Show:        showReceiver,
-		Sort:        "name",
+		DefaultSort: "name",
 		Filters: []listing.Filter[alerting.Receiver]{
 			{
 				Name:          "type",

@@ -73,7 +73,7 @@ func minuteOfDay(field, text string) (int, error) {
 	return at.Hour()*60 + at.Minute(), nil
 }
 
-// toStored checks a rule and returns it as the state has it.
+// toStored checks a rule and converts it to its stored form.
 func (r *ReceiverRule) toStored() (receiver.Rule, error) {
 	out := receiver.Rule{
 		Severity: receiver.Severity(r.Severity),

@@ -76,7 +76,7 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 	d.routes = append(d.routes, r)
 	op := huma.Operation{
 		OperationID:   r.ID,
-		Method:        r.Documented(),
+		Method:        r.DocumentedMethod(),
 		Path:          r.Path,
 		Summary:       r.Summary,
 		Tags:          []string{r.tag()},
@@ -107,7 +107,7 @@ func (d *Document) Operation(r Route, status int) huma.Operation {
 	}
 
 	op.Parameters = append(op.Parameters, queryParams(r)...)
-	if r.Documented() != http.MethodGet {
+	if r.DocumentedMethod() != http.MethodGet {
 		op.Parameters = append(op.Parameters,
 			headerParam(problem.RequestHeader,
 				"Id of the request. Repeating the request with the same id has no further effect"),
@@ -130,7 +130,7 @@ func headerParam(name, description string) *huma.Param {
 // no effect there.
 func queryParams(r Route) []*huma.Param {
 	var params []*huma.Param
-	for _, p := range r.Query() {
+	for _, p := range r.QueryParams() {
 		onlyForReads := p.Name == "wait" || p.Name == "index"
 		if onlyForReads && r.Method != http.MethodGet {
 			continue
@@ -145,7 +145,7 @@ func queryParams(r Route) []*huma.Param {
 			In:          "query",
 			Description: p.Summary,
 			Schema:      schema,
-			Required:    r.Required == p.Name,
+			Required:    r.RequiredParam == p.Name,
 		}
 
 		if p.Kind == huma.TypeArray {
@@ -179,7 +179,7 @@ func (d *Document) Schema(t reflect.Type) *huma.Schema {
 func (d *Document) JSON() ([]byte, error) {
 	doc := *d.doc
 	components := *doc.Components
-	components.Schemas = d.publish()
+	components.Schemas = d.publishedSchemas()
 	doc.Components = &components
 
 	data, err := json.MarshalIndent(&doc, "", " ")
@@ -205,5 +205,5 @@ func (d *Document) operation(r Route) *huma.Operation {
 		http.MethodDelete: item.Delete,
 	}
 
-	return byMethod[r.Documented()]
+	return byMethod[r.DocumentedMethod()]
 }

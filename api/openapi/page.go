@@ -43,8 +43,8 @@ dl { margin: .25rem 0 .75rem 1.5rem } dt { font-family: ui-monospace, monospace 
 `))
 })
 
-// Page writes the documentation as an HTML page without external resources.
-func (d *Document) Page(to io.Writer) error {
+// WritePage writes the documentation as an HTML page without external resources.
+func (d *Document) WritePage(to io.Writer) error {
 	var rows []pageRow
 	for _, r := range d.routes {
 		op := d.operation(r)

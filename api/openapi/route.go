@@ -16,14 +16,14 @@ const AnyMethod = "ANY"
 
 // Route describes a route of the API.
 type Route struct {
-	Method   string       // of HTTP, or [AnyMethod]
-	Path     string       // with parts in braces: /v1/users/{user}
-	Right    access.Right // that users need, or [Anyone]
-	ID       string       // of the operation in the document
-	Summary  string       // what it does, in a line
-	Params   []Param      // of the query
-	Required string       // name of the required query parameter; "" if there is none
-	Stream   bool         // whether the request or the answer is not JSON, and may be large or take long
+	Method        string       // of HTTP, or [AnyMethod]
+	Path          string       // with parts in braces: /v1/users/{user}
+	Right         access.Right // that users need, or [Anyone]
+	ID            string       // of the operation in the document
+	Summary       string       // what it does, in a line
+	Params        []Param      // of the query
+	RequiredParam string       // name of the required query parameter; "" if there is none
+	Stream        bool         // whether the request or the answer is not JSON, and may be large or take long
 }
 
 // Param is a query parameter.
@@ -39,9 +39,9 @@ func (r Route) tag() string {
 	return strings.TrimPrefix(area, "/")
 }
 
-// Documented returns the method of a route in the document, which can't express all methods at
-// once.
-func (r Route) Documented() string {
+// DocumentedMethod returns the method of a route in the document, which can't express all methods
+// at once.
+func (r Route) DocumentedMethod() string {
 	if r.Method == AnyMethod {
 		return http.MethodGet
 	}
@@ -58,9 +58,9 @@ func commonParams() []Param {
 	}
 }
 
-// Query returns all query parameters. Routes without authentication don't have the common ones:
-// long polls and consistent reads use resources of the managers.
-func (r Route) Query() []Param {
+// QueryParams returns all query parameters. Routes without authentication don't have the common
+// ones: long polls and consistent reads use resources of the managers.
+func (r Route) QueryParams() []Param {
 	if r.Right == Anyone || r.Method == AnyMethod {
 		return r.Params
 	}

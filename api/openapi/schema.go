@@ -18,9 +18,9 @@ type publishedRegistry struct {
 
 func (p publishedRegistry) MarshalJSON() ([]byte, error) { return json.Marshal(p.schemas) }
 
-// publish returns the schemas that operations use. Schemas of responses allow additional
+// publishedSchemas returns the schemas that operations use. Schemas of responses allow additional
 // fields: newer versions may add some, and strict clients would fail otherwise.
-func (d *Document) publish() publishedRegistry {
+func (d *Document) publishedSchemas() publishedRegistry {
 	out := publishedRegistry{d.doc.Components.Schemas, map[string]*huma.Schema{}}
 	for _, r := range d.routes {
 		op := d.operation(r)

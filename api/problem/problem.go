@@ -51,8 +51,8 @@ const RequestHeader = "Bcm-Request-Id"
 
 // Seconds until a client should retry.
 const (
-	RetryAfter        = "1"
-	retryAfterMissing = "60" // an operator has to start the missing managers first
+	RetryAfter         = "1"
+	retryAfterNoQuorum = "60" // an operator has to start the missing managers first
 )
 
 // Of returns the problem for an error. An error that is not an [fsm.Error] is a fault of
@@ -90,7 +90,7 @@ func (p *Problem) SetHeaders(h http.Header) {
 	switch p.Status {
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests, http.StatusGatewayTimeout:
 		if p.Code == fsm.Unavailable && len(p.Errors) > 0 {
-			h.Set("Retry-After", retryAfterMissing)
+			h.Set("Retry-After", retryAfterNoQuorum)
 		}
 		if h.Get("Retry-After") == "" {
 			h.Set("Retry-After", RetryAfter)

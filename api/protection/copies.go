@@ -12,8 +12,9 @@ import (
 // MaxCopyLag is how long a storage may lack data of a repository before its copy counts as missing.
 const MaxCopyLag = 24 * time.Hour
 
-// LacksSince returns since when a storage lacks data of a repository, or 0 if its copy is complete.
-func LacksSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
+// IncompleteSince returns since when a storage lacks data of a repository, or 0 if its copy is
+// complete.
+func IncompleteSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Time {
 	if v.HasCompleteCopy(r, storage) {
 		return 0
 	}
@@ -45,13 +46,13 @@ func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
 	pending := 0 // storages that were chosen lately and get their first copy
 	for _, storage := range r.Storages {
 		n, ok := v.Nodes.Get(storage)
-		since := LacksSince(v, r, storage)
+		since := IncompleteSince(v, r, storage)
 		replica, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 		outdated := since != 0 && since.Add(MaxCopyLag) < fsm.At(e.Now)
 
 		switch {
 		case !ok || outdated:
-		case Missing(n):
+		case IsNodeMissing(n):
 			offline = append(offline, n.Name)
 		case since != 0 && (!began || replica.AsOf == 0):
 			pending++
@@ -66,7 +67,7 @@ func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
 			strings.Join(offline, " and ")))
 	case c.Copies == 0:
 		c.worsen(Unprotected, "No storage has a current copy of its data.")
-	case c.Copies+pending < c.Wanted:
-		c.worsen(AtRisk, fmt.Sprintf("Only %d of %d copies can be used.", c.Copies, c.Wanted))
+	case c.Copies+pending < c.WantedCopies:
+		c.worsen(AtRisk, fmt.Sprintf("Only %d of %d copies can be used.", c.Copies, c.WantedCopies))
 	}
 }

@@ -82,7 +82,7 @@ func (p *Client) Show(in Input) ClientProtection {
 		Reason:       p.Reason,
 		BackedUpAt:   model.TimeOrNil(p.BackedUpAt),
 		Copies:       p.Copies,
-		CopiesWanted: p.Wanted,
+		CopiesWanted: p.WantedCopies,
 		Tasks:        []TaskProtection{},
 	}
 
@@ -137,9 +137,9 @@ func Listing(in Input, byID map[string]*Client) *listing.Listing[catalog.Client]
 	}
 
 	return &listing.Listing[catalog.Client]{
-		Table: func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients },
-		Meta:  func(c *catalog.Client) *fsm.Meta { return &c.Meta },
-		Sort:  "status,backed_up_at",
+		Table:       func(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients },
+		Meta:        func(c *catalog.Client) *fsm.Meta { return &c.Meta },
+		DefaultSort: "status,backed_up_at",
 		Filters: []listing.Filter[catalog.Client]{
 			{
 				Name:          "status",

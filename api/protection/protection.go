@@ -34,8 +34,8 @@ func Statuses() []Status {
 // Rank returns the position of a status in [Statuses].
 func (s Status) Rank() int { return slices.Index(Statuses(), s) }
 
-// Fine reports whether nobody has to do anything.
-func (s Status) Fine() bool { return s == Protected || s == New }
+// NeedsNoAction reports whether the status is Protected or New.
+func (s Status) NeedsNoAction() bool { return s == Protected || s == New }
 
 // Client is the protection of a client.
 type Client struct {
@@ -44,11 +44,11 @@ type Client struct {
 	Reason string // a sentence; "" if there is nothing to do
 	// BackedUpAt is the end of the newest good backup. With several tasks, the one that is furthest
 	// behind counts. It is 0 if a task has none.
-	BackedUpAt fsm.Time
-	Tasks      []Task // enabled tasks, by name
-	Copies     int    // storages that are online and have a current copy
-	Wanted     int    // storages that should have one
-	QuotaFull  bool   // new backups don't fit into the quota
+	BackedUpAt   fsm.Time
+	Tasks        []Task // enabled tasks, by name
+	Copies       int    // storages that are online and have a current copy
+	WantedCopies int    // storages that should have one
+	QuotaFull    bool   // new backups don't fit into the quota
 }
 
 // Task is the protection that a task gives.
@@ -97,7 +97,7 @@ func Of(in Input) []Client {
 	}
 
 	for _, job := range in.Last.Verified {
-		for _, b := range stats.Damaged(v, job) {
+		for _, b := range stats.DamagedBackups(v, job) {
 			e.damaged[b.ID] = true
 		}
 	}
@@ -114,9 +114,9 @@ func Of(in Input) []Client {
 
 func (e *evaluator) evaluateClient(c *catalog.Client) Client {
 	out := Client{
-		Client: c,
-		Status: Protected,
-		Wanted: c.WantedCopies(),
+		Client:       c,
+		Status:       Protected,
+		WantedCopies: c.WantedCopies(),
 	}
 	if r, ok := e.View.Repositories.Get(c.Repository); ok {
 		out.QuotaFull = copies.QuotaFull(e.View, r)

@@ -17,10 +17,10 @@ func Count(all []Client) Summary {
 	return out
 }
 
-// Fine returns the number of clients for which nobody has to do anything.
-func (s Summary) Fine() (n int) {
+// CountNeedingNoAction returns the number of clients that are protected or new.
+func (s Summary) CountNeedingNoAction() (n int) {
 	for status, clients := range s {
-		if status.Fine() {
+		if status.NeedsNoAction() {
 			n += clients
 		}
 	}

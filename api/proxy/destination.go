@@ -18,9 +18,9 @@ type destination struct {
 	access      fsm.ServerAccess
 	host        string            // with its port
 	passThrough bool              // the server's own clients may use the proxy
-	through     string            // " through node NAME" if only that node reaches the server, for messages
+	viaPhrase   string            // " through node NAME" if only that node reaches the server, for messages
 	unavailable error             // why this manager can't reach the server now
-	plain       http.RoundTripper // sends requests unchanged; nil if unavailable
+	transport   http.RoundTripper // sends requests unchanged; nil if unavailable
 	pseudonym   string            // names the cluster in the Via header
 }
 
@@ -74,17 +74,17 @@ func (p *Proxy) destination(v *fsm.View, name string) (*destination, error) {
 		passThrough: s.PassThrough,
 		pseudonym:   "bcm-" + string(v.Setting(fsm.ClusterID)),
 	}
-	if to.through, to.unavailable = p.reachable(v, n, s); to.unavailable == nil {
-		to.plain = p.Servers.Plain(to.access)
+	if to.viaPhrase, to.unavailable = p.checkReachable(v, n, s); to.unavailable == nil {
+		to.transport = p.Servers.Plain(to.access)
 	}
 
 	p.destinations.put(v, name, to)
 	return to, nil
 }
 
-// reachable returns an error if this manager can't connect to a server now. through is for
+// checkReachable returns an error if this manager can't connect to a server now. through is for
 // messages: " through node NAME" if only that node reaches the server.
-func (p *Proxy) reachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) (through string, err error) {
+func (p *Proxy) checkReachable(v *fsm.View, n *grid.Node, s *sesamstate.SesamServer) (through string, err error) {
 	if p.Servers == nil {
 		return "", fsm.Errorf(fsm.Unavailable, "this manager does not forward requests to servers; ask another one")
 	}
@@ -114,7 +114,7 @@ func (q *Request) findDestination() error {
 
 	to, err := q.Proxy.destination(q.view, name)
 
-	// the same error for both, which does not tell strangers which servers exist
+	// unknown servers and those without passthrough get the same error, to hide which servers exist
 	if q.kind != KindUser && (err != nil || !to.passThrough) {
 		return fsm.Errorf(fsm.NotFound,
 			"there is no SEP sesam server %[1]q with pass-through; "+

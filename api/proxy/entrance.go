@@ -38,11 +38,11 @@ const (
 // endpoint is where TCP connections for a server arrive: at a port of its own, or with a name at
 // the shared port.
 type endpoint struct {
-	server string // id
-	kind   string
-	listen int    // the manager's port; 0 for a name
-	to     int    // port of the server's host; 0 for the registered one
-	name   string // the TLS server name
+	server     string // id
+	kind       string
+	listenPort int    // the manager's port; 0 for a name
+	targetPort int    // port of the server's host; 0 for the registered one
+	name       string // the TLS server name
 }
 
 // listener is an endpoint that accepts connections.
@@ -90,7 +90,7 @@ func (p *Proxy) Entrances(ctx context.Context, cfg EntranceConfig) error {
 		}
 
 		var retry <-chan time.Time
-		if !l.report(ctx, v, closed) || len(closed) > 0 {
+		if !l.reportClosedPorts(ctx, v, closed) || len(closed) > 0 {
 			retry = time.After(cfg.Retry)
 		}
 
@@ -138,10 +138,10 @@ func wantedEndpoints(v *fsm.View) map[endpoint]bool {
 
 		for _, port := range s.Entrances {
 			all[endpoint{
-				server: s.ID,
-				kind:   KindOf(port),
-				listen: port.Listen,
-				to:     port.To,
+				server:     s.ID,
+				kind:       KindOf(port),
+				listenPort: port.Listen,
+				targetPort: port.To,
 			}] = true
 		}
 	}
@@ -180,7 +180,7 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 
 		entry, err := l.listen(ctx, o)
 		if err != nil {
-			closed[o.listen] = whyClosed(err)
+			closed[o.listenPort] = whyClosed(err)
 			continue
 		}
 
@@ -194,11 +194,11 @@ func (l *listeners) update(ctx context.Context) (v *fsm.View, closed map[int]str
 func (l *listeners) listen(ctx context.Context, o endpoint) (listener, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	entry := listener{relay: func(conn net.Conn) { l.relay(ctx, o, conn) }, close: cancel}
-	if o.listen == 0 {
+	if o.listenPort == 0 {
 		return entry, nil
 	}
 
-	port, err := l.cfg.Listen(ctx, o.listen)
+	port, err := l.cfg.Listen(ctx, o.listenPort)
 	if err != nil {
 		cancel()
 		return entry, err
@@ -210,11 +210,13 @@ func (l *listeners) listen(ctx context.Context, o endpoint) (listener, error) {
 	}
 
 	l.running.Go(func() { l.accept(ctx, port, entry.relay) })
-	l.log.Info("port opened for the clients of a SEP sesam server", "server", o.server, "port", o.listen, "to", o.to)
+	l.log.Info("port opened for the clients of a SEP sesam server", "server", o.server, "port",
+		o.listenPort, "to", o.targetPort)
+
 	return entry, nil
 }
 
-// whyClosed says in an alert why a port can't be opened.
+// whyClosed returns the text for an alert about why a port can't be opened.
 func whyClosed(err error) string {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -226,9 +228,9 @@ func whyClosed(err error) string {
 	}
 }
 
-// report tells the cluster which ports could not be opened, unless the state has it already.
-// It returns false if the report failed.
-func (l *listeners) report(ctx context.Context, v *fsm.View, closed map[int]string) bool {
+// reportClosedPorts tells the cluster which ports could not be opened, unless the state has it
+// already. It returns false if the report failed.
+func (l *listeners) reportClosedPorts(ctx context.Context, v *fsm.View, closed map[int]string) bool {
 	n, ok := v.Nodes.Get(l.cfg.ID)
 	if ok && maps.Equal(n.Closed, closed) {
 		return true
@@ -277,10 +279,10 @@ func (l *listeners) relayByName(ctx context.Context, conn net.Conn) {
 
 	switch {
 	case !stillOpen:
-		l.metrics.connection(KindSNI, "", resultRefused)
+		l.metrics.countConnection(KindSNI, "", resultRefused)
 	case err != nil:
 		l.log.Debug("connection names no known server", "from", network, "error", err)
-		l.metrics.connection(KindSNI, "", resultUnknown)
+		l.metrics.countConnection(KindSNI, "", resultUnknown)
 	default:
 		entry.relay(replay)
 	}

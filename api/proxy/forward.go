@@ -21,7 +21,7 @@ type Leader struct {
 // Forward sends a request to the leader, and its answer back to the client. The leader's header
 // replaces what has been set in the header of w.
 func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
-	out, r, body := stream(w, r)
+	out, r, body := startStreaming(w, r)
 	defer body.release()
 	(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -41,6 +41,6 @@ func (p *Proxy) Forward(w http.ResponseWriter, r *http.Request, to Leader) {
 			problem.Write(p.Log, out, fsm.Errorf(fsm.Unavailable, "the leader %s does not answer; ask again", to.Name))
 		},
 		BufferPool: p.buffers,
-		ErrorLog:   p.debug,
+		ErrorLog:   p.debugLog,
 	}).ServeHTTP(out, r)
 }

@@ -40,7 +40,7 @@ func TestLimit(t *testing.T) {
 		out()
 	}
 
-	if len(l.busy) != 0 {
-		t.Errorf("left behind: %v", l.busy)
+	if len(l.inFlight) != 0 {
+		t.Errorf("left behind: %v", l.inFlight)
 	}
 }

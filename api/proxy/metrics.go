@@ -71,11 +71,11 @@ func newMetrics(registry prometheus.Registerer) *metrics {
 
 // counters are the metrics of the requests of one kind to one server.
 type counters struct {
-	total    *prometheus.CounterVec // by status code
-	ok       prometheus.Counter     // total for status 200
-	duration prometheus.Observer
-	to, from prometheus.Counter // bytes
-	inFlight prometheus.Gauge
+	total                          *prometheus.CounterVec // by status code
+	ok                             prometheus.Counter     // total for status 200
+	duration                       prometheus.Observer
+	bytesToServer, bytesFromServer prometheus.Counter // bytes
+	inFlight                       prometheus.Gauge
 }
 
 // counters returns the counters for a kind of route and a node. They are kept, because finding
@@ -88,12 +88,12 @@ func (m *metrics) counters(kind, node string) *counters {
 	c := m.known[key]
 	if c == nil {
 		c = &counters{
-			total:    m.requests.MustCurryWith(prometheus.Labels{"way": kind, "node": node}),
-			ok:       m.requests.WithLabelValues(kind, node, "200"),
-			duration: m.duration.WithLabelValues(kind),
-			to:       m.bytes.WithLabelValues(kind, node, "to"),
-			from:     m.bytes.WithLabelValues(kind, node, "from"),
-			inFlight: m.inFlight.WithLabelValues(kind, node),
+			total:           m.requests.MustCurryWith(prometheus.Labels{"way": kind, "node": node}),
+			ok:              m.requests.WithLabelValues(kind, node, "200"),
+			duration:        m.duration.WithLabelValues(kind),
+			bytesToServer:   m.bytes.WithLabelValues(kind, node, "to"),
+			bytesFromServer: m.bytes.WithLabelValues(kind, node, "from"),
+			inFlight:        m.inFlight.WithLabelValues(kind, node),
 		}
 
 		m.known[key] = c
@@ -112,8 +112,8 @@ func (c *counters) finished(status int, took time.Duration, to, from int64) {
 	}
 
 	c.duration.Observe(took.Seconds())
-	c.to.Add(float64(to))
-	c.from.Add(float64(from))
+	c.bytesToServer.Add(float64(to))
+	c.bytesFromServer.Add(float64(from))
 }
 
 // refused counts a request that the limits did not allow.
@@ -121,14 +121,14 @@ func (c *counters) refused(err error) {
 	c.total.WithLabelValues(strconv.Itoa(problem.Status(fsm.CodeOf(err)))).Inc()
 }
 
-// connection counts a TCP connection by its result.
-func (m *metrics) connection(kind, node, result string) {
+// countConnection counts a TCP connection by its result.
+func (m *metrics) countConnection(kind, node, result string) {
 	m.connections.WithLabelValues(kind, node, result).Inc()
 }
 
-// opened counts an open TCP connection until closed is called. It returns the counters for
-// the bytes in both directions.
-func (m *metrics) opened(kind, node string) (to, from prometheus.Counter, closed func()) {
+// trackOpenConnection counts an open TCP connection until closed is called. It returns the counters
+// for the bytes in both directions.
+func (m *metrics) trackOpenConnection(kind, node string) (to, from prometheus.Counter, closed func()) {
 	open := m.open.WithLabelValues(kind, node)
 	open.Inc()
 	return m.bytes.WithLabelValues(kind, node, "to"), m.bytes.WithLabelValues(kind, node, "from"), open.Dec

@@ -33,15 +33,15 @@ func Methods() []string {
 // the servers authenticate, so the manager doesn't.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff") // cleanResponse adds the other headers that protect the console
-	defer p.recover(r)
+	defer p.recoverPanic(r)
 	if err := p.passThrough(w, r); err != nil {
 		p.metrics.requests.WithLabelValues(KindPassThrough, "", strconv.Itoa(problem.Status(fsm.CodeOf(err)))).Inc()
 		problem.Write(p.Log, w, err)
 	}
 }
 
-// recover logs a panic and closes the connection. The manager goes on.
-func (p *Proxy) recover(r *http.Request) {
+// recoverPanic logs a panic and closes the connection. The manager goes on.
+func (p *Proxy) recoverPanic(r *http.Request) {
 	cause := recover()
 	if cause == nil {
 		return
@@ -77,12 +77,12 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	q := &Request{
-		Proxy: p,
-		w:     w,
-		r:     r,
-		from:  from,
-		view:  view,
-		kind:  KindPassThrough,
+		Proxy:    p,
+		w:        w,
+		r:        r,
+		clientIP: from,
+		view:     view,
+		kind:     KindPassThrough,
 	}
 
 	route := NodeRoute
@@ -104,5 +104,5 @@ func (p *Proxy) passThrough(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 
-	return q.send(q.plain, ratelimit.Network(from))
+	return q.send(q.transport, ratelimit.Network(from))
 }

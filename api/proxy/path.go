@@ -9,9 +9,10 @@ import (
 	"bcm/fsm"
 )
 
-// splitPath cuts the path of a request in two: the part that leads to the server, and the part that
-// the server gets. route is the pattern of the path, of the form /before/{name}/between/{path}.
-// It refuses a path that the server could understand differently from the manager.
+// splitPath splits the path of a request in two: the part that leads to the server, and the part
+// that the server gets. route is the pattern of the path, of the form
+// /before/{name}/between/{path}. It refuses a path that the server could understand differently
+// from the manager.
 func (q *Request) splitPath(route string) error {
 	if q.r.URL.Host != "" || q.r.URL.Opaque != "" {
 		return problem.Invalid("path", "must be a path; which server it is for says the name in it, and no host")
@@ -65,7 +66,7 @@ func checkPath(path string) error {
 			}
 		}
 
-		next := decode(plain)
+		next := decodeLeniently(plain)
 		if next == plain {
 			return nil
 		}
@@ -76,9 +77,9 @@ func checkPath(path string) error {
 	return problem.Invalid("path", "is encoded too many times")
 }
 
-// decode decodes a path once. Like many servers, it leaves invalid escapes as they are and
+// decodeLeniently decodes a path once. Like many servers, it leaves invalid escapes as they are and
 // decodes the others.
-func decode(path string) string {
+func decodeLeniently(path string) string {
 	parts := strings.Split(path, "%")
 	for i := 1; i < len(parts); i++ {
 		part := "%" + parts[i]
@@ -91,13 +92,13 @@ func decode(path string) string {
 	return strings.Join(parts, "")
 }
 
-// relocate rewrites redirects, so that the client stays with this server. A location on the
+// rewriteLocations rewrites redirects, so that the client stays with this server. A location on the
 // server becomes a path through the proxy. Other locations are removed: a client that follows
 // one would send its session there, and trust the page because it trusts the cluster. Without
-// its location a redirect is useless, so relocate returns an error.
-func (q *Request) relocate(resp *http.Response) error {
-	q.relocateHeader(resp, "Content-Location")
-	if q.relocateHeader(resp, "Location") {
+// its location a redirect is useless, so it returns an error.
+func (q *Request) rewriteLocations(resp *http.Response) error {
+	q.rewriteLocation(resp, "Content-Location")
+	if q.rewriteLocation(resp, "Location") {
 		return nil
 	}
 	if resp.StatusCode < 300 || resp.StatusCode > 399 {
@@ -108,16 +109,16 @@ func (q *Request) relocate(resp *http.Response) error {
 		q.node.Name)
 }
 
-// relocateHeader rewrites one header. If it leads away from the server, relocateHeader removes
+// rewriteLocation rewrites one header. If it leads away from the server, rewriteLocation removes
 // it and returns false.
-func (q *Request) relocateHeader(resp *http.Response, name string) bool {
+func (q *Request) rewriteLocation(resp *http.Response, name string) bool {
 	location := resp.Header.Get(name)
 	if location == "" {
 		return true
 	}
 
 	to, err := resp.Request.URL.Parse(location)
-	if err != nil || !q.isServer(to) {
+	if err != nil || !q.isServerURL(to) {
 		resp.Header.Del(name)
 		return false
 	}
@@ -138,9 +139,9 @@ func (q *Request) relocateHeader(resp *http.Response, name string) bool {
 	return true
 }
 
-// isServer reports whether a URL is on the server. Old servers answer http and https on one
+// isServerURL reports whether a URL is on the server. Old servers answer http and https on one
 // port, so the scheme doesn't matter.
-func (q *Request) isServer(to *url.URL) bool {
+func (q *Request) isServerURL(to *url.URL) bool {
 	isHTTP := to.Scheme == "https" || to.Scheme == "http"
 	if !isHTTP || to.User != nil || to.Opaque != "" {
 		return false

@@ -41,7 +41,7 @@ func (p *pendingConns) enter(ctx context.Context, network string) (connCtx conte
 	p.all = append(p.all, c)
 	p.counts[network]++
 	if len(p.all) > p.capacity {
-		p.remove(p.oldest())
+		p.remove(p.nextToDrop())
 	}
 
 	return ctx, func() {
@@ -51,8 +51,8 @@ func (p *pendingConns) enter(ctx context.Context, network string) (connCtx conte
 	}
 }
 
-// oldest returns the oldest connection of the network that has the most.
-func (p *pendingConns) oldest() (c *pendingConn) {
+// nextToDrop returns the oldest connection of the network that has the most.
+func (p *pendingConns) nextToDrop() (c *pendingConn) {
 	for _, other := range p.all {
 		if c == nil || p.counts[other.network] > p.counts[c.network] {
 			c = other

@@ -61,7 +61,7 @@ type Proxy struct {
 	sessions     *sessions
 	destinations destinations
 	buffers      *bufferPool
-	debug        *log.Logger // for errors that clients and servers cause
+	debugLog     *log.Logger // for errors that clients and servers cause
 }
 
 // New returns a proxy. Call [Proxy.Entrances] to open ports.
@@ -79,6 +79,6 @@ func New(cfg Config) (*Proxy, error) {
 		pending:     newPending(maxPending),
 		sessions:    sessions,
 		buffers:     new(bufferPool),
-		debug:       cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		debugLog:    cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}, nil
 }

@@ -16,15 +16,15 @@ import (
 // Request is one HTTP request on its way to a server.
 type Request struct {
 	*Proxy
-	w      http.ResponseWriter
-	r      *http.Request
-	from   string // IP address of the client
-	view   *fsm.View
-	kind   string
-	prefix string // the part of the path that leads to the server, as received
-	name   string // the node or the client in prefix
-	path   string // the rest of the path, as received
-	user   User   // nil for the server's own clients
+	w        http.ResponseWriter
+	r        *http.Request
+	clientIP string // IP address of the client
+	view     *fsm.View
+	kind     string
+	prefix   string // the part of the path that leads to the server, as received
+	name     string // the node or the client in prefix
+	path     string // the rest of the path, as received
+	user     User   // nil for the server's own clients
 
 	*destination
 	account *sesamstate.GroupAccount // under which a user acts on the server
@@ -45,12 +45,12 @@ func (q *Request) send(to http.RoundTripper, client string) error {
 	defer leave()
 
 	begin := time.Now()
-	w, r, body := stream(q.w, q.r)
+	w, r, body := startStreaming(q.w, q.r)
 	defer body.release()
 
 	q.w, q.body = w, body
 	counters.inFlight.Inc()
-	defer func() { counters.finished(q.status, time.Since(begin), body.n.Load(), w.n) }()
+	defer func() { counters.finished(q.status, time.Since(begin), body.bytesRead.Load(), w.bytesWritten) }()
 
 	if isRead(r) && r.ContentLength == 0 {
 		q.roundTrip(w, to)
@@ -63,7 +63,7 @@ func (q *Request) send(to http.RoundTripper, client string) error {
 		ModifyResponse: q.modifyResponse,
 		ErrorHandler:   func(_ http.ResponseWriter, _ *http.Request, err error) { q.fail(err) },
 		BufferPool:     q.buffers,
-		ErrorLog:       q.debug,
+		ErrorLog:       q.debugLog,
 	}).ServeHTTP(w, r)
 
 	return nil
@@ -95,13 +95,13 @@ func (q *Request) rewrite(out *http.Request) {
 		}
 	}
 
-	h["X-Forwarded-For"] = []string{q.from}
+	h["X-Forwarded-For"] = []string{q.clientIP}
 	h["Via"] = append(h["Via"], "1.1 "+q.pseudonym)
 }
 
 // modifyResponse prepares the server's answer for the client.
 func (q *Request) modifyResponse(resp *http.Response) error {
-	if err := q.relocate(resp); err != nil {
+	if err := q.rewriteLocations(resp); err != nil {
 		return err
 	}
 
@@ -143,8 +143,8 @@ func (q *Request) clientError(err error) error {
 	timeout, ok := errors.AsType[net.Error](err)
 	if ok && timeout.Timeout() && connected {
 		return fsm.Errorf(problem.GatewayTimeout, "server %s did not answer in time%s%s",
-			q.node.Name, q.through, reason)
+			q.node.Name, q.viaPhrase, reason)
 	}
 
-	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Name, q.through, reason)
+	return fsm.Errorf(problem.BadGateway, "server %s cannot be reached%s%s", q.node.Name, q.viaPhrase, reason)
 }

@@ -26,7 +26,7 @@ func serverName(conn net.Conn) (name string, replay net.Conn, err error) {
 
 	var seen bytes.Buffer
 	found := false
-	err = tls.Server(readOnly{conn, io.TeeReader(conn, &seen)}, &tls.Config{
+	err = tls.Server(readOnlyConn{conn, io.TeeReader(conn, &seen)}, &tls.Config{
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			name, found = strings.ToLower(hello.ServerName), true
 			return nil, errNameRead
@@ -36,25 +36,25 @@ func serverName(conn net.Conn) (name string, replay net.Conn, err error) {
 		return "", nil, err
 	}
 
-	return name, &replayed{conn, io.MultiReader(&seen, conn)}, conn.SetReadDeadline(time.Time{})
+	return name, &replayConn{conn, io.MultiReader(&seen, conn)}, conn.SetReadDeadline(time.Time{})
 }
 
-// readOnly is a connection on which a TLS server can read, but not answer.
-type readOnly struct {
+// readOnlyConn is a connection on which a TLS server can read, but not answer.
+type readOnlyConn struct {
 	net.Conn
 	from io.Reader
 }
 
-func (c readOnly) Read(p []byte) (int, error) { return c.from.Read(p) }
-func (readOnly) Write(p []byte) (int, error)  { return len(p), nil }
-func (readOnly) SetDeadline(time.Time) error  { return nil }
-func (readOnly) Close() error                 { return nil }
+func (c readOnlyConn) Read(p []byte) (int, error) { return c.from.Read(p) }
+func (readOnlyConn) Write(p []byte) (int, error)  { return len(p), nil }
+func (readOnlyConn) SetDeadline(time.Time) error  { return nil }
+func (readOnlyConn) Close() error                 { return nil }
 
-// replayed is a connection that first returns the bytes that were read from it before.
-type replayed struct {
+// replayConn is a connection that first returns the bytes that were read from it before.
+type replayConn struct {
 	net.Conn
 	from io.Reader
 }
 
-func (c *replayed) Read(p []byte) (int, error) { return c.from.Read(p) }
-func (c *replayed) CloseWrite() error          { return closeWrite(c.Conn) }
+func (c *replayConn) Read(p []byte) (int, error) { return c.from.Read(p) }
+func (c *replayConn) CloseWrite() error          { return closeWrite(c.Conn) }

@@ -19,7 +19,7 @@ const (
 type streamBody struct {
 	io.ReadCloser
 	control    *http.ResponseController
-	n          atomic.Int64 // bytes read
+	bytesRead  atomic.Int64 // bytes read
 	failed     atomic.Bool
 	incomplete atomic.Bool // the client may still send a part of it
 
@@ -50,7 +50,7 @@ func (b *streamBody) Read(p []byte) (int, error) {
 	b.setDeadline(time.Now().Add(idleTimeout))
 	n, err := b.ReadCloser.Read(p)
 	b.setDeadline(time.Time{}) // the client may pause while the server processes this part
-	b.n.Add(int64(n))
+	b.bytesRead.Add(int64(n))
 	ended := errors.Is(err, io.EOF)
 	b.failed.Store(err != nil && !ended)
 
@@ -69,9 +69,9 @@ func (b *streamBody) Close() error {
 // streamWriter is a response of any size, for which only each single write has a timeout.
 type streamWriter struct {
 	http.ResponseWriter
-	control *http.ResponseController
-	body    *streamBody
-	n       int64 // bytes written
+	control      *http.ResponseController
+	body         *streamBody
+	bytesWritten int64 // bytes written
 }
 
 // WriteHeader begins the response. If the client is still sending its request, the connection
@@ -85,16 +85,16 @@ func (w *streamWriter) WriteHeader(status int) {
 }
 
 func (w *streamWriter) Write(p []byte) (int, error) {
-	if w.n+int64(len(p)) <= httpBufferSize { // can't block, and setting deadlines costs time
+	if w.bytesWritten+int64(len(p)) <= httpBufferSize { // can't block, and setting deadlines costs time
 		n, err := w.ResponseWriter.Write(p)
-		w.n += int64(n)
+		w.bytesWritten += int64(n)
 		return n, err
 	}
 
 	_ = w.control.SetWriteDeadline(time.Now().Add(idleTimeout))
 	n, err := w.ResponseWriter.Write(p)
 	_ = w.control.SetWriteDeadline(time.Time{}) // the server may pause before the next part
-	w.n += int64(n)
+	w.bytesWritten += int64(n)
 
 	return n, err
 }
@@ -102,10 +102,10 @@ func (w *streamWriter) Write(p []byte) (int, error) {
 // Unwrap lets an [http.ResponseController] flush or hijack the connection.
 func (w *streamWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// stream replaces the HTTP server's timeouts for a whole request by timeouts for each read and
-// write. It also enables full duplex: otherwise net/http discards a part of the request body as
+// startStreaming replaces the HTTP server's timeouts for a whole request by timeouts for each read
+// and write. It also enables full duplex: otherwise net/http discards a part of the request body as
 // soon as the response begins.
-func stream(to http.ResponseWriter, r *http.Request) (*streamWriter, *http.Request, *streamBody) {
+func startStreaming(to http.ResponseWriter, r *http.Request) (*streamWriter, *http.Request, *streamBody) {
 	control := http.NewResponseController(to)
 	body := &streamBody{ReadCloser: r.Body, control: control}
 	w := &streamWriter{

@@ -19,7 +19,7 @@ func TestDeadlinesOfStreams(t *testing.T) {
 	rec := apitest.NewRecorder()
 	part := func() io.Reader { return strings.NewReader(strings.Repeat("a", 2*httpBufferSize)) }
 	in := httptest.NewRequestWithContext(t.Context(), "POST", "/", io.MultiReader(part(), part()))
-	out, r, body := stream(rec, in)
+	out, r, body := startStreaming(rec, in)
 	if _, err := io.Copy(out, r.Body); err != nil {
 		t.Fatal(err)
 	}
@@ -37,8 +37,8 @@ func TestDeadlinesOfStreams(t *testing.T) {
 		}
 	}
 
-	if out.n != 4*httpBufferSize || body.n.Load() != 4*httpBufferSize || body.failed.Load() {
-		t.Errorf("counted %d and %d", out.n, body.n.Load())
+	if out.bytesWritten != 4*httpBufferSize || body.bytesRead.Load() != 4*httpBufferSize || body.failed.Load() {
+		t.Errorf("counted %d and %d", out.bytesWritten, body.bytesRead.Load())
 	}
 
 	before := len(rec.Reads)
@@ -58,7 +58,7 @@ func TestReleasedBodiesSetNoDeadlines(t *testing.T) {
 	rec := apitest.NewRecorder()
 	in := httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader("body"))
 	in.ProtoMajor = 2
-	_, r, body := stream(rec, in)
+	_, r, body := startStreaming(rec, in)
 	body.release()
 
 	_, err := io.Copy(io.Discard, r.Body)

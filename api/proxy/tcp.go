@@ -17,9 +17,9 @@ import (
 	"bcm/fsm/dispatch"
 )
 
-// connectionIdle is how long a TCP connection may be silent in both directions. The system's
+// connectionIdleTimeout is how long a TCP connection may be silent in both directions. The system's
 // keepalive detects dead peers sooner.
-const connectionIdle = time.Hour
+const connectionIdleTimeout = time.Hour
 
 // relay connects a client to a server and copies all bytes, until ctx ends. If it can't, it
 // returns and the connection is closed: the protocol is unknown, so there is no way to tell
@@ -36,8 +36,8 @@ func (l *listeners) relay(ctx context.Context, o endpoint, client net.Conn) {
 		return
 	}
 
-	if _, err := l.reachable(v, n, s); err != nil {
-		l.metrics.connection(o.kind, n.Name, resultUnreachable)
+	if _, err := l.checkReachable(v, n, s); err != nil {
+		l.metrics.countConnection(o.kind, n.Name, resultUnreachable)
 		return
 	}
 
@@ -45,21 +45,21 @@ func (l *listeners) relay(ctx context.Context, o endpoint, client net.Conn) {
 	leave, err := l.connections.acquire(n.ID, n.ID+" "+network)
 	if err != nil {
 		l.log.Debug("connection refused: too many", "server", n.Name, "from", network, "error", err)
-		l.metrics.connection(o.kind, n.Name, resultRefused)
+		l.metrics.countConnection(o.kind, n.Name, resultRefused)
 		return
 	}
 	defer leave()
 
-	server, err := l.dial(ctx, dispatch.ServerAccess(v, s), o.to)
+	server, err := l.dial(ctx, dispatch.ServerAccess(v, s), o.targetPort)
 	if err != nil {
 		l.log.Debug("connection to server failed", "server", n.Name, "error", err)
-		l.metrics.connection(o.kind, n.Name, resultUnreachable)
+		l.metrics.countConnection(o.kind, n.Name, resultUnreachable)
 		return
 	}
 	defer server.Close()
 
-	l.metrics.connection(o.kind, n.Name, resultCarried)
-	to, from, closed := l.metrics.opened(o.kind, n.Name)
+	l.metrics.countConnection(o.kind, n.Name, resultCarried)
+	to, from, closed := l.metrics.trackOpenConnection(o.kind, n.Name)
 	defer closed()
 
 	l.splice(ctx, client, server, to, from)
@@ -84,7 +84,7 @@ func (p *Proxy) dial(ctx context.Context, access fsm.ServerAccess, port int) (ne
 }
 
 // splice copies bytes in both directions. It returns when both sides have finished, one
-// connection has failed, ctx ends, or nothing has arrived for [connectionIdle].
+// connection has failed, ctx ends, or nothing has arrived for [connectionIdleTimeout].
 func (p *Proxy) splice(ctx context.Context, client, server net.Conn, to, from prometheus.Counter) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -94,7 +94,7 @@ func (p *Proxy) splice(ctx context.Context, client, server net.Conn, to, from pr
 		_ = server.Close()
 	})
 
-	idle := time.AfterFunc(connectionIdle, cancel)
+	idle := time.AfterFunc(connectionIdleTimeout, cancel)
 	defer idle.Stop()
 
 	copyTo := func(to, from net.Conn, count prometheus.Counter) {
@@ -102,7 +102,7 @@ func (p *Proxy) splice(ctx context.Context, client, server net.Conn, to, from pr
 		defer p.buffers.Put(buffer)
 		for {
 			n, err := from.Read(buffer)
-			idle.Reset(connectionIdle)
+			idle.Reset(connectionIdleTimeout)
 			if n > 0 {
 				count.Add(float64(n))
 				if _, err := to.Write(buffer[:n]); err != nil {

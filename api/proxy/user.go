@@ -32,13 +32,13 @@ func (p *Proxy) Prepare(
 	user User,
 ) (*Request, error) {
 	q := &Request{
-		Proxy: p,
-		w:     w,
-		r:     r,
-		from:  from,
-		view:  v,
-		kind:  KindUser,
-		user:  user,
+		Proxy:    p,
+		w:        w,
+		r:        r,
+		clientIP: from,
+		view:     v,
+		kind:     KindUser,
+		user:     user,
 	}
 	if err := q.splitPath(route); err != nil {
 		return nil, err
@@ -61,8 +61,8 @@ func (p *Proxy) Prepare(
 	return q, nil
 }
 
-// Event returns the command that records the request in the audit trail.
-func (q *Request) Event() fsm.Command {
+// AuditCommand returns the command that records the request in the audit trail.
+func (q *Request) AuditCommand() fsm.Command {
 	return &clustercmd.CallServer{
 		ID:     q.node.ID,
 		Method: q.r.Method,
@@ -91,8 +91,8 @@ func (q *Request) Send() error {
 var mutatingPath = regexp.MustCompile(
 	`/(create|update|delete|remove|forceRemove|start|stop|cancel|execute|reset|logout)([A-Z;/]|$)`)
 
-// Changes reports whether a request may change something on a server.
-func Changes(r *http.Request) bool { return !isRead(r) || mutatingPath.MatchString(r.URL.Path) }
+// MayChangeServer reports whether a request may change something on a server.
+func MayChangeServer(r *http.Request) bool { return !isRead(r) || mutatingPath.MatchString(r.URL.Path) }
 
 // isRead reports whether the method of a request is one that normally changes nothing. A
 // protocol upgrade may do anything later.

@@ -42,9 +42,9 @@ func New(now func() time.Time) *Limits {
 	}
 }
 
-// Hash calls hash, which hashes a password, as soon as few enough others are running. It
+// RunHash calls hash, which hashes a password, as soon as few enough others are running. It
 // returns an error without calling hash when too many are waiting or ctx ends.
-func (l *Limits) Hash(ctx context.Context, hash func()) error {
+func (l *Limits) RunHash(ctx context.Context, hash func()) error {
 	select {
 	case l.queue <- struct{}{}:
 		defer func() { <-l.queue }()
@@ -63,14 +63,14 @@ func (l *Limits) Hash(ctx context.Context, hash func()) error {
 	return nil
 }
 
-// Lookup reports whether this manager may ask the leader about an unknown token that was
+// AllowLookup reports whether this manager may ask the leader about an unknown token that was
 // sent from address.
-func (l *Limits) Lookup(address string) bool {
+func (l *Limits) AllowLookup(address string) bool {
 	return l.lookups.allow(Network(address), l.now)
 }
 
-// Join reports whether a node at address may try to join now.
-func (l *Limits) Join(address string) bool {
+// AllowJoin reports whether a node at address may try to join now.
+func (l *Limits) AllowJoin(address string) bool {
 	return l.joins.allow(Network(address), l.now)
 }
 

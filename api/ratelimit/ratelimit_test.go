@@ -22,7 +22,7 @@ func TestHashesAreBounded(t *testing.T) {
 		parallel := cap(l.hashes)
 		for range parallel + queuedHashes {
 			wg.Go(func() {
-				if err := l.Hash(t.Context(), func() {
+				if err := l.RunHash(t.Context(), func() {
 					running.Add(1)
 					<-release
 				}); err != nil {
@@ -35,7 +35,7 @@ func TestHashesAreBounded(t *testing.T) {
 		if n := running.Load(); int(n) != parallel {
 			t.Errorf("%d hashes run at the same time, want %d", n, parallel)
 		}
-		if err := l.Hash(t.Context(), func() {}); fsm.CodeOf(err) != fsm.Exhausted {
+		if err := l.RunHash(t.Context(), func() {}); fsm.CodeOf(err) != fsm.Exhausted {
 			t.Errorf("with a full queue: %v", err)
 		}
 
@@ -48,7 +48,7 @@ func TestHashesAreBounded(t *testing.T) {
 		}
 
 		cancel()
-		if err := l.Hash(ctx, func() { t.Error("the password was hashed") }); err == nil {
+		if err := l.RunHash(ctx, func() { t.Error("the password was hashed") }); err == nil {
 			t.Error("no error for a client that has disconnected")
 		}
 	})
@@ -57,7 +57,7 @@ func TestHashesAreBounded(t *testing.T) {
 func TestNetworksAreLimitedSeparately(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	l := New(func() time.Time { return now })
-	for name, try := range map[string]func(string) bool{"lookup": l.Lookup, "join": l.Join} {
+	for name, try := range map[string]func(string) bool{"lookup": l.AllowLookup, "join": l.AllowJoin} {
 		allowed := 0
 		for i := range 1000 {
 			if try(fmt.Sprintf("2001:db8::%x", i)) { // all of one client
@@ -74,7 +74,7 @@ func TestNetworksAreLimitedSeparately(t *testing.T) {
 	}
 
 	now = now.Add(time.Minute)
-	if !l.Lookup("2001:db8::1") || !l.Join("2001:db8::1") {
+	if !l.AllowLookup("2001:db8::1") || !l.AllowJoin("2001:db8::1") {
 		t.Error("a limit does not end")
 	}
 }
@@ -84,7 +84,7 @@ func TestManyNetworksDoNotResetALimit(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	l := New(func() time.Time { return now })
 
-	for name, allow := range map[string]func(string) bool{"lookup": l.Lookup, "join": l.Join} {
+	for name, allow := range map[string]func(string) bool{"lookup": l.AllowLookup, "join": l.AllowJoin} {
 		for range 1000 {
 			allow(busy)
 		}

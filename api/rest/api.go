@@ -49,8 +49,7 @@ type Config struct {
 	Log              hclog.Logger     // nil means no log
 }
 
-// Managers returns a transport that sends requests to the API of the manager with an id, and to no
-// other.
+// Managers returns a transport that connects only to the API of the manager with the given id.
 type Managers func(id string) http.RoundTripper
 
 // Notify sends a message to a receiver of notifications.
@@ -127,7 +126,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		Log:              a.Logger,
 		Applied:          a.Metrics.Applied,
 	})
-	if err := a.openProxy(); err != nil {
+	if err := a.initSesamProxy(); err != nil {
 		return nil, err
 	}
 
@@ -138,7 +137,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		a.topics = append(a.topics, n.Topics()...)
 	}
 
-	if err := CheckTable(a.Routes); err != nil {
+	if err := CheckRouteRights(a.Routes); err != nil {
 		return nil, err
 	}
 
@@ -150,8 +149,8 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 	return a, nil
 }
 
-// CheckTable returns an error if a route declares no right.
-func CheckTable(table []Route) error {
+// CheckRouteRights returns an error if a route declares no right.
+func CheckRouteRights(table []Route) error {
 	for _, r := range table {
 		if r.Right != Anyone && r.Right != access.Self && !slices.Contains(access.Rights(), r.Right) {
 			return fmt.Errorf("api: route %s %s has no right declared", r.Method, r.Path)
@@ -163,7 +162,7 @@ func CheckTable(table []Route) error {
 
 // Handler serves the HTTPS port: the API, health, metrics and the console.
 func (a *API) Handler() http.Handler {
-	h := draining(func(w http.ResponseWriter, r *http.Request) {
+	h := withDrain(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, proxy.Root) {
 			a.SesamProxy.ServeHTTP(w, r)
 			return

@@ -28,7 +28,7 @@ func (c *Call) authenticate() error {
 
 	hash := pki.HashSecret(secret)
 	token, user, err := c.findToken(view, hash)
-	if err != nil && c.Limits.Lookup(c.ClientIP()) {
+	if err != nil && c.Limits.AllowLookup(c.ClientIP()) {
 		// Another manager may have just made the token, or this one has not caught up since its
 		// start. Only the newest state may refuse it.
 		fresh, leaderErr := c.LatestView(LookupTimeout)

@@ -84,7 +84,7 @@ func bindNoContent[I any](h func(c *Call, in *I) error) Binder {
 		huma.Register(a.Huma, a.Operation(r, http.StatusNoContent), func(ctx context.Context, in *I) (*noBody, error) {
 			c := CallOf(ctx)
 			if err := h(c, in); err != nil {
-				return nil, c.Refusal(err)
+				return nil, c.HumaError(err)
 			}
 			return &noBody{}, nil
 		})
@@ -149,7 +149,7 @@ func bindJSON[I, O any](status int, base string, h func(c *Call, in *I) (O, erro
 			c := CallOf(ctx)
 			out, err := h(c, in)
 			if err != nil {
-				return nil, c.Refusal(err)
+				return nil, c.HumaError(err)
 			}
 
 			c.setObjectHeaders(any(out), base)

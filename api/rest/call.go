@@ -93,9 +93,9 @@ func (c *Call) Apply(cmd fsm.Command) (fsm.Result, error) {
 	return result, err
 }
 
-// ApplyAs makes a change as a part of the system, for a client that is not logged in. It ignores
-// the request's id: two such clients could choose the same one.
-func (c *Call) ApplyAs(system string, cmd fsm.Command) (fsm.Result, error) {
+// ApplyAsSystem makes a change as a part of the system, for a client that is not logged in. It
+// ignores the request's id: two such clients could choose the same one.
+func (c *Call) ApplyAsSystem(system string, cmd fsm.Command) (fsm.Result, error) {
 	return c.ApplyBy(c.Context(), "system:"+system, cmd)
 }
 

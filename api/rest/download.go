@@ -20,7 +20,7 @@ func Download[I any](name string, h func(c *Call, in *I) (func(io.Writer) error,
 			c := CallOf(ctx)
 			write, err := h(c, &in.Body)
 			if err != nil {
-				return nil, c.Refusal(err)
+				return nil, c.HumaError(err)
 			}
 
 			return &huma.StreamResponse{Body: func(out huma.Context) {

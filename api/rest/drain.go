@@ -43,10 +43,10 @@ func (b *trackedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// draining drains requests that h answers before it has read their body. With HTTP/2, net/http
+// withDrain drains requests that h answers before it has read their body. With HTTP/2, net/http
 // resets such a stream, and curl, for example, then reports an error instead of the answer. With
 // HTTP/1, net/http drains by itself, except when it closes the connection after the answer.
-func draining(h http.HandlerFunc) http.HandlerFunc {
+func withDrain(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength == 0 {
 			h(w, r)

@@ -29,12 +29,12 @@ func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filt
 // removed client.
 func ByClient[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{
-		Name:    "client",
-		Summary: "Id or name of the client",
-		Index:   index,
-		Named:   true,
-		Has:     has,
-		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
+		Name:        "client",
+		Summary:     "Id or name of the client",
+		Index:       index,
+		KeyedByName: true,
+		Has:         has,
+		IDs:         func(v *fsm.View, value string) []string { return naming.IDs(v, v.Clients, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
 			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
 				return value, nil
@@ -48,12 +48,12 @@ func ByClient[T any](index string, has func(row *T, key string) bool) listing.Fi
 // task.
 func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filter[T] {
 	return listing.Filter[T]{
-		Name:    "task",
-		Summary: "Id or name of the task",
-		Index:   index,
-		Named:   true,
-		Has:     has,
-		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
+		Name:        "task",
+		Summary:     "Id or name of the task",
+		Index:       index,
+		KeyedByName: true,
+		Has:         has,
+		IDs:         func(v *fsm.View, value string) []string { return naming.IDs(v, v.Tasks, value) },
 		Key: func(v *fsm.View, value string) (string, error) {
 			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
 				return value, nil
@@ -63,9 +63,9 @@ func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filt
 	}
 }
 
-// Severity returns the rank of a status in a list that begins with the most severe one. Unknown
+// SeverityRank returns the rank of a status in a list that begins with the most severe one. Unknown
 // statuses come last.
-func Severity[S ~string](order []S, state S) int64 {
+func SeverityRank[S ~string](order []S, state S) int64 {
 	if i := slices.Index(order, state); i >= 0 {
 		return int64(i)
 	}
@@ -77,13 +77,14 @@ func ByOrigin[T any](meta func(*T) *fsm.Meta) listing.Filter[T] {
 	return ByServer(func(row *T) string { return foreign.ServerOf(meta(row).ID) })
 }
 
-// ByOrigins is [ByOrigin] for users and groups, which lists show once for each name.
-func ByOrigins[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)) listing.Filter[T] {
+// ByAnyOrigin is [ByOrigin] for users and groups. Lists show one row for each name, which matches
+// every server that has the name.
+func ByAnyOrigin[T any](kind fsm.RemoteKind, identify func(*T) (id, name string)) listing.Filter[T] {
 	return listing.Filter[T]{
 		Name:    listing.OriginFilter,
 		Summary: originSummary,
 		Key:     originKey,
-		HasIn: func(v *fsm.View, row *T, key string) bool {
+		HasInView: func(v *fsm.View, row *T, key string) bool {
 			id, name := identify(row)
 			if key == "" || foreign.ServerOf(id) == "" {
 				return key == foreign.ServerOf(id)

@@ -13,7 +13,7 @@ import (
 
 // Filter returns what access lists hide from the user in the view of the call.
 func (c *Call) Filter() *hiding.Filter {
-	if !c.filter.Is(c.View, c.User) {
+	if !c.filter.IsFor(c.View, c.User) {
 		c.filter = hiding.For(c.View, c.User)
 	}
 
@@ -34,7 +34,7 @@ func (c *Call) MustSee(guards []audit.Object) error { return c.MustSeeRow(hiding
 // MustSeeRow returns an error if an access list hides a row from the user. If that happens later,
 // while the call is still open, the call ends.
 func (c *Call) MustSeeRow(row any) error {
-	c.WhileVisible(row)
+	c.EndWhenHidden(row)
 
 	return c.Filter().Check(row)
 }
@@ -53,10 +53,10 @@ var pathNouns = map[string]string{
 	"token":       "tokens",
 }
 
-// checkPath refuses a request whose path names a hidden object, whatever its handler does. It
-// leaves changes to the state where that can refuse them, because the audit trail then records
-// them.
-func (c *Call) checkPath() error {
+// checkPathVisible refuses a request whose path names a hidden object, whatever its handler does.
+// It lets changes pass that the state machine refuses itself, so that the audit trail records the
+// refusal.
+func (c *Call) checkPathVisible() error {
 	for _, p := range c.pathParams {
 		if c.Route.Method != http.MethodGet && p.name != "node" && p.name != "certificate" {
 			continue
@@ -129,8 +129,8 @@ func VisibleOnly[T any](c *Call) []listing.Condition[T] {
 
 	passes := c.Filter().Sees
 	if c.Query.Get("q") != "" {
-		passes = c.Filter().Finds
+		passes = c.Filter().SeesInSearch
 	}
 
-	return listing.Only(listing.Filter[T]{Has: func(row *T, _ string) bool { return passes(row) }}, "")
+	return listing.FixedCondition(listing.Filter[T]{Has: func(row *T, _ string) bool { return passes(row) }}, "")
 }

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm/command/clustercmd"
 )
 
-// openProxy makes the proxy to SEP sesam servers.
-func (a *API) openProxy() (err error) {
+// initSesamProxy makes the proxy to SEP sesam servers.
+func (a *API) initSesamProxy() (err error) {
 	a.SesamProxy, err = proxy.New(proxy.Config{
 		Cluster:  a.Cluster,
 		Servers:  a.Servers,
@@ -89,9 +89,9 @@ func (c *Call) forward(status backend.Leadership) {
 	})
 }
 
-// redirected handles ?redirect: a follower answers with the leader's address instead of forwarding
-// a change. It returns true if it has answered.
-func (c *Call) redirected() bool {
+// handleRedirectParam handles ?redirect: a follower answers with the leader's address instead of
+// forwarding a change. It returns true if it has answered.
+func (c *Call) handleRedirectParam() bool {
 	wanted, err := c.BoolParam("redirect")
 	status := c.Cluster.Leadership()
 	if err == nil && (!wanted || status.IsLeader) {

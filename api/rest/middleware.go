@@ -22,11 +22,11 @@ import (
 
 // These are the names of the API's own headers.
 const (
-	RequestHeader = problem.RequestHeader
-	IndexHeader   = "Bcm-Index"
-	ServedHeader  = "Bcm-Served-By"
-	LeaderHeader  = "Bcm-Leader"
-	contactHeader = "Bcm-Last-Contact"
+	RequestHeader     = problem.RequestHeader
+	IndexHeader       = "Bcm-Index"
+	ServedByHeader    = "Bcm-Served-By"
+	LeaderHeader      = "Bcm-Leader"
+	lastContactHeader = "Bcm-Last-Contact"
 )
 
 // CookieName is the name of the console's session cookie. Browsers accept a cookie with this prefix
@@ -67,7 +67,7 @@ func (c *Call) dispatch() {
 	defer c.recoverPanic()
 
 	var label string
-	done := c.Metrics.Request(c.Request.Method)
+	done := c.Metrics.StartRequest(c.Request.Method)
 	defer func() { done(label, c.response.status) }()
 
 	var handle func()
@@ -117,7 +117,7 @@ func (c *Call) recoverPanic() {
 func (c *Call) setCommonHeaders() {
 	c.SetHeader("X-Content-Type-Options", "nosniff")
 	c.SetHeader("Referrer-Policy", "no-referrer")
-	c.SetHeader(ServedHeader, c.Name)
+	c.SetHeader(ServedByHeader, c.Name)
 
 	if host, _, _ := strings.Cut(c.Request.Host, ":"); host != "localhost" {
 		c.SetHeader("Strict-Transport-Security", "max-age=31536000")
@@ -179,7 +179,7 @@ func (c *Call) serveEndpoint(e *endpoint) {
 		return
 	}
 
-	if !proxied && c.redirected() {
+	if !proxied && c.handleRedirectParam() {
 		return
 	}
 
@@ -211,7 +211,7 @@ func (c *Call) checkRequest(known []string) error {
 // checkProxied is checkRequest for requests whose query and body belong to a SEP sesam server.
 func (c *Call) checkProxied() error {
 	r := *c.Request
-	if proxy.Changes(&r) { // the origin check lets all GET requests pass
+	if proxy.MayChangeServer(&r) { // the origin check lets all GET requests pass
 		r.Method = http.MethodPost
 	}
 	if err := c.checkOrigin(&r); err != nil {

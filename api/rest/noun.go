@@ -32,30 +32,31 @@ type Noun[T, D any] struct {
 	Right       access.Right // to read the objects
 	OperationID string       // operation id of the list
 	Summary     string       // what the list does, in a line
-	Streams     bool         // whether the event stream has a topic for these objects
+	HasTopic    bool         // whether the event stream has a topic for these objects
 	Routes      []Route      // all routes except the list
 
 	// These fields are those of [listing.Listing].
-	Table   func(v *fsm.View) fsm.Table[T]
-	Meta    func(row *T) *fsm.Meta
-	Filters []listing.Filter[T]
-	Orders  []listing.Order[T]
-	Sort    string
-	Texts   func(v *fsm.View, q string) func(row *T) bool
-	Matches func(v *fsm.View, q string) map[string]map[string]bool
-	Foreign func(v *fsm.View) iter.Seq[*T]
+	Table        func(v *fsm.View) fsm.Table[T]
+	Meta         func(row *T) *fsm.Meta
+	Filters      []listing.Filter[T]
+	Orders       []listing.Order[T]
+	DefaultSort  string
+	MatchRelated func(v *fsm.View, q string) func(row *T) bool
+	RelatedKeys  func(v *fsm.View, q string) map[string]map[string]bool
+	Foreign      func(v *fsm.View) iter.Seq[*T]
 
 	// Show converts a row to its JSON type.
 	Show func(a *API, v *fsm.View, row *T) D
 	// Redact removes from a shown row what access lists hide from the user; may be nil.
 	Redact func(c *Call, row *T, shown *D)
-	// Within returns conditions that all rows must meet because of the path; may be nil.
-	Within func(c *Call) ([]listing.Condition[T], error)
-	// Changed returns the rows that have changed after an index; nil means all such rows of the
-	// table.
-	Changed func(v *fsm.View, index uint64) iter.Seq[*T]
-	// Live reports whether a row is a run in progress; nil if the objects are no runs.
-	Live func(row *T) bool
+	// Scope returns the conditions that restrict the list, for example to the node in the path; may
+	// be nil.
+	Scope func(c *Call) ([]listing.Condition[T], error)
+	// ChangedSince returns the rows that have changed after an index; nil means all such rows of
+	// the table.
+	ChangedSince func(v *fsm.View, index uint64) iter.Seq[*T]
+	// IsRunning reports whether a row is a run in progress; nil for objects other than runs.
+	IsRunning func(row *T) bool
 }
 
 // List is one page of a listing.
@@ -71,20 +72,20 @@ type List[D any] struct {
 
 // Operations returns the route of the list, followed by the other routes.
 func (n Noun[T, D]) Operations() []Route {
-	return append([]Route{Get("/v1/"+n.Name, n.Right, n.OperationID, n.Summary, n.list)}, n.Routes...)
+	return append([]Route{Get("/v1/"+n.Name, n.Right, n.OperationID, n.Summary, n.bindList)}, n.Routes...)
 }
 
-// list binds the list to its route.
-func (n Noun[T, D]) list(a *API, r Route) {
+// bindList binds the list to its route.
+func (n Noun[T, D]) bindList(a *API, r Route) {
 	rows := listing.Listing[T]{
-		Table:   n.Table,
-		Meta:    n.Meta,
-		Filters: n.Filters,
-		Orders:  n.Orders,
-		Sort:    n.Sort,
-		Texts:   n.Texts,
-		Found:   n.Matches,
-		Foreign: n.Foreign,
+		Table:        n.Table,
+		Meta:         n.Meta,
+		Filters:      n.Filters,
+		Orders:       n.Orders,
+		DefaultSort:  n.DefaultSort,
+		MatchRelated: n.MatchRelated,
+		RelatedKeys:  n.RelatedKeys,
+		Foreign:      n.Foreign,
 	}
 
 	for _, p := range rows.Params() {
@@ -97,14 +98,14 @@ func (n Noun[T, D]) list(a *API, r Route) {
 // page returns the page that a request asks for, without the rows that access lists hide.
 func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 	var within []listing.Condition[T]
-	if n.Within != nil {
+	if n.Scope != nil {
 		var err error
-		if within, err = n.Within(c); err != nil {
+		if within, err = n.Scope(c); err != nil {
 			return List[D]{}, err
 		}
 	}
 
-	q, err := rows.Read(c.View, c.Query, append(within, VisibleOnly[T](c)...))
+	q, err := rows.ParseQuery(c.View, c.Query, append(within, VisibleOnly[T](c)...))
 	if err != nil {
 		return List[D]{}, err
 	}
@@ -152,11 +153,11 @@ type Change struct {
 
 // Topics returns the noun's topic of the event stream, if it has one.
 func (n Noun[T, D]) Topics() []Topic {
-	if !n.Streams {
+	if !n.HasTopic {
 		return nil
 	}
 
-	changed := n.Changed
+	changed := n.ChangedSince
 	if changed == nil {
 		changed = func(v *fsm.View, index uint64) iter.Seq[*T] { return n.Table(v).Since(index) }
 	}
@@ -176,10 +177,10 @@ func (n Noun[T, D]) Topics() []Topic {
 		},
 	}
 
-	if n.Live != nil {
+	if n.IsRunning != nil {
 		t.LiveRun = func(v *fsm.View, id string) any {
 			row, ok := n.Table(v).Get(id)
-			if ok && n.Live(row) {
+			if ok && n.IsRunning(row) {
 				return row
 			}
 			return nil

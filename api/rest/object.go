@@ -101,11 +101,11 @@ func OriginOf(v *fsm.View, id string) Origin {
 	if !ok {
 		return Origin{Origin: access.OriginCluster}
 	}
-	return SeenOn(v, m.Server, m.UpdatedAt)
+	return RemoteOrigin(v, m.Server, m.UpdatedAt)
 }
 
-// SeenOn returns the origin of an object that was found on a server.
-func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
+// RemoteOrigin returns the origin of an object that was found on a server.
+func RemoteOrigin(v *fsm.View, server string, at fsm.Time) Origin {
 	return Origin{
 		Origin: naming.Node(v, server),
 		SeenAt: model.TimeOrNil(at),
@@ -113,9 +113,9 @@ func SeenOn(v *fsm.View, server string, at fsm.Time) Origin {
 	}
 }
 
-// SeenOnServer returns the object of a server that the path names by id, or nil if there is
+// FindRemote returns the object of a server that the path names by id, or nil if there is
 // none. Users and groups, which lists show only once, can also be named by name.
-func SeenOnServer[T any](
+func FindRemote[T any](
 	c *Call,
 	param string,
 	kind fsm.RemoteKind,

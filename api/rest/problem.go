@@ -57,8 +57,8 @@ func (a *API) convertError(ctx huma.Context, _ string, v any) (any, error) {
 	return problem.Of(a.Logger, ctx.Header(RequestHeader), e), nil
 }
 
-// Refusal converts an error to one that huma writes unchanged.
-func (c *Call) Refusal(err error) error {
+// HumaError converts an error to one that huma writes unchanged.
+func (c *Call) HumaError(err error) error {
 	if w, ok := errors.AsType[*pendingApproval](err); ok {
 		c.SetHeader(ApprovalHeader, w.ID)
 		c.SetHeader("Location", "/v1/approvals/"+w.ID)

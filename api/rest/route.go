@@ -24,9 +24,9 @@ func PageParams() []Param {
 // Route is one entry of the table of routes.
 type Route struct {
 	openapi.Route
-	approval bool // the change may need the approval of a second user
-	Download bool // the answer to a JSON request is a file
-	bind     Binder
+	approvable bool // the change may need the approval of a second user
+	Download   bool // the answer to a JSON request is a file
+	bind       Binder
 }
 
 // Binder adds a route with its handler to the router and to the OpenAPI document. [Handle] and the
@@ -99,13 +99,13 @@ func (r Route) With(params ...Param) Route {
 
 // Requires marks a query parameter that the route requires.
 func (r Route) Requires(name string) Route {
-	r.Required = name
+	r.RequiredParam = name
 	return r
 }
 
 // Approvable marks a change that may need the approval of a second user.
 func (r Route) Approvable() Route {
-	r.approval = true
+	r.approvable = true
 	return r
 }
 
@@ -119,7 +119,7 @@ func (r Route) Streaming() Route {
 func (a *API) Operation(r Route, status int) huma.Operation {
 	op := a.Document.Operation(r.Route, status)
 	op.Metadata = map[string]any{routeKey: r}
-	if r.approval {
+	if r.approvable {
 		op.Responses["202"] = &huma.Response{
 			Description: "Nothing has changed yet: another user must grant the request",
 			Content: map[string]*huma.MediaType{

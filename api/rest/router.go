@@ -45,7 +45,7 @@ func newEndpoint(r Route, handle func(c *Call)) *endpoint {
 		handle: handle,
 	}
 
-	for _, p := range r.Query() {
+	for _, p := range r.QueryParams() {
 		e.queryParams = append(e.queryParams, p.Name)
 	}
 

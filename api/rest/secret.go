@@ -2,18 +2,19 @@ package rest
 
 import "bcm/pki"
 
-// Open decrypts a secret that was sealed for a place in the state.
-func (a *API) Open(sealed []byte, place string) (string, error) {
-	text, err := pki.Open(a.Key, place, sealed)
+// Open decrypts a secret that was sealed with the same context.
+func (a *API) Open(sealed []byte, sealContext string) (string, error) {
+	text, err := pki.Open(a.Key, sealContext, sealed)
 	return string(text), err
 }
 
-// Seal encrypts a secret for its place in the state. It returns nil for an empty secret.
-func (c *Call) Seal(place, secret string) []byte {
+// Seal encrypts a secret and binds it to a context, such as server/ID. It returns nil for an empty
+// secret.
+func (c *Call) Seal(sealContext, secret string) []byte {
 	if secret == "" {
 		return nil
 	}
-	return pki.Seal(c.Key, place, []byte(secret))
+	return pki.Seal(c.Key, sealContext, []byte(secret))
 }
 
 // SealUserPassword encrypts a user's new password for SEP sesam servers, if there are any. The

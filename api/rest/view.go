@@ -13,7 +13,7 @@ const maxWait = 5 * time.Minute
 
 // loadView gets the view for the call, and sets the headers that report its index and age.
 func (c *Call) loadView() error {
-	freshness, index, wait, err := c.freshness()
+	freshness, index, wait, err := c.parseFreshness()
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (c *Call) loadView() error {
 	status := c.Cluster.Leadership()
 	h := c.Writer.Header()
 	h.Set(LeaderHeader, status.LeaderName)
-	h.Set(contactHeader, status.LastContact.Round(time.Millisecond).String())
+	h.Set(lastContactHeader, status.LastContact.Round(time.Millisecond).String())
 	c.setIndexHeader()
 
 	return nil
@@ -50,8 +50,8 @@ func (c *Call) setIndexHeader() {
 	c.SetHeader(IndexHeader, strconv.FormatUint(c.View.Index, 10))
 }
 
-// freshness reads ?index, ?wait and ?consistent.
-func (c *Call) freshness() (f fsm.Freshness, index uint64, wait time.Duration, err error) {
+// parseFreshness reads ?index, ?wait and ?consistent.
+func (c *Call) parseFreshness() (f fsm.Freshness, index uint64, wait time.Duration, err error) {
 	if s := c.Query.Get("index"); s != "" {
 		if index, err = strconv.ParseUint(s, 10, 64); err != nil {
 			return f, 0, 0, Invalid("index", "%q is not a number", s)

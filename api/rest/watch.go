@@ -24,13 +24,13 @@ type watchedRequest struct {
 	conditions []func(v *fsm.View) error // beside the right to the route
 }
 
-// watched reports whether the requests of a route can stay open for long. Changes are not watched:
-// they are short, and may take away their own right, as a logout does.
-func (r Route) watched() bool { return r.Method == http.MethodGet || r.Stream || r.Download }
+// needsWatch reports whether the requests of a route can stay open for long. Changes are not
+// watched: they are short, and may take away their own right, as a logout does.
+func (r Route) needsWatch() bool { return r.Method == http.MethodGet || r.Stream || r.Download }
 
 // startWatch watches an authenticated call, if its route requires that.
 func (c *Call) startWatch() {
-	if !c.Route.watched() {
+	if !c.Route.needsWatch() {
 		return
 	}
 
@@ -56,8 +56,8 @@ func (c *Call) endWatch() {
 	}
 }
 
-// stillAllowed checks the call against the newest state. It runs beside the handler, and so must
-// not use the fields of the call that the handler changes.
+// stillAllowed checks the call against the newest state. It runs concurrently with the handler, and
+// so must not use the fields of the call that the handler changes.
 func (c *Call) stillAllowed(active bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 	defer cancel()
@@ -103,8 +103,8 @@ func (r *watchedRequest) check(v *fsm.View, user *access.User) error {
 	return nil
 }
 
-// WhileVisible ends the call when an access list hides a row from the user.
-func (c *Call) WhileVisible(row any) {
+// EndWhenHidden ends the call when an access list hides a row from the user.
+func (c *Call) EndWhenHidden(row any) {
 	if r := c.watch; r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -112,8 +112,8 @@ func (c *Call) WhileVisible(row any) {
 	}
 }
 
-// While ends the call when a condition returns an error.
-func (c *Call) While(condition func(v *fsm.View) error) {
+// RequireWhileOpen checks a condition repeatedly, and ends the call when it returns an error.
+func (c *Call) RequireWhileOpen(condition func(v *fsm.View) error) {
 	if r := c.watch; r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -121,9 +121,10 @@ func (c *Call) While(condition func(v *fsm.View) error) {
 	}
 }
 
-// WhileAllowed ends the call when the user loses a right beside that of the route.
-func (c *Call) WhileAllowed(right access.Right) {
-	c.While(func(v *fsm.View) error {
+// EndWithoutRight ends the call when the user loses a right that it needs in addition to the
+// route's.
+func (c *Call) EndWithoutRight(right access.Right) {
+	c.RequireWhileOpen(func(v *fsm.View) error {
 		_, access, err := c.Recheck(v)
 		if err != nil {
 			return err
@@ -148,5 +149,5 @@ func (c *Call) checkAccess() error {
 
 	c.User, c.Access = user, access
 
-	return c.checkPath()
+	return c.checkPathVisible()
 }

@@ -39,11 +39,11 @@ func (t *Trust) Handler(cookie string, next http.Handler, fail func(http.Respons
 		out := &writer{
 			ResponseWriter: w,
 			prefix:         prefix,
-			plain:          plain,
+			plainHTTP:      plain,
 		}
 
 		next.ServeHTTP(out, r)
-		out.finish()
+		out.rewriteHeader()
 	})
 }
 

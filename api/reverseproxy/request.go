@@ -55,8 +55,8 @@ func (t *Trust) originalRequest(r *http.Request, peer netip.Addr) (*http.Request
 		return nil, "", fsm.Errorf(fsm.Invalid, "the reverse proxy sent %s: %v; correct its configuration",
 			PrefixHeader, err)
 	}
-	if prefix == "" && t.path != "" {
-		prefix = t.removePath(out)
+	if prefix == "" && t.pathPrefix != "" {
+		prefix = t.stripPathPrefix(out)
 	}
 
 	for _, name := range []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", PrefixHeader} {
@@ -70,10 +70,10 @@ func (t *Trust) originalRequest(r *http.Request, peer netip.Addr) (*http.Request
 	return out, prefix, nil
 }
 
-// removePath removes the configured path from a request, and returns it. A request for another path
-// has not come through the console's address; removePath returns "" for it.
-func (t *Trust) removePath(r *http.Request) string {
-	rest, ok := strings.CutPrefix(r.URL.Path, t.path)
+// stripPathPrefix removes the configured path from a request, and returns it. A request for another
+// path has not come through the console's address; removePath returns "" for it.
+func (t *Trust) stripPathPrefix(r *http.Request) string {
+	rest, ok := strings.CutPrefix(r.URL.Path, t.pathPrefix)
 	endsSegment := rest == "" || rest[0] == '/'
 	if !ok || !endsSegment {
 		return ""
@@ -82,11 +82,11 @@ func (t *Trust) removePath(r *http.Request) string {
 	u := *r.URL
 	u.Path = "/" + strings.TrimPrefix(rest, "/")
 	if u.RawPath != "" {
-		u.RawPath = "/" + strings.TrimPrefix(strings.TrimPrefix(u.RawPath, t.path), "/")
+		u.RawPath = "/" + strings.TrimPrefix(strings.TrimPrefix(u.RawPath, t.pathPrefix), "/")
 	}
 
 	r.URL = &u
-	return t.path
+	return t.pathPrefix
 }
 
 // firstValue returns the first value of a header. If there are several proxies, the first one has

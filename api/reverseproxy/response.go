@@ -17,20 +17,20 @@ const (
 // writer makes the paths in the header of a response public.
 type writer struct {
 	http.ResponseWriter
-	prefix   string // the public path, such as /backup
-	plain    bool   // the client uses HTTP without TLS
-	finished bool   // the header is complete
+	prefix          string // the public path, such as /backup
+	plainHTTP       bool   // the client uses HTTP without TLS
+	headerRewritten bool   // the header is complete
 }
 
-// finish adds the public path to redirects and cookies, once.
-func (w *writer) finish() {
-	if w.finished {
+// rewriteHeader adds the public path to redirects and cookies, once.
+func (w *writer) rewriteHeader() {
+	if w.headerRewritten {
 		return
 	}
 
-	w.finished = true
+	w.headerRewritten = true
 	h := w.Header()
-	if w.prefix != "" || w.plain {
+	if w.prefix != "" || w.plainHTTP {
 		h.Del("Strict-Transport-Security") // it would apply to everything else on the host
 	}
 	if w.prefix == "" {
@@ -60,14 +60,14 @@ func (w *writer) finish() {
 // WriteHeader implements [http.ResponseWriter].
 func (w *writer) WriteHeader(status int) {
 	if status >= http.StatusOK || status == http.StatusSwitchingProtocols {
-		w.finish()
+		w.rewriteHeader()
 	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
 // Write implements [http.ResponseWriter].
 func (w *writer) Write(p []byte) (int, error) {
-	w.finish()
+	w.rewriteHeader()
 	return w.ResponseWriter.Write(p)
 }
 
@@ -76,7 +76,7 @@ func (w *writer) Flush() { _ = w.FlushError() }
 
 // FlushError lets [http.ResponseController] flush.
 func (w *writer) FlushError() error {
-	w.finish()
+	w.rewriteHeader()
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 

@@ -10,8 +10,8 @@ import (
 
 // Trust says which reverse proxies are trusted. Nil trusts none.
 type Trust struct {
-	proxies []netip.Prefix
-	path    string // below which they serve the console, if they don't remove it from requests
+	proxies    []netip.Prefix
+	pathPrefix string // below which they serve the console, if they don't remove it from requests
 }
 
 // New returns the trust in proxies, which are IP addresses or networks. path is the path below
@@ -31,10 +31,10 @@ func New(proxies []string, path string) (*Trust, error) {
 	}
 
 	var err error
-	if t.path, err = parsePath(path); err != nil {
+	if t.pathPrefix, err = parsePath(path); err != nil {
 		return nil, fmt.Errorf("path_prefix: %w", err)
 	}
-	if t.path != "" && len(proxies) == 0 {
+	if t.pathPrefix != "" && len(proxies) == 0 {
 		return nil, fmt.Errorf("path_prefix: it applies only to trusted proxies; list them in trusted_proxies")
 	}
 

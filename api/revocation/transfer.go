@@ -24,7 +24,7 @@ func (w *Watch) guardWrite(write func() error) error {
 		return w.reason
 	}
 
-	w.responseStarted, w.active = true, true
+	w.responseStarted, w.transferred = true, true
 	w.writes++
 	w.mu.Unlock()
 
@@ -98,14 +98,14 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// countRead notes the begin or the end of a read. It returns an error if the request has been
-// revoked.
+// countRead records the start (1) or the end (-1) of a read. It returns an error if the request has
+// been revoked.
 func (w *Watch) countRead(change int) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	w.reads += change
-	w.active = true
+	w.transferred = true
 
 	return w.reason
 }

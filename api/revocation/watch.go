@@ -14,7 +14,7 @@ import (
 const Interval = 250 * time.Millisecond
 
 // Check returns an error if the request is no longer allowed. active reports whether the request
-// has transferred data since the last check. A Check runs beside the handler.
+// has transferred data since the last check. A Check runs concurrently with the handler.
 type Check func(active bool) error
 
 // Watch checks the right to one request until the request ends. After a failed check it cancels the
@@ -30,7 +30,7 @@ type Watch struct {
 	timer           *time.Timer
 	stopped         bool
 	reason          error // why the request was revoked
-	active          bool
+	transferred     bool
 	reads           int  // in progress
 	writes          int  // in progress
 	responseStarted bool // a part of the response has been passed on
@@ -82,8 +82,8 @@ func (w *Watch) StopAfterUpload() {
 
 func (w *Watch) tick() {
 	w.mu.Lock()
-	active := w.active
-	w.active = false
+	active := w.transferred
+	w.transferred = false
 	w.mu.Unlock()
 
 	err := w.check(active)
@@ -107,7 +107,7 @@ func (w *Watch) revoke(reason error) {
 	w.cancel()
 
 	if w.hijacked != nil {
-		reset(w.hijacked)
+		resetConn(w.hijacked)
 		return
 	}
 
@@ -180,13 +180,13 @@ func (w *Watch) abort() {
 		return
 	}
 	if conn, _, err := http.NewResponseController(wrapper.Unwrap()).Hijack(); err == nil {
-		reset(conn)
+		resetConn(conn)
 	}
 }
 
-// reset closes a connection and discards its unsent data. After a normal close, the kernel would
-// still deliver several megabytes to a slow reader.
-func reset(conn net.Conn) {
+// resetConn closes a connection and discards its unsent data. After a normal close, the kernel
+// would still deliver several megabytes to a slow reader.
+func resetConn(conn net.Conn) {
 	if secure, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		conn = secure.NetConn()
 	}

@@ -154,7 +154,7 @@ func CredentialNoun() rest.Noun[sesamstate.Credential, Credential] {
 		Table:       credentialTable,
 		Meta:        credentialMeta,
 		Show:        showCredential,
-		Sort:        "rank,name",
+		DefaultSort: "rank,name",
 		Filters: []listing.Filter[sesamstate.Credential]{
 			{
 				Name:          "type",

@@ -28,11 +28,11 @@ func proxyToServer(c *rest.Call) error {
 		return err
 	}
 
-	c.While(r.Check)
+	c.RequireWhileOpen(r.Check)
 
 	return c.OnLeader(func() error {
-		if proxy.Changes(c.Request) {
-			if _, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, r.Event()); err != nil {
+		if proxy.MayChangeServer(c.Request) {
+			if _, err := c.ApplyBy(c.Context(), "user:"+c.User.Name, r.AuditCommand()); err != nil {
 				return err
 			}
 		}

@@ -80,8 +80,8 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 		Table:       func(v *fsm.View) fsm.Table[sesamstate.RemoteObject] { return v.RemoteObjects },
 		Meta:        remoteMeta,
 		Show:        showServerObject,
-		Sort:        "name",
-		Within: func(c *rest.Call) ([]listing.Condition[sesamstate.RemoteObject], error) {
+		DefaultSort: "name",
+		Scope: func(c *rest.Call) ([]listing.Condition[sesamstate.RemoteObject], error) {
 			n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 			if err != nil {
 				return nil, err
@@ -95,7 +95,7 @@ func ServerObjectNoun() rest.Noun[sesamstate.RemoteObject, ServerObject] {
 				Has:   func(m *sesamstate.RemoteObject, key string) bool { return m.Server == key },
 			}
 
-			return listing.Only(byServer, n.ID), nil
+			return listing.FixedCondition(byServer, n.ID), nil
 		},
 		Filters: []listing.Filter[sesamstate.RemoteObject]{
 			{

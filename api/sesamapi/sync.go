@@ -184,7 +184,7 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 		Table:       func(v *fsm.View) fsm.Table[sesamstate.SesamServer] { return v.Servers },
 		Meta:        serverMeta,
 		Show:        showSync,
-		Sort:        "node",
+		DefaultSort: "node",
 		Filters: []listing.Filter[sesamstate.SesamServer]{
 			{
 				Name:          "cluster_mode",
@@ -195,11 +195,13 @@ func SyncNoun() rest.Noun[sesamstate.SesamServer, SyncState] {
 			},
 		},
 		Orders: []listing.Order[sesamstate.SesamServer]{
-			listing.ByText("node", func(v *fsm.View, s *sesamstate.SesamServer) string { return naming.Node(v, s.ID) }),
-			listing.ByText("status", syncStatus),
+			listing.ByComputedText("node", func(v *fsm.View, s *sesamstate.SesamServer) string {
+				return naming.Node(v, s.ID)
+			}),
+			listing.ByComputedText("status", syncStatus),
 			listing.ByChange(serverMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
+		MatchRelated: func(v *fsm.View, q string) func(*sesamstate.SesamServer) bool {
 			names := naming.Matching(v.Nodes, q, func(n *grid.Node) string { return n.ID }, func(n *grid.Node) string {
 				return n.Name
 			})

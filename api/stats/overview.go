@@ -135,9 +135,9 @@ func Of(in Input) GridStats {
 			Timeline: spans,
 		},
 		Storage: StorageStats{Sites: storageBySite(v)},
-		Clients: count(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
-		Tasks:   count(in, v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
-		Users:   count(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
+		Clients: countVisible(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
+		Tasks:   countVisible(in, v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
+		Users:   countVisible(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
 		Cluster: ClusterStats{
 			Leader:           s.LeaderName,
 			Term:             s.Term,
@@ -182,8 +182,8 @@ func (in Input) nodes() iter.Seq[*grid.Node] {
 	}
 }
 
-// count returns the number of objects that the user may see, including those of servers.
-func count[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq[*T]) int {
+// countVisible returns the number of objects that the user may see, including those of servers.
+func countVisible[T any](in Input, table fsm.Table[T], servers func(*fsm.View) iter.Seq[*T]) int {
 	if in.Sees == nil {
 		n := table.Len()
 		for range servers(in.View) {

@@ -16,15 +16,15 @@ import (
 // Results remembers the last results of each task. It remembers how far it has read, so that it
 // reads each of a million old backups only once. It is safe for concurrent use.
 type Results struct {
-	cluster backend.Cluster
-	ended   func(v *fsm.View, b *catalog.Backup)
+	cluster       backend.Cluster
+	onBackupEnded func(v *fsm.View, b *catalog.Backup)
 
 	mu            sync.Mutex
 	last          Last
 	readIndex     uint64   // index up to which it has read
-	startIndex    uint64   // backups that finished before this index are not reported to ended
+	startIndex    uint64   // backups that finished before this index are not reported
 	reportedUntil fsm.Time // backups that ended by then were reported, and are not reported again when they change
-	newest        fsm.Time // end of the newest reported backup
+	newestEnd     fsm.Time // end of the newest reported backup
 }
 
 // Last has the last results of tasks in a state.
@@ -45,9 +45,9 @@ type Task struct{ Client, ID string }
 // [Results.Read].
 func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *catalog.Backup)) *Results {
 	return &Results{
-		cluster: cluster,
-		ended:   ended,
-		last:    noResults(),
+		cluster:       cluster,
+		onBackupEnded: ended,
+		last:          noResults(),
 	}
 }
 
@@ -87,7 +87,7 @@ func (r *Results) Read() (Last, error) {
 		r.recordVerification(j)
 	}
 
-	r.readIndex, r.reportedUntil = v.Index, r.newest
+	r.readIndex, r.reportedUntil = v.Index, r.newestEnd
 	r.last.dropRemoved(v)
 	return Last{
 		View:           v,
@@ -135,10 +135,10 @@ func (r *Results) recordBackup(v *fsm.View, b *catalog.Backup) {
 
 	r.recordLastBackup(b)
 	r.recordGoodBackup(v, b)
-	r.newest = max(r.newest, b.FinishedAt)
+	r.newestEnd = max(r.newestEnd, b.FinishedAt)
 	unreported := b.Index > r.startIndex && b.FinishedAt > r.reportedUntil
 	if unreported && result.Ended() && result != fsm.Deleted {
-		r.ended(v, b)
+		r.onBackupEnded(v, b)
 	}
 }
 
@@ -184,7 +184,7 @@ func (r *Results) recordDrill(v *fsm.View, j *catalog.Job) {
 	if before == nil || before.FinishedAt <= j.FinishedAt {
 		r.last.Drills[k] = j
 	}
-	if j.Status == fsm.Succeeded && j.Report.Proves() && Signed(v, j.Report) {
+	if j.Status == fsm.Succeeded && j.Report.Proves() && HasValidSignature(v, j.Report) {
 		r.last.DrillSucceeded[k] = max(r.last.DrillSucceeded[k], j.FinishedAt)
 	}
 }
@@ -203,14 +203,14 @@ func (r *Results) recordVerification(j *catalog.Job) {
 	}
 }
 
-// Signed reports whether the node named in the report of a restore drill has signed it.
-func Signed(v *fsm.View, r *fsm.Report) bool {
+// HasValidSignature reports whether the node named in the report of a restore drill has signed it.
+func HasValidSignature(v *fsm.View, r *fsm.Report) bool {
 	signer, err := pki.Signer(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(), r.Signature, r.At.Time())
 	return err == nil && signer.ID == r.Node
 }
 
-// Damaged returns the existing backups in which a verification has found damage.
-func Damaged(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
+// DamagedBackups returns the existing backups in which a verification has found damage.
+func DamagedBackups(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
 	if len(j.Hit) == 0 {
 		return nil
 	}

@@ -24,8 +24,8 @@ type Client struct {
 	Backups []*catalog.Backup
 }
 
-// Compare compares the position of the client in a search with that of another one, whose newest
-// backup began at a time. Those with newer backups come first.
+// Compare orders clients for a search, those with newer backups first. The other client is given by
+// the start of its newest backup and by its id.
 func (c Client) Compare(at fsm.Time, id string) int {
 	return cmp.Or(cmp.Compare(at, c.Backups[0].StartedAt), cmp.Compare(c.ID, id))
 }

@@ -28,34 +28,34 @@ func New(files backend.Files, cluster Cluster, now func() time.Time) *Files {
 
 // List implements [backend.Files].
 func (f *Files) List(ctx context.Context, s backend.Stored, path string) ([]backend.File, error) {
-	r := f.begin(ctx, s)
+	r := f.beginRead(ctx, s)
 	defer r.end()
 	all, err := f.files.List(r, s, path)
-	return all, r.explain(err)
+	return all, r.withCause(err)
 }
 
 // Snapshots implements [backend.Files].
 func (f *Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snapshot, error) {
-	r := f.begin(ctx, s)
+	r := f.beginRead(ctx, s)
 	defer r.end()
 	all, err := f.files.Snapshots(r, s)
-	return all, r.explain(err)
+	return all, r.withCause(err)
 }
 
 // Find implements [backend.Files].
 func (f *Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
-	r := f.begin(ctx, q.Backups[0])
+	r := f.beginRead(ctx, q.Backups[0])
 	defer r.end()
 	found, err := f.files.Find(r, q)
-	return found, r.explain(err)
+	return found, r.withCause(err)
 }
 
 // History implements [backend.Files].
 func (f *Files) History(ctx context.Context, in []backend.Stored, path string) ([]backend.FileVersion, error) {
-	r := f.begin(ctx, in[0])
+	r := f.beginRead(ctx, in[0])
 	defer r.end()
 	all, err := f.files.History(r, in, path)
-	return all, r.explain(err)
+	return all, r.withCause(err)
 }
 
 // Walk implements [backend.Files]. Once the storage has answered, Walk waits for it longer.
@@ -65,26 +65,26 @@ func (f *Files) Walk(
 	path string,
 	visit func(string, backend.File, func() (io.ReadCloser, error)) error,
 ) error {
-	r := f.begin(ctx, s)
+	r := f.beginRead(ctx, s)
 	defer r.end()
 	visitAnswered := func(rel string, file backend.File, open func() (io.ReadCloser, error)) error {
-		r.answered()
+		r.stopWatching()
 		return visit(rel, file, open)
 	}
 
-	return r.explain(f.files.Walk(r, s, path, visitAnswered))
+	return r.withCause(f.files.Walk(r, s, path, visitAnswered))
 }
 
 // Open implements [backend.Files]. Once the storage has answered, reading waits for it longer.
 func (f *Files) Open(ctx context.Context, s backend.Stored, path string) (io.ReadSeekCloser, backend.File, error) {
-	r := f.begin(ctx, s)
+	r := f.beginRead(ctx, s)
 	content, file, err := f.files.Open(r, s, path)
 	if err != nil {
 		defer r.end()
-		return nil, file, r.explain(err)
+		return nil, file, r.withCause(err)
 	}
 
-	r.answered()
+	r.stopWatching()
 	return &openFile{content, r}, file, nil
 }
 

@@ -18,21 +18,21 @@ const offlineGrace = 3 * time.Second
 // readContext is the context of one access to a storage.
 type readContext struct {
 	context.Context
-	cancel   context.CancelCauseFunc
-	answered context.CancelFunc // ends the watch over the storage
+	cancel       context.CancelCauseFunc
+	stopWatching context.CancelFunc // ends the watch over the storage
 }
 
-// begin returns the context for an access. It ends with the reason when the storage is offline and
-// does not answer.
-func (f *Files) begin(ctx context.Context, s backend.Stored) *readContext {
-	r := &readContext{answered: func() {}}
+// beginRead returns the context for an access. It ends with the reason when the storage is offline
+// and does not answer.
+func (f *Files) beginRead(ctx context.Context, s backend.Stored) *readContext {
+	r := &readContext{stopWatching: func() {}}
 	r.Context, r.cancel = context.WithCancelCause(ctx)
 	if len(s.Repository.Storages) == 0 {
 		return r
 	}
 
 	var watch context.Context
-	watch, r.answered = context.WithCancel(r.Context)
+	watch, r.stopWatching = context.WithCancel(r.Context)
 	go func() {
 		if why := f.waitUntilOffline(watch, s); why != nil {
 			r.cancel(why)
@@ -44,12 +44,12 @@ func (f *Files) begin(ctx context.Context, s backend.Stored) *readContext {
 
 // end releases the context.
 func (r *readContext) end() {
-	r.answered()
+	r.stopWatching()
 	r.cancel(nil)
 }
 
-// explain returns the reason for which the access was given up, or else err.
-func (r *readContext) explain(err error) error {
+// withCause returns the reason for which the access was given up, or else err.
+func (r *readContext) withCause(err error) error {
 	why, ok := errors.AsType[*fsm.Error](context.Cause(r))
 	if ok && err != nil {
 		return why
@@ -76,7 +76,7 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 
 		select {
 		case <-late:
-			return f.unavailable(v, s)
+			return f.offlineError(v, s)
 		case <-v.Stale():
 		case <-ctx.Done():
 			return nil
@@ -84,9 +84,9 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 	}
 }
 
-// unavailable returns the error for a backup whose storages are all offline, or whose storage has
+// offlineError returns the error for a backup whose storages are all offline, or whose storage has
 // just gone offline.
-func (f *Files) unavailable(v *fsm.View, s backend.Stored) error {
+func (f *Files) offlineError(v *fsm.View, s backend.Stored) error {
 	what := "this repository"
 	if b, ok := v.Backups.Get(s.Backup); ok {
 		what = placement.DataOf(v, b)

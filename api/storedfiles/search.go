@@ -18,8 +18,8 @@ type result struct {
 	Err error
 }
 
-// runQueries runs queries in different repositories, in their order and a few at a time. It begins
-// no more of them after a while, and returns the results of all that it has begun.
+// runQueries runs queries in different repositories, in their order and a few at a time. It starts
+// no new query after the duration within, and returns the results of those that it has started.
 func runQueries(ctx context.Context, files backend.Files, all []backend.FileQuery, within time.Duration) []result {
 	results := make([]result, len(all))
 	next, until := 0, time.Now().Add(within)

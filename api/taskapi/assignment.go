@@ -135,11 +135,11 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 		Right:       access.DataRead,
 		OperationID: "listAssignments",
 		Summary:     "List which nodes are responsible for which clients",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       func(v *fsm.View) fsm.Table[catalog.Assignment] { return v.Assignments },
 		Meta:        assignmentMeta,
 		Show:        showAssignment,
-		Sort:        "client",
+		DefaultSort: "client",
 		Filters: []listing.Filter[catalog.Assignment]{
 			rest.ByClient("", func(a *catalog.Assignment, key string) bool { return a.ID == key }),
 			rest.ByNode("node", func(a *catalog.Assignment, key string) bool {
@@ -147,11 +147,13 @@ func AssignmentNoun() rest.Noun[catalog.Assignment, Assignment] {
 			}),
 		},
 		Orders: []listing.Order[catalog.Assignment]{
-			listing.ByText("client", func(v *fsm.View, a *catalog.Assignment) string { return naming.Client(v, a.ID) }),
+			listing.ByComputedText("client", func(v *fsm.View, a *catalog.Assignment) string {
+				return naming.Client(v, a.ID)
+			}),
 			listing.ByCreation("", assignmentMeta),
 			listing.ByChange(assignmentMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
+		MatchRelated: func(v *fsm.View, q string) func(a *catalog.Assignment) bool {
 			clients := naming.ClientsLike(v, q)
 			nodes := naming.NodesLike(v, q)
 			return func(a *catalog.Assignment) bool {

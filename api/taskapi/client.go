@@ -110,11 +110,11 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 		Right:       access.DataRead,
 		OperationID: "listClients",
 		Summary:     "List clients",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       clientTable,
 		Meta:        clientMeta,
 		Show:        showClient,
-		Sort:        "name",
+		DefaultSort: "name",
 		Foreign:     foreign.All(fsm.ServerClient, foreign.Client),
 		Filters: []listing.Filter[catalog.Client]{
 			{
@@ -133,7 +133,7 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 			rest.ByOrigin(clientMeta),
 		},
 		Orders: []listing.Order[catalog.Client]{
-			listing.ByLabel("name", func(c *catalog.Client) string { return c.Name }),
+			listing.ByIndexedName("name", func(c *catalog.Client) string { return c.Name }),
 			listing.ByName("address", func(c *catalog.Client) string { return c.Address }),
 			listing.ByCreation("", clientMeta),
 			listing.ByChange(clientMeta),
@@ -164,7 +164,7 @@ func applyClientCommand(c *rest.Call, cmd fsm.Command) (Client, error) {
 }
 
 func getClient(c *rest.Call) (Client, error) {
-	if row := rest.SeenOnServer(c, "client", fsm.ServerClient, foreign.Client); row != nil {
+	if row := rest.FindRemote(c, "client", fsm.ServerClient, foreign.Client); row != nil {
 		return showClient(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -239,7 +239,7 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Address:   in.Address,
 		Labels:    in.Labels,
 		Copies:    in.Copies,
-		Placement: in.Placement.Command(),
+		Placement: in.Placement.ToStored(),
 		Parallel:  in.Parallel,
 	})
 }
@@ -272,7 +272,7 @@ func (in *ClientInput) setPlacement(cmd *catalog.NewClient) error {
 		cmd.Copies = *in.Copies
 	}
 
-	change := in.Placement.Command()
+	change := in.Placement.ToStored()
 	cmd.Placement = change.Of(fsm.Placement{})
 	return nil
 }

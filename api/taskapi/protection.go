@@ -35,12 +35,12 @@ func ListProtection(a *rest.API, r rest.Route) {
 		}
 
 		all := protection.Of(in)
-		by := make(map[string]*protection.Client, len(all))
+		byID := make(map[string]*protection.Client, len(all))
 		for i := range all {
-			by[all[i].Client.ID] = &all[i]
+			byID[all[i].Client.ID] = &all[i]
 		}
 
-		q, err := protection.Listing(in, by).Read(c.View, c.Query, rest.VisibleOnly[catalog.Client](c))
+		q, err := protection.Listing(in, byID).ParseQuery(c.View, c.Query, rest.VisibleOnly[catalog.Client](c))
 		if err != nil {
 			return ProtectionList{}, err
 		}
@@ -61,7 +61,7 @@ func ListProtection(a *rest.API, r rest.Route) {
 		}
 
 		for _, row := range rows {
-			out.Items = append(out.Items, by[row.ID].Show(in))
+			out.Items = append(out.Items, byID[row.ID].Show(in))
 		}
 
 		return out, nil
@@ -88,7 +88,7 @@ func Protection(a *rest.API, v *fsm.View) (notify.Protection, error) {
 	out := notify.Protection{Clients: len(all)}
 	for _, s := range protection.Statuses() {
 		for i := range all {
-			if all[i].Status == s && !s.Fine() {
+			if all[i].Status == s && !s.NeedsNoAction() {
 				out.Problems = append(out.Problems, all[i].Client.Name+": "+all[i].Reason)
 			}
 		}

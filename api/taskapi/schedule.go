@@ -183,13 +183,13 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 		Right:       access.DataRead,
 		OperationID: "listSchedules",
 		Summary:     "List schedules",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       scheduleTable,
 		Meta:        scheduleMeta,
 		Show:        showSchedule,
 		Foreign:     foreign.All(fsm.ServerSchedule, foreign.Schedule),
 		Redact:      redactSchedule,
-		Sort:        "name",
+		DefaultSort: "name",
 		Filters: []listing.Filter[catalog.Schedule]{
 			rest.ByOrigin(scheduleMeta),
 			listing.Bool("enabled", "Only enabled or only disabled schedules", func(s *catalog.Schedule) bool {
@@ -245,7 +245,7 @@ func applyScheduleCommand(c *rest.Call, cmd fsm.Command) (Schedule, error) {
 }
 
 func getSchedule(c *rest.Call) (Schedule, error) {
-	if row := rest.SeenOnServer(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
+	if row := rest.FindRemote(c, "schedule", fsm.ServerSchedule, foreign.Schedule); row != nil {
 		return rest.ShowTo(c, row, showSchedule, redactSchedule), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -262,7 +262,7 @@ func getSchedule(c *rest.Call) (Schedule, error) {
 func (in *ScheduleInput) command() (*catalogcmd.CreateSchedule, error) {
 	if in.Cron != "" || len(in.Calendar) == 0 {
 		var err error
-		if in.Cron, err = timetable.ReadCron(in.Cron); err != nil {
+		if in.Cron, err = timetable.NormaliseCron(in.Cron); err != nil {
 			return nil, err
 		}
 	}
@@ -314,7 +314,7 @@ func (in *ScheduleChange) command() (*catalogcmd.UpdateSchedule, error) {
 	}
 
 	if in.Cron != nil && *in.Cron != "" {
-		expression, err := timetable.ReadCron(*in.Cron)
+		expression, err := timetable.NormaliseCron(*in.Cron)
 		if err != nil {
 			return nil, err
 		}

@@ -90,7 +90,7 @@ func showTask(_ *rest.API, v *fsm.View, t *catalog.Task) Task {
 		Level:     string(t.Level),
 		Retention: model.Retention(t.Retention),
 		Enabled:   t.Enabled,
-		Nodes:     naming.NodesOf(v, t),
+		Nodes:     naming.TaskNodes(v, t),
 		Conduct:   model.ShowTaskOptions(&t.TaskOptions),
 		Origin:    rest.OriginOf(v, t.ID),
 	}
@@ -108,11 +108,11 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 		Right:       access.DataRead,
 		OperationID: "listTasks",
 		Summary:     "List tasks",
-		Streams:     true,
+		HasTopic:    true,
 		Table:       taskTable,
 		Meta:        taskMeta,
 		Show:        showTask,
-		Sort:        "name",
+		DefaultSort: "name",
 		Foreign:     foreign.All(fsm.ServerTask, foreign.Task),
 		Filters: []listing.Filter[catalog.Task]{
 			rest.ByOrigin(taskMeta),
@@ -121,10 +121,10 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 			}),
 			rest.ByClient("client", func(t *catalog.Task, key string) bool { return t.Client == key }),
 			{
-				Name:    "schedule",
-				Summary: "Id or name of the schedule",
-				Index:   "schedule",
-				Named:   true,
+				Name:        "schedule",
+				Summary:     "Id or name of the schedule",
+				Index:       "schedule",
+				KeyedByName: true,
 				Key: func(v *fsm.View, value string) (string, error) {
 					if s, ok := v.Schedules.Find(value); ok {
 						return s.ID, nil
@@ -135,16 +135,18 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 
 					return "", rest.Invalid("schedule", "no schedule %q", value)
 				},
-				HasIn: func(v *fsm.View, t *catalog.Task, key string) bool {
+				HasInView: func(v *fsm.View, t *catalog.Task, key string) bool {
 					m, ok := v.RemoteObjects.Get(t.ID)
 					return t.Schedule == key || ok && slices.Contains(m.Schedules, key)
 				},
 			},
 		},
 		Orders: []listing.Order[catalog.Task]{
-			listing.ByLabel("name", func(t *catalog.Task) string { return t.Name }),
-			listing.ByText("client", func(v *fsm.View, t *catalog.Task) string { return naming.Client(v, t.Client) }),
-			listing.ByText("schedule", func(v *fsm.View, t *catalog.Task) string {
+			listing.ByIndexedName("name", func(t *catalog.Task) string { return t.Name }),
+			listing.ByComputedText("client", func(v *fsm.View, t *catalog.Task) string {
+				return naming.Client(v, t.Client)
+			}),
+			listing.ByComputedText("schedule", func(v *fsm.View, t *catalog.Task) string {
 				return naming.Schedule(v, t.Schedule)
 			}),
 			listing.ByName("level", func(t *catalog.Task) string { return string(t.Level) }),
@@ -153,7 +155,7 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 			listing.ByCreation("", taskMeta),
 			listing.ByChange(taskMeta),
 		},
-		Texts: func(v *fsm.View, q string) func(t *catalog.Task) bool {
+		MatchRelated: func(v *fsm.View, q string) func(t *catalog.Task) bool {
 			clients := naming.ClientsLike(v, q)
 			return func(t *catalog.Task) bool { return clients[t.Client] }
 		},
@@ -180,7 +182,7 @@ func applyTaskCommand(c *rest.Call, cmd fsm.Command) (Task, error) {
 }
 
 func getTask(c *rest.Call) (Task, error) {
-	if row := rest.SeenOnServer(c, "task", fsm.ServerTask, foreign.Task); row != nil {
+	if row := rest.FindRemote(c, "task", fsm.ServerTask, foreign.Task); row != nil {
 		return showTask(c.API, c.View, row), c.MustSee(c.View.GuardsOf(row))
 	}
 
@@ -197,7 +199,7 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 		return Task{}, err
 	}
 
-	conduct, err := in.options(c)
+	taskOptions, err := in.options(c)
 	if err != nil {
 		return Task{}, err
 	}
@@ -212,7 +214,7 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 		Schedule:    in.Schedule,
 		Disabled:    in.Enabled != nil && !*in.Enabled,
 		Nodes:       in.Nodes,
-		TaskOptions: conduct,
+		TaskOptions: taskOptions,
 	})
 }
 

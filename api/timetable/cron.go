@@ -11,9 +11,9 @@ import (
 	"bcm/api/problem"
 )
 
-// ReadCron returns a cron expression in a form that all versions of the managers understand.
+// NormaliseCron returns a cron expression in a form that all versions of the managers understand.
 // It refuses expressions that are invalid, never come due or contain a time zone.
-func ReadCron(text string) (string, error) {
+func NormaliseCron(text string) (string, error) {
 	if strings.Contains(text, "TZ=") {
 		return "", problem.Invalid("cron", "%q contains a time zone; use the field zone for it", text)
 	}

@@ -24,7 +24,7 @@ func TestReadCron(t *testing.T) {
 		"0 0 * * 2,7":         "0 0 * * 2,0",
 		"0 0 2-6/2 * 3":       "0 0 2-6/2 * 3",
 	} {
-		got, err := ReadCron(text)
+		got, err := NormaliseCron(text)
 		if err != nil || got != want {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
@@ -41,7 +41,7 @@ func TestReadCron(t *testing.T) {
 		"":                       "cannot be read",
 		"0 0 * * 1-8":            "cannot be read",
 	} {
-		got, err := ReadCron(text)
+		got, err := NormaliseCron(text)
 		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
@@ -59,7 +59,7 @@ func TestCronOfOtherSchedulers(t *testing.T) {
 		"0 22-4/2 * * *":                  "22-23,0-4",
 		"*-*-* 02:30:00":                  "use a calendar",
 	} {
-		_, err := ReadCron(text)
+		_, err := NormaliseCron(text)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}

@@ -11,10 +11,10 @@ import (
 
 // Next returns the next time after now at which a schedule starts tasks, or nil if there
 // is none.
-func Next(s *catalog.Schedule, now time.Time) *time.Time { return Slots(s)(now) }
+func Next(s *catalog.Schedule, now time.Time) *time.Time { return NextFunc(s)(now) }
 
-// Slots returns a function that answers like [Next], and parses the schedule only once.
-func Slots(s *catalog.Schedule) func(now time.Time) *time.Time {
+// NextFunc returns a function that answers like [Next], and parses the schedule only once.
+func NextFunc(s *catalog.Schedule) func(now time.Time) *time.Time {
 	slots, err := s.Slots()
 	if err != nil || !s.Enabled || s.Zone == "" { // the zone is empty if a server does not report it
 		return func(time.Time) *time.Time { return nil }
