@@ -16,7 +16,7 @@ import (
 func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 	row := &audit.Event{
 		Meta: Meta{
-			ID:        fmt.Sprintf("%016x-%05x", tx.Index, tx.Seq),
+			ID:        fmt.Sprintf("%016x-%05x", tx.Index, tx.EntryInRecord),
 			CreatedAt: tx.At,
 			UpdatedAt: tx.At,
 			Index:     tx.Index,
@@ -32,7 +32,7 @@ func (tx *Tx) RecordEntry(e Entry, refused *Error) {
 	}
 
 	tx.AppendEvent(row)
-	for i, n := range tx.Notes {
+	for i, n := range tx.ExtraAuditRows {
 		more := *row
 		more.ID = fmt.Sprintf("%s-%05x", row.ID, i)
 		more.Object = n.object
@@ -46,7 +46,7 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 	row.Detail = check.Truncate(row.Detail, audit.MaxDetail)
 	newest := tx.Events.Last()
 	last := newest
-	if tx.Version() >= trailsSince {
+	if tx.Version() >= splitTrailSince {
 		row.Trail = trailOf(row.By)
 		last = tx.newestEvent(row.Trail)
 	}
@@ -58,7 +58,7 @@ func (tx *Tx) AppendEvent(row *audit.Event) {
 
 	row.Chain = row.ChainHash(before)
 	tx.Events.Set(row)
-	if tx.Version() >= trailsSince {
+	if tx.Version() >= splitTrailSince {
 		tx.trimEvents(newest)
 		return
 	}
@@ -86,8 +86,8 @@ func (v *View) VerifyChain() (rows int, broken string) {
 	return rows, ""
 }
 
-// trailsSince is the version from which on the audit trail has parts.
-const trailsSince = 2
+// splitTrailSince is the first version in which users and the grid have separate audit trails.
+const splitTrailSince = 2
 
 // trailOf returns the part for the actions of an author.
 func trailOf(by string) audit.Trail {
@@ -128,7 +128,7 @@ func (t *Tables) oldestEvent(trail audit.Trail) *audit.Event {
 func (t *Tables) CountEvents(trail audit.Trail) int { return t.Events.Count("trail", string(trail)) }
 
 // trimEvents drops the rows of the audit trail that are beyond its limits. It does so only
-// once for several entries.
+// once every [audit.TrimEvery] entries of the log.
 func (tx *Tx) trimEvents(before *audit.Event) {
 	if before == nil || before.Index/audit.TrimEvery == tx.Index/audit.TrimEvery {
 		return
@@ -171,7 +171,7 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 // AuditReach returns how far back the audit trail goes for the actions of people, and for those
 // of nodes and plans.
 func (v *View) AuditReach() (people, grid audit.Reach) {
-	if v.Version() < trailsSince {
+	if v.Version() < splitTrailSince {
 		all := v.reachOf(v.oldestEvent(audit.MixedTrail), v.Events.Len() >= audit.MaxGridEvents)
 		return all, all
 	}
@@ -239,8 +239,9 @@ func (tx *Tx) WriteTombstone(o audit.Object) {
 	}
 }
 
-// recoverNames takes the names of objects that older versions have removed from the audit trail.
-func (tx *Tx) recoverNames() {
+// backfillTombstones writes tombstones for objects that older versions removed. It finds their
+// names in the audit trail.
+func (tx *Tx) backfillTombstones() {
 	for e := range tx.Events.All() {
 		if e.Result == "" && e.Object.Name != "" {
 			tx.WriteTombstone(e.Object)

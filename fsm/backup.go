@@ -16,7 +16,7 @@ func (v *View) LastBackupDeletedAt(client string) (at Time) {
 	}
 
 	for b := range v.Backups.By("deleted", client) {
-		if b.Was == Succeeded || b.Was == Warning {
+		if b.StatusBeforeDeletion == Succeeded || b.StatusBeforeDeletion == Warning {
 			at = max(at, b.UpdatedAt)
 		}
 	}
@@ -124,8 +124,7 @@ func (t *Tables) TaskZone(task *catalog.Task) string {
 	return "UTC"
 }
 
-// HasWriter reports whether an active run writes into the repository without holding its
-// lease.
+// HasWriter reports whether a backup, or a job that needs no lease, is writing to the repository.
 func (t *Tables) HasWriter(r *catalog.Repository) bool {
 	for j := range t.Jobs.By("open", r.ID) {
 		if j.Kind.Writes() && !j.Kind.Maintains() && j.Status.Live() {

@@ -73,8 +73,8 @@ func (t *Tables) CertificateTarget(id string) (sesamstate.CertificateTarget, err
 	return sesamstate.CertificateTarget{Node: n, Server: s}, nil
 }
 
-// CertificateTargets yields the servers or managers whose certificates are renewed in the same
-// waves: the servers for [grid.RoleSesam], the managers for [grid.RoleManager].
+// CertificateTargets yields the nodes whose certificates are renewed as one group, a wave. A role
+// names the wave: the servers for [grid.RoleSesam], the managers for [grid.RoleManager].
 func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.CertificateTarget] {
 	return func(yield func(sesamstate.CertificateTarget) bool) {
 		if wave == grid.RoleManager {
@@ -96,7 +96,8 @@ func (t *Tables) CertificateTargets(wave string) iter.Seq[sesamstate.Certificate
 	}
 }
 
-// RenewalLimit returns how many certificates of a wave may be renewed at the same time.
+// RenewalLimit returns how many certificates of a wave may be renewed at the same time. For wave,
+// see [Tables.CertificateTargets].
 func (t *Tables) RenewalLimit(wave string) int {
 	n := t.Servers.Len()
 	if wave == grid.RoleManager {

@@ -13,7 +13,7 @@ import (
 type ClaimNode struct {
 	ID       string `cbor:"id"`
 	Instance string `cbor:"instance"`
-	Before   string `cbor:"before,omitempty"` // the previous instance with its directory
+	Before   string `cbor:"before,omitempty"` // id of the instance that used the same data directory before
 	// the previous instance has certainly ended: it ran in the same directory, and the host has not
 	// been restarted since
 	Ended bool   `cbor:"ended,omitempty"`
@@ -42,7 +42,7 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 		return "", err
 	}
 
-	tooLong := len(c.Instance) > check.MaxName || len(c.Before) > check.MaxName || len(c.Place) > grid.MaxPlace
+	tooLong := len(c.Instance) > check.MaxName || len(c.Before) > check.MaxName || len(c.Place) > grid.MaxLocationBytes
 	if c.Instance == "" || tooLong {
 		return "", invalidField("instance", "an id is needed, and no text may be too long")
 	}

@@ -39,7 +39,7 @@ type Result struct {
 type CommandKind struct {
 	Name      string
 	Since     int          // version of the stored formats that introduced it
-	Right     access.Right // that a user needs; "" when users may not use it
+	Right     access.Right // the right that a user needs; "" when users may not use it
 	Authors   string       // other authors that may use it: any of "node plan system"
 	New       func() Command
 	Unaudited bool // a successful command writes no audit row
@@ -59,8 +59,8 @@ func DefineCommand[C any, P interface {
 	}
 }
 
-// Routine marks a command that is frequent and only reports a routine status.
-func (k CommandKind) Routine() CommandKind {
+// WithoutAudit marks a frequent command whose success writes no audit row.
+func (k CommandKind) WithoutAudit() CommandKind {
 	k.Unaudited = true
 	return k
 }

@@ -5,7 +5,7 @@
 // sesamstate and alerting. The commands are above it, in fsm/command, because one command may
 // change tables of any area. Package machine applies them.
 //
-// It gives two guarantees:
+// The package gives two guarantees:
 //
 //   - The state after an entry depends only on the state before it and on the entry.
 //     Commands use no clock, random numbers, environment, files or network. Such

@@ -90,7 +90,7 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 		return []audit.Object{{Noun: catalog.ScheduleSchema.Name, ID: r.ID}}
 	case *catalog.Backup:
 		if r.Repository == "" { // a server made it
-			return t.guardsOfRun(r.Node, r.Task)
+			return t.guardsOfServerRun(r.Node, r.Task)
 		}
 
 		all := append(t.guardsOfClient(r.Client), audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.Repository})
@@ -160,15 +160,15 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 		}
 		return all
 	case ServerResult:
-		return t.guardsOfRun(m.Server, m.Parent)
+		return t.guardsOfServerRun(m.Server, m.Parent)
 	}
 
 	return nil
 }
 
-// guardsOfRun returns the guards of a run of a server. When its task is gone, the client is
+// guardsOfServerRun returns the guards of a run of a server. When its task is gone, the client is
 // not known, and all access lists apply.
-func (t *Tables) guardsOfRun(server, task string) []audit.Object {
+func (t *Tables) guardsOfServerRun(server, task string) []audit.Object {
 	if m, ok := t.RemoteObject(server, ServerTask, task); ok {
 		return t.guardsOfRemote(m)
 	}
@@ -211,14 +211,14 @@ func (t *Tables) guardsOfClient(id string) []audit.Object {
 func (t *Tables) guardsOfRepository(id string) []audit.Object {
 	all := []audit.Object{{Noun: catalog.RepositorySchema.Name, ID: id}}
 	if t.Clients.Count("repository", id) == 1 {
-		all = append(all, t.clientsWithin(id)...)
+		all = append(all, t.clientsOfRepository(id)...)
 	}
 	return all
 }
 
-// clientsWithin returns the clients whose data a repository has. Reading all of the data
+// clientsOfRepository returns the clients whose data a repository has. Reading all of the data
 // requires access to each of them.
-func (t *Tables) clientsWithin(repository string) (all []audit.Object) {
+func (t *Tables) clientsOfRepository(repository string) (all []audit.Object) {
 	for c := range t.Clients.By("repository", repository) {
 		all = append(all, audit.Object{Noun: catalog.ClientSchema.Name, ID: c.ID})
 	}
@@ -227,12 +227,12 @@ func (t *Tables) clientsWithin(repository string) (all []audit.Object) {
 
 // GuardsWithin returns the objects whose access lists apply to all data in a repository.
 func (t *Tables) GuardsWithin(repository string) []audit.Object {
-	return append(t.clientsWithin(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
+	return append(t.clientsOfRepository(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
 }
 
 func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 	if j.Launch != nil {
-		return t.guardsOfRun(j.Server, j.Launch.Task)
+		return t.guardsOfServerRun(j.Server, j.Launch.Task)
 	}
 	if b, ok := t.Backups.Get(j.Backup); ok {
 		return t.GuardsOf(b)

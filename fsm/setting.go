@@ -92,10 +92,10 @@ func (t *Tables) readSetting(name string, to any) {
 }
 
 // Epoch returns the recovery epoch of the cluster.
-func (t *Tables) Epoch() uint64 { return t.Counter(RecoveryEpoch) }
+func (t *Tables) Epoch() uint64 { return t.NumberSetting(RecoveryEpoch) }
 
-// Counter returns the value of a setting that is a number, 0 when it was never set.
-func (t *Tables) Counter(name string) uint64 {
+// NumberSetting returns the value of a setting that is a number, 0 when it was never set.
+func (t *Tables) NumberSetting(name string) uint64 {
 	s, ok := t.Settings.Get(name)
 	if !ok {
 		return 0
@@ -150,4 +150,4 @@ const RecoveryAction = "cluster.recover"
 // Generation identifies the cluster since its last recovery. It is the recovery epoch that
 // began then, 0 when there was no recovery. Managers of an older generation are no longer
 // members.
-func (t *Tables) Generation() uint64 { return t.Counter(GenerationSetting) }
+func (t *Tables) Generation() uint64 { return t.NumberSetting(GenerationSetting) }

@@ -10,17 +10,17 @@ import (
 // State has the tables that commands change, and publishes views of them. Only one goroutine may
 // call Begin, Publish and Replace; any may read views.
 type State struct {
-	Work     *Tables
-	now      atomic.Pointer[View]     // the newest view
-	prefetch atomic.Pointer[prefetch] // a snapshot that will soon replace the state
+	Writable   *Tables
+	newestView atomic.Pointer[View]     // the newest view
+	prefetch   atomic.Pointer[prefetch] // a snapshot that will soon replace the state
 }
 
 // NewState returns an empty state.
 func NewState() *State {
-	s := &State{Work: NewTables()}
-	s.now.Store(&View{
+	s := &State{Writable: NewTables()}
+	s.newestView.Store(&View{
 		Tables: NewTables(),
-		next:   make(chan struct{}),
+		stale:  make(chan struct{}),
 		caches: new(sync.Map),
 	})
 
@@ -35,28 +35,28 @@ func (v *View) Fork() *State {
 	}
 
 	first := *v
-	first.next = make(chan struct{})
+	first.stale = make(chan struct{})
 	first.caches = new(sync.Map)
 
-	s := &State{Work: &work}
-	s.now.Store(&first)
+	s := &State{Writable: &work}
+	s.newestView.Store(&first)
 	return s
 }
 
 // Now returns the newest view without waiting.
-func (s *State) Now() *View { return s.now.Load() }
+func (s *State) Now() *View { return s.newestView.Load() }
 
 // View returns a view that contains the entry at index, and waits until that entry is
 // applied. For index zero it returns the newest view at once.
 func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 	for {
-		v := s.now.Load()
+		v := s.newestView.Load()
 		if v.Index >= index {
 			return v, nil
 		}
 
 		select {
-		case <-v.next:
+		case <-v.stale:
 		case <-ctx.Done():
 			return nil, fmt.Errorf("waiting for index %d, at %d: %w", index, v.Index, ctx.Err())
 		}
@@ -67,12 +67,12 @@ func (s *State) View(ctx context.Context, index uint64) (*View, error) {
 // Views show the changes after [State.Publish].
 func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
 	return &Tx{
-		Tables:   s.Work,
-		Index:    index,
-		At:       at,
-		By:       by,
-		prefetch: &s.prefetch,
-		Seq:      seq,
+		Tables:        s.Writable,
+		Index:         index,
+		At:            at,
+		By:            by,
+		prefetch:      &s.prefetch,
+		EntryInRecord: seq,
 	}
 }
 
@@ -83,32 +83,32 @@ func (s *State) Publish(index, term uint64, at Time) {
 		Index:  index,
 		Term:   term,
 		At:     at,
-		Tables: s.Work.snapshot(old.Tables),
-		next:   make(chan struct{}),
+		Tables: s.Writable.snapshot(old.Tables),
+		stale:  make(chan struct{}),
 		caches: old.caches,
 	}
 	if v.ReplacedAtIndex() > old.Index {
 		v.caches = new(sync.Map)
 	}
 
-	s.now.Store(v)
-	close(old.next)
+	s.newestView.Store(v)
+	close(old.stale)
 }
 
 // Replace replaces the whole state by a view from [ReadSnapshot], which must not be used
 // afterwards.
 func (s *State) Replace(v *View) {
-	s.Work = v.Tables
+	s.Writable = v.Tables
 	old := s.Now()
-	s.now.Store(&View{
+	s.newestView.Store(&View{
 		Index:  v.Index,
 		At:     v.At,
-		Tables: s.Work.snapshot(NewTables()),
-		next:   make(chan struct{}),
+		Tables: s.Writable.snapshot(NewTables()),
+		stale:  make(chan struct{}),
 		caches: new(sync.Map),
 	})
 
-	close(old.next)
+	close(old.stale)
 }
 
 // Cache returns the value of type T that the views of one state share, for results that take long

@@ -17,13 +17,13 @@ type Tx struct {
 	At    Time
 	By    string // author, as in [Entry]
 
-	prefetch *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
-	Seq      int                       // entries already applied at this index
-	undo     []func()
-	Object   audit.Object    // object of the audit row
-	Detail   string          // detail of the audit row
-	Granted  *audit.Event    // audit row of an approved change, in the name of its author
-	Notes    []extraAuditRow // further audit rows, for other objects
+	prefetch        *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
+	EntryInRecord   int                       // position of the entry in its log record, from 0
+	undo            []func()
+	Object          audit.Object    // object of the audit row
+	Detail          string          // detail of the audit row
+	GrantedAuditRow *audit.Event    // audit row of an approved change, in the name of its author
+	ExtraAuditRows  []extraAuditRow // further audit rows, for other objects
 }
 
 // extraAuditRow is a further audit row of an entry, for one of several objects.
@@ -34,7 +34,7 @@ type extraAuditRow struct {
 
 // AddAuditRow adds an audit row for another object that the entry has changed.
 func (tx *Tx) AddAuditRow(o audit.Object, detail string) {
-	tx.Notes = append(tx.Notes, extraAuditRow{o, detail})
+	tx.ExtraAuditRows = append(tx.ExtraAuditRows, extraAuditRow{o, detail})
 }
 
 // Put stores a row, in place of the one with its id if there is one, and sets its Meta.
@@ -91,7 +91,7 @@ func (tx *Tx) Rollback() {
 	tx.undo = nil
 	tx.Object = audit.Object{}
 	tx.Detail = ""
-	tx.Notes = nil
+	tx.ExtraAuditRows = nil
 }
 
 // AuthorUser returns the author if it is a user, nil if it is a node, a plan or the system.

@@ -49,7 +49,7 @@ func (c *RaiseVersion) Apply(tx *Tx) (string, error) {
 	}
 
 	Put(tx, tx.Settings, &Setting{Meta{ID: VersionSetting}, strconv.AppendInt(nil, int64(c.To), 10)})
-	tx.recoverNames()
+	tx.backfillTombstones()
 	return VersionSetting, nil
 }
 

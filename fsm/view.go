@@ -53,8 +53,8 @@ type Tables struct {
 	Tombstones       Table[audit.Tombstone]
 }
 
-// noun is the type of a row.
-type noun interface {
+// rowType is implemented by a pointer to each type of row.
+type rowType interface {
 	NewTable() table.Any
 }
 
@@ -86,10 +86,10 @@ func (t *Tables) StoredTables() []table.Any {
 	return slices.DeleteFunc(t.List(), func(t table.Any) bool { return t.IntroducedIn() > active })
 }
 
-// Nouns returns an empty row of each table, in the order of [Tables.List].
-func Nouns() (all []noun) {
+// EmptyRows returns an empty row of each table, in the order of [Tables.List].
+func EmptyRows() (all []rowType) {
 	for field := range reflect.TypeFor[Tables]().Fields() {
-		all = append(all, table.NewRow(field.Type).(noun))
+		all = append(all, table.NewRow(field.Type).(rowType))
 	}
 
 	return all
@@ -103,7 +103,7 @@ func (t *Tables) setTable(position int, to table.Any) {
 // NewTables returns an empty state.
 func NewTables() *Tables {
 	t := new(Tables)
-	for i, each := range Nouns() {
+	for i, each := range EmptyRows() {
 		t.setTable(i, each.NewTable())
 	}
 
@@ -130,12 +130,12 @@ type View struct {
 	Term  uint64 // raft's term of that entry, 0 when it came from a snapshot
 	At    Time   // the time of that entry
 	*Tables
-	next   chan struct{}
+	stale  chan struct{}
 	caches *sync.Map // see [Cache]; nil in a view that was read from a file
 }
 
 // Stale returns a channel that is closed when there is a newer state.
-func (v *View) Stale() <-chan struct{} { return v.next }
+func (v *View) Stale() <-chan struct{} { return v.stale }
 
 // Digest identifies the state: it is equal on all replicas at one index, and different for
 // different states. Texts for people, such as those of errors, do not count, because
@@ -175,7 +175,7 @@ func ReadSnapshot(r io.Reader) (*View, error) {
 		Index:  head.Index,
 		At:     head.At,
 		Tables: t,
-		next:   make(chan struct{}),
+		stale:  make(chan struct{}),
 	}, nil
 }
 

@@ -18,7 +18,7 @@ type ACL struct {
 	GroupIDs   []string `cbor:"groups,omitempty"`
 }
 
-// ACLExemptRank is the rank from which on access lists don't apply.
+// ACLExemptRank is the lowest rank to which access lists don't apply.
 const ACLExemptRank = 80
 
 // ACLSchema describes the table and its indexes.

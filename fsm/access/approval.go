@@ -14,7 +14,7 @@ type Approval struct {
 	Kind      string       `cbor:"kind"` // of the command
 	Body      []byte       `cbor:"body"` // the encoded command, as in [fsm.Entry]
 	Object    audit.Object `cbor:"object"`
-	Reason    string       `cbor:"reason"` // what would be lost
+	Reason    string       `cbor:"reason"` // describes what the change would destroy
 	Status    Decision     `cbor:"status"`
 	ExpiresAt table.Time   `cbor:"expires_at"`
 	DecidedBy string       `cbor:"decided_by,omitempty"`
@@ -24,7 +24,7 @@ type Approval struct {
 // Decision is the state of an approval.
 type Decision string
 
-// The decisions. Expired is never stored; [Approval.At] works it out.
+// The decisions. Expired is never stored; [Approval.StatusAt] derives it.
 const (
 	Pending Decision = "pending"
 	Granted Decision = "granted"

@@ -15,7 +15,7 @@ type Control struct {
 	At   table.Time `cbor:"at"`
 }
 
-// EffectsSince is the version of the stored formats from which on the effects of a command decide
-// which rights it needs, and approvals need two independent accounts. Older logs contain changes
-// that these rules refuse.
-const EffectsSince = 7
+// EffectChecksSince is the first version of the stored formats in which the effects of a command
+// decide which rights it needs, and approvals need two independent accounts. Older logs contain
+// changes that these rules refuse.
+const EffectChecksSince = 7

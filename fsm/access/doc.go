@@ -1,3 +1,3 @@
-// Package access has the nouns that decide who may do what: users, groups, rights, tokens, access
-// lists and approvals.
+// Package access defines the rows that decide who may do what: users, groups, rights, tokens,
+// access lists and approvals.
 package access

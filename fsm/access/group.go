@@ -23,7 +23,7 @@ type Group struct {
 	// when they log in to a SEP sesam server; sorted.
 	External []string `cbor:"external,omitempty"`
 
-	Controls []Control `cbor:"controls,omitempty" since:"7"` // who has given its members more rights
+	Controls []Control `cbor:"controls,omitempty" since:"7"` // the users who raised its rights or its rank
 }
 
 // GroupSchema describes the table and its indexes.
@@ -59,14 +59,14 @@ const (
 
 // Bounds on the external groups of one group.
 const (
-	MaxExternal     = 64
-	maxExternalName = MaxRemoteName
+	MaxExternalGroups = 64
+	maxExternalName   = MaxRemoteName
 )
 
 // CheckExternal returns an error for names that no group of a directory can have.
 func (g *Group) CheckExternal() error {
-	if len(g.External) > MaxExternal {
-		return errcode.InvalidField("external", "at most %d", MaxExternal)
+	if len(g.External) > MaxExternalGroups {
+		return errcode.InvalidField("external", "at most %d", MaxExternalGroups)
 	}
 
 	if len(g.External) > 0 && g.ServerName() == "" {
@@ -99,17 +99,17 @@ func IsExternalName(name string) bool {
 func (g *Group) ServerName() string {
 	switch {
 	case g.Predefined:
-		return ServerGroups[g.ID]
-	case IsServerGroup(g.Name):
+		return PredefinedServerGroups[g.ID]
+	case IsBuiltInServerGroup(g.Name):
 		return ""
 	}
 
 	return g.Name
 }
 
-// IsServerGroup reports whether every server has a group of that name.
-func IsServerGroup(group string) bool {
-	for _, serverName := range ServerGroups {
+// IsBuiltInServerGroup reports whether every server has a group of that name.
+func IsBuiltInServerGroup(group string) bool {
+	for _, serverName := range PredefinedServerGroups {
 		if strings.EqualFold(serverName, group) {
 			return true
 		}
@@ -118,16 +118,16 @@ func IsServerGroup(group string) bool {
 	return false
 }
 
-// Limits on what is stored of a server.
+// Limits on the objects that the cluster stores for a SEP sesam server.
 const (
 	MaxRemoteDoc     = 4 << 10 // bytes of a document; an object with a larger one is stored without it
-	MaxRemoteObjects = 50_000  // objects
+	MaxRemoteObjects = 50_000  // per server
 	MaxRemoteName    = 512
 )
 
-// ServerGroups has the names that the predefined groups have on servers, by id. Auditors
+// PredefinedServerGroups has the names that the predefined groups have on servers, by id. Auditors
 // have no counterpart there.
-var ServerGroups = map[string]string{
+var PredefinedServerGroups = map[string]string{
 	SuperusersID:     "SUPERUSER",
 	"administrators": "ADMIN",
 	"operators":      "OPERATOR",

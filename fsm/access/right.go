@@ -73,9 +73,9 @@ func (a Access) Need(r Right, object string) error {
 		a.User, r, object, JoinOrNone(a.Groups))
 }
 
-// NeedAccount returns an error when the user may not act on a server under the cluster's
+// NeedClusterAccount returns an error when the user may not act on a server under the cluster's
 // account, which may change the server's users too.
-func (a Access) NeedAccount(server string) error {
+func (a Access) NeedClusterAccount(server string) error {
 	if err := a.Need(NodesWrite, "node "+server); err != nil {
 		return err
 	}

@@ -21,21 +21,22 @@ const (
 type Token struct {
 	table.Meta
 	Kind      TokenKind  `cbor:"kind"`
-	Name      string     `cbor:"name,omitempty"` // what it is for, as its author says
+	Name      string     `cbor:"name,omitempty"` // a description by its author
 	Hash      []byte     `cbor:"hash"`
 	User      string     `cbor:"user,omitempty"`  // id of the user for whom it acts
-	Roles     []string   `cbor:"roles,omitempty"` // that a node may join with
+	Roles     []string   `cbor:"roles,omitempty"` // the roles that a joining node may have
 	Uses      int        `cbor:"uses,omitempty"`  // how many nodes may join
 	Used      int        `cbor:"used,omitempty"`  // how many have joined
 	ExpiresAt table.Time `cbor:"expires_at"`
 	Revoked   bool       `cbor:"revoked,omitempty"`
 	// created by somebody else than the user, while approvals were required
-	Lent   bool       `cbor:"lent,omitempty"`
-	SeenAt table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
+	CreatedByOther bool       `cbor:"lent,omitempty"`
+	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
 
-	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // the client whose own agent joins with it
+	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
 
-	Holders []string `cbor:"holders,omitempty" since:"7"` // names of other users who may have its secret; see [Control]
+	// names of other users who may have its secret; see [Control]
+	SecretHolders []string `cbor:"holders,omitempty" since:"7"`
 }
 
 // Bounds on tokens.

@@ -20,11 +20,11 @@ type User struct {
 	Origin   string   `cbor:"origin"`
 	Password string   `cbor:"password"` // argon2id hash, in PHC format
 
-	// HandledAt is when somebody else last set the password, enabled the user or changed
+	// ChangedByOtherAt is when somebody else last set the password, enabled the user or changed
 	// the groups, while approvals were required.
-	HandledAt table.Time `cbor:"handled_at,omitempty"`
+	ChangedByOtherAt table.Time `cbor:"handled_at,omitempty"`
 
-	Controls []Control `cbor:"controls,omitempty" since:"7"` // who else may be able to use the account
+	Controls []Control `cbor:"controls,omitempty" since:"7"` // other users who may be able to use the account
 }
 
 // UserSchema describes the table and its indexes.

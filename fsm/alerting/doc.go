@@ -1,3 +1,3 @@
-// Package alerting has the nouns of notifications: receivers, queued messages, and the alerts that
-// they were told about.
+// Package alerting defines the rows for notifications: receivers, queued messages, and the alerts
+// that were sent or silenced.
 package alerting

@@ -13,7 +13,7 @@ type Notification struct {
 	table.Meta
 	Receiver string             `cbor:"receiver"` // id
 	Type     NotificationType   `cbor:"type"`
-	Alerts   []NotifiedAlert    `cbor:"alerts,omitempty"` // that it is about
+	Alerts   []NotifiedAlert    `cbor:"alerts,omitempty"` // the alerts that it reports
 	Report   string             `cbor:"report,omitempty"` // the text of a daily report
 	Status   NotificationStatus `cbor:"status"`
 	Failures int                `cbor:"failures,omitempty"`
@@ -40,7 +40,7 @@ const (
 	ReportNotification   NotificationType = "report"
 )
 
-// NotificationStatus says how far a notification is.
+// NotificationStatus is the delivery status of a notification.
 type NotificationStatus string
 
 // The statuses of notifications.
@@ -87,7 +87,7 @@ func (*Notification) NewTable() table.Any { return table.New(NotificationSchema)
 type KnownAlert struct {
 	table.Meta               // ID: see [AlertID]
 	Told       []string      `cbor:"told,omitempty"` // ids of receivers with a notification about it, sorted
-	Got        []string      `cbor:"got,omitempty"`  // those to whom it has been delivered, sorted
+	Got        []string      `cbor:"got,omitempty"`  // ids of receivers that got the notification, sorted
 	Silence    *AlertSilence `cbor:"silence,omitempty"`
 }
 

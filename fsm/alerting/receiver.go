@@ -61,6 +61,6 @@ func (r *Receiver) Check() error {
 	return r.Rule.Check()
 }
 
-// MailServerSetting is the name of the setting that holds the mail server, and the place for which
-// its password is sealed.
+// MailServerSetting is the name of the setting that holds the mail server, and the context for
+// which its password is sealed.
 const MailServerSetting = "mail.server"

@@ -94,7 +94,7 @@ const (
 type Reach struct {
 	Since table.Time // time of the oldest row; 0 when there is none
 	Index uint64     // all rows after this index exist; 0 means all that were ever written
-	Full  bool       // it has as many rows as it may have, which shortens it
+	Full  bool       // the row limit is reached, so old rows are dropped early
 }
 
 // ObjectIn returns the row of a table with that id or name.

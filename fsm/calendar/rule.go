@@ -25,7 +25,7 @@ var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 // Weekdays returns the names of the days of a week in the order of [time.Weekday].
 func Weekdays() []string { return slices.Clone(weekdays) }
 
-// Check returns an error for a rule that cannot hold.
+// Check returns an error for an invalid rule.
 func (r *Rule) Check() error {
 	switch {
 	case r.Day < -1 || r.Day > 31:
@@ -64,7 +64,7 @@ func TimeOfDay(text string) (time.Duration, error) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, err
 }
 
-// matchesDay reports whether the rule holds on a day.
+// matchesDay reports whether the rule selects a day.
 func (r *Rule) matchesDay(day time.Time) bool {
 	ends := day.AddDate(0, 0, 1).Month() != day.Month()
 	switch {
@@ -86,7 +86,7 @@ func (r *Rule) matchesDay(day time.Time) bool {
 // rules is a calendar as a [cron.Schedule] in wall-clock time.
 type rules []Rule
 
-// Next returns the first moment after t at which a rule holds. The longest gap is eight
+// Next returns the first moment after t that matches a rule. The longest gap is eight
 // years, between two 29ths of February.
 func (rs rules) Next(t time.Time) time.Time {
 	day := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC)

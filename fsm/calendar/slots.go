@@ -15,10 +15,10 @@ import (
 // schedule that runs every hour instead follows elapsed time: it runs whenever the clock
 // shows its minute.
 type Slots struct {
-	spec  cron.Schedule
-	zone  *time.Location
-	every time.Duration // of @every; 0 otherwise
-	wall  bool          // slots are computed in wall-clock time
+	spec          cron.Schedule
+	zone          *time.Location
+	every         time.Duration // of @every; 0 otherwise
+	usesWallClock bool          // slots are computed in wall-clock time
 }
 
 // Zone returns the time zone of the schedule.
@@ -31,7 +31,7 @@ const allHours = 1<<24 - 1
 // day of the month and the weekday both have to match.
 const anyDay = 1 << 63
 
-// HasDaySteps reports whether a cron expression restricts days by steps over all, such as */2.
+// HasDaySteps reports whether a cron expression selects days with a step, such as */2.
 func HasDaySteps(expression string) bool {
 	fields := strings.Fields(expression)
 	return len(fields) == 5 && (strings.HasPrefix(fields[2], "*/") || strings.HasPrefix(fields[4], "*/"))
@@ -48,9 +48,9 @@ func New(expression string, calendar []Rule, zone string, bothDays bool) (*Slots
 
 	if len(calendar) > 0 {
 		return &Slots{
-			spec: rules(calendar),
-			zone: at,
-			wall: true,
+			spec:          rules(calendar),
+			zone:          at,
+			usesWallClock: true,
 		}, nil
 	}
 
@@ -64,7 +64,7 @@ func New(expression string, calendar []Rule, zone string, bothDays bool) (*Slots
 	case cron.ConstantDelaySchedule:
 		slots.every = spec.Delay
 	case *cron.SpecSchedule: // it computes in the time zone of its argument
-		slots.wall = spec.Hour&allHours != allHours
+		slots.usesWallClock = spec.Hour&allHours != allHours
 		if bothDays {
 			spec.Dom |= anyDay
 		}
@@ -87,7 +87,7 @@ func (s *Slots) Shared() bool { return s.every == 0 }
 
 // Next returns the first slot after t, zero when there is none.
 func (s *Slots) Next(t time.Time) time.Time {
-	if !s.wall {
+	if !s.usesWallClock {
 		return s.spec.Next(t.In(s.zone)).UTC()
 	}
 

@@ -8,8 +8,8 @@ type Assignment struct {
 	Managers   []string `cbor:"managers"` // backup managers, the preferred first
 	Storages   []string `cbor:"storages"` // storage nodes: the primary, then those with copies
 
-	// Server is the SEP sesam server that gets the client's own requests, "" when none was
-	// assigned.
+	// Server is the SEP sesam server to which the cluster forwards the requests that the client
+	// sends, "" when none was assigned.
 	Server string `cbor:"server,omitempty"`
 }
 

@@ -20,7 +20,7 @@ type Backup struct {
 	Source     *options.Source         `cbor:"source,omitempty"`             // of a backup without a task
 	Commands   *options.CommandOptions `cbor:"commands,omitempty" since:"2"` // of a backup without a task
 	Level      options.Level           `cbor:"level"`
-	Slot       table.Time              `cbor:"slot"`            // scheduled time that it is for
+	Slot       table.Time              `cbor:"slot"`            // the scheduled time; 0 for a manual backup
 	Until      table.Time              `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
 	Snapshot   string                  `cbor:"snapshot,omitempty"`
 	Stats      result.Stats            `cbor:"stats"`
@@ -29,15 +29,15 @@ type Backup struct {
 	// what is suspicious about the result, until a person accepts it
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
 	// status of a deleted backup before its deletion
-	Was run.Status `cbor:"was,omitempty" since:"2"`
+	StatusBeforeDeletion run.Status `cbor:"was,omitempty" since:"2"`
 	Protection
 }
 
 // Result is how the run ended, also when the backup was deleted since. Until it ends, it is the
 // status.
 func (b *Backup) Result() run.Status {
-	if b.Status == run.Deleted && b.Was != "" {
-		return b.Was
+	if b.Status == run.Deleted && b.StatusBeforeDeletion != "" {
+		return b.StatusBeforeDeletion
 	}
 	return b.Status
 }
@@ -63,7 +63,7 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		// backups that can be restored, and deleted backups, by client
 		table.ByText("restorable", func(b *Backup) *string { return &b.Client }, (*Backup).IsGood),
 		table.ByText("deleted", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {
-			return b.Status == run.Deleted && b.Was != ""
+			return b.Status == run.Deleted && b.StatusBeforeDeletion != ""
 		}),
 		// unfinished runs by task
 		table.ByText("open", func(b *Backup) *string { return &b.Task }, func(b *Backup) bool {

@@ -1,3 +1,3 @@
-// Package catalog has the nouns of backups: clients, tasks, schedules, repositories and their
+// Package catalog defines the rows for backups: clients, tasks, schedules, repositories and their
 // copies, backups and jobs.
 package catalog

@@ -6,7 +6,7 @@ package catalog
 // paths of that machine.
 type Enrolment struct {
 	Client   string       `cbor:"client,omitempty"`   // id of an existing client, which keeps its data
-	New      *NewClient   `cbor:"new,omitempty"`      // otherwise
+	New      *NewClient   `cbor:"new,omitempty"`      // the client to create instead
 	Schedule *NewSchedule `cbor:"schedule,omitempty"` // for the task, unless there is one of that name
 	Task     *NewTask     `cbor:"task,omitempty"`     // nil for none
 }

@@ -25,8 +25,8 @@ type Job struct {
 	AssignedAt table.Time   `cbor:"assigned_at,omitempty"`
 	Stats      result.Stats `cbor:"stats"`
 
-	// The fields of single kinds. The encoding of a job doesn't show which payload a field belongs
-	// to.
+	// Each payload has the fields of one kind of job. The encoding of a job doesn't show which
+	// payload a field belongs to.
 	RestorePayload
 	VerifyPayload
 	DrillPayload
@@ -86,7 +86,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 	},
 })
 
-// unfinishedJobIndexes returns the indexes of the unfinished jobs of single kinds.
+// unfinishedJobIndexes returns the indexes that each hold the unfinished jobs of one kind.
 func unfinishedJobIndexes() (all []table.Index[Job]) {
 	for _, r := range JobKinds {
 		if r.unfinishedIndex != "" {

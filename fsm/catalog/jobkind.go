@@ -26,8 +26,7 @@ const (
 	ScrubJob JobKind = "scrub"
 	// ForgetJob removes the snapshot of a deleted backup from its repository.
 	ForgetJob JobKind = "forget"
-	// LaunchJob makes a SEP sesam server run one of its tasks, and follow it to the
-	// end.
+	// LaunchJob makes a SEP sesam server run one of its tasks, and waits for the result.
 	LaunchJob JobKind = "launch"
 	// SyncJob changes a SEP sesam server to what the cluster wants.
 	SyncJob JobKind = "sync"
@@ -47,11 +46,11 @@ type jobRule struct {
 	SingleAttempt bool   // it is not tried again when its node is lost
 	AgentMayRun   bool   // a client's own agent may run it for that client, when the author names it
 	needsLease    bool   // holds the repository's lease, which one job has at a time
-	// for the repository, on the storages that it reads from; nil when it reads from none
+	// Permissions are what the job may do with its repository on storages; nil means nothing.
 	Permissions []grant.Permission
 
-	// unfinishedIndex is an index of the unfinished jobs of the kind, by the field that key
-	// returns.
+	// unfinishedIndex is an index of the unfinished jobs of the kind, by the field that
+	// indexKey returns.
 	unfinishedIndex string
 	indexKey        func(*Job) *string
 }

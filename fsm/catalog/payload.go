@@ -13,7 +13,7 @@ import (
 // CopyPayload has the fields that only copies of repositories need.
 type CopyPayload struct {
 	Trim   Trim `cbor:"trim,omitempty"`
-	Repair bool `cbor:"repair,omitempty"` // it only brings back what its storage has lost
+	Repair bool `cbor:"repair,omitempty"` // copy only the blobs that the target storage has lost
 }
 
 // Trim is what a copy does with blobs that its source no longer has.
@@ -33,8 +33,8 @@ type DrillPayload struct {
 }
 
 const (
-	// MaxProof bounds a report's certificate and signature together, in bytes.
-	MaxProof = 8 << 10
+	// MaxProofBytes bounds a report's certificate and signature together, in bytes.
+	MaxProofBytes = 8 << 10
 	// KeepReports is how long the reports of drills are kept.
 	KeepReports = 400 * setting.Day
 )
@@ -75,7 +75,7 @@ type Launch struct {
 
 // SyncPayload has the fields that only syncs need.
 type SyncPayload struct {
-	Revision uint64        `cbor:"revision,omitempty"` // that the server gets
+	Revision uint64        `cbor:"revision,omitempty"` // the revision to which the job brings the server
 	Steps    []remote.Step `cbor:"steps,omitempty"`
 }
 

@@ -28,8 +28,8 @@ type RepositoryCopy struct {
 	Error      string     `cbor:"error,omitempty"`       // why it failed
 
 	// Only of a primary that was rolled back to an older image:
-	Heal string `cbor:"heal,omitempty" since:"2"` // storage from which it gets the missing data
-	// data that was stored after this and until LostTo is on no storage
+	Heal string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
+	// No storage has the data that was written after LostFrom and until LostTo.
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`
 }

@@ -8,8 +8,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// Kept says whether a backup is kept, and why.
-type Kept struct {
+// RetentionDecision says whether a backup is kept, and why.
+type RetentionDecision struct {
 	Backup  *Backup
 	Keep    bool
 	Reasons []string // such as "daily 3 of 7"; empty when the backup is not kept
@@ -17,7 +17,12 @@ type Kept struct {
 
 // ApplyRetention says for each good backup of a task, the newest first, whether a retention keeps
 // it at a moment; see [options.Retention.Keep].
-func ApplyRetention(r options.Retention, newestFirst []*Backup, zone *time.Location, at table.Time) []Kept {
+func ApplyRetention(
+	r options.Retention,
+	newestFirst []*Backup,
+	zone *time.Location,
+	at table.Time,
+) []RetentionDecision {
 	seen := make([]options.Candidate, len(newestFirst))
 	for i, b := range newestFirst {
 		seen[i] = options.Candidate{
@@ -28,9 +33,9 @@ func ApplyRetention(r options.Retention, newestFirst []*Backup, zone *time.Locat
 		}
 	}
 
-	kept := make([]Kept, len(newestFirst))
+	kept := make([]RetentionDecision, len(newestFirst))
 	for i, reasons := range r.Keep(seen, zone, at.Time()) {
-		kept[i] = Kept{newestFirst[i], len(reasons) > 0, reasons}
+		kept[i] = RetentionDecision{newestFirst[i], len(reasons) > 0, reasons}
 	}
 
 	return kept

@@ -16,7 +16,7 @@ type Schedule struct {
 	table.Meta
 	Name     string          `cbor:"name"`
 	Cron     string          `cbor:"cron"`               // "" with a calendar
-	Calendar []calendar.Rule `cbor:"calendar,omitempty"` // it names a slot when any of the rules does
+	Calendar []calendar.Rule `cbor:"calendar,omitempty"` // a time is a slot if any rule matches it
 	Zone     string          `cbor:"zone"`               // an IANA name
 	// how long after a slot its runs may start; 0 means no limit
 	Window      time.Duration `cbor:"window,omitempty"`

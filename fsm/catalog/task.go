@@ -22,7 +22,7 @@ type Task struct {
 	LastSlot            table.Time `cbor:"last_slot"`
 	options.TaskOptions `cbor:"conduct,omitzero"`
 
-	// last change of the source that may leave out more
+	// when the source was last changed so that it may cover fewer files
 	NarrowedAt     table.Time             `cbor:"narrowed_at,omitempty" since:"6"`
 	CleanupFailure *result.CleanupFailure `cbor:"cleanup_failure,omitempty" since:"6"` // until the next success
 }

@@ -15,10 +15,10 @@ type Warnings struct {
 
 // Limits on the stored warnings.
 const (
-	KeepWarnings   = 10_000 // runs; the oldest are dropped first
-	MaxWarnings    = 50     // of one run
-	MaxWarning     = 1 << 9 // bytes of one
-	MaxAllWarnings = 8 << 10
+	MaxRunsWithWarnings   = 10_000 // the oldest are dropped first
+	MaxWarningsPerRun     = 50
+	MaxWarningBytes       = 1 << 9
+	MaxWarningBytesPerRun = 8 << 10
 )
 
 // WarningsSchema describes the table and its indexes.
@@ -39,9 +39,9 @@ type WarningList struct {
 
 // Bounds on lists of warnings.
 const (
-	MaxAllPacked = 32 << 20 // bytes of all lists; the oldest are dropped first
-	MaxMissing   = 5        // paths that are named
-	minPacked    = 1 << 10  // bytes; smaller lists count as much
+	MaxTotalListBytes = 32 << 20 // bytes of all lists; the oldest are dropped first
+	MaxMissingPaths   = 5        // how many missing paths a list names
+	minListBytes      = 1 << 10  // a smaller list counts as this size
 )
 
 // WarningListSchema describes the table and its indexes.
@@ -54,5 +54,5 @@ var WarningListSchema = table.Define(table.Schema[WarningList]{
 // NewTable returns an empty table for these rows.
 func (*WarningList) NewTable() table.Any { return table.New(WarningListSchema) }
 
-// Size returns how much a list counts towards [MaxAllPacked].
-func (w *WarningList) Size() int { return max(len(w.Packed), minPacked) }
+// Size returns how much a list counts towards [MaxTotalListBytes].
+func (w *WarningList) Size() int { return max(len(w.Packed), minListBytes) }

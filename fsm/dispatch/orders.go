@@ -93,7 +93,7 @@ func ServerAccess(v *fsm.View, s *sesamstate.SesamServer) fsm.ServerAccess {
 		Sealed:      s.Password,
 		Fingerprint: s.Fingerprint,
 		Via:         s.Via,
-		Said:        s.Said,
+		Said:        s.LoginIndex,
 	}
 	if n, ok := v.Nodes.Get(s.ID); ok {
 		a.Name = n.Name

@@ -64,7 +64,7 @@ type ACME struct {
 	Account     []byte            `cbor:"account,omitempty"`     // private key, sealed under "acme/account"
 	Tokens      map[string]string `cbor:"tokens,omitempty"`      // of the current challenges, by domain
 	Certificate *Certificate      `cbor:"certificate,omitempty"` // the newest; its key is sealed under "acme/ID"
-	Failures    int               `cbor:"failures,omitempty"`    // in a row, to get the next certificate
+	Failures    int               `cbor:"failures,omitempty"`    // consecutive failures to get the next certificate
 	RetryAt     table.Time        `cbor:"retry_at,omitempty"`
 	Error       string            `cbor:"error,omitempty"` // of the last attempt
 }

@@ -1,2 +1,2 @@
-// Package grid has the nouns of the grid itself: nodes, their roles and their certificates.
+// Package grid defines the rows for the grid itself: nodes, their roles and their certificates.
 package grid

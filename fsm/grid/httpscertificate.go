@@ -12,7 +12,7 @@ import (
 // manager.
 type PairState struct {
 	Certificate string     `cbor:"certificate,omitempty"` // id of the certificate in use
-	Failures    int        `cbor:"failures,omitempty"`    // in a row, to install the next one
+	Failures    int        `cbor:"failures,omitempty"`    // consecutive failures to install the next certificate
 	RetryAt     table.Time `cbor:"retry_at,omitempty"`    // earliest time of the next automatic renewal
 	Error       string     `cbor:"error,omitempty"`       // of the last attempt
 }
@@ -34,7 +34,7 @@ func (p *PairState) Fail(at table.Time, why string) {
 	p.Error = why
 }
 
-// InstallRetryDelay returns how long a server is left alone after so many failures in a row.
+// InstallRetryDelay returns the pause before the next installation, after consecutive failures.
 func InstallRetryDelay(failures int) time.Duration {
 	return backoff.Delay(time.Hour, setting.Day, failures)
 }

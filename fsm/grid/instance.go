@@ -2,8 +2,8 @@ package grid
 
 import "bcm/fsm/errcode"
 
-// MaxPlace bounds the description of a process, in bytes.
-const MaxPlace = 300
+// MaxLocationBytes bounds the description of a process, in bytes.
+const MaxLocationBytes = 300
 
 // InstanceHeader is the header of a node's requests that identifies the process.
 const InstanceHeader = "Bcm-Instance"

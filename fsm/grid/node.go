@@ -40,7 +40,7 @@ type Node struct {
 	Status    NodeStatus        `cbor:"status"`
 	Reason    string            `cbor:"reason,omitempty"` // why it is degraded
 	Mode      NodeMode          `cbor:"mode"`
-	Drained   bool              `cbor:"drained,omitempty"` // it is draining and has nothing left
+	Drained   bool              `cbor:"drained,omitempty"` // it is draining and has no runs, clients or data left
 	Site      string            `cbor:"site,omitempty"`
 	Labels    map[string]string `cbor:"labels,omitempty"`
 	Addresses Addresses         `cbor:"addresses"`
@@ -49,10 +49,10 @@ type Node struct {
 	Understands int             `cbor:"understands"`
 	LastSeen    table.Time      `cbor:"last_seen"`
 	Capacity    result.Capacity `cbor:"capacity"`
-	Slots       int             `cbor:"slots"`              // runs that it does at once
+	Slots       int             `cbor:"slots"`              // how many runs it can carry out at once
 	Parallel    int             `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
 	Certificate string          `cbor:"certificate"`
-	NotAfter    table.Time      `cbor:"not_after"`     // end of its certificate
+	NotAfter    table.Time      `cbor:"not_after"`     // when its certificate expires
 	Pair        PairState       `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
 	// of a manager: the entrances that it could not open, with the reasons
 	Closed map[int]string `cbor:"closed,omitempty"`

@@ -73,8 +73,8 @@ func CheckRoles(names, allowed []string) error {
 // Has reports whether the node has the role.
 func (n *Node) Has(role string) bool { return slices.Contains(n.Roles, role) }
 
-// EffectiveRole returns the role in which the node would carry out an order for a role: the own
-// agent of a client does the work of a backup manager, for that client.
+// EffectiveRole returns the role in which the node would carry out an order for a role: a
+// client's own agent does the work of a backup manager, for that client.
 func (n *Node) EffectiveRole(role string) string {
 	if role == RoleBackupManager && n.Has(RoleClient) {
 		return RoleClient
@@ -91,7 +91,7 @@ func (n *Node) CanActAs(role string) bool {
 // Ready reports whether the node can get new work in the role.
 func (n *Node) Ready(role string) bool { return n.Has(role) && n.Mode == Active && n.Up() }
 
-// WhyUnready returns why the node gets nothing new in a role, "" when it may.
+// WhyUnready returns why the node gets no new work in a role, "" when it can get some.
 func (n *Node) WhyUnready(role string) string {
 	switch {
 	case !n.Has(role):

@@ -20,10 +20,10 @@ type Instances struct {
 // with one identity, one of their directories is a copy of the other. The first process
 // acts for the node, and the other one is refused.
 type Instance struct {
-	ID    string `cbor:"id"`
-	Place string `cbor:"place,omitempty"` // host, address and directory, for people
-	Since Time   `cbor:"since"`
-	Heard Time   `cbor:"heard,omitempty"` // last contact; only recorded when it matters for copies
+	ID          string `cbor:"id"`
+	Place       string `cbor:"place,omitempty"` // host, address and directory, for people
+	Since       Time   `cbor:"since"`
+	LastContact Time   `cbor:"heard,omitempty"` // only recorded when it matters for detecting copies
 }
 
 // Copy is a process that runs with the identity of a node at the same time as the
@@ -31,8 +31,8 @@ type Instance struct {
 type Copy struct {
 	Instance
 	Refused bool `cbor:"refused,omitempty"` // the other process has been in contact since
-	// since when it has been asking while the other process is silent; 0 when that is not so
-	Alone Time `cbor:"alone,omitempty"`
+	// when it began to claim the node while the acting process was silent; 0 if that one is active
+	UnopposedSince Time `cbor:"alone,omitempty"`
 }
 
 // How long the other process must have been silent before a process takes over the node.
@@ -50,9 +50,9 @@ const (
 	// offlineMarkGrace is how long after the last contact with a process the mark of its node as
 	// offline may still be outdated.
 	offlineMarkGrace = 30 * time.Second
-	// recordCopiesEvery is how often it is recorded that a copy still asks.
+	// recordCopiesEvery is how often the last contact of a refused copy is recorded.
 	recordCopiesEvery = 2 * time.Minute
-	// keepCopies is how long a copy is kept that no longer asks.
+	// keepCopies is how long a copy is remembered after its last contact.
 	keepCopies         = 24 * time.Hour
 	maxDirectoryCopies = 8
 )
@@ -60,7 +60,7 @@ const (
 // Claim is the request of a process to act for its node.
 type Claim struct {
 	Instance string
-	Before   string // the previous instance with its directory
+	Before   string // id of the instance that used the same data directory before
 	Ended    bool   // the previous instance has certainly ended
 	Place    string
 }
@@ -80,7 +80,7 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 		entry = next.Copies[position]
 	}
 
-	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.Heard)) > offlineMarkGrace
+	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.LastContact)) > offlineMarkGrace
 	restarted := n.Instance != nil && c.Ended && c.Before == n.Instance.ID
 	if n.Instance == nil || restarted || entry.mayTakeOver(gone, now) {
 		if position >= 0 {
@@ -105,11 +105,11 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 		}
 	}
 
-	if entry.Alone == 0 && (!entry.Refused || gone) {
-		entry.Alone = now
+	if entry.UnopposedSince == 0 && (!entry.Refused || gone) {
+		entry.UnopposedSince = now
 	}
-	if entry.Refused && now.Sub(entry.Heard) > recordCopiesEvery {
-		entry.Heard = now
+	if entry.Refused && now.Sub(entry.LastContact) > recordCopiesEvery {
+		entry.LastContact = now
 	}
 	if entry == before {
 		return next, false
@@ -130,30 +130,30 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 func (c Copy) mayTakeOver(gone bool, now Time) bool {
 	switch {
 	case c.Refused:
-		return c.Alone != 0 && now.Sub(c.Alone) >= refusedTakeoverDelay
+		return c.UnopposedSince != 0 && now.Sub(c.UnopposedSince) >= refusedTakeoverDelay
 	case gone:
 		return true
 	}
 
-	return c.Alone != 0 && now.Sub(c.Alone) >= takeoverDelay
+	return c.UnopposedSince != 0 && now.Sub(c.UnopposedSince) >= takeoverDelay
 }
 
 // recordAlive records a sign of life of the process that acts for the node. All others that have
-// asked until then run at the same time.
+// claimed the node before are refused, because they run at the same time.
 func (n *Instances) recordAlive(now Time) (changed bool) {
 	for i := range n.Copies {
 		c := &n.Copies[i]
-		if c.Alone != 0 && now.Sub(c.Alone) >= aliveAfter {
-			c.Alone = 0
+		if c.UnopposedSince != 0 && now.Sub(c.UnopposedSince) >= aliveAfter {
+			c.UnopposedSince = 0
 			c.Refused = true
 			changed = true
-			c.Heard = max(c.Heard, c.Since)
+			c.LastContact = max(c.LastContact, c.Since)
 		}
 	}
 
 	if changed {
 		entry := *n.Instance
-		entry.Heard = now
+		entry.LastContact = now
 		n.Instance = &entry
 	}
 
@@ -162,7 +162,9 @@ func (n *Instances) recordAlive(now Time) (changed bool) {
 
 // dropCopies drops copies that no longer ask, and the oldest ones when there are too many.
 func (n *Instances) dropCopies(now Time) {
-	n.Copies = slices.DeleteFunc(n.Copies, func(c Copy) bool { return now.Sub(max(c.Heard, c.Since)) > keepCopies })
+	n.Copies = slices.DeleteFunc(n.Copies, func(c Copy) bool {
+		return now.Sub(max(c.LastContact, c.Since)) > keepCopies
+	})
 	if extra := len(n.Copies) - maxDirectoryCopies; extra > 0 {
 		n.Copies = slices.Delete(n.Copies, 0, extra)
 	}
@@ -182,7 +184,7 @@ func (n *Instances) CopyOf(instance string) *Copy {
 // RefusedCopies returns the copies that have asked recently and were refused.
 func (n *Instances) RefusedCopies(now Time) (all []Copy) {
 	for _, c := range n.Copies {
-		if c.Refused && now.Sub(c.Heard) < 3*recordCopiesEvery {
+		if c.Refused && now.Sub(c.LastContact) < 3*recordCopiesEvery {
 			all = append(all, c)
 		}
 	}

@@ -94,7 +94,7 @@ func managersEnv(t *testing.T, managers int) *testEnv {
 
 func TestCancelCertificateOfManager(t *testing.T) {
 	l := managersEnv(t, 1)
-	tx := &fsm.Tx{Tables: l.state.Work}
+	tx := &fsm.Tx{Tables: l.state.Writable}
 	fsm.Put(tx, tx.Jobs, &catalog.Job{
 		Meta:   fsm.Meta{ID: "j"},
 		Run:    fsm.Run{Status: fsm.Queued},

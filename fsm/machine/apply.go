@@ -35,7 +35,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 
 	if audited {
 		tx.RecordEntry(e, refused)
-		if refused == nil && tx.Granted != nil {
+		if refused == nil && tx.GrantedAuditRow != nil {
 			recordGranted(tx)
 		}
 	}
@@ -84,7 +84,7 @@ func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 
 	why := ""
 	d, ok := cmd.(fsm.Destructive)
-	if ok && tx.Granted == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
+	if ok && tx.GrantedAuditRow == nil && tx.AuthorUser() != nil && tx.ApprovalRule().Required {
 		why = d.DestructiveReason(tx)
 	}
 
@@ -96,12 +96,12 @@ func applyCommand(tx *fsm.Tx, cmd fsm.Command) (string, error) {
 	return id, err
 }
 
-// syncedSums returns the checksums of everything that servers get.
+// syncedSums returns the checksums of the tables that are synced to SEP sesam servers.
 func syncedSums(tx *fsm.Tx) [4]table.Sum {
 	return [4]table.Sum{tx.Users.Sum(), tx.Groups.Sum(), tx.ACLs.Sum(), tx.Credentials.Sum()}
 }
 
-// updateRevision begins a new revision when something that servers get has changed.
+// updateRevision begins a new revision when one of the synced tables has changed.
 func updateRevision(tx *fsm.Tx, before [4]table.Sum) {
 	if tx.Servers.Len() > 0 && syncedSums(tx) != before {
 		sesamcmd.NewRevision(tx)

@@ -134,16 +134,16 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 	return &a, authorize(tx, kindsByName[a.Kind])
 }
 
-// handledSince reports whether, since a moment, somebody else has changed a user's password or
-// groups, enabled the user, created a token for them, or changed one of their groups.
-func handledSince(tx *fsm.Tx, u *access.User, since fsm.Time) bool {
+// changedByOtherSince reports whether, since a moment, somebody else has changed a user's password
+// or groups, enabled the user, created a token for them, or changed one of their groups.
+func changedByOtherSince(tx *fsm.Tx, u *access.User, since fsm.Time) bool {
 	for t := range tx.Tokens.By("user", u.ID) {
-		if t.Lent && t.CreatedAt > since {
+		if t.CreatedByOther && t.CreatedAt > since {
 			return true
 		}
 	}
 
-	return u.HandledAt > since || slices.ContainsFunc(u.Groups, func(id string) bool {
+	return u.ChangedByOtherAt > since || slices.ContainsFunc(u.Groups, func(id string) bool {
 		g, ok := tx.Groups.Get(id)
 		return ok && !g.Predefined && g.UpdatedAt > since
 	})
@@ -170,7 +170,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 			a.ID)
 	}
 
-	if handledSince(tx, u, a.CreatedAt) {
+	if changedByOtherSince(tx, u, a.CreatedAt) {
 		return "", fsm.Errorf(fsm.Denied,
 			"since approval %s was requested, somebody else has set the password of user %s, "+
 				"created a token for them, "+
@@ -191,7 +191,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 
 	granter := tx.By
 	tx.By = a.By
-	tx.Granted = &audit.Event{By: a.By, Action: a.Kind}
+	tx.GrantedAuditRow = &audit.Event{By: a.By, Action: a.Kind}
 	if err := authorize(tx, kindsByName[a.Kind]); err != nil {
 		return "", err
 	}
@@ -199,8 +199,8 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	tx.Granted.Object = tx.Object
-	tx.Granted.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
+	tx.GrantedAuditRow.Object = tx.Object
+	tx.GrantedAuditRow.Detail = fmt.Sprintf("granted by %s as approval %s; %s", granter, a.ID, tx.Detail)
 	tx.By = granter
 	tx.Object = audit.Object{}
 	tx.Detail = a.Reason
@@ -261,12 +261,12 @@ func checkIndependent(tx *fsm.Tx, a *access.Approval, granter *access.User) erro
 // recordGranted writes the audit row of a change that the entry made in the name of another
 // user.
 func recordGranted(tx *fsm.Tx) {
-	tx.Granted.Meta = fsm.Meta{
-		ID:        fmt.Sprintf("%016x-%05x-granted", tx.Index, tx.Seq),
+	tx.GrantedAuditRow.Meta = fsm.Meta{
+		ID:        fmt.Sprintf("%016x-%05x-granted", tx.Index, tx.EntryInRecord),
 		CreatedAt: tx.At,
 		UpdatedAt: tx.At,
 		Index:     tx.Index,
 	}
 
-	tx.AppendEvent(tx.Granted)
+	tx.AppendEvent(tx.GrantedAuditRow)
 }

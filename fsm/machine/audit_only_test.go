@@ -132,7 +132,7 @@ func TestWarningsAreKept(t *testing.T) {
 	})
 
 	w, ok := l.view().Warnings.Get("live")
-	if !ok || len(w.Texts) != catalog.MaxWarnings || w.Texts[49] != long[49] {
+	if !ok || len(w.Texts) != catalog.MaxWarningsPerRun || w.Texts[49] != long[49] {
 		t.Fatalf("kept: %+v", w)
 	}
 
@@ -147,9 +147,13 @@ func TestWarningsAreKept(t *testing.T) {
 		})
 
 	w, ok = l.view().Warnings.Get("restore")
-	if !ok || len(w.Texts) != 2 || len(w.Texts[0]) != catalog.MaxWarning || len(w.Texts[1]) > catalog.MaxWarning {
+	if !ok ||
+		len(w.Texts) != 2 ||
+		len(w.Texts[0]) != catalog.MaxWarningBytes ||
+		len(w.Texts[1]) > catalog.MaxWarningBytes {
 		t.Fatalf("kept: %+v", w)
 	}
+
 	if l.view().Warnings.Len() != 2 {
 		t.Error("a run without warnings has some")
 	}
@@ -173,14 +177,14 @@ func TestWarningsAreKept(t *testing.T) {
 
 func TestOldWarningsAreDropped(t *testing.T) {
 	l := newTestEnv(t)
-	for i := range catalog.KeepWarnings + 2 {
+	for i := range catalog.MaxRunsWithWarnings + 2 {
 		tx := l.state.Begin(uint64(i+1), 0, l.now, "")
 		catalogcmd.StoreWarnings(tx, fmt.Sprintf("run-%05d", i), []string{"x"})
 	}
 
 	table := l.state.Begin(0, 0, 0, "").Warnings
 	_, ok := table.Get("run-00001")
-	if ok || table.Len() != catalog.KeepWarnings {
+	if ok || table.Len() != catalog.MaxRunsWithWarnings {
 		t.Errorf("%d rows are kept", table.Len())
 	}
 }

@@ -18,8 +18,8 @@ type auditNamer interface {
 	AuditObject() (noun, ref string)
 }
 
-// refusedObject returns what a refused command was about, as far as the command itself says
-// so. It may have been refused before anything was looked up.
+// refusedObject returns the object of a refused command for its audit row. It reads the command's
+// fields, because the command may have been refused before anything was looked up.
 func refusedObject(tx *fsm.Tx, k fsm.CommandKind, cmd fsm.Command) audit.Object {
 	if c, ok := cmd.(*CreateApproval); ok {
 		if held, err := DecodeCommand(fsm.Entry{Kind: c.Kind, Body: c.Body}); err == nil {

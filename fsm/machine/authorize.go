@@ -39,14 +39,14 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 	if !ok {
 		return fsm.Errorf(fsm.Denied, "node %s does not belong to the grid", id)
 	}
-	if n.Has(grid.RoleClient) && !slices.Contains(agentReports, k.Name) {
+	if n.Has(grid.RoleClient) && !slices.Contains(clientAgentCommands, k.Name) {
 		return fsm.Errorf(fsm.Denied, "node %s is the own agent of a client and may not use %s", n.Name, k.Name)
 	}
 
 	return nil
 }
 
-// agentReports are the commands that a client's own agent may use. They are about the node
+// clientAgentCommands are the commands that a client's own agent may use. They are about the node
 // itself and the runs that it has.
-var agentReports = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
+var clientAgentCommands = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
 	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt"}

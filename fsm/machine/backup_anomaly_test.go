@@ -126,7 +126,7 @@ func TestAcceptBackup(t *testing.T) {
 	}
 
 	b = l.backup("odda")
-	if b.Status != fsm.Deleted || b.Was != fsm.Succeeded {
+	if b.Status != fsm.Deleted || b.StatusBeforeDeletion != fsm.Succeeded {
 		t.Errorf("%+v", b)
 	}
 	if _, err := l.try("user:op", &catalogcmd.AcceptBackup{ID: "oddb"}); fsm.CodeOf(err) != fsm.Conflict {

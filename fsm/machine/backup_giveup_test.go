@@ -104,7 +104,7 @@ func TestGiveUpLostData(t *testing.T) {
 	if h.Lost != 0 || h.ScrubbedAt != read || h.Failures != 0 {
 		t.Errorf("after it: %+v", h)
 	}
-	if got := l.view().UsageOf("r4", "s2").Keep; got != usage.AfterLoss {
+	if got := l.view().UsageOf("r4", "s2").KeepReason; got != usage.AfterLoss {
 		t.Errorf("the other copy is kept for the reason %q, want %q", got, usage.AfterLoss)
 	}
 

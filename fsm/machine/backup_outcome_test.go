@@ -81,7 +81,7 @@ func TestWarningLists(t *testing.T) {
 		Paths:   slices.Repeat([]string{strings.Repeat("x", 1000)}, 9),
 	}
 
-	runs := catalog.MaxAllPacked/warninglist.MaxPacked + 3
+	runs := catalog.MaxTotalListBytes/warninglist.MaxPacked + 3
 	for i := range runs {
 		id := fmt.Sprintf("x%04d", i)
 		l.run(id, "x")
@@ -89,7 +89,7 @@ func TestWarningLists(t *testing.T) {
 	}
 
 	lists := l.view().WarningLists
-	if lists.Len() != catalog.MaxAllPacked/warninglist.MaxPacked {
+	if lists.Len() != catalog.MaxTotalListBytes/warninglist.MaxPacked {
 		t.Errorf("%d lists are kept", lists.Len())
 	}
 	if _, ok := lists.Get("x0002"); ok {
@@ -100,8 +100,8 @@ func TestWarningLists(t *testing.T) {
 	if !ok ||
 		last.Count != 7 ||
 		last.Missing != 9 ||
-		len(last.Paths) != catalog.MaxMissing ||
-		len(last.Paths[0]) != catalog.MaxWarning {
+		len(last.Paths) != catalog.MaxMissingPaths ||
+		len(last.Paths[0]) != catalog.MaxWarningBytes {
 		t.Errorf("%v %+v", ok, last)
 	}
 

@@ -30,7 +30,7 @@ func TestChangesAreKeptWithinBounds(t *testing.T) {
 	j, _ := l.view().Jobs.Get("restore")
 	if len(j.Changes) != 2 ||
 		j.Changes[0].Count != 5000 ||
-		len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarning ||
+		len(j.Changes[0].Paths) != 8<<10/catalog.MaxWarningBytes ||
 		j.Changes[1].Count != 2 {
 		t.Errorf("%+v", j.Changes)
 	}

@@ -27,7 +27,7 @@ type requirement struct {
 // the current state, or when the command would leave the cluster unable to undo it.
 func checkEffects(tx *fsm.Tx, cmd fsm.Command) error {
 	by := tx.AuthorUser()
-	if by == nil || tx.Version() < access.EffectsSince {
+	if by == nil || tx.Version() < access.EffectChecksSince {
 		return nil
 	}
 

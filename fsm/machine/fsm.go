@@ -16,9 +16,9 @@ import (
 type FSM struct {
 	*fsm.State
 
-	log    hclog.Logger
-	failed chan error
-	broken error // why nothing is applied any more; only raft's goroutine uses it
+	log      hclog.Logger
+	failed   chan error
+	fatalErr error // why nothing is applied any more; only raft's goroutine uses it
 }
 
 // New returns a state machine with an empty state.
@@ -63,12 +63,12 @@ func (f *FSM) ApplyBatch(records []*raft.Log) []any {
 	var last *raft.Log
 	at := f.Now().At
 	for i, record := range records {
-		if f.broken == nil && record.Type == raft.LogCommand {
+		if f.fatalErr == nil && record.Type == raft.LogCommand {
 			answers[i], at = f.apply(record, at)
 		}
 
-		if f.broken != nil {
-			answers[i] = f.broken
+		if f.fatalErr != nil {
+			answers[i] = f.fatalErr
 			continue
 		}
 
@@ -132,15 +132,15 @@ func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
 }
 
 func (f *FSM) fail(index uint64, at fsm.Time, err error) fsm.Time {
-	f.broken = fmt.Errorf("log index %d: %w", index, err)
-	f.failed <- f.broken // the channel has room for this single error
+	f.fatalErr = fmt.Errorf("log index %d: %w", index, err)
+	f.failed <- f.fatalErr // the channel has room for this single error
 	return at
 }
 
 // Snapshot returns the newest view, for raft to write. It does not block writers.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
-	if f.broken != nil {
-		return nil, f.broken
+	if f.fatalErr != nil {
+		return nil, f.fatalErr
 	}
 	return snapshot{f.Now()}, nil
 }

@@ -64,13 +64,16 @@ func FuzzReadSnapshot(f *testing.F) {
 	l.mustApply("system:x", &catalogcmd.CreateSchedule{ID: "s", Name: "s", Cron: "@daily"})
 	f.Add(body(snapshotOf(f, l.view())))
 
-	f.Add(body(snapshotWith(f, table.Header{Version: fsm.Version, Tables: []table.Extent{{Name: "backups", Rows: 1}}},
+	f.Add(body(snapshotWith(
+		f,
+		table.Header{Version: fsm.Version, Tables: []table.TableSize{{Name: "backups", Rows: 1}}},
 		&catalog.Backup{
 			Meta:     fsm.Meta{ID: "a"},
 			Client:   "c",
 			Storages: []string{"s1"},
 			Run:      fsm.Run{Status: fsm.Running, Node: "n"},
-		})))
+		},
+	)))
 
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, data []byte) {

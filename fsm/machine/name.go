@@ -27,7 +27,7 @@ func checkNewName(cmd fsm.Command) error {
 	_, createsGroup := cmd.(*accesscmd.CreateGroup)
 	_, updatesGroup := cmd.(*accesscmd.UpdateGroup)
 	name := c.NewName()
-	if (createsGroup || updatesGroup) && access.IsServerGroup(name) {
+	if (createsGroup || updatesGroup) && access.IsBuiltInServerGroup(name) {
 		return errcode.InvalidField("name",
 			"must not be %s: every SEP sesam server has a group of that name, with its own rights",
 			name)

@@ -31,8 +31,8 @@ const indexesPerEpoch = 1 << 20
 // epoch. The change is not an entry of the log: the caller writes the returned view to a
 // snapshot, with which a new log begins. After an error, the state must not be used.
 func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
-	if f.broken != nil {
-		return nil, f.broken
+	if f.fatalErr != nil {
+		return nil, f.fatalErr
 	}
 
 	now := f.Now()

@@ -127,10 +127,10 @@ func TestLateTakeOver(t *testing.T) {
 // person.
 func TestTakeOverOfNewObjects(t *testing.T) {
 	l := serverEnv(t)
-	said := l.server().Said
+	said := l.server().LoginIndex
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	s := l.server()
-	if s.Said == said || !s.Sync.Taking {
+	if s.LoginIndex == said || !s.Sync.Taking {
 		t.Errorf("no new look at it is wanted: %+v", s)
 	}
 

@@ -96,7 +96,7 @@ func TestDirectoriesNeedTheRightsOfTheirGroups(t *testing.T) {
 
 func TestBadExternalGroups(t *testing.T) {
 	l := serverEnv(t)
-	many := make([]string, access.MaxExternal+1)
+	many := make([]string, access.MaxExternalGroups+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1)
 	}

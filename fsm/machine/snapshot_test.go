@@ -147,7 +147,7 @@ func snapshotWith(t testing.TB, records ...any) []byte {
 
 // Snapshots of other programs and of newer versions are refused with an error that says so.
 func TestForeignSnapshotIsRefused(t *testing.T) {
-	head := func(version int, tables ...table.Extent) table.Header {
+	head := func(version int, tables ...table.TableSize) table.Header {
 		return table.Header{Version: version, Index: 9, Tables: tables}
 	}
 	row := func(id string) *catalog.Schedule { return &catalog.Schedule{Meta: fsm.Meta{ID: id}, Name: id} }
@@ -163,14 +163,18 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		{
 			name: "a table of a newer version",
 			says: "update this member",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "moons", Rows: 0})),
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "moons", Rows: 0})),
 		},
 		{
 			name: "a table twice",
 			says: "twice",
 			data: snapshotWith(
 				t,
-				head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}, table.Extent{Name: "schedules", Rows: 1}),
+				head(
+					fsm.Version,
+					table.TableSize{Name: "schedules", Rows: 1},
+					table.TableSize{Name: "schedules", Rows: 1},
+				),
 				row("a"),
 				row("b"),
 			),
@@ -178,32 +182,32 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 		{
 			name: "rows out of order",
 			says: "out of order",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("b"), row("a")),
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: 2}), row("b"), row("a")),
 		},
 		{
 			name: "a row twice",
 			says: "out of order",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a"), row("a")),
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: 2}), row("a"), row("a")),
 		},
 		{
 			name: "fewer rows than it says",
 			says: "cannot be read",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 2}), row("a")),
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: 2}), row("a")),
 		},
 		{
 			name: "more rows than it says",
 			says: "end mark",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), row("a"), row("b")),
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: 1}), row("a"), row("b")),
 		},
 		{
 			name: "a field that is not known",
 			says: "cannot be read",
-			data: snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: 1}), map[string]any{
+			data: snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: 1}), map[string]any{
 				"id":   "a",
 				"moon": 1,
 			}),
 		},
-		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.Extent{Name: "schedules", Rows: -1}))},
+		{"absurd rows", "damaged", snapshotWith(t, head(fsm.Version, table.TableSize{Name: "schedules", Rows: -1}))},
 		{"an absurd record", "claims", huge},
 	} {
 		err := restoreInto(t, c.data)

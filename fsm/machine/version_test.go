@@ -193,7 +193,7 @@ func storedFields(t *testing.T, version int) (all []string) {
 	}
 
 	for i, t := range fsm.NewTables().List() {
-		add("table "+t.Name(), t.IntroducedIn(), fsm.Nouns()[i])
+		add("table "+t.Name(), t.IntroducedIn(), fsm.EmptyRows()[i])
 	}
 
 	return slices.Compact(slices.Sorted(slices.Values(all)))

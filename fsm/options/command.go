@@ -40,8 +40,8 @@ type OpenSecret struct {
 }
 
 const (
-	maxSecrets = 50
-	maxSealed  = 8 << 10
+	maxSecrets           = 50
+	maxSealedSecretBytes = 8 << 10
 )
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
@@ -59,7 +59,7 @@ func (o *CommandOptions) Check() error {
 		switch {
 		case !variableName.MatchString(s.Name):
 			return errcode.InvalidField("secrets", "%q can't be the name of an environment variable", s.Name)
-		case s.ID == "" || len(s.Sealed) == 0 || len(s.Sealed) > maxSealed:
+		case s.ID == "" || len(s.Sealed) == 0 || len(s.Sealed) > maxSealedSecretBytes:
 			return errcode.InvalidField("secrets", "%s has no value, or one that is too long", s.Name)
 		}
 	}

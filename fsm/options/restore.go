@@ -67,7 +67,7 @@ const (
 	MaxOnly           = 1000
 	maxPath           = 4 << 10
 	maxTotalPathBytes = 64 << 10 // bytes
-	maxShown          = 1 << 9   // bytes of a bad value that an error repeats
+	maxQuotedBytes    = 1 << 9   // how much of a bad value an error message quotes
 )
 
 // CommonFolder returns the deepest folder that contains all paths, and the paths relative to it.
@@ -124,7 +124,7 @@ func (r *Restore) CheckFor(version int) error {
 	case r.Origin && r.Target != "":
 		return errcode.InvalidField("target", "a restore to the origin has no other target")
 	case !r.Origin && !validTarget:
-		return errcode.InvalidField("target", "%q is not an absolute path", check.Truncate(r.Target, maxShown))
+		return errcode.InvalidField("target", "%q is not an absolute path", check.Truncate(r.Target, maxQuotedBytes))
 	}
 
 	if r.Owners == "number" {
@@ -132,7 +132,7 @@ func (r *Restore) CheckFor(version int) error {
 	}
 	if r.Owners != OwnersByNumber && r.Owners != OwnersByName {
 		return errcode.InvalidField("owners", "%q is neither name nor number",
-			check.Truncate(string(r.Owners), maxShown))
+			check.Truncate(string(r.Owners), maxQuotedBytes))
 	}
 
 	size := 0

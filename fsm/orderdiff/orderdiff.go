@@ -53,7 +53,7 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 // reports whether a storage has changed, which affects all running backups, and whether the orders
 // of all nodes may differ.
 func markChangedNodes(old, v *fsm.View, nodes map[string]bool) (storageChanged, all bool) {
-	limited := allChangesHarmless(old.Nodes, v.Nodes, func(before, after *grid.Node) bool {
+	limited := everyChange(old.Nodes, v.Nodes, func(before, after *grid.Node) bool {
 		if before != nil && after != nil && sameInOrders(before, after) {
 			return true
 		}
@@ -88,7 +88,7 @@ func eitherHas(a, b *grid.Node, role string) bool {
 // markMonitors adds the nodes that monitor changed servers. It returns false when the changes are
 // not known.
 func markMonitors(old, v *fsm.View, nodes map[string]bool) bool {
-	return allChangesHarmless(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
+	return everyChange(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
 		for _, s := range []*sesamstate.SesamServer{before, after} {
 			if s != nil {
 				nodes[s.Carrier] = true
@@ -102,7 +102,7 @@ func markMonitors(old, v *fsm.View, nodes map[string]bool) bool {
 // markBackupNodes adds the nodes that run changed backups. It returns false when the changes are
 // not known.
 func markBackupNodes(old, v *fsm.View, nodes map[string]bool) bool {
-	return allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
+	return everyChange(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
 		for _, b := range []*catalog.Backup{before, after} {
 			if b != nil && b.Status.Live() {
 				nodes[b.Node] = true
@@ -115,7 +115,7 @@ func markBackupNodes(old, v *fsm.View, nodes map[string]bool) bool {
 
 // onlyAdded reports whether all rows of an older table are unchanged in the newer one.
 func onlyAdded[T any](old, t fsm.Table[T]) bool {
-	return allChangesHarmless(old, t, func(before, _ *T) bool { return before == nil })
+	return everyChange(old, t, func(before, _ *T) bool { return before == nil })
 }
 
 // sameGrants reports whether nothing that the grants of a storage depend on has changed
@@ -138,8 +138,8 @@ func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
 	return sameWriters(old, v, storage) &&
 		sameReaders(old, v, storage) &&
 		sameRepositories(old, v, storage) &&
-		allChangesHarmless(old.RepositoryCopies, v.RepositoryCopies, sameCopies) &&
-		allChangesHarmless(old.Settings, v.Settings, otherSetting)
+		everyChange(old.RepositoryCopies, v.RepositoryCopies, sameCopies) &&
+		everyChange(old.Settings, v.Settings, otherSetting)
 }
 
 // sameWriters reports whether the same attempts of backups write to a storage in both views.
@@ -148,7 +148,7 @@ func sameWriters(old, v *fsm.View, storage *grid.Node) bool {
 		return b != nil && b.Status.Live() && slices.Contains(b.Storages, storage.ID)
 	}
 
-	return allChangesHarmless(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
+	return everyChange(old.Backups, v.Backups, func(before, after *catalog.Backup) bool {
 		reassigned := before != nil && after != nil && before.Fence != after.Fence
 
 		return writes(before) == writes(after) && !reassigned
@@ -161,7 +161,7 @@ func sameReaders(old, v *fsm.View, storage *grid.Node) bool {
 		return j != nil && j.Status.Live() && dispatch.ReadsFrom(view, j, storage.ID)
 	}
 
-	return allChangesHarmless(old.Jobs, v.Jobs, func(before, after *catalog.Job) bool {
+	return everyChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) bool {
 		reassigned := before != nil && after != nil && before.Fence != after.Fence
 
 		return reads(old, before) == reads(v, after) && !reassigned
@@ -173,7 +173,7 @@ func sameRepositories(old, v *fsm.View, storage *grid.Node) bool {
 	stored := func(r *catalog.Repository) bool { return r != nil && slices.Contains(r.Storages, storage.ID) }
 	unlimited := func(r *catalog.Repository) bool { return r == nil || r.Quota == 0 }
 
-	return allChangesHarmless(old.Repositories, v.Repositories, func(before, after *catalog.Repository) bool {
+	return everyChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) bool {
 		switch {
 		case !stored(before) && !stored(after):
 			return true
@@ -187,9 +187,9 @@ func sameRepositories(old, v *fsm.View, storage *grid.Node) bool {
 	})
 }
 
-// allChangesHarmless reports whether same holds for every row that differs between two tables. It
+// everyChange reports whether same returns true for every row that differs between two tables. It
 // returns false when the differences are not known.
-func allChangesHarmless[T any](old, t fsm.Table[T], same func(before, after *T) bool) bool {
+func everyChange[T any](old, t fsm.Table[T], same func(before, after *T) bool) bool {
 	changes, ok := t.Changes(old)
 	if !ok {
 		return false
@@ -212,7 +212,7 @@ func sameReleases(old, v *fsm.View, storage *grid.Node) bool {
 
 	oldHere := func(u *catalog.Usage) bool { return u != nil && u.Old && u.Storage == storage.ID }
 
-	return allChangesHarmless(old.Usages, v.Usages, func(before, after *catalog.Usage) bool {
+	return everyChange(old.Usages, v.Usages, func(before, after *catalog.Usage) bool {
 		return !oldHere(before) && !oldHere(after)
 	})
 }

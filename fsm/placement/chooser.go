@@ -55,10 +55,10 @@ type candidates struct {
 
 // candidate is a node that may be chosen.
 type candidate struct {
-	node   *grid.Node
-	weight float64
-	ready  bool     // may win new clients
-	until  fsm.Time // when it is not ready: how long it keeps its clients
+	node     *grid.Node
+	weight   float64
+	ready    bool     // may win new clients
+	graceEnd fsm.Time // a node that is not ready keeps its clients until then
 }
 
 func (c *Chooser) candidates(role string) (f candidates) {
@@ -69,10 +69,10 @@ func (c *Chooser) candidates(role string) (f candidates) {
 			ready:  n.WhyUnready(role) == "",
 		}
 		if n.Status == grid.Offline && n.Mode == grid.Active {
-			one.until = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
+			one.graceEnd = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
 		}
 
-		if one.ready || one.until > c.now {
+		if one.ready || one.graceEnd > c.now {
 			f.all = append(f.all, one)
 			f.hashes = append(f.hashes, hashOf(n.ID))
 			f.maxWeight = max(f.maxWeight, one.weight)
@@ -96,8 +96,8 @@ func weightOf(n *grid.Node, role string) float64 {
 func (c *Chooser) Next() (next time.Time) {
 	for _, f := range []candidates{c.managers, c.storages} {
 		for _, one := range f.all {
-			if !one.ready && one.until > c.now && (next.IsZero() || one.until.Time().Before(next)) {
-				next = one.until.Time()
+			if !one.ready && one.graceEnd > c.now && (next.IsZero() || one.graceEnd.Time().Before(next)) {
+				next = one.graceEnd.Time()
 			}
 		}
 	}
@@ -161,8 +161,8 @@ func (c *Chooser) Managers(client *catalog.Client) []string {
 func (c *Chooser) Storages(r *catalog.Repository) []string {
 	w := requirementsOf(c.v, r.ID)
 	if r.Filled && len(r.Storages) > 0 {
-		if s := c.replicas(r, w); s.list != nil {
-			return s.list
+		if s := c.replicas(r, w); s.storages != nil {
+			return s.storages
 		}
 	}
 

@@ -12,11 +12,11 @@ import (
 func Emptied(v *fsm.View, r *catalog.Repository) bool {
 	epoch := v.Epoch()
 
-	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).Emptied(epoch)
+	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).PurgedBeforeRestore(epoch)
 }
 
-// MovedTo returns the storage with the most data of an [Emptied] repository, "" if none has
-// reported any since the state was restored.
+// MovedTo returns the storage with the most data of a repository for which [IsPrimaryEmptied] is
+// true, "" if none has reported any since the state was restored.
 func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
@@ -28,9 +28,9 @@ func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 	return storage
 }
 
-// followData makes the storage that has the data of an emptied repository its primary, whatever
-// the requirements are. From there, the data moves like any other.
-func (c *Chooser) followData(r *catalog.Repository, storage string) replicas {
+// replicasAfterLostMove makes the storage that has the data of an emptied repository its primary,
+// whatever the requirements are. From there, the data moves like any other.
+func (c *Chooser) replicasAfterLostMove(r *catalog.Repository, storage string) replicas {
 	list := slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
 		_, known := c.v.Nodes.Get(id)
 		return !known
@@ -38,10 +38,10 @@ func (c *Chooser) followData(r *catalog.Repository, storage string) replicas {
 
 	switch {
 	case !slices.Contains(list, storage):
-		return replicas{list: append(list, storage)}
+		return replicas{storages: append(list, storage)}
 	case c.v.HasCompleteCopy(r, storage):
-		return replicas{list: list, successor: storage}
+		return replicas{storages: list, successor: storage}
 	default:
-		return replicas{list: list}
+		return replicas{storages: list}
 	}
 }

@@ -84,14 +84,14 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 		case s.leaving[n.ID] != "":
 			v.Reason = ReasonLeaving
 			v.Detail = s.leaving[n.ID] + "; its data moves away once the others have all of it"
-		case s.list != nil:
+		case s.storages != nil:
 			v.Detail = "it has the data, or is to get it"
 		}
 
 		return v
 	}
 
-	v.Reason, v.Detail = c.refusal(n, role, w, chosen, s)
+	v.Reason, v.Detail = c.whyNotChosen(n, role, w, chosen, s)
 	return v
 }
 
@@ -108,8 +108,8 @@ func DutyAt(role string, index int) string {
 	return other
 }
 
-// refusal returns why a node was not chosen.
-func (c *Chooser) refusal(
+// whyNotChosen returns why a node was not chosen.
+func (c *Chooser) whyNotChosen(
 	n *grid.Node,
 	role string,
 	w *requirements,
@@ -132,7 +132,7 @@ func (c *Chooser) refusal(
 	if why := w.whyUnmet(n); why != "" {
 		return ReasonConstraint, why
 	}
-	if s.list != nil && s.missing == 0 {
+	if s.storages != nil && s.missing == 0 {
 		return ReasonSettled, "the data is elsewhere and stays there"
 	}
 

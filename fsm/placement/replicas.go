@@ -11,10 +11,10 @@ import (
 
 // replicas say where the data of a repository should be.
 type replicas struct {
-	list      []string          // its storages; nil when all that it had are lost
+	storages  []string          // ids, the primary first; nil when all are lost
 	leaving   map[string]string // storages to leave when the others have all data, with the reasons
 	missing   int               // number of copies for which there is no storage
-	successor string            // a complete storage that stays, when the primary does not
+	successor string            // the storage with a complete copy that replaces a leaving primary
 }
 
 // replicas returns where the data of a repository should be. Its storages keep their order.
@@ -24,7 +24,7 @@ type replicas struct {
 func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	if Emptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
-			return c.followData(r, storage)
+			return c.replicasAfterLostMove(r, storage)
 		}
 	}
 
@@ -35,7 +35,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		n, exists := c.v.Nodes.Get(id)
 		if !exists {
 			if i == 0 && c.v.SuccessorStorage(r) != "" {
-				s.list = r.Storages // first, the successor has to become the primary
+				s.storages = r.Storages // first, the successor has to become the primary
 				return s
 			}
 			continue
@@ -67,7 +67,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		}
 	}
 
-	s.list = list
+	s.storages = list
 	if s.leaving[list[0]] != "" {
 		for _, n := range stay {
 			if s.successor == "" && n.Up() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {

@@ -13,7 +13,7 @@ import (
 // origin, the one that reads the client now. Its errors say how else to get the files.
 func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (string, error) {
 	if wanted == "" && origin {
-		return originOf(v, b)
+		return originNode(v, b)
 	}
 
 	n, isNode := v.Nodes.Find(wanted)
@@ -28,8 +28,8 @@ func RestoreNode(v *fsm.View, b *catalog.Backup, wanted string, origin bool) (st
 	return wanted, nil
 }
 
-// originOf returns the node that reads the source of a backup now.
-func originOf(v *fsm.View, b *catalog.Backup) (string, error) {
+// originNode returns the node that reads the source of a backup now.
+func originNode(v *fsm.View, b *catalog.Backup) (string, error) {
 	c, ok := v.Clients.Get(b.Client)
 	if ok && c.Node != "" {
 		if _, ok := v.Nodes.Get(c.Node); ok {

@@ -65,7 +65,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		only = t.Nodes
 	}
 
-	w := workerWait(v, func(n *grid.Node) bool {
+	w := backupManagerWait(v, func(n *grid.Node) bool {
 		return (len(only) == 0 || slices.Contains(only, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
 	})
 	if w.Text == "" {
@@ -123,7 +123,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 
 	w := Wait{}
 	if j.Wish == "" {
-		w = workerWait(v, func(*grid.Node) bool { return true })
+		w = backupManagerWait(v, func(*grid.Node) bool { return true })
 	} else if w = unavailability(v, j.Wish, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.Wish)
 		if ok && isBusy(v, n) {
@@ -138,7 +138,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	return w
 }
 
-// DataOf returns what people call the data of a backup, for [Unreadable].
+// DataOf returns a phrase such as "the data of web-1", for [WhyUnreadable].
 func DataOf(v *fsm.View, b *catalog.Backup) string {
 	if c, ok := v.Clients.Get(b.Client); ok {
 		return "the data of " + c.Name
@@ -217,8 +217,8 @@ func noStorageWait(v *fsm.View, client *catalog.Client) Wait {
 	return waitf("no storage is available for the data of %s; bcm client explain %s says why", client.Name, client.Name)
 }
 
-// workerWait returns why no backup manager can take a run now. fits selects those that may.
-func workerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
+// backupManagerWait returns why no backup manager can take a run now. fits selects those that may.
+func backupManagerWait(v *fsm.View, fits func(*grid.Node) bool) Wait {
 	var absent Wait
 	eligible, full := 0, 0
 	for n := range v.Nodes.By("role", grid.RoleBackupManager) {

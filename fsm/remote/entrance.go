@@ -52,8 +52,8 @@ func SplitPort(address string) (host, port string) {
 	return address[:i], address[i+1:]
 }
 
-// HostOf returns the host and port of an address.
-func HostOf(address string) string { return strings.TrimPrefix(address, "https://") }
+// HostPort returns the host:port of an https:// address.
+func HostPort(address string) string { return strings.TrimPrefix(address, "https://") }
 
 // IsFingerprint reports whether a text is a SHA-256 in hexadecimal.
 func IsFingerprint(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }

@@ -125,8 +125,7 @@ func SameDrift(a, b []Step) bool {
 	return slices.EqualFunc(a, b, func(a, b Step) bool { return a.Wish == b.Wish && slices.Equal(a.Fields, b.Fields) })
 }
 
-// Wishes returns the hashes of what the cluster wants by the steps, sorted; see
-// [Step.Identify].
+// Wishes returns the sorted hashes that identify the steps; see [Step.Identify].
 func Wishes(steps []Step) (all []uint64) {
 	for i := range steps {
 		all = append(all, steps[i].Wish)
@@ -135,8 +134,8 @@ func Wishes(steps []Step) (all []uint64) {
 	return all
 }
 
-// HasWish reports whether a sorted list of such hashes contains one.
-func HasWish(wishes []uint64, wanted uint64) bool {
+// ContainsHash reports whether a result of [StepHashes] contains a hash.
+func ContainsHash(wishes []uint64, wanted uint64) bool {
 	_, among := slices.BinarySearch(wishes, wanted)
 	return among
 }
@@ -144,5 +143,5 @@ func HasWish(wishes []uint64, wanted uint64) bool {
 // Without returns the steps that are not among others.
 func Without(steps, others []Step) []Step {
 	wishes := Wishes(others)
-	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return HasWish(wishes, s.Wish) })
+	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return ContainsHash(wishes, s.Wish) })
 }

@@ -39,7 +39,7 @@ func (s *SyncState) Compared(revision uint64) bool {
 // The server refused them, or it reported success but did not apply the change.
 func Rejected(steps, tried []Step) []Step {
 	wishes := Wishes(tried)
-	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return !HasWish(wishes, s.Wish) })
+	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return !ContainsHash(wishes, s.Wish) })
 }
 
 // End records the result of an order. tried has its steps, and left those that are still to be

@@ -6,11 +6,11 @@ import (
 	"bcm/fsm/run"
 )
 
-// Limits from which on a result counts as an anomaly.
+// A backup is suspicious if it has shrunk by more than these ratios since the last one.
 const (
-	maxFileRatio     = 2   // files of the last backup for each file of this one
-	maxByteRatio     = 4   // the same for bytes
-	maxDumpRatio     = 20  // the same for the output of a command
+	maxFileRatio     = 2   // number of files
+	maxByteRatio     = 4   // size of the files
+	maxDumpRatio     = 20  // size of the output of a command
 	minFilesCompared = 10  // files; smaller sources are not compared
 	minDumpBytes     = 64  // bytes; gzip writes less for an empty input
 	minBytesCompared = 1e6 // smaller sources are not compared
@@ -48,8 +48,8 @@ func FilesAnomaly(current, last *Stats) string {
 	return ""
 }
 
-// Remark adds a text of the managers to an outcome: as a warning, or as a line of its log.
-func (o *Outcome) Remark(text string, warning bool) {
+// AddRemark adds a text of the managers to an outcome: as a warning, or as a line of its log.
+func (o *Outcome) AddRemark(text string, warning bool) {
 	if !warning {
 		o.Log = append([]string{text}, o.Log...)
 		return

@@ -30,14 +30,14 @@ func ChangeKinds() []ChangeKind {
 
 // Limits on the stored changes of a restore.
 const (
-	maxChanges     = 5       // kinds, unless the restore is exact
-	maxChangePath  = 1 << 9  // bytes
-	maxChangePaths = 8 << 10 // bytes of all paths
+	maxChangeKinds    = 5       // unless the restore is exact
+	maxPathBytes      = 1 << 9  // bytes
+	maxTotalPathBytes = 8 << 10 // bytes of all paths
 )
 
 // LimitChanges returns the changes with as many paths as the state has room for.
 func LimitChanges(all []Change, exact bool) (limited []Change) {
-	kinds := maxChanges
+	kinds := maxChangeKinds
 	if exact {
 		kinds = len(ChangeKinds())
 	}
@@ -46,8 +46,8 @@ func LimitChanges(all []Change, exact bool) (limited []Change) {
 	for _, c := range all[:min(len(all), kinds)] {
 		kept := Change{Kind: ChangeKind(check.Truncate(string(c.Kind), check.MaxName)), Count: c.Count}
 		for _, path := range c.Paths {
-			path = check.Truncate(path, maxChangePath)
-			if size += len(path); size > maxChangePaths {
+			path = check.Truncate(path, maxPathBytes)
+			if size += len(path); size > maxTotalPathBytes {
 				break
 			}
 			kept.Paths = append(kept.Paths, path)

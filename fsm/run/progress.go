@@ -1,6 +1,6 @@
 package run
 
-// Progress is how far a run is. Managers keep it in memory; it is not part of the state.
+// Progress says how much of a run is done. Managers keep it in memory; it is not part of the state.
 type Progress struct {
 	Run        string `cbor:"run"` // id of the backup or job
 	Node       string `cbor:"node"`

@@ -15,9 +15,9 @@ type RemoteObject struct {
 	Server string            `cbor:"server"` // id
 	Kind   remote.ObjectKind `cbor:"kind"`
 	remote.Observed
-	// the cluster wanted it and found it as wanted; when it is no longer wanted, it is removed
-	Ours bool `cbor:"ours,omitempty"`
-	Held bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
+	// the cluster manages it, and removes it from the server when it no longer wants it
+	Managed           bool `cbor:"ours,omitempty"`
+	DisabledByCluster bool `cbor:"held,omitempty"` // the cluster has disabled it, because only the server had it
 }
 
 // RemoteObjectSchema describes the table and its indexes.

@@ -32,8 +32,9 @@ type SesamServer struct {
 	Address  string `cbor:"address"`  // https://host:port
 	Account  string `cbor:"account"`  // of the cluster on the server
 	Password []byte `cbor:"password"` // of the account, sealed under "server/ID"
-	// index at which the password was last set, or a new look at the server was requested
-	Said        uint64      `cbor:"said,omitempty"`
+	// index at which the password was last set, or a new report was requested; a change makes the
+	// monitoring node log in again
+	LoginIndex  uint64      `cbor:"said,omitempty"`
 	Fingerprint string      `cbor:"fingerprint"`       // SHA-256 of the trusted certificate, in hexadecimal
 	Via         string      `cbor:"via,omitempty"`     // id of the node that connects to it; "" means any manager
 	Carrier     string      `cbor:"carrier,omitempty"` // id of the node that monitors it now

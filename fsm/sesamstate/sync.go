@@ -35,7 +35,7 @@ var SyncedKinds = []SyncedKind{
 // builtInAccounts are the accounts that every server has. The cluster never changes them.
 var builtInAccounts = []string{"administrator", "root", "sesam"}
 
-// ProtectionReason reports whether the cluster never changes an object of a server: the built-in
+// IsProtected reports whether the cluster never changes an object of a server: the built-in
 // accounts and groups, and the accounts with which the cluster logs in. Letter case does
 // not matter, because a server may accept "bcm" for its user "BCM".
 func (s *SesamServer) IsProtected(kind remote.ObjectKind, name string) bool {
@@ -44,7 +44,7 @@ func (s *SesamServer) IsProtected(kind remote.ObjectKind, name string) bool {
 		return strings.EqualFold(name, s.Account) || slices.Contains(builtInAccounts, strings.ToLower(name)) ||
 			slices.ContainsFunc(s.Accounts, func(a GroupAccount) bool { return strings.EqualFold(a.Account, name) })
 	case remote.ServerGroup:
-		return access.IsServerGroup(name)
+		return access.IsBuiltInServerGroup(name)
 	}
 
 	return false

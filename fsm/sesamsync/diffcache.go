@@ -13,8 +13,8 @@ import (
 // state. Comparing a thousand users with those of fifty servers takes too long to do it for
 // every plan, every scrape and every row of a list.
 type diffCache struct {
-	mu   sync.Mutex
-	last map[string]*cachedDiff // by id of the server
+	mu       sync.Mutex
+	byServer map[string]*cachedDiff // by id of the server
 
 	users atomic.Pointer[differingUsers]
 }
@@ -30,7 +30,7 @@ type differingUsers struct {
 type cachedDiff struct {
 	index       uint64 // of the last view for which it was valid
 	wanted      [8]table.Sum
-	server      uint64
+	serverIndex uint64
 	objectCount int
 	steps       []fsm.Step
 }
@@ -46,12 +46,12 @@ func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
 	current := cachedDiff{
 		index:       v.Index,
 		wanted:      wantedSums(v.Tables),
-		server:      s.Index,
+		serverIndex: s.Index,
 		objectCount: v.RemoteObjects.Count("server", s.ID),
 	}
 
 	cache.mu.Lock()
-	cached := cache.last[s.ID]
+	cached := cache.byServer[s.ID]
 	cache.mu.Unlock()
 
 	if cached != nil && stillValid(v, cached, &current, s.ID) {
@@ -79,7 +79,7 @@ func wantedSums(t *fsm.Tables) [8]table.Sum {
 // stillValid reports whether the result for another view holds for this one, too.
 func stillValid(v *fsm.View, cached, current *cachedDiff, server string) bool {
 	if cached.wanted != current.wanted ||
-		cached.server != current.server ||
+		cached.serverIndex != current.serverIndex ||
 		cached.objectCount != current.objectCount ||
 		cached.index > current.index {
 		return false
@@ -99,13 +99,13 @@ func (c *diffCache) store(server string, current *cachedDiff) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.last == nil {
-		c.last = make(map[string]*cachedDiff)
+	if c.byServer == nil {
+		c.byServer = make(map[string]*cachedDiff)
 	}
 
-	cached := c.last[server]
+	cached := c.byServer[server]
 	if cached == nil || cached.index <= current.index {
-		c.last[server] = current
+		c.byServer[server] = current
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// ClusterChanges returns the steps that bring a server what was changed in the cluster. The others
+// ClusterChanges returns the steps that apply changes made in the cluster to a server. The others
 // would undo changes that were made on the server. Unless the policy is [sesamstate.Repair], a
 // person decides about those.
 //
@@ -22,7 +22,7 @@ func ClusterChanges(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) 
 
 	noted := remote.Wishes(s.Sync.Drift)
 	for i := range steps {
-		if !remote.HasWish(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
+		if !remote.ContainsHash(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
 			changed = append(changed, steps[i])
 		}
 	}
@@ -33,7 +33,7 @@ func ClusterChanges(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) 
 // changedOnServer reports whether a difference appeared on a server that was in step.
 func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) bool {
 	wasInStep := s.Sync.At != 0 && !s.Sync.Anew
-	fromCluster := len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.HasWish(s.Sync.Owed, step.Wish)
+	fromCluster := len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.ContainsHash(s.Sync.Owed, step.Wish)
 	if !wasInStep || fromCluster {
 		return false
 	}
@@ -45,7 +45,7 @@ func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) b
 // CanTakeOver reports whether the cluster can take over an object that only a server has.
 // Objects that the cluster created there itself and no longer wants are removed instead.
 func CanTakeOver(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) bool {
-	if m.Ours || s.IsProtected(m.Kind, m.Name) {
+	if m.Managed || s.IsProtected(m.Kind, m.Name) {
 		return false
 	}
 
@@ -57,7 +57,9 @@ func CanTakeOver(t *fsm.Tables, s *sesamstate.SesamServer, m *sesamstate.RemoteO
 		_, known := t.Users.Find(m.Name)
 		return !known && check.Name(m.Name) == nil && check.Unambiguous(m.Name) == nil
 	case fsm.ServerExternal:
-		return (m.Facts.Enabled || m.Held) && access.IsExternalName(m.Name) && ExternalGroups(t)[m.Name] == nil
+		return (m.Facts.Enabled || m.DisabledByCluster) &&
+			access.IsExternalName(m.Name) &&
+			ExternalGroups(t)[m.Name] == nil
 	}
 
 	return false

@@ -12,7 +12,7 @@ import (
 // that has the same name by chance is another one: the members of the server's group must
 // not get its rights.
 func GroupByServerName(t *fsm.Tables, name string) (*access.Group, bool) {
-	for id, serverName := range access.ServerGroups {
+	for id, serverName := range access.PredefinedServerGroups {
 		if serverName == name {
 			return t.Groups.Get(id)
 		}
@@ -47,12 +47,12 @@ func ExternalGroups(t *fsm.Tables) map[string][]string {
 // users with all the rights that it implies, otherwise that of their highest group that has
 // one.
 func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (sesamstate.GroupAccount, error) {
-	refused := who.NeedAccount(t.NodeName(s.ID))
+	refused := who.NeedClusterAccount(t.NodeName(s.ID))
 	if refused == nil {
 		return sesamstate.GroupAccount{
 			Account:  s.Account,
 			Password: s.Password,
-			Said:     s.Said,
+			Said:     s.LoginIndex,
 		}, nil
 	}
 

@@ -14,7 +14,7 @@ import (
 )
 
 // Revision returns the revision of what managed servers should have.
-func Revision(t *fsm.Tables) uint64 { return t.Counter(sesamstate.SyncRevision) }
+func Revision(t *fsm.Tables) uint64 { return t.NumberSetting(sesamstate.SyncRevision) }
 
 // WantedObjects returns the objects of a kind that the cluster wants on a server, by name.
 func WantedObjects(t *fsm.Tables, s *sesamstate.SesamServer, kind fsm.RemoteKind) map[string]*fsm.Step {
@@ -95,7 +95,7 @@ func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 	steps := append(additions, removals...)
 	for i := range steps {
 		steps[i].Identify()
-		steps[i].Refused = remote.HasWish(s.Sync.Refused, steps[i].Wish)
+		steps[i].Refused = remote.ContainsHash(s.Sync.Refused, steps[i].Wish)
 	}
 
 	return steps
@@ -156,7 +156,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 		return nil
 	case m.Kind == fsm.ServerACL && s.Lacks[sesamstate.ACLCapability(noun)] != "":
 		return nil
-	case m.Ours:
+	case m.Managed:
 		return step
 	case m.Kind == fsm.ServerACL: // the cluster has no list for its object
 		return nil

@@ -68,8 +68,8 @@ type Attempts struct {
 const (
 	// MaxStateCopies is the greatest number of copies that can be kept.
 	MaxStateCopies = 1000
-	// lateCopies is how many copies may be missing before there is an alert.
-	lateCopies = 3
+	// missedCopiesBeforeAlert is how many copies may be missing before there is an alert.
+	missedCopiesBeforeAlert = 3
 	// minLateness is how late copies and rehearsals may be in any case before there is an
 	// alert.
 	minLateness = 3 * time.Hour
@@ -116,7 +116,7 @@ func (s *StateCopies) CopyLateAt() (Time, bool) {
 	if s.Key == nil || s.Every == 0 {
 		return 0, false
 	}
-	return max(s.Copy.At, s.Key.Since).Add(max(lateCopies*s.Every, minLateness)), true
+	return max(s.Copy.At, s.Key.Since).Add(max(missedCopiesBeforeAlert*s.Every, minLateness)), true
 }
 
 // RehearsalLateAt returns when the next rehearsal becomes overdue; false when none are

@@ -21,7 +21,7 @@ type Any interface {
 	Lookup(ref string) (id, label string, ok bool)
 	// Same reports whether both are the same snapshot.
 	Same(other Any) bool
-	// Touch makes the next snapshot take a new copy even without a change.
+	// Touch marks the table as changed, so that the next snapshot takes a new copy.
 	Touch()
 	// SnapshotAfter returns a snapshot. Without a change since the last one, it returns that.
 	SnapshotAfter(last Any) Any
@@ -36,7 +36,7 @@ type Any interface {
 	Verify() error
 
 	read(rows int, next func() ([]byte, error)) error
-	unbuilt() []func()
+	indexBuilders() []func()
 }
 
 func (t *store[T]) Each(do func(row any) error) error {
@@ -65,7 +65,7 @@ func (t *store[T]) Same(other Any) bool {
 func (t *store[T]) Fork() Any {
 	fork := t.copy()
 	fork.removed = newRemovals()
-	fork.texts.full = slices.Clip(t.texts.full)
+	fork.texts.fullChunks = slices.Clip(t.texts.fullChunks)
 	fork.texts.tail = slices.Clip(t.texts.tail)
 
 	return fork
@@ -83,11 +83,11 @@ func (t *store[T]) SnapshotAfter(last Any) Any {
 
 func (t *store[T]) AssignTo(variable any) { *variable.(*Table[T]) = t }
 
-// unbuilt returns functions that build the missing indexes.
-func (t *store[T]) unbuilt() (build []func()) {
+// indexBuilders returns functions that build the missing indexes.
+func (t *store[T]) indexBuilders() (build []func()) {
 	for _, x := range t.indexes {
 		if lazy, ok := x.(*lazyIndex[T]); ok {
-			build = append(build, func() { lazy.built() })
+			build = append(build, func() { lazy.waitBuilt() })
 		}
 	}
 

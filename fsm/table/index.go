@@ -27,8 +27,8 @@ type Position struct{ Key, ID string }
 
 // Index describes an index of a table.
 type Index[T any] struct {
-	name string
-	open func(meta func(*T) *Meta) sortedRows[T]
+	name   string
+	create func(meta func(*T) *Meta) sortedRows[T]
 }
 
 // ByText is an index by a string field. It contains only the rows for which when returns

@@ -4,20 +4,20 @@ package table
 // million rows takes as long as reading the rows, and most changes need none of them, so a
 // restarted manager accepts changes before they are built.
 type lazyIndex[T any] struct {
-	built    func() sortedRows[T] // waits for the index, which never changes afterwards
-	modified sortedRows[T]        // a copy with later changes; nil when there are none
+	waitBuilt func() sortedRows[T] // waits for the index, which never changes afterwards
+	modified  sortedRows[T]        // a copy with later changes; nil when there are none
 }
 
 func (x *lazyIndex[T]) current() sortedRows[T] {
 	if x.modified != nil {
 		return x.modified
 	}
-	return x.built()
+	return x.waitBuilt()
 }
 
 func (x *lazyIndex[T]) update(old, row *T) {
 	if x.modified == nil {
-		x.modified = x.built().copy()
+		x.modified = x.waitBuilt().copy()
 	}
 	x.modified.update(old, row)
 }
@@ -26,7 +26,7 @@ func (x *lazyIndex[T]) copy() sortedRows[T] {
 	if x.modified != nil {
 		return x.modified.copy()
 	}
-	return &lazyIndex[T]{built: x.built}
+	return &lazyIndex[T]{waitBuilt: x.waitBuilt}
 }
 
 func (x *lazyIndex[T]) load(rows []*T) { x.current().load(rows) }

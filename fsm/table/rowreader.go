@@ -13,8 +13,8 @@ import (
 // would take most of the time of a restart. It reads what [MustEncode] wrote, fields in
 // order, and leaves everything else to the codec.
 type rowReader[T any] struct {
-	fields []fieldReader
-	shared *Interner
+	fields   []fieldReader
+	interner *Interner
 }
 
 // fieldReader is a field of a row, or of a struct in it.
@@ -71,7 +71,7 @@ func fieldReaders(t reflect.Type, at []int) (all []fieldReader) {
 // read decodes a row.
 func (r *rowReader[T]) read(data []byte) (*T, error) {
 	row := new(T)
-	rest, ok := r.fill(data, reflect.ValueOf(row).Elem(), r.fields)
+	rest, ok := r.readStruct(data, reflect.ValueOf(row).Elem(), r.fields)
 	if ok && len(rest) == 0 {
 		return row, nil
 	}
@@ -80,8 +80,8 @@ func (r *rowReader[T]) read(data []byte) (*T, error) {
 	return row, DecodeStrict(data, row)
 }
 
-// fill decodes a struct and returns the bytes behind it; false leaves it to the codec.
-func (r *rowReader[T]) fill(data []byte, to reflect.Value, fields []fieldReader) (rest []byte, ok bool) {
+// readStruct decodes a struct and returns the bytes behind it; false leaves it to the codec.
+func (r *rowReader[T]) readStruct(data []byte, to reflect.Value, fields []fieldReader) (rest []byte, ok bool) {
 	kind, pairs, data := cborHead(data)
 	if kind != cborMap {
 		return nil, false
@@ -98,7 +98,7 @@ func (r *rowReader[T]) fill(data []byte, to reflect.Value, fields []fieldReader)
 		}
 
 		f := &fields[next]
-		if data, ok = r.value(data[len(f.key):], to.FieldByIndex(f.index), f); !ok {
+		if data, ok = r.readValue(data[len(f.key):], to.FieldByIndex(f.index), f); !ok {
 			return nil, false
 		}
 
@@ -108,15 +108,15 @@ func (r *rowReader[T]) fill(data []byte, to reflect.Value, fields []fieldReader)
 	return data, true
 }
 
-// value decodes the value of a field.
-func (r *rowReader[T]) value(data []byte, to reflect.Value, f *fieldReader) (rest []byte, ok bool) {
+// readValue decodes the value of a field.
+func (r *rowReader[T]) readValue(data []byte, to reflect.Value, f *fieldReader) (rest []byte, ok bool) {
 	kind, n, rest := cborHead(data)
 	switch f.kind {
 	case reflect.String:
 		if kind != cborText || n > uint64(len(rest)) {
 			return nil, false
 		}
-		to.SetString(r.shared.lookup(rest[:n]))
+		to.SetString(r.interner.lookup(rest[:n]))
 		return rest[n:], true
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		value := int64(n)
@@ -139,7 +139,7 @@ func (r *rowReader[T]) value(data []byte, to reflect.Value, f *fieldReader) (res
 		to.SetBool(n == cborTrue)
 		return rest, kind == cborSimple && len(data)-len(rest) == 1 && (n == cborTrue || n == cborFalse)
 	case reflect.Struct:
-		return r.fill(data, to, f.fields)
+		return r.readStruct(data, to, f.fields)
 	}
 
 	rest, err := defaultCodec.strict.UnmarshalFirst(data, to.Addr().Interface())

@@ -52,7 +52,7 @@ func randomRecord(rnd *rand.Rand) *record {
 func readFast(data []byte) *record {
 	reader := newRowReader[record](newInterner())
 	row := new(record)
-	rest, ok := reader.fill(data, reflect.ValueOf(row).Elem(), reader.fields)
+	rest, ok := reader.readStruct(data, reflect.ValueOf(row).Elem(), reader.fields)
 	if !ok || len(rest) > 0 {
 		return nil
 	}

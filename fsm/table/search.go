@@ -7,13 +7,13 @@ import (
 )
 
 func (t *store[T]) Matches(row *T, q string) bool {
-	if contains(t.schema.Meta(row).ID, q) || t.schema.Label != nil && contains(*t.schema.Label(row), q) {
+	if containsFold(t.schema.Meta(row).ID, q) || t.schema.Label != nil && containsFold(*t.schema.Label(row), q) {
 		return true
 	}
 
 	found := false
 	if t.schema.Texts != nil {
-		t.schema.Texts(row, func(s string) { found = found || contains(s, q) })
+		t.schema.Texts(row, func(s string) { found = found || containsFold(s, q) })
 	}
 
 	return found
@@ -41,8 +41,8 @@ func (t *store[T]) Search(q string) iter.Seq[*T] {
 	}
 }
 
-// contains is strings.Contains regardless of the case of s. It does not allocate for ASCII.
-func contains(s, q string) bool {
+// containsFold is strings.Contains regardless of the case of s. It does not allocate for ASCII.
+func containsFold(s, q string) bool {
 	if len(q) > len(s) {
 		return false
 	}
@@ -69,24 +69,24 @@ func contains(s, q string) bool {
 // An entry is the id of its row, each text after a textMark, and an entryMark. Both marks
 // are bytes that no valid text contains.
 type searchTexts struct {
-	full  [][]byte
-	tail  []byte
-	dead  int // bytes of entries that are out of date
-	bytes int // of all entries
+	fullChunks    [][]byte
+	tail          []byte
+	outdatedBytes int
+	bytes         int // of all entries
 }
 
 const (
-	textMark     = 0xFE
-	entryMark    = 0xFF
-	chunkSize    = 64 << 10
-	minDeadBytes = 1 << 20 // bytes that are not worth cleaning up
+	textMark         = 0xFE
+	entryMark        = 0xFF
+	chunkSize        = 64 << 10
+	minOutdatedBytes = 1 << 20 // fewer outdated bytes are not worth a rebuild
 )
 
 // add appends the texts of a row.
 func (c *searchTexts) add(entry []byte) {
 	if len(c.tail)+len(entry) > cap(c.tail) {
 		if c.tail != nil {
-			c.full = append(c.full, c.tail)
+			c.fullChunks = append(c.fullChunks, c.tail)
 		}
 		c.tail = make([]byte, 0, max(chunkSize, len(entry)))
 	}
@@ -98,15 +98,15 @@ func (c *searchTexts) add(entry []byte) {
 // markOutdated counts an entry of that size as outdated and reports whether it is time to
 // rebuild.
 func (c *searchTexts) markOutdated(size int) bool {
-	c.dead += size
-	return c.dead > minDeadBytes && c.dead > c.bytes/2
+	c.outdatedBytes += size
+	return c.outdatedBytes > minOutdatedBytes && c.outdatedBytes > c.bytes/2
 }
 
 // search yields the ids whose entries contain q, which must be in lower case. It may
 // yield an id several times.
 func (c *searchTexts) search(q string, yield func(id string) bool) {
 	want := []byte(q)
-	for _, chunk := range c.full {
+	for _, chunk := range c.fullChunks {
 		if !searchChunk(chunk, want, yield) {
 			return
 		}

@@ -25,14 +25,14 @@ const (
 // Header is the beginning of a snapshot.
 type Header struct {
 	// active version of the stored formats; a program must understand it to read the rows
-	Version int      `cbor:"version"`
-	Index   uint64   `cbor:"index"`
-	At      Time     `cbor:"at"`
-	Tables  []Extent `cbor:"tables"`
+	Version int         `cbor:"version"`
+	Index   uint64      `cbor:"index"`
+	At      Time        `cbor:"at"`
+	Tables  []TableSize `cbor:"tables"`
 }
 
-// Extent says how many rows of a table follow.
-type Extent struct {
+// TableSize says how many rows of a table follow.
+type TableSize struct {
 	Name string `cbor:"name"`
 	Rows int    `cbor:"rows"`
 }
@@ -47,7 +47,7 @@ func WriteSnapshot(w io.Writer, head Header, tables []Any) error {
 
 	head.Tables = nil
 	for _, t := range tables {
-		head.Tables = append(head.Tables, Extent{t.Name(), t.Len()})
+		head.Tables = append(head.Tables, TableSize{t.Name(), t.Len()})
 	}
 
 	if err := writeRecord(out, MustEncode(head)); err != nil {
@@ -83,7 +83,7 @@ func writeRecord(w io.Writer, data []byte) error {
 // version above newest. The indexes of the tables are built in the background; code that
 // needs one earlier builds it itself.
 func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
-	head, err := readSnapshot(r, newest, func(in *summingReader, e Extent) error {
+	head, err := readSnapshot(r, newest, func(in *summingReader, e TableSize) error {
 		t := findTable(tables, e.Name)
 		if t == nil {
 			return fmt.Errorf("snapshot has a table %q that this version does not know: update this member", e.Name)
@@ -96,7 +96,7 @@ func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 
 	var unbuilt []func()
 	for _, t := range tables {
-		unbuilt = append(unbuilt, t.unbuilt()...)
+		unbuilt = append(unbuilt, t.indexBuilders()...)
 	}
 
 	go func() {
@@ -111,7 +111,7 @@ func ReadSnapshot(r io.Reader, newest int, tables []Any) (Header, error) {
 // InspectSnapshot verifies a snapshot and fills one table. It skips all other rows without
 // keeping them in memory.
 func InspectSnapshot(r io.Reader, newest int, only Any) (Header, error) {
-	return readSnapshot(r, newest, func(in *summingReader, e Extent) error {
+	return readSnapshot(r, newest, func(in *summingReader, e TableSize) error {
 		if e.Name == only.Name() {
 			return only.read(e.Rows, in.record)
 		}
@@ -137,7 +137,7 @@ func findTable(tables []Any, name string) Any {
 }
 
 // readSnapshot verifies the frame of a snapshot and calls read for each table in it.
-func readSnapshot(r io.Reader, newest int, read func(*summingReader, Extent) error) (head Header, err error) {
+func readSnapshot(r io.Reader, newest int, read func(*summingReader, TableSize) error) (head Header, err error) {
 	in := &summingReader{r: bufio.NewReaderSize(r, 1<<18), sum: sha256.New()}
 	magic := make([]byte, len(snapshotMagic))
 	_, err = io.ReadFull(in, magic)

@@ -11,7 +11,7 @@ import (
 type store[T any] struct {
 	schema  *Schema[T]
 	rows    *btree.Map[string, *T]
-	indexes []sortedRows[T] // in the order of def.Indexes
+	indexes []sortedRows[T] // in the order of schema.Indexes
 	texts   searchTexts
 	sum     Sum
 	removed removals
@@ -30,7 +30,7 @@ func newStore[T any](def *Schema[T]) *store[T] {
 	}
 
 	for _, x := range def.Indexes {
-		t.indexes = append(t.indexes, x.open(def.Meta))
+		t.indexes = append(t.indexes, x.create(def.Meta))
 	}
 
 	return t
@@ -184,7 +184,7 @@ func (t *store[T]) updateDerived(old, row *T) {
 // has already added them to the table's sum.
 func (t *store[T]) load(rows []*T) {
 	for i, x := range t.indexes {
-		t.indexes[i] = &lazyIndex[T]{built: sync.OnceValue(func() sortedRows[T] {
+		t.indexes[i] = &lazyIndex[T]{waitBuilt: sync.OnceValue(func() sortedRows[T] {
 			x.load(rows)
 			return x
 		})}

@@ -185,7 +185,7 @@ func TestColumnIsCleanedUp(t *testing.T) {
 	}
 
 	size := len(rows.(*store[job]).texts.tail)
-	for _, c := range rows.(*store[job]).texts.full {
+	for _, c := range rows.(*store[job]).texts.fullChunks {
 		size += len(c)
 	}
 

@@ -48,7 +48,7 @@ func (c *Copy) WhyKept(epoch uint64) Reason {
 		return Restored
 	}
 
-	return c.Keep
+	return c.KeepReason
 }
 
 // Leave records that the repository has left the storage. It releases the copy, unless there is a
@@ -57,47 +57,49 @@ func (c *Copy) Leave(now run.Fence, needsApproval bool) {
 	c.Old = true
 
 	switch {
-	case c.Keep != "":
+	case c.KeepReason != "":
 	case needsApproval:
-		c.Keep = NeedsApproval
+		c.KeepReason = NeedsApproval
 	default:
 		c.Release = now
 	}
 }
 
-// Enter records that the repository is on the storage, perhaps again. A doubt about the copy stays
-// until it is compared with the primary storage.
+// Enter records that the repository is on the storage, perhaps again. A reason to keep the copy
+// stays until the copy is compared with the primary storage.
 func (c *Copy) Enter(now run.Fence) {
-	c.Withhold(c.WhyKept(now.Epoch))
+	c.CancelRelease(c.WhyKept(now.Epoch))
 	c.Entered = now
 	c.Old = false
 	c.Trend = Trend{}
 
-	if c.Keep == NeedsApproval {
-		c.Keep = ""
+	if c.KeepReason == NeedsApproval {
+		c.KeepReason = ""
 	}
 }
 
-// Withhold takes back the release of the copy, if it has one, and records the reason.
-func (c *Copy) Withhold(why Reason) { c.Release, c.Keep = run.Fence{}, why }
+// CancelRelease takes back the release of the copy, if it has one, and records the reason.
+func (c *Copy) CancelRelease(why Reason) { c.Release, c.KeepReason = run.Fence{}, why }
 
-// Compared records the number of blobs that the primary storage lacks, or has with other content.
-func (c *Copy) Compared(unique int64) {
+// RecordComparison records the number of blobs that the primary storage lacks, or has with other
+// content.
+func (c *Copy) RecordComparison(unique int64) {
 	c.Purged = run.Fence{} // the copy has data again, even if the storage has not reported it yet
 
 	switch {
 	case c.Old:
 	case unique > 0:
-		c.Keep = Differs
+		c.KeepReason = Differs
 	default:
-		c.Keep = ""
+		c.KeepReason = ""
 	}
 }
 
 // Doubted reports whether the repository may have been created anew since the copy was written.
-func (c *Copy) Doubted() bool { return c.Keep != "" && c.Keep != Differs }
+func (c *Copy) Doubted() bool { return c.KeepReason != "" && c.KeepReason != Differs }
 
-// Emptied reports whether the storage has deleted a copy that a restored state still counts on.
-func (c *Copy) Emptied(epoch uint64) bool {
+// PurgedBeforeRestore reports whether the storage has deleted a copy that a restored state still
+// counts on.
+func (c *Copy) PurgedBeforeRestore(epoch uint64) bool {
 	return !c.Old && c.Purged.Epoch < epoch && c.Entered.Less(c.Purged)
 }

@@ -7,7 +7,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Since is the version of the stored formats from which on storages report their usage.
+// Since is the first version of the stored formats in which storages report their usage.
 const Since = 6
 
 // MaxReports is the number of repositories that one command may report.
@@ -45,10 +45,10 @@ type Copy struct {
 	Reported uint64 `cbor:"reported,omitempty"` // index of the last report; 0 before the first
 	Trend    Trend  `cbor:"trend,omitzero"`
 
-	Entered run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
-	Old     bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
-	Release run.Fence `cbor:"release,omitzero"` // when the old copy was released for deletion
-	Keep    Reason    `cbor:"keep,omitempty"`   // why only a user may release it
+	Entered    run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
+	Old        bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
+	Release    run.Fence `cbor:"release,omitzero"` // when the old copy was released for deletion
+	KeepReason Reason    `cbor:"keep,omitempty"`   // why only a user may release it
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the
@@ -58,7 +58,7 @@ func (c *Copy) Record(r Report, old bool, index uint64, at table.Time) {
 	c.Trend.add(Sample{At: at, Used: r.Used()})
 
 	if old && !c.Old {
-		c.Old, c.Keep = true, Unrecorded
+		c.Old, c.KeepReason = true, Unrecorded
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm/access"
 )
 
-// ControlTTL is how long a [access.Control] counts against new requests. It must end, because
-// somebody else creates each account.
+// ControlTTL is how long an [access.Control] counts against new requests. It must expire, because
+// every account is created by another user, and could otherwise never grant that user's requests.
 const ControlTTL = 24 * time.Hour
 
 // Controllers returns the names of the users who could use an account between two moments, each
@@ -53,7 +53,7 @@ func tokenHolders(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]s
 			continue
 		}
 
-		for _, name := range token.Holders {
+		for _, name := range token.SecretHolders {
 			all[name] = fmt.Sprintf("%s may have API token %s of %s, which counts for requests until it is revoked",
 				name, token.ID, u.Name)
 		}
@@ -62,11 +62,11 @@ func tokenHolders(t *fsm.Tables, u *access.User, from, to fsm.Time) map[string]s
 	return all
 }
 
-// Actors returns the sorted names of the users who may be behind a change of an account, apart from
-// that account's user. It returns none while control is not recorded.
-func Actors(tx *fsm.Tx, account string) []string {
+// PossibleAuthors returns the sorted names of the users who may be behind a change of an account,
+// apart from that account's user. It returns none while control is not recorded.
+func PossibleAuthors(tx *fsm.Tx, account string) []string {
 	by := tx.AuthorUser()
-	if by == nil || tx.Version() < access.EffectsSince || !tx.ApprovalRule().Required {
+	if by == nil || tx.Version() < access.EffectChecksSince || !tx.ApprovalRule().Required {
 		return nil
 	}
 
@@ -81,9 +81,9 @@ func Actors(tx *fsm.Tx, account string) []string {
 }
 
 // addControls returns the controls of an account after the author has changed it; account is "" for
-// a group. It drops those that no pending request is old enough for.
+// a group. It drops controls that are too old to affect a pending approval.
 func addControls(tx *fsm.Tx, old []access.Control, account string) []access.Control {
-	actors := Actors(tx, account)
+	actors := PossibleAuthors(tx, account)
 	if len(actors) == 0 {
 		return old
 	}
@@ -120,7 +120,7 @@ func RecordAccountChange(tx *fsm.Tx, old, u *access.User) {
 	}
 
 	if ChangesOtherUser(tx, old) {
-		u.HandledAt = tx.At
+		u.ChangedByOtherAt = tx.At
 	}
 
 	u.Controls = addControls(tx, old.Controls, u.Name)

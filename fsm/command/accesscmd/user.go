@@ -65,7 +65,7 @@ func (c *CreateUser) Apply(tx *fsm.Tx) (string, error) {
 		Origin:   access.OriginCluster,
 		Password: c.Password,
 	}
-	if err := CheckRank(tx, u); err != nil {
+	if err := CheckUserRank(tx, u); err != nil {
 		return "", err
 	}
 
@@ -90,9 +90,9 @@ func groupIDs(tx *fsm.Tx, refs []string) ([]string, error) {
 	return table.SortedSet(ids), nil
 }
 
-// CheckRank returns an error when the author is a user with a lower rank or fewer rights
+// CheckUserRank returns an error when the author is a user with a lower rank or fewer rights
 // than u. Nodes, plans and the system may change every user.
-func CheckRank(tx *fsm.Tx, u *access.User) error {
+func CheckUserRank(tx *fsm.Tx, u *access.User) error {
 	by := tx.AuthorUser()
 	if by == nil {
 		return nil
@@ -116,8 +116,8 @@ func CheckRank(tx *fsm.Tx, u *access.User) error {
 	return nil
 }
 
-// CheckSuperusers returns an error when no other enabled superuser would be left.
-func CheckSuperusers(tx *fsm.Tx, without string) error {
+// CheckOtherSuperuserExists returns an error when no other enabled superuser would be left.
+func CheckOtherSuperuserExists(tx *fsm.Tx, without string) error {
 	for u := range tx.Users.By("group", access.SuperusersID) {
 		if u.Enabled && u.ID != without {
 			return nil
@@ -145,7 +145,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := CheckRank(tx, old); err != nil {
+	if err := CheckUserRank(tx, old); err != nil {
 		return "", err
 	}
 
@@ -167,12 +167,12 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 		u.Groups = ids
 	}
 
-	if err := CheckRank(tx, &u); err != nil {
+	if err := CheckUserRank(tx, &u); err != nil {
 		return "", err
 	}
 
 	if old.IsSuperuser() && !u.IsSuperuser() {
-		if err := CheckSuperusers(tx, old.ID); err != nil {
+		if err := CheckOtherSuperuserExists(tx, old.ID); err != nil {
 			return "", err
 		}
 	}
@@ -242,12 +242,12 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := CheckRank(tx, u); err != nil {
+	if err := CheckUserRank(tx, u); err != nil {
 		return "", err
 	}
 
 	if u.IsSuperuser() {
-		if err := CheckSuperusers(tx, u.ID); err != nil {
+		if err := CheckOtherSuperuserExists(tx, u.ID); err != nil {
 			return "", err
 		}
 	}

@@ -105,7 +105,7 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 	return nil
 }
 
-// AssignServer sets the SEP sesam server that gets a client's own requests.
+// AssignServer sets the SEP sesam server to which the cluster forwards a client's requests.
 type AssignServer struct {
 	Client string `cbor:"client"` // id
 	Server string `cbor:"server"` // id or name; "" means the servers that know the client
@@ -145,12 +145,12 @@ func (c *AssignServer) Apply(tx *fsm.Tx) (string, error) {
 		a = &catalog.Assignment{Meta: fsm.Meta{ID: client.ID}}
 	}
 
-	PutServer(tx, a, id)
+	SetAssignedServer(tx, a, id)
 	return client.ID, nil
 }
 
-// PutServer sets the server of an assignment, and drops an assignment without nodes.
-func PutServer(tx *fsm.Tx, old *catalog.Assignment, server string) {
+// SetAssignedServer sets the server of an assignment, and drops an assignment without nodes.
+func SetAssignedServer(tx *fsm.Tx, old *catalog.Assignment, server string) {
 	a := *old
 	a.Server = server
 	if server == "" && len(a.Managers)+len(a.Storages) == 0 {

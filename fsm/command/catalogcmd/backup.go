@@ -106,7 +106,7 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
 		return errcode.InvalidField("task", "a backup of a task takes the task's client, source, user and secrets")
 	}
 
-	open := openBackup(tx.Tables, t.ID)
+	open := unfinishedBackup(tx.Tables, t.ID)
 	if open != nil && c.Slot == 0 {
 		return fsm.Errorf(fsm.Conflict, "task %s is %s already, as backup %s", t.Name, open.Status, open.ID)
 	}
@@ -170,8 +170,8 @@ func (c *CreateBackup) fromSource(tx *fsm.Tx, b *catalog.Backup) error {
 	return nil
 }
 
-// openBackup returns a backup of the task that has not ended, or nil.
-func openBackup(t *fsm.Tables, task string) *catalog.Backup {
+// unfinishedBackup returns a backup of the task that has not ended, or nil.
+func unfinishedBackup(t *fsm.Tables, task string) *catalog.Backup {
 	for b := range t.Backups.By("open", task) {
 		return b
 	}
@@ -208,12 +208,12 @@ func changeBackup(tx *fsm.Tx, id string, change func(b *catalog.Backup) error) (
 type AssignBackup struct {
 	ID       string     `cbor:"id"`
 	From     fsm.Status `cbor:"from"`
-	Attempt  int32      `cbor:"attempt"` // that the plan saw; the next one begins
+	Attempt  int32      `cbor:"attempt"` // the last attempt, as the plan saw it
 	Node     string     `cbor:"node"`
 	Storages []string   `cbor:"storages"`
 }
 
-// Apply refuses a node that may not read the client, and marks the repository as filled.
+// Apply refuses a node that may not read the client, and records that the repository has data.
 func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 	return changeBackup(tx, c.ID, func(b *catalog.Backup) error {
 		if err := checkBackupNode(tx.Tables, b.Client, c.Node); err != nil {
@@ -241,14 +241,14 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 			b.Storages = a.Storages // shares the memory
 		}
 
-		markFilled(tx, b.Repository)
+		markHasData(tx, b.Repository)
 		tx.Detail = fmt.Sprintf("attempt %d on node %s", b.Attempt, tx.NodeName(c.Node))
 		return nil
 	})
 }
 
-// markFilled records that a repository has data, or may have some soon.
-func markFilled(tx *fsm.Tx, id string) {
+// markHasData records that a repository has data, or may have some soon.
+func markHasData(tx *fsm.Tx, id string) {
 	r, ok := tx.Repositories.Get(id)
 	if ok && !r.Filled {
 		ChangeRepository(tx, id, func(r *catalog.Repository) { r.Filled = true })
@@ -280,7 +280,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		if b.Anomaly != "" && b.Attempt == c.Attempt && c.Outcome.Status == fsm.Succeeded {
 			return b.CheckAttempt(tx.AuthorNode(), c.Attempt) // a repeated report
 		}
-		if err := checkSnapshot(tx, b, c.Outcome.Snapshot); err != nil {
+		if err := checkSnapshotOwner(tx, b, c.Outcome.Snapshot); err != nil {
 			return err
 		}
 

@@ -11,8 +11,8 @@ import (
 	"bcm/fsm/run"
 )
 
-// ReportCleanup reports how the command after a backup ended. It also counts if the attempt is
-// over.
+// ReportCleanup reports how the command after a backup ended. It is accepted even after the
+// attempt has ended.
 type ReportCleanup struct {
 	ID      string `cbor:"id"`
 	Attempt int32  `cbor:"attempt"`
@@ -41,7 +41,8 @@ func (c *ReportCleanup) Apply(tx *fsm.Tx) (string, error) {
 	return b.ID, nil
 }
 
-// IsRoutine reports whether the command succeeded as before, and the result that follows says so.
+// IsRoutine reports whether the report needs no log entry: the cleanup succeeded, the task has no
+// failure to clear, and the result of the backup is still to come.
 func (c *ReportCleanup) IsRoutine(v *fsm.View) bool {
 	b, ok := v.Backups.Get(c.ID)
 	if !ok || c.Error != "" || b.Attempt != c.Attempt || !b.Status.Live() {

@@ -109,7 +109,7 @@ type UpdateClient struct {
 	Placement fsm.PlacementChange        `cbor:"placement,omitzero"`
 	Parallel  fsm.Opt[int]               `cbor:"parallel,omitempty"`
 
-	// from its own agent, which must have been removed: backup managers read its data again
+	// Detach lets backup managers read the client's data again. Its agent must have been removed.
 	Detach bool `cbor:"detach,omitempty" since:"5"`
 }
 
@@ -235,9 +235,9 @@ func checkBackupNode(t *fsm.Tables, client, node string) error {
 	return nil
 }
 
-// checkSnapshot returns an error when the agent of a client reports the snapshot of another
+// checkSnapshotOwner returns an error when the agent of a client reports the snapshot of another
 // backup as its own. The retention would delete it with the new backup.
-func checkSnapshot(tx *fsm.Tx, b *catalog.Backup, snapshot string) error {
+func checkSnapshotOwner(tx *fsm.Tx, b *catalog.Backup, snapshot string) error {
 	n, ok := tx.Nodes.Get(tx.AuthorNode())
 	if !ok || !n.Has(grid.RoleClient) || snapshot == "" {
 		return nil

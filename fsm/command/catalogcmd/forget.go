@@ -42,7 +42,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		if tx.Version() >= 2 && b.Status != fsm.Deleted {
-			b.Was = b.Status
+			b.StatusBeforeDeletion = b.Status
 		}
 
 		b.Status = fsm.Deleted
@@ -84,7 +84,7 @@ func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
 		if tx.At.Sub(e.CreatedAt) >= SoloDeletionInterval {
 			break
 		}
-		if e.Action == "backup.delete" && e.Result == "" && countsAsAuthor(tx, e.By) {
+		if e.Action == "backup.delete" && e.Result == "" && sharesDeletionLimit(tx, e.By) {
 			return fmt.Sprintf("it deletes backup %s within %v of another", b.ID, SoloDeletionInterval)
 		}
 	}
@@ -92,12 +92,12 @@ func (c *DeleteBackup) DestructiveReason(tx *fsm.Tx) string {
 	return ""
 }
 
-// countsAsAuthor reports whether the deletions of an author count towards the limit of the current
-// one.
-func countsAsAuthor(tx *fsm.Tx, by string) bool {
+// sharesDeletionLimit reports whether the deletions of an author count towards the limit of the
+// current one.
+func sharesDeletionLimit(tx *fsm.Tx, by string) bool {
 	class, _ := fsm.SplitAuthor(by)
 
-	return by == tx.By || class == "user" && tx.Version() >= access.EffectsSince
+	return by == tx.By || class == "user" && tx.Version() >= access.EffectChecksSince
 }
 
 // dropOldRuns drops the rows of backups that were deleted and of jobs that ended long ago,

@@ -13,7 +13,7 @@ import (
 // recordMove records which storages a repository with data leaves and enters.
 func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Storages[0] {
-		RecordLoss(tx, r) // only a lost primary is replaced without a promotion
+		KeepCopiesAfterLoss(tx, r) // only a lost primary is replaced without a promotion
 	}
 
 	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
@@ -27,14 +27,15 @@ func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 	}
 }
 
-// RecordLoss keeps all copies of a repository, because they may have what its primary has lost.
-func RecordLoss(tx *fsm.Tx, r *catalog.Repository) {
+// KeepCopiesAfterLoss keeps all copies of a repository, because they may have what its primary has
+// lost.
+func KeepCopiesAfterLoss(tx *fsm.Tx, r *catalog.Repository) {
 	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
-		ChangeUsage(tx, r.ID, u.Storage, func(u *usage.Copy) { u.Withhold(usage.AfterLoss) })
+		ChangeUsage(tx, r.ID, u.Storage, func(u *usage.Copy) { u.CancelRelease(usage.AfterLoss) })
 	}
 }
 
-// ReleaseCopies releases old copies on a storage that the cluster does not release by itself.
+// ReleaseCopies lets a storage delete old copies that the cluster does not release automatically.
 type ReleaseCopies struct {
 	Storage      string   `cbor:"storage"`
 	Repositories []string `cbor:"repositories"`
@@ -60,7 +61,7 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
 				storage, r.Name)
 		} else if !u.Released(now.Epoch) {
-			ChangeUsage(tx, id, c.Storage, func(u *usage.Copy) { u.Release, u.Keep = now, "" })
+			ChangeUsage(tx, id, c.Storage, func(u *usage.Copy) { u.Release, u.KeepReason = now, "" })
 		}
 	}
 

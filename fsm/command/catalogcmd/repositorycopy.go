@@ -96,15 +96,15 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 
 	makePrimary(tx, old, c.Storage)
 	if known && tx.UsageOf(old.ID, old.Storages[0]).Lost == 0 {
-		ChangeUsage(tx, old.ID, old.Storages[0], func(u *usage.Copy) { u.Compared(0) })
+		ChangeUsage(tx, old.ID, old.Storages[0], func(u *usage.Copy) { u.RecordComparison(0) })
 	} else {
-		RecordLoss(tx, old)
+		KeepCopiesAfterLoss(tx, old)
 	}
 
 	return old.ID, nil
 }
 
-// makePrimary moves a storage of a repository to the first place. Storages that have left
+// makePrimary makes a storage the primary of a repository. Storages that have left
 // the grid are dropped, and the copies have to be compared again.
 func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 	r := *old

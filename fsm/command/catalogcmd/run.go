@@ -22,10 +22,10 @@ func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node stri
 	return nil
 }
 
-// InterruptRun gives up an attempt. It doesn't count if a client's machine is asleep or switched
-// off.
+// InterruptRun gives up an attempt. The attempt doesn't count towards the limit if a client's
+// machine is asleep or switched off.
 func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, maxAttempts int32, reason string) error {
-	n, ok := clientMachine(tx, r)
+	n, ok := clientAgentOf(tx, r)
 	if ok && (!n.Up() || reason == run.AgentStopped) {
 		r.Absences++
 	}
@@ -35,15 +35,16 @@ func InterruptRun(tx *fsm.Tx, r *fsm.Run, attempt, maxAttempts int32, reason str
 // FinishRun records the end of an attempt. A machine that wakes up has lost its access to the
 // storage; the resulting failure doesn't end the run.
 func FinishRun(tx *fsm.Tx, r *fsm.Run, attempt int32, o *fsm.Outcome) (again bool, err error) {
-	_, ok := clientMachine(tx, r)
+	_, ok := clientAgentOf(tx, r)
 	if ok && r.GivenUp() && o.Status == fsm.Failed {
 		return false, fsm.Errorf(fsm.Conflict, "attempt %d was interrupted, and another one follows", attempt)
 	}
 	return r.Finish(tx.AuthorNode(), attempt, o.Status, o.Message(), tx.At)
 }
 
-// clientMachine returns the node of a run if it may come and go: a client's own agent.
-func clientMachine(tx *fsm.Tx, r *fsm.Run) (*grid.Node, bool) {
+// clientAgentOf returns the node of a run, and whether it is a client's agent. Such a machine may
+// sleep or be switched off at any time.
+func clientAgentOf(tx *fsm.Tx, r *fsm.Run) (*grid.Node, bool) {
 	n, ok := tx.Nodes.Get(r.Node)
 	return n, ok && n.Has(grid.RoleClient) && tx.Version() >= 6
 }

@@ -184,7 +184,7 @@ func (c *UpdateTask) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	before, after := t.Retention, *c.Retention
-	if tx.Version() >= access.EffectsSince {
+	if tx.Version() >= access.EffectChecksSince {
 		before, after = before.WithDefaults(), after.WithDefaults()
 	}
 	if !after.KeepsLess(before) {
@@ -206,7 +206,7 @@ func (c *RemoveTask) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if b := openBackup(tx.Tables, t.ID); b != nil {
+	if b := unfinishedBackup(tx.Tables, t.ID); b != nil {
 		return "", fsm.Errorf(fsm.Conflict, "task %s is running as backup %s; wait or cancel it first", t.Name, b.ID)
 	}
 

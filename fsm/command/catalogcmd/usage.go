@@ -11,7 +11,7 @@ import (
 )
 
 var usageCommands = []fsm.CommandKind{
-	fsm.DefineCommand[ReportUsage]("usage.report", usage.Since, "", "node").Routine(),
+	fsm.DefineCommand[ReportUsage]("usage.report", usage.Since, "", "node").WithoutAudit(),
 	fsm.DefineCommand[ReleaseCopies]("node.reclaim", usage.Since, access.DataWrite, ""),
 	fsm.DefineCommand[PurgeCopy]("repository.purge", usage.Since, "", "node"),
 }
@@ -58,7 +58,7 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		ChangeUsage(tx, r.ID, storage, func(u *usage.Copy) { u.Record(report, old, tx.Index, tx.At) })
-		if tx.UsageOf(r.ID, storage).Emptied(tx.Epoch()) {
+		if tx.UsageOf(r.ID, storage).PurgedBeforeRestore(tx.Epoch()) {
 			ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.AsOf = 0 })
 		}
 	}

@@ -32,12 +32,12 @@ func storeOutput(tx *fsm.Tx, run string, log []string) {
 	putWarnings(tx, &w)
 }
 
-// truncateTexts cuts texts down to what is stored of them.
+// truncateTexts limits the number and the size of texts to what the state stores.
 func truncateTexts(texts []string) (kept []string) {
 	size := 0
-	for _, text := range texts[:min(len(texts), catalog.MaxWarnings)] {
-		text = check.Truncate(text, catalog.MaxWarning)
-		if size += len(text); size > catalog.MaxAllWarnings {
+	for _, text := range texts[:min(len(texts), catalog.MaxWarningsPerRun)] {
+		text = check.Truncate(text, catalog.MaxWarningBytes)
+		if size += len(text); size > catalog.MaxWarningBytesPerRun {
 			break
 		}
 		kept = append(kept, text)
@@ -48,7 +48,7 @@ func truncateTexts(texts []string) (kept []string) {
 
 func putWarnings(tx *fsm.Tx, w *catalog.Warnings) {
 	fsm.Put(tx, tx.Warnings, w)
-	if tx.Warnings.Len() <= catalog.KeepWarnings {
+	if tx.Warnings.Len() <= catalog.MaxRunsWithWarnings {
 		return
 	}
 
@@ -73,7 +73,7 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 		w.Packed = nil
 	}
 
-	w.Paths = truncateTexts(w.Paths[:min(len(w.Paths), catalog.MaxMissing)])
+	w.Paths = truncateTexts(w.Paths[:min(len(w.Paths), catalog.MaxMissingPaths)])
 	fsm.Put(tx, tx.WarningLists, w)
 	size := 0
 	for kept := range tx.WarningLists.All() {
@@ -82,7 +82,7 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 
 	var old []string
 	for oldest := range tx.WarningLists.Since(0) {
-		if size <= catalog.MaxAllPacked {
+		if size <= catalog.MaxTotalListBytes {
 			break
 		}
 		size -= oldest.Size()

@@ -26,12 +26,12 @@ func ACMERetryDelay(failures int) time.Duration {
 }
 
 // RecordACME records the progress and the result of a certificate request. Tokens are
-// always replaced; other fields stay when they are not set. Another authority resets
-// everything, other domains everything but the account.
+// always replaced; other fields stay when they are not set. A change of the authority resets
+// all state. A change of the domains keeps only the account.
 type RecordACME struct {
 	Directory   string            `cbor:"directory"`
 	Domains     []string          `cbor:"domains"`
-	Begun       bool              `cbor:"begun,omitempty"` // a request begins
+	Begun       bool              `cbor:"begun,omitempty"`
 	Account     []byte            `cbor:"account,omitempty"`
 	Tokens      map[string]string `cbor:"tokens,omitempty"`
 	Certificate *grid.Certificate `cbor:"certificate,omitempty"`

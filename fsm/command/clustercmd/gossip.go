@@ -7,7 +7,7 @@ import (
 	"bcm/fsm/grid"
 )
 
-// RotateGossip begins a change of the key.
+// RotateGossip begins a rotation of the key that encrypts the managers' gossip.
 type RotateGossip struct {
 	Key fsm.GossipKey `cbor:"key"`          // the new one
 	Old fsm.GossipKey `cbor:"old,omitzero"` // the current one, which the state does not have before the first change
@@ -24,7 +24,8 @@ func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.GossipSetting, nil
 }
 
-// TurnGossip takes the next step of a change, after all managers have taken the last one.
+// TurnGossip takes the next step of a key rotation, after all managers have taken the
+// last one.
 type TurnGossip struct {
 	From uint64 `cbor:"from"` // the version that the managers use
 }

@@ -16,8 +16,8 @@ import (
 )
 
 var pieceCommands = []fsm.CommandKind{
-	fsm.DefineCommand[StagePiece]("snapshot.stage", 2, "", "system").Routine(),
-	fsm.DefineCommand[DropPieces]("snapshot.drop", 2, "", "system plan").Routine(),
+	fsm.DefineCommand[StagePiece]("snapshot.stage", 2, "", "system").WithoutAudit(),
+	fsm.DefineCommand[DropPieces]("snapshot.drop", 2, "", "system plan").WithoutAudit(),
 	fsm.DefineCommand[ReplaceState]("snapshot.replace", 2, "", "system"),
 }
 

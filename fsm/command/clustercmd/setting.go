@@ -16,7 +16,7 @@ var settingCommands = []fsm.CommandKind{
 	fsm.DefineCommand[PutSetting]("setting.put", 1, access.ClusterWrite, "system"),
 	fsm.DefineCommand[ChangeSettings]("setting.change", 1, access.ClusterWrite, ""),
 	fsm.DefineCommand[ChangeStateCopies]("recovery.change", 2, access.ClusterWrite, ""),
-	fsm.DefineCommand[RecordStateCopy]("recovery.copy", 2, "", "system").Routine(),
+	fsm.DefineCommand[RecordStateCopy]("recovery.copy", 2, "", "system").WithoutAudit(),
 	fsm.DefineCommand[RecordRehearsal]("recovery.rehearse", 2, "", "system"),
 	fsm.DefineCommand[SaveRecoveryKit]("recovery.kit", 2, access.ClusterWrite, ""),
 	fsm.DefineCommand[RotateGossip]("gossip.rotate", 1, access.ClusterWrite, "node"),
@@ -60,7 +60,8 @@ type ChangeSettings struct {
 	// percent of the servers or managers whose certificates are renewed at a time
 	Renew fsm.Opt[int] `cbor:"renew,omitempty"`
 
-	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"` // how long the audit trail keeps what people did
+	// how long the audit trail keeps the actions of users
+	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
 }
 
 // Apply implements [fsm.Command].

@@ -86,7 +86,7 @@ type RecordStateCopy struct {
 
 // Apply implements [fsm.Command].
 func (c *RecordStateCopy) Apply(tx *fsm.Tx) (string, error) {
-	s, err := stateCopiesOf(tx, c.Recipient)
+	s, err := stateCopiesForKey(tx, c.Recipient)
 	if err != nil {
 		return "", err
 	}
@@ -111,7 +111,7 @@ type RecordRehearsal struct {
 
 // Apply implements [fsm.Command].
 func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
-	s, err := stateCopiesOf(tx, c.Recipient)
+	s, err := stateCopiesForKey(tx, c.Recipient)
 	if err != nil {
 		return "", err
 	}
@@ -131,9 +131,9 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.StateCopiesSetting, nil
 }
 
-// stateCopiesOf returns the current settings. It returns an error when the key that was
+// stateCopiesForKey returns the current settings. It returns an error when the key that was
 // used has been replaced.
-func stateCopiesOf(tx *fsm.Tx, recipient string) (fsm.StateCopies, error) {
+func stateCopiesForKey(tx *fsm.Tx, recipient string) (fsm.StateCopies, error) {
 	s := tx.StateCopies()
 	if s.Key == nil || s.Key.Recipient != recipient {
 		return s, fsm.Errorf(fsm.Conflict, "the passphrase for copies of the state has been changed since")

@@ -21,7 +21,7 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 		Instance: text.ID,
 		Before:   text.Before,
 		Ended:    text.Ended,
-		Place:    check.Truncate(text.Place, grid.MaxPlace),
+		Place:    check.Truncate(text.Place, grid.MaxLocationBytes),
 	}
 }
 

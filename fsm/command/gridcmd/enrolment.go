@@ -93,7 +93,7 @@ func createEnrolmentTask(tx *fsm.Tx, e *catalog.Enrolment) error {
 	}
 
 	t := catalogcmd.CreateTask(*e.Task)
-	t.Source.Paths = slices.Clone(t.Source.Paths) // checking them changes them
+	t.Source.Paths = slices.Clone(t.Source.Paths) // validation cleans them in place
 	_, err := t.Apply(tx)
 
 	return err

@@ -11,7 +11,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[JoinNode]("node.join", 1, "", "system"),
 	fsm.DefineCommand[UpdateNode]("node.update", 1, access.NodesWrite, "system"),
 	fsm.DefineCommand[MarkNode]("node.mark", 1, "", "plan"),
-	fsm.DefineCommand[ReportNode]("node.report", 1, "", "node system").Routine(),
+	fsm.DefineCommand[ReportNode]("node.report", 1, "", "node system").WithoutAudit(),
 	fsm.DefineCommand[fsm.ClaimNode]("node.claim", 2, "", "node"),
 	fsm.DefineCommand[sesamcmd.ReportEntrances]("node.entrances", 1, "", "node"),
 	fsm.DefineCommand[DrainNode]("node.drain", 1, "", "plan"),

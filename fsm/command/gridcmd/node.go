@@ -107,7 +107,7 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
-// DrainNode records that a draining node has nothing left.
+// DrainNode records that a draining node has no runs, clients or data left.
 type DrainNode struct {
 	ID string `cbor:"id"`
 }

@@ -59,7 +59,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if n.Has(grid.RoleManager) {
-		markGossipKeyKnown(tx, n.ID)
+		markGossipKeyCompromised(tx, n.ID)
 	}
 
 	tx.Object = audit.Object{}
@@ -112,14 +112,14 @@ func dropServer(tx *fsm.Tx, n *grid.Node, force bool) error {
 	}
 
 	for _, a := range slices.Collect(tx.Assignments.By("server", s.ID)) {
-		catalogcmd.PutServer(tx, a, "")
+		catalogcmd.SetAssignedServer(tx, a, "")
 	}
 
 	certcmd.DropKeyPairs(tx, s.ID, "")
 	removeFromCredentials(tx, s.ID)
 
 	for _, p := range slices.Collect(tx.Passwords.By("waiting", s.ID)) {
-		sesamcmd.StopWaiting(tx, p, s.ID)
+		sesamcmd.RemovePasswordRecipient(tx, p, s.ID)
 	}
 
 	fsm.Drop(tx, tx.Servers, s.ID)
@@ -137,8 +137,8 @@ func removeFromCredentials(tx *fsm.Tx, server string) {
 	}
 }
 
-// markGossipKeyKnown records that a removed manager knows the key.
-func markGossipKeyKnown(tx *fsm.Tx, manager string) {
+// markGossipKeyCompromised records that a removed manager knows the key.
+func markGossipKeyCompromised(tx *fsm.Tx, manager string) {
 	r := tx.GossipRing()
 	r.Known = true
 	r.Held = maps.Clone(r.Held)
@@ -149,7 +149,7 @@ func markGossipKeyKnown(tx *fsm.Tx, manager string) {
 // maxNamedRepositories is how many repositories an error names.
 const maxNamedRepositories = 5
 
-// checkOnlyCopies returns an error when a node has the only copy of something.
+// checkOnlyCopies returns an error when a node has the only complete copy of a repository.
 func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 	only := t.OnlyCopies(n)
 	if len(only) == 0 {

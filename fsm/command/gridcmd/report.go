@@ -92,7 +92,7 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 					replica.LostFrom = dataUntil
 				}
 				replica.LostTo = replica.ChangedAt
-				catalogcmd.RecordLoss(tx, r)
+				catalogcmd.KeepCopiesAfterLoss(tx, r)
 			}
 		})
 	}

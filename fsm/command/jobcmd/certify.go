@@ -12,7 +12,7 @@ import (
 // certifyHandler creates and ends jobs of the kind [catalog.CertifyJob].
 type certifyHandler struct{ baseHandler }
 
-func (certifyHandler) uncancellable(j *catalog.Job) string {
+func (certifyHandler) whyUncancellable(j *catalog.Job) string {
 	if j.Status.Live() {
 		return "the installation of a certificate cannot be cancelled once it has begun; install another one afterwards"
 	}

@@ -13,7 +13,7 @@ import (
 // copyHandler creates and ends jobs of the kind [catalog.CopyJob].
 type copyHandler struct{ baseHandler }
 
-func (copyHandler) request(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	j.Trim, j.Repair = c.Trim, c.Repair
 	return nil
 }
@@ -44,13 +44,15 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {
 		if j.Repair {
-			return o.Copy.Lost == 0 // otherwise no storage that was asked has them; another one may have them later
+			return o.Copy.Lost == 0 // retry if blobs are still lost: another storage may have them
 		}
 
 		c.AsOf = j.AssignedAt
 		c.Differ = o.Copy.Differ
 		c.Extra = o.Copy.Extra
-		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) { u.Compared(c.Differ + c.Extra) })
+		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) {
+			u.RecordComparison(c.Differ + c.Extra)
+		})
 
 		if c.Heal == j.Storage {
 			c.Heal = ""

@@ -131,7 +131,7 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 	}
 
 	for _, r := range catalog.JobKinds {
-		if err := jobHandlers[r.Kind].request(tx, c, j); err != nil {
+		if err := jobHandlers[r.Kind].copyFields(tx, c, j); err != nil {
 			return err
 		}
 	}

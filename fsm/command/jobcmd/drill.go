@@ -26,7 +26,7 @@ func (drillHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 // record stores the report if it belongs to the job and is not too large.
 func (drillHandler) record(_ *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	r := o.Report
-	if r != nil && r.Job == j.ID && r.Node == j.Node && len(r.Certificate)+len(r.Signature) <= catalog.MaxProof {
+	if r != nil && r.Job == j.ID && r.Node == j.Node && len(r.Certificate)+len(r.Signature) <= catalog.MaxProofBytes {
 		j.Report = r
 	}
 }

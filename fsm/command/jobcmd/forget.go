@@ -9,7 +9,7 @@ import (
 // forgetHandler creates and ends jobs of the kind [catalog.ForgetJob].
 type forgetHandler struct{ baseHandler }
 
-func (forgetHandler) uncancellable(*catalog.Job) string {
+func (forgetHandler) whyUncancellable(*catalog.Job) string {
 	return "a deleted backup cannot be brought back"
 }
 

@@ -8,13 +8,13 @@ import (
 
 // jobHandler has the steps that differ between the kinds of jobs.
 type jobHandler interface {
-	// request copies the fields of the kind from a command to the new job. The handlers of all
+	// copyFields copies the fields of the kind from a command to the new job. The handlers of all
 	// kinds get this call, so each can refuse its fields in a job of another kind.
-	request(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error
+	copyFields(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error
 	// prepare sets the defaults of a new job and validates it.
 	prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error
-	// uncancellable returns why nobody can cancel the job now, "" when users can.
-	uncancellable(j *catalog.Job) string
+	// whyUncancellable returns why nobody can cancel the job now, "" when users can.
+	whyUncancellable(j *catalog.Job) string
 	// record updates the rest of the state when the job has ended.
 	record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome)
 }
@@ -36,9 +36,9 @@ var jobHandlers = map[catalog.JobKind]jobHandler{
 // baseHandler has the steps of a kind of job without special rules.
 type baseHandler struct{}
 
-func (baseHandler) request(*fsm.Tx, *CreateJob, *catalog.Job) error { return nil }
-func (baseHandler) prepare(*fsm.Tx, *CreateJob, *catalog.Job) error { return nil }
-func (baseHandler) uncancellable(*catalog.Job) string               { return "" }
+func (baseHandler) copyFields(*fsm.Tx, *CreateJob, *catalog.Job) error { return nil }
+func (baseHandler) prepare(*fsm.Tx, *CreateJob, *catalog.Job) error    { return nil }
+func (baseHandler) whyUncancellable(*catalog.Job) string               { return "" }
 
 // jobRights has the right that a user needs for a kind of job. Only the cluster creates the others.
 var jobRights = map[catalog.JobKind]access.Right{

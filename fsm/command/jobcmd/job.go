@@ -128,7 +128,7 @@ type CancelJob struct {
 // Apply implements [fsm.Command].
 func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
-		if why := jobHandlers[j.Kind].uncancellable(j); why != "" {
+		if why := jobHandlers[j.Kind].whyUncancellable(j); why != "" {
 			return fsm.Errorf(fsm.Conflict, "%s", why)
 		}
 

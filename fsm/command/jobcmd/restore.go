@@ -12,7 +12,7 @@ import (
 // restoreHandler creates and ends jobs of the kind [catalog.RestoreJob].
 type restoreHandler struct{ baseHandler }
 
-func (restoreHandler) request(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+func (restoreHandler) copyFields(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	switch {
 	case (c.Snapshot != "") != (c.Kind == catalog.RestoreJob && c.Repository != ""):
 		return errcode.InvalidField("snapshot",
@@ -58,5 +58,5 @@ func (restoreHandler) record(_ *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 func confinesRestores(tx *fsm.Tx) bool {
 	by := tx.AuthorUser()
 
-	return by != nil && tx.Version() >= access.EffectsSince && !tx.Access(by).May(access.DataWrite)
+	return by != nil && tx.Version() >= access.EffectChecksSince && !tx.Access(by).May(access.DataWrite)
 }

@@ -10,7 +10,7 @@ import (
 // scrubHandler creates and ends jobs of the kind [catalog.ScrubJob].
 type scrubHandler struct{ baseHandler }
 
-func (scrubHandler) request(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+func (scrubHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	if c.GiveUp && c.Kind != catalog.ScrubJob {
 		return errcode.InvalidField("give_up", "a %s cannot give up lost data; use a scrub", c.Kind)
 	}
@@ -36,7 +36,7 @@ func (scrubHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 func (scrubHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	r, ok := tx.Repositories.Get(j.Repository)
 	if ok && j.GiveUp {
-		catalogcmd.RecordLoss(tx, r) // an old copy may still have the lost blobs
+		catalogcmd.KeepCopiesAfterLoss(tx, r) // an old copy may still have the lost blobs
 	}
 
 	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {

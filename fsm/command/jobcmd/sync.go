@@ -16,7 +16,7 @@ import (
 // syncHandler creates and ends jobs of the kind [catalog.SyncJob].
 type syncHandler struct{ baseHandler }
 
-func (syncHandler) uncancellable(*catalog.Job) string {
+func (syncHandler) whyUncancellable(*catalog.Job) string {
 	return "an order to a server cannot be cancelled; make the server standalone"
 }
 
@@ -33,7 +33,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		step := &carried[i]
 		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
 		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
-			markDone(tx, m, step.Do)
+			recordCompletedStep(tx, m, step.Do)
 		}
 
 		switch {
@@ -54,7 +54,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		if len(s.Sync.Owed) > 0 {
 			remaining := remote.Wishes(steps)
 			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
-				return !remote.HasWish(remaining, wish)
+				return !remote.ContainsHash(remaining, wish)
 			})
 		}
 
@@ -81,13 +81,13 @@ func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 	return done
 }
 
-// markDone records in an object of a server what the cluster has done with it, and that the
-// last change there was the cluster's.
-func markDone(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind) {
+// recordCompletedStep records in an object of a server what the cluster has done with it, and that
+// the last change there was the cluster's.
+func recordCompletedStep(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind) {
 	done := *m
 	done.ChangedBy = access.OriginCluster
-	done.Ours = m.Ours || action == fsm.CreateStep || action == fsm.ChangeStep
-	done.Held = m.Held || action == fsm.DisableStep
+	done.Managed = m.Managed || action == fsm.CreateStep || action == fsm.ChangeStep
+	done.DisabledByCluster = m.DisabledByCluster || action == fsm.DisableStep
 	fsm.Put(tx, tx.RemoteObjects, &done)
 }
 
@@ -95,6 +95,6 @@ func markDone(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind) {
 func recordPasswordDelivery(tx *fsm.Tx, user, server string, sealed []byte) {
 	p, ok := tx.Passwords.Get(user)
 	if ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
-		sesamcmd.StopWaiting(tx, p, server)
+		sesamcmd.RemovePasswordRecipient(tx, p, server)
 	}
 }

@@ -13,7 +13,7 @@ const maxDamagedSnapshots = 1000
 // verifyHandler creates and ends jobs of the kind [catalog.VerifyJob].
 type verifyHandler struct{ baseHandler }
 
-func (verifyHandler) request(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
+func (verifyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	j.Percent = c.Percent
 	return nil
 }

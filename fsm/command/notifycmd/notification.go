@@ -14,8 +14,8 @@ import (
 )
 
 var notificationCommands = []fsm.CommandKind{
-	fsm.DefineCommand[QueueNotifications]("notification.queue", 4, "", "system").Routine(),
-	fsm.DefineCommand[RecordNotification]("notification.record", 4, "", "system").Routine(),
+	fsm.DefineCommand[QueueNotifications]("notification.queue", 4, "", "system").WithoutAudit(),
+	fsm.DefineCommand[RecordNotification]("notification.record", 4, "", "system").WithoutAudit(),
 }
 
 var knownAlertCommands = []fsm.CommandKind{

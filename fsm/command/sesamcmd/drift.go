@@ -20,7 +20,7 @@ import (
 // NoteDrift records the differences of a server that are left to a person.
 type NoteDrift struct {
 	ID       string     `cbor:"id"`
-	Revision uint64     `cbor:"revision"`       // that the server has reached, apart from the drift
+	Revision uint64     `cbor:"revision"`       // the revision that the server has, apart from the drift
 	Drift    []fsm.Step `cbor:"drift"`          // see [remote.Drift]
 	Owed     []uint64   `cbor:"owed,omitempty"` // see [fsm.SyncState]
 	From     uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
@@ -77,8 +77,8 @@ func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed
 	markAllManaged(tx, old)
 }
 
-// takeOver makes the users, groups and external groups that only the server has the
-// cluster's own. Objects in owed are skipped, because the server still has to get the
+// takeOver imports into the cluster the users, groups and external groups that only the server
+// has. Objects in owed are skipped, because the server still has to get the
 // cluster's changes to them.
 //
 // Users have no password in the cluster; the server verifies their logins until they get
@@ -98,8 +98,8 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 				continue
 			}
 
-			needsPerson := m.Held && tx.AuthorUser() == nil
-			if needsPerson || escalates(tx, &access.User{}, &m.Facts) {
+			needsPerson := m.DisabledByCluster && tx.AuthorUser() == nil
+			if needsPerson || escalatesPrivileges(tx, &access.User{}, &m.Facts) {
 				continue
 			}
 
@@ -112,7 +112,7 @@ func takeOver(tx *fsm.Tx, s *sesamstate.SesamServer, owed ...fsm.Step) error {
 	return nil
 }
 
-// importObject makes one object the cluster's own.
+// importObject imports one object of a server into the cluster.
 func importObject(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 	switch m.Kind {
 	case fsm.ServerGroup:
@@ -163,11 +163,11 @@ func importUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 		Name:     m.Name,
 		FullName: check.Truncate(m.Facts.Comment, 255),
 		Groups:   groupIDsByServerName(tx.Tables, m.Facts.Groups),
-		Enabled:  m.Facts.Enabled || m.Held,
+		Enabled:  m.Facts.Enabled || m.DisabledByCluster,
 		Origin:   origin,
 		Password: sesamstate.NoPassword,
 	}
-	if err := accesscmd.CheckRank(tx, u); err != nil {
+	if err := accesscmd.CheckUserRank(tx, u); err != nil {
 		return err
 	}
 
@@ -175,10 +175,10 @@ func importUser(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) error {
 	return nil
 }
 
-// escalates reports whether following a server would give a user rights to manage users or
-// groups without a person's decision. Otherwise, the administrator of one server could soon
+// escalatesPrivileges reports whether following a server would give a user rights to manage users
+// or groups without a person's decision. Otherwise, the administrator of one server could soon
 // manage all servers.
-func escalates(tx *fsm.Tx, old *access.User, onServer *fsm.Facts) bool {
+func escalatesPrivileges(tx *fsm.Tx, old *access.User, onServer *fsm.Facts) bool {
 	before := tx.Access(old)
 	after := tx.Access(&access.User{
 		Groups:  groupIDsByServerName(tx.Tables, onServer.Groups),
@@ -204,7 +204,7 @@ func groupIDsByServerName(t *fsm.Tables, names []string) []string {
 
 // AdoptDrift takes over what was changed on a server: new users, groups and external
 // groups, and changes to existing ones. The rest is left to a person. No user is removed
-// because one server lacks them, and nobody may manage people because one server says so.
+// because one server lacks them, and no server can give anyone the right to manage users.
 type AdoptDrift struct {
 	ID       string `cbor:"id"`
 	Revision uint64 `cbor:"revision"`       // that the plan saw
@@ -239,7 +239,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 
 	left := remote.Without(sesamsync.Compare(tx.Tables, s), owed)
 	recordDrift(tx, s, left, remote.Wishes(owed))
-	tx.Detail = fmt.Sprintf("%d users and groups are as on the server now", len(tx.Notes))
+	tx.Detail = fmt.Sprintf("%d users and groups are as on the server now", len(tx.ExtraAuditRows))
 	if len(left) > 0 {
 		tx.Detail += "; to be decided: " + remote.Summary(left)
 	}
@@ -252,7 +252,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 	if step.Kind == fsm.ServerExternal {
 		given := groupIDsByServerName(tx.Tables, sesamsync.ExternalGroups(tx.Tables)[step.Name])
-		if !escalates(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
+		if !escalatesPrivileges(tx, &access.User{Groups: given, Enabled: true}, step.Was) {
 			// a change that is refused remains a difference
 			_ = setExternalGroup(tx, step.Name, groupIDsByServerName(tx.Tables, step.Was.Groups))
 		}
@@ -261,7 +261,7 @@ func adoptChange(tx *fsm.Tx, step *fsm.Step, from string) {
 	}
 
 	old, ok := tx.Users.Get(step.User)
-	if ok && !escalates(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
+	if ok && !escalatesPrivileges(tx, old, step.Was) && copyFromServer(tx, old, step.Was) == nil {
 		tx.AddAuditRow(audit.Object{
 			Noun: access.UserSchema.Name,
 			ID:   old.ID,
@@ -284,12 +284,12 @@ func copyFromServer(tx *fsm.Tx, old *access.User, f *fsm.Facts) error {
 		}
 	}
 
-	if err := accesscmd.CheckRank(tx, &u); err != nil {
+	if err := accesscmd.CheckUserRank(tx, &u); err != nil {
 		return err
 	}
 
 	if old.IsSuperuser() && !u.IsSuperuser() {
-		if err := accesscmd.CheckSuperusers(tx, old.ID); err != nil {
+		if err := accesscmd.CheckOtherSuperuserExists(tx, old.ID); err != nil {
 			return err
 		}
 	}

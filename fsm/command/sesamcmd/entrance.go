@@ -57,7 +57,7 @@ func checkEntrances(tx *fsm.Tx, s *sesamstate.SesamServer) error {
 // loopingManager returns the manager on the server's host at which an entrance would lead back to
 // itself, "" when there is none.
 func loopingManager(tx *fsm.Tx, s *sesamstate.SesamServer, e fsm.Entrance) string {
-	host, port := remote.SplitPort(remote.HostOf(s.Address))
+	host, port := remote.SplitPort(remote.HostPort(s.Address))
 	if e.To != 0 {
 		port = strconv.Itoa(e.To)
 	}

@@ -12,8 +12,8 @@ var passwordCommands = []fsm.CommandKind{
 	fsm.DefineCommand[ExpirePassword]("password.expire", 1, "", "plan"),
 }
 
-// StopWaiting records that a server no longer waits for a password.
-func StopWaiting(tx *fsm.Tx, old *sesamstate.Password, server string) {
+// RemovePasswordRecipient records that a server no longer waits for a password.
+func RemovePasswordRecipient(tx *fsm.Tx, old *sesamstate.Password, server string) {
 	p := *old
 	p.Waiting = slices.DeleteFunc(slices.Clone(p.Waiting), func(id string) bool { return id == server })
 	if len(p.Waiting) == 0 {

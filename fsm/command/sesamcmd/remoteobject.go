@@ -15,7 +15,7 @@ import (
 )
 
 var remoteObjectCommands = []fsm.CommandKind{
-	fsm.DefineCommand[ObserveObjects]("server.objects", 1, "", "node").Routine(),
+	fsm.DefineCommand[ObserveObjects]("server.objects", 1, "", "node").WithoutAudit(),
 }
 
 // ObserveObjects reports which objects of one kind have changed on a server. It comes from
@@ -23,7 +23,7 @@ var remoteObjectCommands = []fsm.CommandKind{
 type ObserveObjects struct {
 	Server  string         `cbor:"server"`
 	Kind    fsm.RemoteKind `cbor:"kind"`
-	Whole   bool           `cbor:"whole,omitempty"` // the server has no others, apart from those in Keep
+	Whole   bool           `cbor:"whole,omitempty"` // Objects and Keep list all objects of the kind
 	Objects []fsm.Observed `cbor:"objects,omitempty"`
 	Gone    []string       `cbor:"gone,omitempty"` // names
 	// names of objects that follow in later reports, when one report cannot hold all
@@ -89,8 +89,8 @@ func storeObserved(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o
 
 	if old, ok := tx.RemoteObjects.Get(id); ok {
 		m.Meta = old.Meta
-		m.Ours = old.Ours
-		m.Held = old.Held && !o.Facts.Enabled
+		m.Managed = old.Managed
+		m.DisabledByCluster = old.DisabledByCluster && !o.Facts.Enabled
 		if old.ChangedBy == access.OriginCluster && o.Changed == old.Changed && len(old.Facts.Diff(&o.Facts)) == 0 {
 			m.ChangedBy = access.OriginCluster // nobody has changed it since
 		}

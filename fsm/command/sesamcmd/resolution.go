@@ -188,7 +188,7 @@ func adoptUser(tx *fsm.Tx, m *sesamstate.RemoteObject, from string) error {
 		return importUser(tx, m, from)
 	}
 
-	if err := accesscmd.CheckRank(tx, old); err != nil {
+	if err := accesscmd.CheckUserRank(tx, old); err != nil {
 		return err
 	}
 

@@ -86,7 +86,7 @@ func (c *AddServer) Apply(tx *fsm.Tx) (string, error) {
 		Mode:      grid.Active,
 		Site:      c.Site,
 		Labels:    c.Labels,
-		Addresses: grid.Addresses{API: remote.HostOf(c.Address)},
+		Addresses: grid.Addresses{API: remote.HostPort(c.Address)},
 	})
 
 	if tx.Servers.Len() == 0 {

@@ -82,9 +82,9 @@ func CancelOrders(tx *fsm.Tx, server string, indexes ...string) {
 // markManaged records that the cluster wants an object of a server. When the cluster no longer
 // does, the object is removed there.
 func markManaged(tx *fsm.Tx, m *sesamstate.RemoteObject) {
-	if !m.Ours {
+	if !m.Managed {
 		ours := *m
-		ours.Ours = true
+		ours.Managed = true
 		fsm.Put(tx, tx.RemoteObjects, &ours)
 	}
 }

@@ -53,7 +53,7 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 
 	if c.Password != nil {
 		s.Password = *c.Password
-		s.Said = tx.Index
+		s.LoginIndex = tx.Index
 	}
 
 	fsm.SetIfGiven(&s.Fingerprint, c.Fingerprint)
@@ -65,7 +65,7 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkServer(tx, &s, via); err != nil {
 		return "", err
 	}
-	if err := c.checkRedirect(tx, old, &s, node.Name); err != nil {
+	if err := c.checkLoginChange(tx, old, &s, node.Name); err != nil {
 		return "", err
 	}
 	if err := c.changeAccess(tx, &s); err != nil {
@@ -91,11 +91,11 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if s.Address != old.Address {
-		s.Secrets = nil // it may be another one
+		s.Secrets = nil // the new address may lead to another server
 	}
 
 	fsm.Put(tx, tx.Servers, &s)
-	n.Addresses.API = remote.HostOf(s.Address)
+	n.Addresses.API = remote.HostPort(s.Address)
 	fsm.Put(tx, tx.Nodes, &n)
 
 	return n.ID, nil
@@ -151,9 +151,9 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) stri
 	return strings.Join(all, ", ")
 }
 
-// checkRedirect returns an error when a user without the rights of the cluster's account
+// checkLoginChange returns an error when a user without the rights of the cluster's account
 // would change where its password is sent, or which other accounts the cluster uses there.
-func (c *UpdateServer) checkRedirect(tx *fsm.Tx, old, s *sesamstate.SesamServer, name string) error {
+func (c *UpdateServer) checkLoginChange(tx *fsm.Tx, old, s *sesamstate.SesamServer, name string) error {
 	by := tx.AuthorUser()
 	sameHost := s.Address == old.Address && s.Fingerprint == old.Fingerprint && s.Via == old.Via
 	sameAccounts := c.Accounts == nil && s.Account == old.Account
@@ -161,7 +161,7 @@ func (c *UpdateServer) checkRedirect(tx *fsm.Tx, old, s *sesamstate.SesamServer,
 		return nil
 	}
 
-	return tx.Access(by).NeedAccount(name)
+	return tx.Access(by).NeedClusterAccount(name)
 }
 
 // changeAccess changes the entrances, the host name and the group accounts of a server.
@@ -221,7 +221,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 	}
 
 	if c.TakeOver { // this requests a new report, which has the objects created since the last one
-		s.Sync.Taking, s.Said = true, tx.Index
+		s.Sync.Taking, s.LoginIndex = true, tx.Index
 		return takeOver(tx, s)
 	}
 

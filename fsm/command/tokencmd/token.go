@@ -166,9 +166,9 @@ func (c *CreateToken) bindUser(tx *fsm.Tx, t *access.Token) error {
 		return errcode.Missing("user", t.User)
 	}
 
-	t.Lent = accesscmd.ChangesOtherUser(tx, u)
-	t.Holders = accesscmd.Actors(tx, u.Name)
-	return accesscmd.CheckRank(tx, u)
+	t.CreatedByOther = accesscmd.ChangesOtherUser(tx, u)
+	t.SecretHolders = accesscmd.PossibleAuthors(tx, u.Name)
+	return accesscmd.CheckUserRank(tx, u)
 }
 
 // RevokeToken ends a token at once.
@@ -184,7 +184,7 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if u, ok := tx.Users.Get(t.User); ok {
-		if err := accesscmd.CheckRank(tx, u); err != nil {
+		if err := accesscmd.CheckUserRank(tx, u); err != nil {
 			return "", err
 		}
 	}
