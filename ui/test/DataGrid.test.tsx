@@ -3,7 +3,7 @@ import { fireEvent, screen, within } from '@testing-library/react'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { List } from '../src/api/list'
 import { type Column, DataGrid } from '../src/components/list/DataGrid'
-import { target } from '../src/components/list/gridKeys'
+import { targetRow } from '../src/components/list/gridKeys'
 import { show } from './render'
 
 interface Row {
@@ -34,8 +34,8 @@ const list = (over: Partial<List<Row>> = {}): List<Row> => ({
   loading: false,
   stale: false,
   problem: undefined,
-  reach: told.reach,
-  hold: told.hold,
+  loadUpTo: told.reach,
+  postponeRefresh: told.hold,
   moved: 0,
   gone: new Set(),
   refresh: told.refresh,
@@ -193,5 +193,5 @@ describe('target', () => {
     ['Home', 5, 0],
     ['End', 0, 9],
     ['q', 3, undefined],
-  ])('%s from %s goes to %s', (key, from, to) => expect(target(key, from, 10, 5)).toBe(to))
+  ])('%s from %s goes to %s', (key, from, to) => expect(targetRow(key, from, 10, 5)).toBe(to))
 })

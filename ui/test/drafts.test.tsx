@@ -22,7 +22,7 @@ function Form({ begin = first }) {
       {field('name')}
       {field('note')}
       {field('password')}
-      <FormFoot verb="Save" busy={false} problem={undefined} draft={form} onCancel={() => setShown(false)} />
+      <FormFoot submitLabel="Save" busy={false} problem={undefined} draft={form} onCancel={() => setShown(false)} />
     </form>
   )
 }

@@ -1,5 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Change, flushEvery, type Gap, Live, type Source, type StreamEvent, topicsFor } from '../src/api/live'
+import {
+  type Change,
+  flushInterval,
+  Live,
+  type ResyncResult,
+  type Source,
+  type StreamEvent,
+  topicsFor,
+} from '../src/api/live'
 
 class FakeSource implements Source {
   readyState = 0
@@ -36,7 +44,7 @@ let sources: FakeSource[]
 let live: Live
 let batches: Change[][]
 let urls: string[]
-let gaps: Gap[]
+let gaps: ResyncResult[]
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -79,7 +87,7 @@ describe('event stream', () => {
     sources[0]!.emits('progress', { topic: 'backups', id: 'a', progress: { bytes: 1 } })
     sources[0]!.emits('progress', { topic: 'backups', id: 'a', progress: { bytes: 2 } })
     expect(batches).toHaveLength(0)
-    vi.advanceTimersByTime(flushEvery)
+    vi.advanceTimersByTime(flushInterval)
     expect(batches).toHaveLength(1)
     expect(batches[0]).toEqual([
       { kind: 'changed', topic: 'nodes', id: 'a', object: { id: 'a', status: 'offline' } },
@@ -94,7 +102,7 @@ describe('event stream', () => {
     sources[0]!.emits('removed', { topic: 'users', id: 'a' })
     sources[0]!.emits('removed', { topic: 'users', id: 'b' })
     sources[0]!.emits('users', { id: 'b' })
-    vi.advanceTimersByTime(flushEvery)
+    vi.advanceTimersByTime(flushInterval)
     expect(batches[0]!.map((c) => [c.id, c.kind])).toEqual([
       ['a', 'removed'],
       ['b', 'changed'],
@@ -107,7 +115,7 @@ describe('event stream', () => {
       sources[0]!.emits('nodes', { id: `n${i}` })
       vi.advanceTimersByTime(10)
     }
-    vi.advanceTimersByTime(flushEvery)
+    vi.advanceTimersByTime(flushInterval)
     expect(batches.length).toBeLessThanOrEqual(5)
     expect(batches.flat()).toHaveLength(100)
   })

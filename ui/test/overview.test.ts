@@ -3,7 +3,7 @@ import type { Alert, Backup, Node } from '../src/api/types'
 import { targetOf } from '../src/components/alerts/alerts'
 import { type AttentionInput, attention } from '../src/features/overview/attention'
 import { headline } from '../src/features/overview/headline'
-import { hours, scaleMax } from '../src/features/overview/results'
+import { hourLabels, scaleMax } from '../src/features/overview/results'
 import { successRate } from '../src/features/overview/Tiles'
 import { buildTable } from '../src/features/overview/topology'
 
@@ -151,7 +151,7 @@ describe('results chart', () => {
       warning: 0,
       failed: 0,
     }))
-    expect(hours(buckets)).toEqual([{ at: 0.25, label: '09:00' }])
+    expect(hourLabels(buckets)).toEqual([{ at: 0.25, label: '09:00' }])
   })
 
   it('shows 100 % only without failures', () => {

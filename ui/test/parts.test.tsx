@@ -81,7 +81,7 @@ describe('disabled action', () => {
 
 describe('confirmation dialog', () => {
   const dialog = (confirm: () => Promise<void>, close = () => {}) => (
-    <ConfirmTyped opened onClose={close} title="Remove ada?" phrase="ada" verb="Remove" onConfirm={confirm}>
+    <ConfirmTyped opened onClose={close} title="Remove ada?" phrase="ada" confirmLabel="Remove" onConfirm={confirm}>
       Gone for good.
     </ConfirmTyped>
   )

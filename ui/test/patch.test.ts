@@ -24,7 +24,7 @@ const pages = (...parts: Row[][]): Pages<Row> => ({
 })
 const changed = (object: Row): Change => ({ kind: 'changed', topic: 'nodes', id: object.id, object })
 const removed = (id: string): Change => ({ kind: 'removed', topic: 'nodes', id })
-const rules = { moves: (a: Row, b: Row) => a.status !== b.status, matches: () => true, complete: true }
+const rules = { mayMoveRow: (a: Row, b: Row) => a.status !== b.status, matches: () => true, complete: true }
 
 describe('patch', () => {
   it('updates a row in place', () => {

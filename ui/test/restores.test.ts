@@ -1,7 +1,15 @@
 // @vitest-environment jsdom
 import { describe, expect, it } from 'vitest'
 import type { Job } from '../src/api/types'
-import { changesOf, changeText, describePaths, kindText, nounOf, outcome, whereTo } from '../src/components/runs/jobs'
+import {
+  changesOf,
+  changeText,
+  describePaths,
+  destinationText,
+  kindText,
+  nounOf,
+  outcome,
+} from '../src/components/runs/jobs'
 import { searchedText } from '../src/features/backups/FindPage'
 import { archiveUrl, contentUrl, folderOf } from '../src/features/backups/paths'
 import { defaultOptions, isComplete, restoreBody } from '../src/features/backups/restoreOptions'
@@ -44,7 +52,10 @@ describe('job descriptions', () => {
       describePaths({ path: '/a' }),
       describePaths({ paths: ['/a', '/b', '/c'] }),
     ]).toEqual(['all files', '/a', '/a and 2 more'])
-    expect([whereTo({ origin: true }), whereTo({ target: '/srv' })]).toEqual(['original location', '/srv'])
+    expect([destinationText({ origin: true }), destinationText({ target: '/srv' })]).toEqual([
+      'original location',
+      '/srv',
+    ])
     expect(kindText({ kind: 'restore', dry_run: true })).toBe('Dry run of a restore')
     expect([nounOf('drill'), nounOf('scrub')]).toEqual(['drills', 'jobs'])
   })

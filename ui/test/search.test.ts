@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import {
   choiceField,
-  day,
+  dayField,
   formatQuery,
+  freeListField,
   listField,
-  open,
   parseQuery,
   Search,
-  sorting,
+  sortField,
   textField,
 } from '../src/components/page/search'
 import { backupSearch } from '../src/features/backups/search'
@@ -16,9 +16,9 @@ import { nodeSearch } from '../src/features/nodes/search'
 const search = new Search({
   q: textField(),
   status: listField(['online', 'offline']),
-  site: open(),
-  sort: sorting(['name', 'status'], 'status'),
-  from: day(),
+  site: freeListField(),
+  sort: sortField(['name', 'status'], 'status'),
+  from: dayField(),
   view: choiceField(['table', 'map'], 'table'),
 })
 

@@ -2,14 +2,14 @@
 import { describe, expect, it } from 'vitest'
 import type { Client, Impact, Node, Verdict } from '../src/api/types'
 import { accessText } from '../src/components/access/AccessList'
-import { oldText } from '../src/components/nodes/OldCopies'
+import { oldCopiesText } from '../src/components/nodes/OldCopies'
 import { grantDisabledReason } from '../src/features/approvals/ApprovalDrawer'
 import { changeOf, draftOf, emptyDraft, inputOf } from '../src/features/clients/draft'
 import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'
 import { consequences } from '../src/features/nodes/impact'
-import { heldText } from '../src/features/repositories/Copies'
-import { fullIn, fullText, scrubbedAt, stateOf, worstCopyState } from '../src/features/repositories/health'
+import { copySizeText } from '../src/features/repositories/Copies'
+import { daysUntilFull, forecastText, scrubbedAt, stateOf, worstCopyState } from '../src/features/repositories/health'
 
 describe('repository', () => {
   it('has the state of its worst copy', () => {
@@ -51,23 +51,25 @@ describe('repository', () => {
   it('is full when its first storage is full', () => {
     const node = (name: string, full_in_days?: number) => ({ name, capacity: { full_in_days } }) as Node
     const nodes = [node('a', 40), node('b', 6), node('c', 1), node('d')]
-    expect(fullIn({ storages: ['a', 'b'] }, nodes)).toBe(6)
-    expect(fullIn({ storages: ['d'] }, nodes)).toBeUndefined()
-    expect([0, 90].map((days) => fullIn({ storages: ['a'], quota_full_in_days: days }, nodes))).toEqual([0, 40])
-    expect(fullText(6)).toEqual({ text: 'full in 6 days', soon: true })
-    expect(fullText(300).soon).toBe(false)
-    expect([fullText(0).text, fullText(undefined).text]).toEqual(['quota too small', 'not filling up'])
+    expect(daysUntilFull({ storages: ['a', 'b'] }, nodes)).toBe(6)
+    expect(daysUntilFull({ storages: ['d'] }, nodes)).toBeUndefined()
+    expect([0, 90].map((days) => daysUntilFull({ storages: ['a'], quota_full_in_days: days }, nodes))).toEqual([0, 40])
+    expect(forecastText(6)).toEqual({ text: 'full in 6 days', soon: true })
+    expect(forecastText(300).soon).toBe(false)
+    expect([forecastText(0).text, forecastText(undefined).text]).toEqual(['quota too small', 'not filling up'])
   })
 
   it('says when the space of an old copy comes back', () => {
     const old = { storage: 's', state: 'waiting', bytes: 3000, freed_at: null, reason: 's is not online' }
-    expect(oldText(old)).toBe('2.93 KiB on s can’t be freed yet, because s is not online.')
-    expect(oldText({ ...old, state: 'scheduled', freed_at: '2026-03-04T12:00:00Z' })).toContain('will be freed by')
+    expect(oldCopiesText(old)).toBe('2.93 KiB on s can’t be freed yet, because s is not online.')
+    expect(oldCopiesText({ ...old, state: 'scheduled', freed_at: '2026-03-04T12:00:00Z' })).toContain(
+      'will be freed by',
+    )
   })
 
   it('describes the size of a copy', () => {
-    expect(heldText({ blobs: 0, bytes: 0 })).toContain('not known')
-    expect(heldText({ blobs: 2, bytes: 3000, extra: 1 })).toBe('2 blobs, 2.93 KiB, 1 blob no longer on the source')
+    expect(copySizeText({ blobs: 0, bytes: 0 })).toContain('not known')
+    expect(copySizeText({ blobs: 2, bytes: 3000, extra: 1 })).toBe('2 blobs, 2.93 KiB, 1 blob no longer on the source')
   })
 })
 

@@ -13,7 +13,7 @@ import {
 } from '../src/features/tasks/draft'
 import { replacesLatest } from '../src/features/tasks/hooks'
 import { keptText } from '../src/features/tasks/RetentionPreview'
-import { retentionOf, retentionText, retentionTyped } from '../src/features/tasks/retention'
+import { retentionDraft, retentionOf, retentionText } from '../src/features/tasks/retention'
 import { plural, pluralOf } from '../src/text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../src/text/lines'
 
@@ -106,7 +106,7 @@ describe('retention', () => {
   })
 
   it('ignores invalid numbers', () => {
-    expect(retentionOf({ ...retentionTyped({ weekly: 4 }), daily: 'x', hourly: '0', yearly: '1.5' })).toEqual({
+    expect(retentionOf({ ...retentionDraft({ weekly: 4 }), daily: 'x', hourly: '0', yearly: '1.5' })).toEqual({
       weekly: 4,
     })
   })

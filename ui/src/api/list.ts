@@ -10,10 +10,10 @@ import type { Page } from './types'
 export interface Listing<T extends StreamObject, P extends object> {
   noun: Noun
   /** Polling interval in ms, for rows whose changes the event stream does not report. */
-  every?: number | ((rows: T[]) => number | false)
+  pollInterval?: number | ((rows: T[]) => number | false)
   fetch: (params: P & { limit: number; next?: string }) => Promise<Page<T>>
   /** Whether a change may move the row to another position, or out of the filtered list. */
-  moves: (before: T, after: T) => boolean
+  mayMoveRow: (before: T, after: T) => boolean
   /** Whether a row matches these filters, as far as the browser can tell. */
   matches: (row: T, params: P) => boolean
 }
@@ -28,11 +28,11 @@ export interface List<T> {
   /** The rows still belong to the previous filters. */
   stale: boolean
   problem: Problem | undefined
-  /** Takes the index of the last visible row, and loads the list up to it. */
-  reach: (index: number) => void
+  /** Loads more pages until the row with this index is available. */
+  loadUpTo: (index: number) => void
   /** Postpones refreshes while the user is working in the table. */
-  hold: (held: boolean) => void
-  /** Number of changes that a refresh would apply. */
+  postponeRefresh: (held: boolean) => void
+  /** Number of added, removed or reordered rows that the next refresh will show. */
   moved: number
   gone: ReadonlySet<string>
   refresh: () => void
@@ -68,51 +68,53 @@ export function hasText(q: string | undefined, ...texts: (string | undefined)[])
 export function useList<T extends StreamObject, P extends object>(listing: Listing<T, P>, params: P): List<T> {
   const client = useQueryClient()
   const key = useMemo(() => keys.list(listing.noun, params), [listing.noun, params])
-  const wanted = useRef(0)
-  const loadedNow = useRef(0)
+  const wantedRows = useRef(0)
+  const loadedRows = useRef(0)
   const query = useInfiniteQuery({
     queryKey: key,
     initialPageParam: undefined as string | undefined,
     queryFn: ({ pageParam }) => {
-      const behind = pageParam === undefined ? 0 : wanted.current - loadedNow.current
-      const limit = Math.min(maxPageSize, Math.max(pageSize, Math.ceil(behind / pageSize) * pageSize))
+      const missingRows = pageParam === undefined ? 0 : wantedRows.current - loadedRows.current
+      const limit = Math.min(maxPageSize, Math.max(pageSize, Math.ceil(missingRows / pageSize) * pageSize))
       return listing.fetch({ ...params, limit, next: pageParam })
     },
     getNextPageParam: (last) => last.next || undefined,
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => {
-      const { every = false } = listing
-      return typeof every === 'function' ? every(state.data?.pages.flatMap((page) => page.items) ?? []) : every
+      const { pollInterval = false } = listing
+      return typeof pollInterval === 'function'
+        ? pollInterval(state.data?.pages.flatMap((page) => page.items) ?? [])
+        : pollInterval
     },
   })
   const { data, hasNextPage, isFetchingNextPage, fetchNextPage, refetch, isPlaceholderData } = query
   const rows = useMemo(() => data?.pages.flatMap((page) => page.items) ?? [], [data])
-  loadedNow.current = rows.length
+  loadedRows.current = rows.length
 
-  const more = useCallback(() => {
-    if (wanted.current >= loadedNow.current && hasNextPage && !isFetchingNextPage && !isPlaceholderData)
+  const loadMore = useCallback(() => {
+    if (wantedRows.current >= loadedRows.current && hasNextPage && !isFetchingNextPage && !isPlaceholderData)
       void fetchNextPage()
   }, [hasNextPage, isFetchingNextPage, isPlaceholderData, fetchNextPage])
-  useEffect(more, [more, rows.length])
+  useEffect(loadMore, [loadMore, rows.length])
   const reach = useCallback(
     (index: number) => {
-      wanted.current = index
-      more()
+      wantedRows.current = index
+      loadMore()
     },
-    [more],
+    [loadMore],
   )
 
-  const changes = useChanges(listing, key, query.dataUpdatedAt, query.isFetching, () => void refetch())
+  const changes = usePendingChanges(listing, key, query.dataUpdatedAt, query.isFetching, () => void refetch())
   useEffect(
     () =>
       live.onChanges((batch) => {
-        const mine = batch.filter((change) => change.topic === listing.noun)
-        if (mine.length === 0) return
+        const ownChanges = batch.filter((change) => change.topic === listing.noun)
+        if (ownChanges.length === 0) return
         const before = client.getQueryData<Pages<T>>(key)
         if (!before) return
         const complete = before.pages.at(-1)?.next === undefined
         const matches = (row: T) => listing.matches(row, params)
-        const after = patch(before, mine, { moves: listing.moves, matches, complete })
+        const after = patch(before, ownChanges, { mayMoveRow: listing.mayMoveRow, matches, complete })
         if (after.pages !== before)
           client.setQueryData(key, after.pages, { updatedAt: client.getQueryState(key)?.dataUpdatedAt })
         changes.add(after.moved, after.gone)
@@ -127,38 +129,41 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
     loading: query.isPending,
     stale: isPlaceholderData,
     problem: query.error ? asProblem(query.error) : undefined,
-    reach,
-    hold: changes.hold,
+    loadUpTo,
+    postponeRefresh: changes.hold,
     moved: changes.moved,
     gone: changes.gone,
     refresh: () => void refetch(),
   }
 }
 
-interface Waiting {
+interface PendingChanges {
   ids: ReadonlySet<string>
   gone: ReadonlySet<string>
 }
 
-const noWaiting: Waiting = { ids: noIds, gone: noIds }
+const noPendingChanges: PendingChanges = { ids: noIds, gone: noIds }
 
 /** Counts changes that move rows, and refetches once the user has left the table. */
-function useChanges(listing: unknown, key: unknown, loadedAt: number, fetching: boolean, refetch: () => void) {
-  const [waiting, setWaiting] = useState(noWaiting)
+function usePendingChanges(listing: unknown, key: unknown, loadedAt: number, fetching: boolean, refetch: () => void) {
+  const [waiting, setWaiting] = useState(noPendingChanges)
   const [held, hold] = useState(false)
-  const again = useRef(refetch)
-  again.current = refetch
+  const latestRefetch = useRef(refetch)
+  latestRefetch.current = refetch
 
   const add = useCallback((moved: string[], gone: string[]) => {
     if (moved.length === 0 && gone.length === 0) return
     setWaiting((was) => ({ ids: new Set([...was.ids, ...moved]), gone: new Set([...was.gone, ...gone]) }))
   }, [])
-  useEffect(() => setWaiting(noWaiting), [listing, key, loadedAt])
-  const many = waiting.ids.size
+  useEffect(() => setWaiting(noPendingChanges), [listing, key, loadedAt])
+  const pendingCount = waiting.ids.size
   useEffect(() => {
-    if (many === 0 || held || fetching) return
-    const timer = setTimeout(() => again.current(), Math.max(refetchDelay, loadedAt + minRefetchInterval - Date.now()))
+    if (pendingCount === 0 || held || fetching) return
+    const timer = setTimeout(
+      () => latestRefetch.current(),
+      Math.max(refetchDelay, loadedAt + minRefetchInterval - Date.now()),
+    )
     return () => clearTimeout(timer)
-  }, [many, held, fetching, loadedAt])
-  return { moved: many, gone: waiting.gone, hold, add }
+  }, [pendingCount, held, fetching, loadedAt])
+  return { moved: pendingCount, gone: waiting.gone, hold, add }
 }

@@ -4,7 +4,7 @@ import { localise } from './prose'
 import type { Progress } from './types'
 
 /** Topics of the event stream, with the right that each one requires. */
-const rights = {
+const topicRights = {
   nodes: 'nodes:read',
   backups: 'backups:read',
   restores: 'backups:read',
@@ -22,11 +22,13 @@ const rights = {
   certificates: 'certificates:read',
   cluster: 'cluster:read',
 } as const
-export type Topic = keyof typeof rights
+export type Topic = keyof typeof topicRights
 
 /** Returns the topics that these rights allow. The server refuses a stream with any other topic. */
 export function topicsFor(mine: string[]): Topic[] {
-  return (Object.keys(rights) as Topic[]).filter((topic) => mine.includes('*') || mine.includes(rights[topic]))
+  return (Object.keys(topicRights) as Topic[]).filter(
+    (topic) => mine.includes('*') || mine.includes(topicRights[topic]),
+  )
 }
 
 /** An object in an event. It has the same fields as in lists. */
@@ -48,7 +50,7 @@ export interface LiveState {
 }
 
 /** Interval in ms at which changes are passed to listeners. */
-export const flushEvery = 250
+export const flushInterval = 250
 
 const firstRetryDelay = 1000
 const maxRetryDelay = 15_000
@@ -56,7 +58,7 @@ const maxRetryDelay = 15_000
 type Listener<T> = (value: T) => void
 
 /** How an interruption ended: all changes were replayed, or some were missed. */
-export type Gap = 'whole' | 'missed'
+export type ResyncResult = 'whole' | 'missed'
 
 /** The fields of a browser event that are used here. */
 export interface StreamEvent {
@@ -89,7 +91,7 @@ export class Live {
   private state: LiveState = { phase: 'off', since: Date.now() }
   private readonly changes = new Set<Listener<Change[]>>()
   private readonly states = new Set<() => void>()
-  private readonly resyncs = new Set<Listener<Gap>>()
+  private readonly resyncs = new Set<Listener<ResyncResult>>()
   private topics: Topic[] = []
   private lastId = ''
   private readonly open: (url: string) => Source
@@ -119,7 +121,7 @@ export class Live {
   /** Adds a listener for batches of changes, and returns a function that removes it. */
   readonly onChanges = (listener: Listener<Change[]>) => add(this.changes, listener)
   /** Adds a listener that is called after an interruption. */
-  readonly onResync = (listener: Listener<Gap>) => add(this.resyncs, listener)
+  readonly onResync = (listener: Listener<ResyncResult>) => add(this.resyncs, listener)
   readonly onState = (listener: () => void) => add(this.states, listener)
   readonly getState = () => this.state
 
@@ -167,7 +169,7 @@ export class Live {
     const key = `${change.kind === 'progress' ? 'progress' : 'object'} ${change.topic} ${change.id}`
     this.waiting.delete(key)
     this.waiting.set(key, change)
-    this.flushTimer ??= setTimeout(() => this.flush(), flushEvery)
+    this.flushTimer ??= setTimeout(() => this.flush(), flushInterval)
   }
 
   private flush() {
@@ -177,7 +179,7 @@ export class Live {
     this.changes.forEach((listener) => listener(batch))
   }
 
-  private resync(gap: Gap) {
+  private resync(gap: ResyncResult) {
     this.resyncs.forEach((listener) => listener(gap))
   }
 

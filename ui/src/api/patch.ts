@@ -17,7 +17,7 @@ export interface Patched<T> {
 /** How changes affect the order and the filters of a list. */
 export interface Rules<T> {
   /** Whether a change may move the row to another position. */
-  moves: (before: T, after: T) => boolean
+  mayMoveRow: (before: T, after: T) => boolean
   /** Whether a row matches the filters, as far as the browser can tell. */
   matches: (row: T) => boolean
   /** Whether all rows are loaded. If not, an unknown row is most likely further down. */
@@ -30,28 +30,28 @@ export interface Rules<T> {
  * in moved instead, and appear in the right order after a refresh.
  */
 export function patch<T extends StreamObject>(pages: Pages<T>, batch: Change[], rules: Rules<T>): Patched<T> {
-  const next = new Map<string, Change[]>()
-  for (const change of batch) next.set(change.id, [...(next.get(change.id) ?? []), change])
+  const changesById = new Map<string, Change[]>()
+  for (const change of batch) changesById.set(change.id, [...(changesById.get(change.id) ?? []), change])
   const moved = new Set<string>()
   const gone: string[] = []
   const seen = new Set<string>()
   let touched = false
   const patchRow = (row: T): T => {
-    const changes = next.get(row.id)
+    const changes = changesById.get(row.id)
     if (!changes) return row
     seen.add(row.id)
-    let now = row
+    let updated = row
     for (const change of changes) {
       if (change.kind === 'removed') {
         gone.push(row.id)
         moved.add(row.id)
       } else {
-        now = merge(now, change)
+        updated = merge(updated, change)
       }
     }
-    if (now !== row) touched = true
-    if (now !== row && rules.moves(row, now)) moved.add(row.id)
-    return now
+    if (updated !== row) touched = true
+    if (updated !== row && rules.mayMoveRow(row, updated)) moved.add(row.id)
+    return updated
   }
   const patched = pages.pages.map((page) => ({ ...page, items: page.items.map(patchRow) }))
   for (const change of batch) {
@@ -67,7 +67,7 @@ export function merge<T extends StreamObject>(row: T, change: Change): T {
   if (change.kind === 'progress') return { ...row, progress: change.progress }
   if (change.kind === 'removed') return row
   const after = change.object as T
-  if (indexOf(after) < indexOf(row)) return row
+  if (logIndexOf(after) < logIndexOf(row)) return row
   return { ...row, ...after }
 }
 
@@ -77,7 +77,7 @@ function isNew(object: StreamObject): boolean {
   return created_at === updated_at
 }
 
-function indexOf(object: StreamObject): number {
+function logIndexOf(object: StreamObject): number {
   const { index } = object as { index?: number }
   return index ?? Number.MAX_SAFE_INTEGER
 }

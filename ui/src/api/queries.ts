@@ -5,10 +5,14 @@ import { asProblem } from './problem'
 import type { paths } from './schema'
 
 /** The first part of a path of the API, such as "tasks". */
-type FirstPart<Path> = Path extends `/v1/${infer Name}` ? (Name extends `${string}/${string}` ? never : Name) : never
+type CollectionName<Path> = Path extends `/v1/${infer Name}`
+  ? Name extends `${string}/${string}`
+    ? never
+    : Name
+  : never
 
 /** Kinds of objects in the cache, including those that the event stream does not report. */
-export type Noun = Topic | FirstPart<keyof paths> | 'objects'
+export type Noun = Topic | CollectionName<keyof paths> | 'objects'
 
 /** Cache keys. Each begins with the kind of object. */
 export const keys = {
@@ -26,7 +30,7 @@ export const keys = {
 }
 
 /** Minimum time in ms between two refetches that changes cause. */
-const refreshEvery = 1000
+const minRefreshInterval = 1000
 
 export function newQueryClient(): QueryClient {
   return new QueryClient({
@@ -46,7 +50,7 @@ export function newQueryClient(): QueryClient {
 /**
  * Keeps the cache up to date with the event stream. Single objects and short
  * lists are updated in place and refetched soon afterwards. Long lists update
- * their own rows (list.ts). Returns a function that ends the connection.
+ * their own rows (list.ts). Returns a function that stops the updates.
  */
 export function bindLive(client: QueryClient): () => void {
   const refresh = throttled((topic: Topic) => {
@@ -54,11 +58,11 @@ export function bindLive(client: QueryClient): () => void {
     void client.invalidateQueries({ queryKey: keys.stats })
     void client.invalidateQueries({ queryKey: ['alerts'] })
     if (topic === 'clients') void client.invalidateQueries({ queryKey: ['protection'] }) // it counts them too
-  }, refreshEvery)
+  }, minRefreshInterval)
   const offChanges = live.onChanges((batch) => {
     for (const change of batch) {
       if (change.topic === 'cluster' && change.kind === 'changed') client.setQueryData(keys.cluster, change.object)
-      else apply(client, change)
+      else applyChange(client, change)
     }
     const changed = batch.filter((c) => c.kind !== 'progress').map((c) => c.topic)
     for (const topic of new Set(changed)) {
@@ -81,16 +85,18 @@ interface Row {
   id: string
 }
 
-function apply(client: QueryClient, change: Change) {
-  const mine = (row: unknown) => (row as Row | undefined)?.id === change.id
-  const one = { queryKey: [change.topic, 'one'] }
+function applyChange(client: QueryClient, change: Change) {
+  const isChangedRow = (row: unknown) => (row as Row | undefined)?.id === change.id
+  const singleObjectQueries = { queryKey: [change.topic, 'one'] }
   if (change.kind === 'removed') {
-    void client.invalidateQueries({ ...one, predicate: (query) => mine(query.state.data) })
+    void client.invalidateQueries({ ...singleObjectQueries, predicate: (query) => isChangedRow(query.state.data) })
     return
   }
-  client.setQueriesData<Row>(one, (row) => (row && mine(row) ? merge(row, change) : row))
+  client.setQueriesData<Row>(singleObjectQueries, (row) => (row && isChangedRow(row) ? merge(row, change) : row))
   client.setQueriesData<{ items: Row[] }>({ queryKey: [change.topic, 'top'] }, (page) =>
-    page?.items.some(mine) ? { ...page, items: page.items.map((row) => (mine(row) ? merge(row, change) : row)) } : page,
+    page?.items.some(isChangedRow)
+      ? { ...page, items: page.items.map((row) => (isChangedRow(row) ? merge(row, change) : row)) }
+      : page,
   )
 }
 

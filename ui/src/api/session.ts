@@ -16,7 +16,7 @@ export function useMe() {
   return useSuspenseQuery(meQuery).data
 }
 
-/** Whether rights include one. * stands for all. */
+/** Whether the list grants a right. The entry "*" grants all rights. */
 export function hasRight(rights: string[], right: string): boolean {
   return rights.includes('*') || rights.includes(right)
 }
@@ -26,7 +26,7 @@ export function useRight(right: string): boolean {
   return hasRight(useMe().rights, right)
 }
 
-/** Statistics of the whole grid. The interval covers interruptions of the event stream. */
+/** Statistics of the whole grid. They are also polled, in case the event stream is interrupted. */
 export function useStats() {
   return useQuery<Stats>({
     queryKey: keys.stats,

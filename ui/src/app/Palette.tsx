@@ -63,8 +63,8 @@ async function search(q: string) {
   }
 }
 
-/** Joins what tells an object from others of the same name. */
-function noteOf(row: { origin: string; seen_at?: string }, ...facts: (string | undefined)[]): string {
+/** Returns a note that distinguishes an object from others of the same name. */
+function distinguishingNote(row: { origin: string; seen_at?: string }, ...facts: (string | undefined)[]): string {
   return [...facts, isRemote(row) && `on ${row.origin}`].filter(Boolean).join(', ')
 }
 
@@ -117,18 +117,18 @@ function useFileSearch(text: string): Group {
 /** Returns the matching objects by kind, and whether they still belong to an earlier text. */
 function useObjects(text: string): { objects: Group[]; searching: boolean } {
   const navigate = useNavigate()
-  const [sought] = useDebouncedValue(text, 150)
+  const [debouncedText] = useDebouncedValue(text, 150)
   const query = useQuery({
-    queryKey: ['palette', sought],
-    queryFn: () => search(sought),
-    enabled: sought !== '',
+    queryKey: ['palette', debouncedText],
+    queryFn: () => search(debouncedText),
+    enabled: debouncedText !== '',
     placeholderData: keepPreviousData,
     retry: false,
   })
   if (text === '') return { objects: [], searching: false }
 
   const found = query.data
-  const searching = sought !== text || query.isPending || query.isPlaceholderData
+  const searching = debouncedText !== text || query.isPending || query.isPlaceholderData
   if (!found) return { objects: [], searching }
 
   const objects: Group[] = [
@@ -147,7 +147,7 @@ function useObjects(text: string): { objects: Group[]; searching: boolean } {
       hits: found.tasks.map((t) => ({
         id: t.id,
         label: t.name,
-        note: noteOf(t, t.client),
+        note: distinguishingNote(t, t.client),
         icon: IconTasks,
         go: () => void navigate({ to: '/tasks', search: { task: refOf(t) } }),
       })),
@@ -157,7 +157,7 @@ function useObjects(text: string): { objects: Group[]; searching: boolean } {
       hits: found.clients.map((c) => ({
         id: c.id,
         label: c.name,
-        note: noteOf(c, c.address || c.id),
+        note: distinguishingNote(c, c.address || c.id),
         icon: IconClients,
         go: () => void navigate({ to: '/clients', search: { client: refOf(c) } }),
       })),
@@ -167,7 +167,7 @@ function useObjects(text: string): { objects: Group[]; searching: boolean } {
       hits: found.backups.map((b) => ({
         id: b.id,
         label: `${b.task || b.client}, ${backupLook(b).word.toLowerCase()}`,
-        note: noteOf(b, dateTime(b.created_at), b.client, b.id),
+        note: distinguishingNote(b, dateTime(b.created_at), b.client, b.id),
         icon: IconBackups,
         go: () => void navigate({ to: '/backups/$id', params: { id: b.id } }),
       })),
@@ -177,7 +177,7 @@ function useObjects(text: string): { objects: Group[]; searching: boolean } {
       hits: found.users.map((u) => ({
         id: u.id,
         label: u.name,
-        note: noteOf(u, u.full_name || u.id),
+        note: distinguishingNote(u, u.full_name || u.id),
         icon: IconUser,
         go: () => void navigate({ to: '/users', search: { user: refOf(u) } }),
       })),
@@ -211,7 +211,7 @@ function SelectFirst({ hits }: { hits: string }) {
 }
 
 /** Returns a key handler that postpones Enter while the first hit may still change. */
-function useEarlyEnter(undecided: boolean, opened: boolean) {
+function usePostponedEnter(undecided: boolean, opened: boolean) {
   const [pressed, setPressed] = useState(false)
 
   useEffect(() => {
@@ -238,7 +238,7 @@ export function Palette() {
   const { named, related } = usePagesAndCommands(text)
   const { objects, searching } = useObjects(text)
   const groups = [...named, ...objects, related, useFileSearch(text)].filter(({ hits }) => hits.length > 0)
-  const onKey = useEarlyEnter(searching && named.every(({ hits }) => hits.length === 0), opened)
+  const onKey = usePostponedEnter(searching && named.every(({ hits }) => hits.length === 0), opened)
 
   return (
     <Spotlight.Root

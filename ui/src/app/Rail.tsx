@@ -7,17 +7,17 @@ import { Logo } from './Logo'
 import { pages } from './pages'
 import { RailFoot } from './RailFoot'
 
-const titles = [...new Set(pages.map(({ section }) => section))]
+const sectionTitles = [...new Set(pages.map(({ section }) => section))]
 
 /** The navigation, with the manager that serves the page at the foot. */
 export function Rail({ onGo }: { onGo?: () => void }) {
   const stats = useStats().data
   const { rights } = useMe()
-  const usable = titles.map((title) => ({
+  const visibleSections = sectionTitles.map((title) => ({
     title,
     entries: pages.filter(({ section, to }) => section === title && canOpen(to, rights)),
   }))
-  const figure = (count?: (stats: Stats) => number) => {
+  const renderCount = (count?: (stats: Stats) => number) => {
     const n = stats && count?.(stats)
     return n !== undefined && <span className="rail-count">{shortCount(n)}</span>
   }
@@ -27,7 +27,7 @@ export function Rail({ onGo }: { onGo?: () => void }) {
         <Logo />
         Backup Cluster Manager
       </Link>
-      {usable
+      {visibleSections
         .filter(({ entries }) => entries.length > 0)
         .map((section) => (
           <nav key={section.title} aria-label={section.title}>
@@ -44,7 +44,7 @@ export function Rail({ onGo }: { onGo?: () => void }) {
                     <Icon size={17} stroke={1.7} aria-hidden="true" />
                     {title}
                     {to === '/alerts' && <AlertCount />}
-                    {figure(count)}
+                    {renderCount(count)}
                   </Link>
                 </li>
               ))}

@@ -17,8 +17,8 @@ import { Rail } from './Rail'
 import { TopBar } from './TopBar'
 import './shell.css'
 
-/** The page, or the right that the user lacks for it. */
-function Allowed() {
+/** Renders the current page, or names the right that the user lacks for it. */
+function PageIfAllowed() {
   const { rights } = useMe()
   const path = useLocation({ select: ({ pathname }) => `/${pathname.split('/')[1]}` })
   if (path === '/' || canOpen(path, rights)) return <Outlet />
@@ -73,7 +73,7 @@ export function Shell() {
       <TopBar onMenu={setMenu.open} onHelp={setHelp.open} />
       <main id="main" className="shell-main" tabIndex={-1}>
         <OutageNotice>
-          <Allowed />
+          <PageIfAllowed />
         </OutageNotice>
       </main>
       <Drawer.Root opened={menu} onClose={setMenu.close} position="left" size={264} closeOnEscape={false}>

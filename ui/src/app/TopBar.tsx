@@ -28,7 +28,7 @@ export function TopBar({ onMenu, onHelp }: Props) {
         <kbd>Ctrl K</kbd>
       </button>
       <div className="shell-gap" />
-      <LiveMark />
+      <ConnectionStatus />
       <SchemeButton />
       <Account onHelp={onHelp} />
     </header>
@@ -46,7 +46,7 @@ const phases = {
   },
 }
 
-function LiveMark() {
+function ConnectionStatus() {
   const { phase, since } = useLiveState()
   const { tone, word, description } = phases[phase]
   return (
@@ -74,7 +74,7 @@ function Account({ onHelp }: { onHelp: () => void }) {
   const me = useMe()
   const queries = useQueryClient()
   const navigate = useNavigate()
-  const leave = async () => {
+  const logOutAndRedirect = async () => {
     try {
       await logout(queries)
       forgetDrafts()
@@ -99,7 +99,7 @@ function Account({ onHelp }: { onHelp: () => void }) {
         <Menu.Item leftSection={<IconKeyboard size={16} />} onClick={onHelp}>
           Keyboard shortcuts
         </Menu.Item>
-        <Menu.Item leftSection={<IconLogout size={16} />} onClick={() => void leave()}>
+        <Menu.Item leftSection={<IconLogout size={16} />} onClick={() => void logOutAndRedirect()}>
           Log out
         </Menu.Item>
       </Menu.Dropdown>

@@ -24,6 +24,7 @@ import {
   IconTokens,
   IconUsers,
 } from '../components/icons'
+import { newObject, noTaskSelected } from '../components/page/search'
 
 /** A page, as the navigation and the search offer it. */
 interface Entry {
@@ -247,7 +248,7 @@ const entries = [
 /** The pages in the order of the navigation. */
 export const pages: readonly (Entry & Pick<(typeof entries)[number], 'to'>)[] = entries
 
-/** Something that the search can start. The page opens with the right form. */
+/** A command in the global search. It opens a page with the matching form. */
 interface Command {
   label: string
   note: string
@@ -264,7 +265,7 @@ export const commands: Command[] = [
     words: 'start',
     right: 'backups:run',
     to: '/backups',
-    search: { run: '?' },
+    search: { run: noTaskSelected },
   },
   {
     label: 'Create task',
@@ -272,7 +273,7 @@ export const commands: Command[] = [
     words: 'new add job protect',
     right: 'data:write',
     to: '/tasks',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
   {
     label: 'Create schedule',
@@ -280,7 +281,7 @@ export const commands: Command[] = [
     words: 'new add',
     right: 'data:write',
     to: '/schedules',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
   {
     label: 'Add machine',
@@ -288,7 +289,7 @@ export const commands: Command[] = [
     words: 'new create enroll agent client host server',
     right: 'tokens:write',
     to: '/clients',
-    search: { machine: '?' },
+    search: { machine: newObject },
   },
   {
     label: 'Create client',
@@ -296,7 +297,7 @@ export const commands: Command[] = [
     words: 'new add machine host server',
     right: 'data:write',
     to: '/clients',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
   {
     label: 'Create user',
@@ -304,7 +305,7 @@ export const commands: Command[] = [
     words: 'new add person login',
     right: 'users:write',
     to: '/users',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
   {
     label: 'Create group',
@@ -312,7 +313,7 @@ export const commands: Command[] = [
     words: 'new add role',
     right: 'groups:write',
     to: '/groups',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
   {
     label: 'Add node',
@@ -336,7 +337,7 @@ export const commands: Command[] = [
     words: 'new add key',
     right: 'tokens:write',
     to: '/tokens',
-    search: { kind: 'api', edit: '?' },
+    search: { kind: 'api', edit: newObject },
   },
   {
     label: 'Add HTTPS certificate',
@@ -344,7 +345,7 @@ export const commands: Command[] = [
     words: 'new create issue import tls ssl',
     right: 'certificates:write',
     to: '/certificates',
-    search: { edit: '?' },
+    search: { edit: newObject },
   },
 ]
 

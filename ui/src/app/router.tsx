@@ -13,7 +13,7 @@ import { keys } from '../api/queries'
 import { meQuery } from '../api/session'
 import type { Me } from '../api/types'
 import { ErrorPanel } from '../components/page/ErrorPanel'
-import { Missing, WayBack } from '../components/page/Missing'
+import { BackButtons, Missing } from '../components/page/Missing'
 import { Page } from '../components/page/Page'
 import { formatQuery, parseQuery, type RawSearch, Search, textField } from '../components/page/search'
 import { alertSearch } from '../features/alerts/search'
@@ -42,7 +42,7 @@ interface Context {
   queries: QueryClient
 }
 
-const root = createRootRouteWithContext<Context>()({ notFoundComponent: NotFound, errorComponent: Failed })
+const root = createRootRouteWithContext<Context>()({ notFoundComponent: NotFound, errorComponent: RouteError })
 
 const loginSearch = new Search({ next: textField() })
 
@@ -295,7 +295,7 @@ export function newRouter(queries: QueryClient) {
     defaultPreload: 'intent',
     defaultPendingMs: 300,
     defaultNotFoundComponent: NotFound,
-    defaultErrorComponent: Failed,
+    defaultErrorComponent: RouteError,
     scrollRestoration: false,
   })
 }
@@ -314,11 +314,11 @@ function NotFound() {
   )
 }
 
-function Failed({ error, reset }: ErrorComponentProps) {
+function RouteError({ error, reset }: ErrorComponentProps) {
   return (
     <Page title="Something went wrong">
       <ErrorPanel problem={asProblem(error)} onRetry={reset} />
-      <WayBack />
+      <BackButtons />
     </Page>
   )
 }

@@ -1,7 +1,7 @@
 import { type CSSVariablesResolver, createTheme, type MantineColorsTuple } from '@mantine/core'
 
 /** Builds a Mantine colour from three design tokens. */
-function tuple(soft: string, plain: string, hover: string): MantineColorsTuple {
+function colorFromTokens(soft: string, plain: string, hover: string): MantineColorsTuple {
   return [soft, soft, soft, soft, plain, plain, plain, hover, hover, hover]
 }
 
@@ -10,8 +10,8 @@ export const theme = createTheme({
   primaryColor: 'accent',
   primaryShade: 6,
   colors: {
-    accent: tuple('var(--accent-soft)', 'var(--accent)', 'var(--accent-hover)'),
-    danger: tuple('var(--red-soft)', 'var(--danger)', 'var(--danger-hover)'),
+    accent: colorFromTokens('var(--accent-soft)', 'var(--accent)', 'var(--accent-hover)'),
+    danger: colorFromTokens('var(--red-soft)', 'var(--danger)', 'var(--danger-hover)'),
   },
   fontFamily: 'var(--font)',
   fontFamilyMonospace: 'var(--mono)',
@@ -72,7 +72,7 @@ export const theme = createTheme({
 
 /** Maps Mantine's CSS variables to the design tokens. */
 export const resolver: CSSVariablesResolver = () => {
-  const same = {
+  const sharedVariables = {
     '--mantine-color-body': 'var(--surface)',
     '--mantine-color-text': 'var(--text)',
     '--mantine-color-bright': 'var(--text)',
@@ -94,5 +94,5 @@ export const resolver: CSSVariablesResolver = () => {
     '--mantine-color-danger-light-color': 'var(--red-text)',
     '--mantine-shadow-md': 'var(--shadow-float)',
   }
-  return { variables: {}, light: same, dark: same }
+  return { variables: {}, light: sharedVariables, dark: sharedVariables }
 }

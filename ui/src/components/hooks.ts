@@ -8,13 +8,13 @@ export function useNarrow(): boolean {
 
 /** Returns true once the condition has been true for ms milliseconds. */
 export function useDelayed(condition: boolean, ms: number): boolean {
-  const [late, setLate] = useState(false)
+  const [elapsed, setLate] = useState(false)
   useEffect(() => {
     if (!condition) return setLate(false)
     const timer = setTimeout(() => setLate(true), ms)
     return () => clearTimeout(timer)
   }, [condition, ms])
-  return condition && late
+  return condition && elapsed
 }
 
 /** One timer for all relative times in this tab. */
@@ -42,9 +42,9 @@ class Clock {
   }
 }
 
-const seconds = new Clock()
+const sharedClock = new Clock()
 
 /** Returns the current time, updated every second. */
 export function useNow(): number {
-  return useSyncExternalStore(seconds.subscribe, seconds.read)
+  return useSyncExternalStore(sharedClock.subscribe, sharedClock.read)
 }

@@ -6,7 +6,7 @@ export function lines(text: string): string[] {
     .filter((line) => line !== '')
 }
 
-/** Returns the fields of after that differ from before. */
+/** Returns the fields of `after` that differ from `before`. */
 export function changedFields<T extends object>(before: T, after: T): Partial<T> {
   const out: Partial<T> = {}
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)]) as Set<keyof T>) {

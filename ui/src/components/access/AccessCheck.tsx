@@ -22,8 +22,8 @@ interface Props {
 /** Checks whether a user has a right on an object, and explains the answer. */
 export function AccessCheck({ object, right: first, rights = dataRights }: Props) {
   const me = useMe().user.name
-  const mayUsers = useDisabledReason('users:read') === undefined
-  const others = useUserNames(mayUsers)
+  const canReadUsers = useDisabledReason('users:read') === undefined
+  const others = useUserNames(canReadUsers)
   const [user, setUser] = useState(me)
   const [right, setRight] = useState(first)
   const answer = useQuery({

@@ -17,10 +17,10 @@ import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
 import { AccessCheck } from './AccessCheck'
 
-export type Guarded = 'clients' | 'tasks' | 'schedules' | 'repositories'
+export type RestrictableKind = 'clients' | 'tasks' | 'schedules' | 'repositories'
 
 interface Props {
-  kind: Guarded
+  kind: RestrictableKind
   object: { id: string; name: string }
   /** The right that the access check selects at first. */
   right: string
@@ -30,7 +30,7 @@ interface Props {
 const maxLists = 1000
 
 /** Returns the access list of an object, or null if access is not restricted, as for most objects. */
-async function accessOf(kind: Guarded, object: Props['object']): Promise<ACL | null> {
+async function accessOf(kind: RestrictableKind, object: Props['object']): Promise<ACL | null> {
   const lists = await unwrap(api.GET('/v1/acls', { params: { query: { kind: [kind], limit: maxLists } } }))
   const found = lists.items.find((acl) => acl.object === object.name)
   if (found || lists.total <= lists.items.length) return found ?? null
@@ -76,7 +76,7 @@ export function AccessList({ kind, object, right }: Props) {
         </div>
       )}
       <AccessCheck object={`${kind}/${object.name}`} right={right} />
-      <OpenDialog kind={kind} object={object} opened={open === 'remove'} onClose={close} />
+      <RemoveRestrictionDialog kind={kind} object={object} opened={open === 'remove'} onClose={close} />
     </Frame>
   )
 }
@@ -108,8 +108,8 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
   const form = useDraft(`acls/${kind}/${object.id}`, draftOf(acl))
   const { users, groups } = form.values
   useEscape(true, onDone)
-  const mayUsers = useDisabledReason('users:read') === undefined
-  const userNames = useUserNames(mayUsers)
+  const canReadUsers = useDisabledReason('users:read') === undefined
+  const userNames = useUserNames(canReadUsers)
   const groupNames = useGroupNames(true)
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
@@ -153,7 +153,7 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
         rights.
       </p>
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
         disabled={users.length + groups.length === 0}
         problem={problem}
@@ -165,7 +165,7 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
   )
 }
 
-function OpenDialog({
+function RemoveRestrictionDialog({
   kind,
   object,
   opened,
@@ -182,7 +182,7 @@ function OpenDialog({
       opened={opened}
       onClose={onClose}
       title={`Remove the access restriction of ${object.name}?`}
-      verb="Remove restriction"
+      confirmLabel="Remove restriction"
       onConfirm={confirm}
     >
       <p>Everyone can then use this object within the rights of their groups.</p>

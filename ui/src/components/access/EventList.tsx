@@ -3,8 +3,8 @@ import { exactTime, timeOfDay } from '../../text/format'
 import { actionName } from './actionNames'
 
 /**
- * Returns the readable name of an actor: "ada" for "user:ada". Whatever people and nodes don't do, the
- * cluster does.
+ * Returns the readable name of an actor: "ada" for "user:ada". Actors other than users and nodes are
+ * shown as the cluster.
  */
 export function actor(by: string): string {
   const [kind = '', name = ''] = by.split(':')
@@ -13,7 +13,7 @@ export function actor(by: string): string {
   return kind === 'user' ? name : [kind, name].filter(Boolean).join(' ')
 }
 
-/** Says how an action ended. The name of the action "Login refused" says it already. */
+/** Describes how an action ended, unless its name already does, as in "Login refused". */
 function outcomeText({ action, result, detail }: Event): string {
   if (result === 'ok' || action === 'login.refuse') return detail && `: ${detail}`
   return `, refused: ${detail || result}`

@@ -1,4 +1,5 @@
 import type { Alert } from '../../api/types'
+import { newObject } from '../page/search'
 
 /** The page that shows the cause of an alert. */
 export interface Target {
@@ -30,7 +31,7 @@ export function targetOf({ kind, object }: Pick<Alert, 'kind' | 'object'>): Targ
   if (kind === 'sync_conflict') return { page: 'sync' }
   if (kind.startsWith('sync_')) return { page: 'sync', search: { server: object.name } }
   if (kind === 'single_manager' || kind === 'no_failure_tolerance') return { page: 'nodes', search: { add: 'node' } }
-  if (kind === 'client_without_task') return { page: 'tasks', search: { edit: '?', of: object.name } }
+  if (kind === 'client_without_task') return { page: 'tasks', search: { edit: newObject, of: object.name } }
   if (['task_without_schedule', 'task_without_node', 'source_missing'].includes(kind)) {
     return { page: 'tasks', search: { edit: object.name } }
   }
@@ -58,7 +59,7 @@ export function pageOf(object: Alert['object']): Target {
 }
 
 /** Labels of the links to pages where the next step of an alert can be done, by kind of alert. */
-const steps: Record<string, string> = {
+const stepLabels: Record<string, string> = {
   approval_pending: 'Decide',
   sync_conflict: 'Decide',
   sync_drift: 'Decide',
@@ -73,7 +74,7 @@ const steps: Record<string, string> = {
 
 /** Returns the label of the link to the target of an alert. */
 export function stepLabel({ kind, object }: Pick<Alert, 'kind' | 'object'>): string {
-  return steps[kind] ?? (object.kind === 'cluster' ? 'Show cluster' : `Show ${object.name}`)
+  return stepLabels[kind] ?? (object.kind === 'cluster' ? 'Show cluster' : `Show ${object.name}`)
 }
 
 /** Returns the readable name of an alert kind: "Node offline" for "node_offline". */

@@ -7,6 +7,7 @@ import { useRight, useStats } from '../../api/session'
 import type { ClientProtection } from '../../api/types'
 import { count, plural } from '../../text/format'
 import { Ago } from '../page/Ago'
+import { newObject } from '../page/search'
 import { Remedy } from './Remedy'
 
 const query = { limit: 5 }
@@ -26,11 +27,12 @@ export function useProtection() {
  * count them, but their protection is not known. Returns "" if there are none.
  */
 export function useServerClientsText(): string {
-  const judged = useProtection().data?.clients
+  const assessedClients = useProtection().data?.clients
   const stats = useStats().data
-  if (judged === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= judged) return ''
+  if (assessedClients === undefined || !stats?.nodes.by_role['sesam-server'] || stats.clients <= assessedClients)
+    return ''
 
-  const others = stats.clients - judged
+  const others = stats.clients - assessedClients
   return `SEP sesam servers have ${plural(others, 'more client')}, which makes ${count(stats.clients)} in all.`
 }
 
@@ -69,7 +71,7 @@ export function LastBackup({ row: { newest_backup_at: newest, failure } }: { row
   )
 }
 
-/** Whether nobody has to do anything for a client. */
+/** Whether a protection status needs no action. */
 export function isFine(status: string): boolean {
   return status === 'protected' || status === 'new'
 }
@@ -80,7 +82,7 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
   if (row.tasks.length === 0 && !isFine(row.status)) {
     if (!canCreate) return otherwise
     return (
-      <Link to="/tasks" search={{ edit: '?', of: row.client }} onClick={(event) => event.stopPropagation()}>
+      <Link to="/tasks" search={{ edit: newObject, of: row.client }} onClick={(event) => event.stopPropagation()}>
         Create task
       </Link>
     )

@@ -13,9 +13,9 @@ interface Props {
   /** Text that must be typed to confirm. Without it, a click is enough. */
   phrase?: string
   /** Label of the confirm button. */
-  verb: string
+  confirmLabel: string
   /** Label of the cancel button. */
-  keep?: string
+  cancelLabel?: string
   onConfirm: () => Promise<void>
 }
 
@@ -28,7 +28,7 @@ export function ConfirmTyped(props: Props) {
   )
 }
 
-function Body({ onClose, children, phrase, verb, keep = 'Cancel', onConfirm }: Props) {
+function Body({ onClose, children, phrase, confirmLabel, cancelLabel = 'Cancel', onConfirm }: Props) {
   const [typed, setTyped] = useState('')
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<Problem>()
@@ -70,10 +70,10 @@ function Body({ onClose, children, phrase, verb, keep = 'Cancel', onConfirm }: P
       {problem && <ErrorPanel problem={problem} />}
       <div className="dialog-buttons">
         <Button variant="default" onClick={onClose}>
-          {keep}
+          {cancelLabel}
         </Button>
         <Button type="submit" color="danger" disabled={!ready} loading={busy}>
-          {verb}
+          {confirmLabel}
         </Button>
       </div>
     </form>

@@ -2,7 +2,7 @@ import { type DrawerProps, type ModalProps, Drawer as PlainDrawer, Modal as Plai
 import { Banner } from '../page/Banner'
 import { useEscape } from './useEscape'
 
-/** A dialog. Esc closes it, but nothing below it. */
+/** A dialog. Esc closes it and leaves the dialogs below it open. */
 export function Modal(props: ModalProps) {
   useEscape(props.opened, props.onClose)
   return (
@@ -13,7 +13,7 @@ export function Modal(props: ModalProps) {
   )
 }
 
-/** A drawer. Esc closes it, but nothing below it. */
+/** A drawer. Esc closes it and leaves the dialogs below it open. */
 export function Drawer(props: DrawerProps) {
   useEscape(props.opened, props.onClose)
   return (

@@ -8,7 +8,7 @@ import { ConfirmTyped } from './ConfirmTyped'
 interface Props {
   noun: Noun
   /** What one object is called in messages. */
-  one: string
+  singularNoun: string
   /** The objects to remove. The dialog is open while there are any. */
   objects: { id: string; name: string }[]
   remove: (id: string) => Promise<unknown>
@@ -20,13 +20,13 @@ interface Props {
 }
 
 /** Removes objects permanently, after their name or number was typed. */
-export function RemoveDialog({ noun, one, objects, remove, onClose, onDone, children }: Props) {
+export function RemoveDialog({ noun, singularNoun, objects, remove, onClose, onDone, children }: Props) {
   const queries = useQueryClient()
-  const only = objects.length === 1 ? objects[0] : undefined
+  const singleObject = objects.length === 1 ? objects[0] : undefined
   const confirm = async () => {
     const failed = await runForEach(
       objects.map((object) => object.id),
-      (n) => `${plural(n, one)} removed.`,
+      (n) => `${plural(n, singularNoun)} removed.`,
       remove,
     )
     onDone(failed)
@@ -37,9 +37,9 @@ export function RemoveDialog({ noun, one, objects, remove, onClose, onDone, chil
     <ConfirmTyped
       opened={objects.length > 0}
       onClose={onClose}
-      title={only ? `Remove ${only.name}?` : `Remove ${plural(objects.length, one)}?`}
-      phrase={only ? only.name : `remove ${objects.length}`}
-      verb="Remove"
+      title={singleObject ? `Remove ${singleObject.name}?` : `Remove ${plural(objects.length, singularNoun)}?`}
+      phrase={singleObject ? singleObject.name : `remove ${objects.length}`}
+      confirmLabel="Remove"
       onConfirm={confirm}
     >
       {children}

@@ -4,7 +4,7 @@ interface Closable {
   close: () => void
 }
 
-/** Everything that Esc can close, the latest last. */
+/** The open dialogs and drawers, in the order in which they were opened. */
 const closables: Closable[] = []
 
 function onKey(event: KeyboardEvent) {

@@ -2,10 +2,11 @@ import type { ReactNode } from 'react'
 import type { ObjectQuery } from '../dialog/DetailsDrawer'
 import { Drawer } from '../dialog/Dialog'
 import { ObjectError } from '../page/ErrorPanel'
+import { newObject } from '../page/search'
 
 interface Props<T> {
   noun: string
-  /** Name of the object; "?" for a new one; "" when the drawer is closed. */
+  /** Name of the object; newObject for a new one; "" when the drawer is closed. */
   name: string
   query: ObjectQuery<T>
   size: number
@@ -16,7 +17,7 @@ interface Props<T> {
 
 /** Drawer with a form to create or edit an object. */
 export function FormDrawer<T>({ noun, name, query, size, onClose, children }: Props<T>) {
-  const isNew = name === '?'
+  const isNew = name === newObject
   const data = name === '' || isNew ? undefined : query.data
   return (
     <Drawer opened={name !== ''} onClose={onClose} size={size} title={isNew ? `Create ${noun}` : `Edit ${name}`}>

@@ -6,7 +6,7 @@ import type { Draft } from './useDraft'
 
 interface Props {
   /** Label of the submit button. */
-  verb: string
+  submitLabel: string
   busy: boolean
   disabled?: boolean
   problem: Problem | undefined
@@ -18,12 +18,12 @@ interface Props {
   texts?: FieldTexts
   onCancel: () => void
   /** Label of the cancel button. */
-  cancel?: string
+  cancelLabel?: string
 }
 
 /** The foot of a form, with errors that no field shows, and the buttons. */
 export function FormFoot({
-  verb,
+  submitLabel,
   busy,
   disabled,
   problem,
@@ -31,7 +31,7 @@ export function FormFoot({
   draft,
   texts,
   onCancel,
-  cancel = 'Cancel',
+  cancelLabel = 'Cancel',
 }: Props) {
   const shownByFields =
     problem !== undefined &&
@@ -59,10 +59,10 @@ export function FormFoot({
             onCancel()
           }}
         >
-          {cancel}
+          {cancelLabel}
         </Button>
         <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length)}>
-          {verb}
+          {submitLabel}
         </Button>
       </div>
     </>

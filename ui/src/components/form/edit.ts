@@ -6,11 +6,11 @@ import { merge, type Selectors } from './merge'
 export interface Change<T, O> {
   /** The object as the server has it now. */
   current: O
-  /** Its values in the form. */
+  /** The current object, converted to form values. */
   before: T
-  /** These values with the user's changes. */
+  /** The form values with the user's changes applied. */
   after: T
-  /** They make the server refuse the request if the object has changed again. */
+  /** Request headers that make the server refuse the change if the object has changed again. */
   headers: Record<string, string>
 }
 

@@ -47,10 +47,10 @@ function pathsOf(values: object): string[] {
  * that both have changed in different ways; the result has the user's value there.
  */
 export function merge<T extends object>({ base, mine, theirs }: Versions<T>, selectors: Selectors<T> = {}) {
-  const changes = (version: T, path: string) => !equal(valueAt(version, path), valueAt(base, path))
-  const touches = (version: T, path: string) => {
+  const hasChanged = (version: T, path: string) => !equal(valueAt(version, path), valueAt(base, path))
+  const affects = (version: T, path: string) => {
     const dependents = (selectors[path as keyof T] ?? []) as string[]
-    return [path, ...dependents].some((one) => changes(version, one))
+    return [path, ...dependents].some((one) => hasChanged(version, one))
   }
 
   let merged = theirs
@@ -58,10 +58,10 @@ export function merge<T extends object>({ base, mine, theirs }: Versions<T>, sel
 
   for (const path of pathsOf(base)) {
     const value = valueAt(mine, path)
-    if (!touches(mine, path) || equal(value, valueAt(theirs, path))) continue
+    if (!affects(mine, path) || equal(value, valueAt(theirs, path))) continue
 
     merged = withValue(merged, path, value)
-    if (touches(theirs, path)) conflicts.push(path)
+    if (affects(theirs, path)) conflicts.push(path)
   }
 
   return { merged, conflicts }

@@ -3,7 +3,7 @@ import { useMe } from '../../api/session'
 import { type Edit, EditConflict, saveEdit } from './edit'
 import { equal, valueAt, withValue } from './merge'
 
-const prefix = 'bcm-draft/'
+const storageKeyPrefix = 'bcm-draft/'
 
 /** A field that the user and somebody else have changed in different ways. */
 export interface FieldConflict {
@@ -23,14 +23,14 @@ export interface Draft<T extends object> {
   restored: boolean
   /** Removes the stored entries after they were saved or discarded. */
   forget: () => void
-  /** Also shows the first values again. */
+  /** Removes the stored entries and resets the form to its initial values. */
   restart: () => void
   /** Begins again with other values, for forms that stay open after they were saved. */
   reset: (values: T) => void
   /** Saves the changes to an existing object. If it finds conflicts, it throws, and the next call overwrites them. */
   save: <O, R>(requestKey: string, edit: Edit<T, O, R>) => Promise<R>
   conflicts: FieldConflict[]
-  /** Resolves the conflicts with the values of the others. */
+  /** Resolves all conflicts by taking the server's values. */
   takeTheirs: () => void
 }
 
@@ -45,7 +45,7 @@ export function useDraft<T extends object>(
   first: T | (() => T),
   secrets: readonly (keyof T)[] = [],
 ): Draft<T> {
-  const key = `${prefix}${useMe().user.name}/${form}`
+  const key = `${storageKeyPrefix}${useMe().user.name}/${form}`
   const [latest, setLatest] = useState<T>(first)
   const [found] = useState(() => read(key, latest, secrets))
   const [before, setBefore] = useState<T>({ ...latest, ...found.before })
@@ -105,7 +105,7 @@ export function useDraft<T extends object>(
 
 /** Removes the entries of all forms, since others may use this browser after a logout. */
 export function forgetDrafts() {
-  for (const key of Object.keys(sessionStorage)) if (key.startsWith(prefix)) sessionStorage.removeItem(key)
+  for (const key of Object.keys(sessionStorage)) if (key.startsWith(storageKeyPrefix)) sessionStorage.removeItem(key)
 }
 
 /** The changed fields of a form, with their old and new values. */

@@ -37,10 +37,10 @@ interface Props<T extends { id: string }> {
   selected?: ReadonlySet<string>
   onSelect?: (selected: ReadonlySet<string>) => void
   /** Whether a row is read-only and therefore can't be selected. */
-  fixed?: (row: T) => boolean
+  isReadOnly?: (row: T) => boolean
   onOpen: (row: T) => void
   /** Id of the row whose details are open. */
-  opened?: string
+  openedId?: string
   filtered: boolean
   onClear: () => void
   /** Shown when the list is empty without any filter. */
@@ -64,12 +64,12 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
   const selectable = onSelect !== undefined
 
   const width = useWidth(scroller)
-  const fitting = useMemo(
+  const fittingColumns = useMemo(
     () => fitColumns(props.columns, { width, selectable, sort }),
     [props.columns, width, selectable, sort],
   )
-  const narrow = useNarrow() || !fitting
-  const columns = fitting ?? props.columns
+  const narrow = useNarrow() || !fittingColumns
+  const columns = fittingColumns ?? props.columns
 
   const [cursor, setCursor] = useState(-1)
   const height = narrow ? 68 : 42
@@ -85,11 +85,11 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
 
   const items = virtual.getVirtualItems()
   const last = items.at(-1)?.index ?? 0
-  const { reach } = list
-  useEffect(() => reach(last), [reach, last])
+  const { loadUpTo } = list
+  useEffect(() => loadUpTo(last), [loadUpTo, last])
 
   const toggle = (row: T) => {
-    if (props.fixed?.(row)) return
+    if (props.isReadOnly?.(row)) return
     const next = new Set(selected)
     if (!next.delete(row.id)) next.add(row.id)
     onSelect?.(next)
@@ -112,10 +112,10 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
     onLeave: () => (selected.size > 0 ? onSelect?.(noSelection) : setCursor(-1)),
   })
   // aria-activedescendant must name an element that exists, and a filter may have removed the row.
-  const pointed = items.some((item) => item.index === cursor) ? `${id}-r${cursor}` : undefined
-  const active = keys.head >= 0 ? `${id}-h${keys.head}` : pointed
+  const cursorRowId = items.some((item) => item.index === cursor) ? `${id}-r${cursor}` : undefined
+  const activeDescendantId = keys.head >= 0 ? `${id}-h${keys.head}` : cursorRowId
 
-  const slow = useDelayed(list.loading, 150)
+  const showLoading = useDelayed(list.loading, 150)
   const template = {
     '--columns': [...(onSelect ? [`${checkboxWidth}px`] : []), ...columns.map((c) => c.width)].join(' '),
   } as React.CSSProperties
@@ -130,20 +130,20 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
         aria-rowcount={list.total + 1}
         aria-colcount={columns.length + (onSelect ? 1 : 0)}
         aria-multiselectable={onSelect ? 'true' : undefined}
-        aria-activedescendant={active}
+        aria-activedescendant={activeDescendantId}
         aria-busy={list.loading || list.stale}
         onKeyDown={keys.onKeyDown}
-        onFocus={() => list.hold(true)}
-        onBlur={() => list.hold(false)}
-        onPointerEnter={() => list.hold(true)}
-        onPointerLeave={(e) => list.hold(e.currentTarget.contains(document.activeElement))}
+        onFocus={() => list.postponeRefresh(true)}
+        onBlur={() => list.postponeRefresh(false)}
+        onPointerEnter={() => list.postponeRefresh(true)}
+        onPointerLeave={(e) => list.postponeRefresh(e.currentTarget.contains(document.activeElement))}
       >
         <GridHead
           id={id}
           columns={columns}
           sort={sort}
           onSort={props.onSort}
-          head={keys.head}
+          focusedColumn={keys.head}
           hidden={narrow}
           selectable={selectable}
         />
@@ -160,10 +160,10 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
               card={narrow ? props.card : undefined}
               nameOf={props.nameOf}
               current={item.index === cursor && keys.head < 0}
-              opened={list.rows[item.index]?.id === props.opened}
+              opened={list.rows[item.index]?.id === props.openedId}
               gone={list.gone.has(list.rows[item.index]?.id ?? '')}
               selectable={selectable}
-              fixed={list.rows[item.index] !== undefined && props.fixed?.(list.rows[item.index]!) === true}
+              readOnly={list.rows[item.index] !== undefined && props.isReadOnly?.(list.rows[item.index]!) === true}
               selected={selected.has(list.rows[item.index]?.id ?? '')}
               onToggle={toggle}
               onOpen={(row) => {
@@ -173,7 +173,7 @@ export function DataGrid<T extends { id: string }>(props: Props<T>) {
             />
           ))}
         </div>
-        {slow && <Skeletons columns={columns.length} height={height} selectable={selectable} />}
+        {showLoading && <Skeletons columns={columns.length} height={height} selectable={selectable} />}
       </div>
       {!list.loading && list.total === 0 && !list.problem && (
         <div className="grid-over">

@@ -86,11 +86,11 @@ interface FilterProps {
 
 /** A menu of values. Rows match if they have any of the selected ones. */
 export function Filter({ name, choices, values, onChange }: FilterProps) {
-  const others: Choice[] = values
+  const unlistedChoices: Choice[] = values
     .filter((v) => choices.every((c) => c.value !== v))
     .map((value) => ({ value, label: value }))
-  const shown = [...choices, ...others]
-  const only = values.length === 1 ? shown.find((c) => c.value === values[0])?.label : undefined
+  const shown = [...choices, ...unlistedChoices]
+  const singleLabel = values.length === 1 ? shown.find((c) => c.value === values[0])?.label : undefined
   return (
     <Menu closeOnItemClick={false}>
       <Menu.Target>
@@ -100,7 +100,7 @@ export function Filter({ name, choices, values, onChange }: FilterProps) {
           rightSection={<IconChevron size={15} aria-hidden="true" />}
         >
           {name}
-          {values.length > 0 && <b>{only ?? values.length}</b>}
+          {values.length > 0 && <b>{singleLabel ?? values.length}</b>}
         </Button>
       </Menu.Target>
       <Menu.Dropdown aria-label={name}>

@@ -7,7 +7,7 @@ interface Props<T> {
   sort: string
   onSort: (sort: string) => void
   /** Index of the column under the keyboard cursor, or -1. */
-  head: number
+  focusedColumn: number
   hidden: boolean
   selectable: boolean
 }
@@ -17,14 +17,14 @@ export function nextSort(sort: string, field: string): string {
   return sort === field ? `-${field}` : field
 }
 
-function order(sort: string, field: string | undefined): 'ascending' | 'descending' | 'none' | undefined {
+function sortDirection(sort: string, field: string | undefined): 'ascending' | 'descending' | 'none' | undefined {
   if (!field) return undefined
   if (sort === field) return 'ascending'
   return sort === `-${field}` ? 'descending' : 'none'
 }
 
 /** The column titles. A click or Enter sorts by the column. */
-export function GridHead<T>({ id, columns, sort, onSort, head, hidden, selectable }: Props<T>) {
+export function GridHead<T>({ id, columns, sort, onSort, focusedColumn, hidden, selectable }: Props<T>) {
   return (
     <div role="rowgroup" className={hidden ? 'grid-head visually-hidden' : 'grid-head'}>
       <div role="row" className="grid-row grid-titles" aria-rowindex={1}>
@@ -34,21 +34,21 @@ export function GridHead<T>({ id, columns, sort, onSort, head, hidden, selectabl
           </span>
         )}
         {columns.map((column, index) => {
-          const now = order(sort, column.sort)
-          const sorted = now === 'ascending' || now === 'descending'
+          const direction = sortDirection(sort, column.sort)
+          const sorted = direction === 'ascending' || direction === 'descending'
           return (
             <span
               key={column.id}
               id={`${id}-h${index}`}
               role="columnheader"
-              aria-sort={now}
-              className={`grid-title${sorted ? ' is-sorted' : ''}${index === head ? ' is-current' : ''}`}
+              aria-sort={direction}
+              className={`grid-title${sorted ? ' is-sorted' : ''}${index === focusedColumn ? ' is-current' : ''}`}
             >
               {column.sort ? (
                 <button type="button" tabIndex={-1} onClick={() => onSort(nextSort(sort, column.sort!))}>
                   {column.title}
-                  {now === 'ascending' && <IconArrowUp size={14} aria-hidden="true" />}
-                  {now === 'descending' && <IconArrowDown size={14} aria-hidden="true" />}
+                  {direction === 'ascending' && <IconArrowUp size={14} aria-hidden="true" />}
+                  {direction === 'descending' && <IconArrowDown size={14} aria-hidden="true" />}
                 </button>
               ) : (
                 column.title

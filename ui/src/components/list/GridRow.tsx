@@ -15,15 +15,15 @@ interface Props<T> {
   gone: boolean
   selectable: boolean
   /** The row can't be selected. */
-  fixed: boolean
+  readOnly: boolean
   selected: boolean
   onToggle: (row: T) => void
   onOpen: (row: T) => void
 }
 
-type Marks = Record<'selected' | 'current' | 'opened' | 'gone', boolean>
+type RowFlags = Record<'selected' | 'current' | 'opened' | 'gone', boolean>
 
-function classes(props: Marks): string {
+function classes(props: RowFlags): string {
   const names = ['grid-row']
   if (props.selected) names.push('is-selected')
   if (props.current) names.push('is-current')
@@ -35,10 +35,10 @@ function classes(props: Marks): string {
 /** One row of a list: cells, a card on narrow screens, or a placeholder while loading. */
 function Row<T extends { id: string }>(props: Props<T>) {
   const { row, columns, card } = props
-  const place = { height: props.height, transform: `translateY(${props.top}px)` }
+  const positionStyle = { height: props.height, transform: `translateY(${props.top}px)` }
   if (!row) {
     return (
-      <div role="row" id={props.id} aria-rowindex={props.index + 2} className="grid-row" style={place}>
+      <div role="row" id={props.id} aria-rowindex={props.index + 2} className="grid-row" style={positionStyle}>
         {props.selectable && <span role="gridcell" />}
         {columns.map((column) => (
           <span key={column.id} role="gridcell" className="skeleton" aria-label="Loading" />
@@ -52,14 +52,14 @@ function Row<T extends { id: string }>(props: Props<T>) {
       id={props.id}
       data-id={row.id}
       aria-rowindex={props.index + 2}
-      aria-selected={props.selectable && !props.fixed ? props.selected : undefined}
+      aria-selected={props.selectable && !props.readOnly ? props.selected : undefined}
       className={`${classes(props)}${card ? ' grid-card' : ''}${props.selectable ? '' : ' is-plain'}`}
-      style={place}
+      style={positionStyle}
       onClick={() => props.onOpen(row)}
     >
       {props.selectable && (
         <span role="gridcell" className="grid-box" onClick={(e) => e.stopPropagation()}>
-          {!props.fixed && (
+          {!props.readOnly && (
             <input
               type="checkbox"
               tabIndex={-1}

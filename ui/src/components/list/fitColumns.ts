@@ -8,14 +8,14 @@ interface Sized {
   sort?: string
 }
 
-// As in grid.css.
+// Column gap and row padding in px. They must match grid.css.
 const gap = 12
 const padding = 24
 
 /** Width in px of the column with the checkboxes. */
 export const checkboxWidth = 26
 
-/** The first columns name the row and its state, so they are always essential. */
+/** Number of leading columns that are always shown, because they name the row and its state. */
 const essentialColumns = 2
 
 function minimumWidth(columns: Sized[]): number {

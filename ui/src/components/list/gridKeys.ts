@@ -15,7 +15,7 @@ interface Options {
 }
 
 /** Returns the row that a key moves the cursor to, or undefined for other keys. */
-export function target(key: string, cursor: number, rows: number, page: number): number | undefined {
+export function targetRow(key: string, cursor: number, rows: number, page: number): number | undefined {
   const clamp = (index: number) => Math.max(0, Math.min(rows - 1, index))
   switch (key) {
     case 'ArrowDown':
@@ -44,7 +44,7 @@ export function target(key: string, cursor: number, rows: number, page: number):
 export function useGridKeys(o: Options) {
   const [head, setHead] = useState(-1)
 
-  const inHead = (key: string): boolean => {
+  const handleHeaderKey = (key: string): boolean => {
     if (key === 'ArrowRight') setHead(Math.min(o.columns - 1, head + 1))
     else if (key === 'ArrowLeft') setHead(Math.max(0, head - 1))
     else if (key === 'Enter' || key === ' ') o.onHead(head)
@@ -53,12 +53,12 @@ export function useGridKeys(o: Options) {
     return true
   }
 
-  const inRows = (key: string): boolean => {
+  const handleRowKey = (key: string): boolean => {
     if ((key === 'ArrowUp' || key === 'k') && o.cursor === 0 && o.columns > 0) {
       setHead(0)
       return true
     }
-    const to = target(key, o.cursor, o.rows, o.page)
+    const to = targetRow(key, o.cursor, o.rows, o.page)
     if (to !== undefined) {
       if (o.rows > 0) o.onMove(to)
     } else if (key === 'Enter' && o.cursor >= 0) o.onOpen(o.cursor)
@@ -71,7 +71,7 @@ export function useGridKeys(o: Options) {
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return
     if (event.target instanceof HTMLInputElement && event.key === ' ') return // the checkbox handles the key itself
-    if (head >= 0 ? inHead(event.key) : inRows(event.key)) {
+    if (head >= 0 ? handleHeaderKey(event.key) : handleRowKey(event.key)) {
       event.preventDefault()
       event.stopPropagation()
     }

@@ -10,7 +10,7 @@ import { IconCheck } from '../icons'
 import { SecretOnce } from '../page/Secret'
 
 /** Returns how many nodes have joined with a token, or undefined if the user may not see it. */
-function useJoined(token: MadeJoinToken): number | undefined {
+function useJoinedCount(token: MadeJoinToken): number | undefined {
   const query = { q: token.id, limit: 1 }
   const found = useQuery({
     queryKey: keys.top('join-tokens', query),
@@ -32,7 +32,7 @@ interface Props {
 
 /** Shows the command that joins nodes, and how many of them have joined. */
 export function JoinCommand({ token, label, note, onClose, children }: Props) {
-  const joined = useJoined(token)
+  const joined = useJoinedCount(token)
   const single = token.uses === 1
 
   if (joined === token.uses) {

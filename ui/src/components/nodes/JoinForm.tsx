@@ -8,12 +8,13 @@ import type { MadeJoinToken } from '../../api/types'
 import { FormFoot } from '../form/FormFoot'
 import { useDraft } from '../form/useDraft'
 import { useSend } from '../form/useSend'
+import { newObject } from '../page/search'
 import { JoinCommand } from './JoinCommand'
 import { roleName, roles } from './roles'
 
-/** The agent of a client joins with a token for that client. */
+/** The roles on offer. backup-client is left out, because a client's agent needs a token for that client. */
 const choices = [...roles.filter((role) => role !== 'cluster-manager' && role !== 'backup-client'), 'cluster-manager']
-const joinTimes = [
+const tokenLifetimes = [
   { value: '1h', label: '1 hour' },
   { value: '4h', label: '4 hours' },
   { value: '24h', label: '24 hours' },
@@ -35,7 +36,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await unwrap(
+      const created = await unwrap(
         api.POST('/v1/join-tokens', {
           body: { name: name.trim(), roles: chosen, ttl, uses },
           headers: { 'Bcm-Request-Id': requestKey },
@@ -43,7 +44,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
       )
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
-      setToken(made)
+      setToken(created)
     })
   }
   if (token) {
@@ -72,7 +73,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
     <form className="dialog form" onSubmit={submit}>
       <p>
         You get a command to run on the new node. To back up a machine,{' '}
-        <Link to="/clients" search={{ machine: '?' }}>
+        <Link to="/clients" search={{ machine: newObject }}>
           add it as a client
         </Link>{' '}
         instead.
@@ -93,7 +94,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
       <div className="form-row">
         <Select
           label="Valid for"
-          data={joinTimes}
+          data={tokenLifetimes}
           value={ttl}
           onChange={(value) => form.set({ ttl: value ?? ttl })}
           error={problem?.fields.ttl}
@@ -117,7 +118,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
         autoComplete="off"
       />
       <FormFoot
-        verb="Create"
+        submitLabel="Create"
         busy={busy}
         disabled={chosen.length === 0}
         problem={problem}

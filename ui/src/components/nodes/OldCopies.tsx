@@ -9,8 +9,8 @@ import { ConfirmTyped } from '../dialog/ConfirmTyped'
 import { Action } from '../page/Action'
 import { notifySuccess } from '../page/notify'
 
-/** Says how much space old copies take, and when it comes back. */
-export function oldText(old: Omit<Old, 'count'>): string {
+/** Describes how much space old copies take, and when it is freed. */
+export function oldCopiesText(old: Omit<Old, 'count'>): string {
   const what = `${old.bytes > 0 ? bytes(old.bytes) : 'Data'} on ${old.storage}`
   if (old.freed_at) return `${what} will be freed by ${dateTime(old.freed_at)}.`
   return `${what} ${old.state === 'kept' ? 'is kept' : 'can’t be freed yet'}, because ${old.reason}.`
@@ -21,7 +21,7 @@ export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: 
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
   const [storage, setStorage] = useState('')
-  const keeping = new Set(all.filter((old) => old.state === 'kept').map((old) => old.storage))
+  const storagesKeepingCopies = new Set(all.filter((old) => old.state === 'kept').map((old) => old.storage))
 
   const reclaim = async () => {
     await unwrap(api.POST('/v1/nodes/{node}/reclaim', { params: { path: { node: storage } }, body: { repository } }))
@@ -34,9 +34,9 @@ export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: 
     <>
       <h2>Data that has moved away</h2>
       {all.map((old) => (
-        <p key={old.storage + old.reason}>{oldText(old)}</p>
+        <p key={old.storage + old.reason}>{oldCopiesText(old)}</p>
       ))}
-      {[...keeping].map((name) => (
+      {[...storagesKeepingCopies].map((name) => (
         <div key={name} className="drawer-actions">
           <Action onClick={() => setStorage(name)} disabledReason={cannotWrite}>
             Reclaim the space on {name}…
@@ -48,7 +48,7 @@ export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: 
         onClose={() => setStorage('')}
         title={`Delete ${repository ? `the old copy of ${repository}` : 'all old copies'} on ${storage}?`}
         phrase={storage}
-        verb="Delete"
+        confirmLabel="Delete"
         onConfirm={reclaim}
       >
         <p>

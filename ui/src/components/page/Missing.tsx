@@ -8,13 +8,13 @@ export function Missing({ title, children }: { title: string; children: ReactNod
     <div className="empty">
       <p className="empty-title">{title}</p>
       <p className="empty-text">{children}</p>
-      <WayBack />
+      <BackButtons />
     </div>
   )
 }
 
 /** Leads back to the previous page, if there is one, and to the overview. */
-export function WayBack() {
+export function BackButtons() {
   const { history } = useRouter()
   const canGoBack = useCanGoBack()
   return (

@@ -8,16 +8,16 @@ interface Props {
   actions?: ReactNode
   children: ReactNode
   /** Makes the page fill the window, so that only its list scrolls. */
-  fills?: boolean
+  fullHeight?: boolean
 }
 
 /** The common layout of all pages. */
-export function Page({ title, note, actions, children, fills }: Props) {
+export function Page({ title, note, actions, children, fullHeight }: Props) {
   useEffect(() => {
     document.title = `${title} · Backup Cluster Manager`
   }, [title])
   return (
-    <div className={fills ? 'page page-fills' : 'page'}>
+    <div className={fullHeight ? 'page page-fills' : 'page'}>
       <header className="page-head">
         <div>
           <h1>{title}</h1>

@@ -1,4 +1,4 @@
-/** Downloads an address to a file named after the current time. */
+/** Downloads a URL to a file named after the current time. */
 export function saveFile(address: string, ending: string) {
   const link = document.createElement('a')
   link.href = address

@@ -1,10 +1,16 @@
+/** Stands in for an object's name in the URL while the form for a new object is open. */
+export const newObject = '?'
+
+/** Value of the "run" parameter that opens the dialog for running a backup without selecting a task. */
+export const noTaskSelected = '?'
+
 /** Raw URL parameters. Repeated parameters have several values. */
 export type RawSearch = Record<string, string | string[] | undefined>
 
 /** Defines how one URL parameter is read and written. */
 export interface Field<V> {
   /** The value if the parameter is missing or invalid. */
-  absent: V
+  defaultValue: V
   /** Returns the value, or undefined if it is invalid. */
   read: (texts: string[]) => V | undefined
   write: (value: V) => string[]
@@ -19,49 +25,49 @@ export type Values<S extends Fields> = { [name in keyof S]: ValueOf<S[name]> }
 
 const asList = (value: string) => (value === '' ? [] : [value])
 
-/** Any text. */
+/** A parameter that holds any text. */
 export function textField(): Field<string> {
-  return { absent: '', read: (texts) => texts.at(-1), write: asList }
+  return { defaultValue: '', read: (texts) => texts.at(-1), write: asList }
 }
 
-/** Any number of known values. Unknown ones are dropped. */
+/** A parameter with any number of known values. Unknown ones are dropped. */
 export function listField<const V extends string>(known: readonly V[]): Field<V[]> {
   return {
-    absent: [],
+    defaultValue: [],
     read: (texts) => known.filter((value) => texts.includes(value)),
     write: (values) => values,
   }
 }
 
-/** Any number of arbitrary values, such as names of objects. */
-export function open(): Field<string[]> {
-  return { absent: [], read: (texts) => [...new Set(texts.filter((t) => t !== ''))], write: (values) => values }
+/** A parameter with any number of arbitrary values, such as names of objects. */
+export function freeListField(): Field<string[]> {
+  return { defaultValue: [], read: (texts) => [...new Set(texts.filter((t) => t !== ''))], write: (values) => values }
 }
 
-/** The field to sort by, with a leading "-" for descending order. */
-export function sorting(known: readonly string[], absent: string): Field<string> {
+/** A parameter that names the field to sort by, with a leading "-" for descending order. */
+export function sortField(known: readonly string[], defaultValue: string): Field<string> {
   return {
-    absent,
+    defaultValue,
     read: (texts) => texts.find((t) => known.includes(t.replace(/^-/, ''))),
-    write: (value) => (value === absent ? [] : [value]),
+    write: (value) => (value === defaultValue ? [] : [value]),
   }
 }
 
-/** A day, such as 2026-11-23. */
-export function day(): Field<string> {
+/** A parameter that holds a day, such as 2026-11-23. */
+export function dayField(): Field<string> {
   return {
-    absent: '',
+    defaultValue: '',
     read: (texts) => texts.find((t) => /^\d{4}-\d{2}-\d{2}$/.test(t) && !Number.isNaN(Date.parse(t))),
     write: asList,
   }
 }
 
-/** One of several known values. */
-export function choiceField<const V extends string>(known: readonly V[], absent: V): Field<V> {
+/** A parameter that holds one of several known values. */
+export function choiceField<const V extends string>(known: readonly V[], defaultValue: V): Field<V> {
   return {
-    absent,
+    defaultValue,
     read: (texts) => known.find((value) => texts.includes(value)),
-    write: (value) => (value === absent ? [] : [value]),
+    write: (value) => (value === defaultValue ? [] : [value]),
   }
 }
 
@@ -77,7 +83,7 @@ export class Search<S extends Fields> {
   readonly read = (raw: RawSearch): Values<S> => {
     const values: Record<string, unknown> = {}
     for (const [name, field] of Object.entries<Field<unknown>>(this.fields)) {
-      values[name] = (isPresent(raw[name]) ? field.read(asStrings(raw[name])) : undefined) ?? field.absent
+      values[name] = (isPresent(raw[name]) ? field.read(asStrings(raw[name])) : undefined) ?? field.defaultValue
     }
     return values as Values<S>
   }

@@ -36,19 +36,19 @@ export function useShortcuts(actions: Record<string, () => void>) {
   const latest = useRef(actions)
   latest.current = actions
   useEffect(() => {
-    let first = ''
-    let at = 0
+    let previousKey = ''
+    let previousKeyTime = 0
     const onKey = (event: KeyboardEvent) => {
       if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return
       const isCheckbox = event.target instanceof HTMLInputElement && event.target.type === 'checkbox'
       if (isTextField(event.target) && !isCheckbox) return
-      const pair = Date.now() - at < maxKeyInterval ? `${first} ${event.key}` : ''
+      const pair = Date.now() - previousKeyTime < maxKeyInterval ? `${previousKey} ${event.key}` : ''
       const action = latest.current[pair] ?? latest.current[event.key]
-      first = event.key
-      at = Date.now()
+      previousKey = event.key
+      previousKeyTime = Date.now()
       if (!action) return
       event.preventDefault()
-      first = ''
+      previousKey = ''
       action()
     }
     document.addEventListener('keydown', onKey)

@@ -3,7 +3,7 @@ import { useCallback, useMemo } from 'react'
 import type { Fields, RawSearch, Search, Values } from './search'
 
 /** How a change of the URL affects the browser history. */
-export interface Step {
+export interface HistoryOptions {
   /** Adds a history entry, so that "Back" undoes the change. Otherwise the current entry is replaced. */
   push?: boolean
 }
@@ -14,7 +14,7 @@ export function useSearchState<S extends Fields>(search: Search<S>) {
   const navigate = useNavigate()
   const values = useMemo(() => search.read(raw), [search, raw])
   const set = useCallback(
-    (change: Partial<Values<S>>, step: Step = {}) => {
+    (change: Partial<Values<S>>, step: HistoryOptions = {}) => {
       void navigate({
         to: '.',
         search: ((before: RawSearch) => search.write({ ...search.read(before), ...change })) as never,

@@ -12,11 +12,11 @@ import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
 import { AllWarnings } from './AllWarnings'
-import { changesOf, changeVerb, describePaths, kindText, outcome, useCancelJob, whereTo } from './jobs'
-import { fraction, isLive, progressText, runDuration, waitText } from './run'
+import { changesOf, changeVerb, describePaths, destinationText, kindText, outcome, useCancelJob } from './jobs'
+import { fraction, isActive, progressText, runDuration, waitText } from './run'
 import './job.css'
 
-const rights: Record<string, string> = { restore: 'backups:restore', verify: 'backups:run', drill: 'backups:run' }
+const cancelRights: Record<string, string> = { restore: 'backups:restore', verify: 'backups:run', drill: 'backups:run' }
 
 export function JobBadge({ job }: { job: Job }) {
   if (job.dry_run && job.status === 'succeeded')
@@ -27,9 +27,9 @@ export function JobBadge({ job }: { job: Job }) {
 /** Shows the progress of a job with a cancel button, or its result. */
 export function JobState({ job }: { job: Job }) {
   const cancel = useCancelJob()
-  const [asked, setAsked] = useState(false)
-  const disabledReason = useDisabledReason(rights[job.kind] ?? 'data:write')
-  if (!isLive(job.status)) {
+  const [cancelRequested, setAsked] = useState(false)
+  const disabledReason = useDisabledReason(cancelRights[job.kind] ?? 'data:write')
+  if (!isActive(job.status)) {
     return (
       <div className="job">
         {(job.error || !job.dry_run) && <p className={job.error ? 'backup-error' : undefined}>{outcome(job)}</p>}
@@ -59,7 +59,10 @@ export function JobState({ job }: { job: Job }) {
           {progressText(job.progress) ||
             (job.status === 'running' ? 'Starting' : (waitText(job) ?? 'Waiting for a node'))}
         </span>
-        <Action onClick={stop} disabledReason={job.cancelling || asked ? 'Already being cancelled.' : disabledReason}>
+        <Action
+          onClick={stop}
+          disabledReason={job.cancelling || cancelRequested ? 'Already being cancelled.' : disabledReason}
+        >
           Cancel
         </Action>
       </div>
@@ -114,7 +117,7 @@ function Report({ report }: { report: DrillReport }) {
   )
 }
 
-function JobTook({ job }: { job: Job }) {
+function JobDuration({ job }: { job: Job }) {
   return <>{runDuration(job, useNow())}</>
 }
 
@@ -122,7 +125,11 @@ function JobTook({ job }: { job: Job }) {
 export function JobFacts({ job }: { job: Job }) {
   const rows: [string, ReactNode][] = []
   if (job.kind === 'restore') {
-    rows.push(['Files', describePaths(job)], ['Destination', whereTo(job)], ['Existing files', overwriteText(job)])
+    rows.push(
+      ['Files', describePaths(job)],
+      ['Destination', destinationText(job)],
+      ['Existing files', overwriteText(job)],
+    )
   }
   if (job.client) rows.push(['Client', job.client])
   if (job.backup) {
@@ -141,7 +148,7 @@ export function JobFacts({ job }: { job: Job }) {
     ['Requested by', job.by.replace(/^user:/, '')],
     ['Requested', dateTime(job.created_at)],
     ['Started', job.started_at ? dateTime(job.started_at) : '–'],
-    ['Duration', <JobTook key="took" job={job} />],
+    ['Duration', <JobDuration key="took" job={job} />],
   )
   if (job.retry_at) rows.push(['Next attempt', <Ago key="again" at={job.retry_at} />])
   rows.push(['Job ID', <Code key="id">{job.id}</Code>])

@@ -33,21 +33,26 @@ export function PreviewRuns({ input }: { input: ScheduleInput }) {
   return <SlotList slots={slots} />
 }
 
-const dayHere = new Intl.DateTimeFormat('en-GB', { weekday: 'short', day: 'numeric', month: 'short' })
-const clockHere = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
-const day = new Intl.DateTimeFormat('en-GB', { weekday: 'short', day: 'numeric', month: 'short', timeZone: 'UTC' })
+const userDayFormat = new Intl.DateTimeFormat('en-GB', { weekday: 'short', day: 'numeric', month: 'short' })
+const userTimeFormat = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
+const utcDayFormat = new Intl.DateTimeFormat('en-GB', {
+  weekday: 'short',
+  day: 'numeric',
+  month: 'short',
+  timeZone: 'UTC',
+})
 
 /** Formats a local time of the schedule's zone, such as "Sat 28 Nov, 02:30". */
 export function slotTime(local: string): string {
   const [date = '', time = ''] = local.split('T')
   const at = Date.parse(`${date}T00:00:00Z`)
-  return Number.isNaN(at) ? local : `${day.format(at)}, ${time.slice(0, 5)}`
+  return Number.isNaN(at) ? local : `${utcDayFormat.format(at)}, ${time.slice(0, 5)}`
 }
 
 /** Returns the time of a run for the reader, and for the schedule if its clocks differ. */
 export function runTimes({ at, local }: { at: string; local: string }): { mine: string; theirs?: string } {
   const ms = Date.parse(at)
-  const mine = `${dayHere.format(ms)}, ${clockHere.format(ms)}`
+  const mine = `${userDayFormat.format(ms)}, ${userTimeFormat.format(ms)}`
   const theirs = slotTime(local)
   return mine === theirs ? { mine } : { mine, theirs }
 }

@@ -3,7 +3,7 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
 import { bytes, count, plural } from '../../text/format'
-import { isLive } from './run'
+import { isActive } from './run'
 
 /** The API's lists of jobs. Kinds without a list of their own are only in "jobs". */
 export type JobNoun = 'restores' | 'verifications' | 'drills' | 'jobs'
@@ -20,7 +20,7 @@ export function useJob(noun: JobNoun, id: string) {
     queryKey: keys.one(noun, id),
     queryFn: () => unwrap(api.GET('/v1/jobs/{job}', { params: { path: { job: id } } })),
     enabled: id !== '',
-    refetchInterval: ({ state }) => (!state.data || isLive(state.data.status) ? 1500 : false),
+    refetchInterval: ({ state }) => (!state.data || isActive(state.data.status) ? 1500 : false),
   })
 }
 
@@ -55,7 +55,7 @@ export function describePaths(job: Pick<Job, 'path' | 'paths'>): string {
 }
 
 /** Describes the destination of a restore. */
-export function whereTo(job: Pick<Job, 'origin' | 'target'>): string {
+export function destinationText(job: Pick<Job, 'origin' | 'target'>): string {
   return job.origin ? 'original location' : (job.target ?? '–')
 }
 

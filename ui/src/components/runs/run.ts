@@ -3,7 +3,7 @@ import { parseDuration } from '../../text/durations'
 import { bytes, dateTime, duration, span } from '../../text/format'
 
 /** Whether a run is waiting or in progress. */
-export function isLive(status: string): boolean {
+export function isActive(status: string): boolean {
   return ['queued', 'assigned', 'running', 'interrupted'].includes(status)
 }
 
@@ -52,7 +52,7 @@ export function progressText(progress: Progress | null | undefined): string {
 /** Returns how long a run took, or has taken so far. */
 export function runDuration(backup: Pick<Backup, 'started_at' | 'finished_at' | 'status'>, now: number): string {
   if (!backup.started_at) return '–'
-  const end = backup.finished_at ? Date.parse(backup.finished_at) : isLive(backup.status) ? now : Number.NaN
+  const end = backup.finished_at ? Date.parse(backup.finished_at) : isActive(backup.status) ? now : Number.NaN
   return Number.isNaN(end) ? '–' : duration(end - Date.parse(backup.started_at))
 }
 

@@ -65,7 +65,7 @@ export function kindLabel(kind: string): string {
 }
 
 /** One field of an object, on the server and in the cluster. */
-export interface Compared {
+export interface FieldComparison {
   field: string
   found: string
   wanted: string
@@ -77,7 +77,7 @@ const fields = ['enabled', 'groups', 'rights', 'comment', 'directory'] as const
 /** Compares an object on the server with the cluster's. Fields that are empty on both sides are left out. */
 export function compareFields(
   step: Pick<SyncStep, 'kind' | 'fields'> & { found: SyncFact | null; wanted: SyncFact | null },
-): Compared[] {
+): FieldComparison[] {
   return fields
     .filter((field) => field !== 'enabled' || step.kind !== 'acl')
     .map((field) => {

@@ -57,6 +57,6 @@ function sum(shares: Share[]): number {
 }
 
 function pickHeaviest<S extends Share>(shares: S[], weight: (s: S) => number, ok: (s: S) => boolean): S {
-  const able = shares.filter(ok)
-  return able.reduce((best, s) => (weight(s) > weight(best) ? s : best), able[0]!)
+  const candidates = shares.filter(ok)
+  return candidates.reduce((best, s) => (weight(s) > weight(best) ? s : best), candidates[0]!)
 }

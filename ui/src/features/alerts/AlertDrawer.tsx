@@ -79,7 +79,7 @@ function Silence({ alert }: { alert: Alert }) {
   const queries = useQueryClient()
   const [open, setOpen] = useState(false)
   const reason = useDisabledReason('backups:run')
-  const end = async () => {
+  const endSilence = async () => {
     try {
       await unwrap(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: alert.id } } }))
       await queries.invalidateQueries({ queryKey: keys.all('alerts') })
@@ -96,7 +96,7 @@ function Silence({ alert }: { alert: Alert }) {
           Silenced by {by} {until ? `until ${dateTime(until)}` : 'until the problem is solved'}
           {why && `: ${why}`}
         </p>
-        <Action onClick={() => void end()} disabledReason={reason}>
+        <Action onClick={() => void endSilence()} disabledReason={reason}>
           End silence
         </Action>
       </section>

@@ -129,7 +129,11 @@ export function AlertsPage() {
   const countOf = (of: (alert: Alert) => boolean) => all?.filter(of).length
   const opened = all?.find((alert) => alert.id === search.alert)
   return (
-    <Page title="Alerts" note={all ? `${summary(all)}. An alert disappears when its problem is solved.` : ''} fills>
+    <Page
+      title="Alerts"
+      note={all ? `${summary(all)}. An alert disappears when its problem is solved.` : ''}
+      fullHeight
+    >
       <div className="card card-fills">
         <FilterBar
           hint="Text, object or type"
@@ -168,7 +172,7 @@ export function AlertsPage() {
           sort=""
           onSort={() => {}}
           onOpen={(alert) => setSearch({ alert: alert.id }, { push: true })}
-          opened={opened?.id}
+          openedId={opened?.id}
           filtered={filtered}
           onClear={() => setSearch(emptyFilters)}
           empty={<Empty title="No alerts">Problems that need attention appear here.</Empty>}

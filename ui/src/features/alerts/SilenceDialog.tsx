@@ -68,7 +68,7 @@ function Body({ alert, onClose }: Omit<Props, 'opened'>) {
         error={problem?.fields.reason}
       />
       <FormFoot
-        verb="Silence"
+        submitLabel="Silence"
         busy={busy}
         problem={problem}
         fields={['until', 'reason']}

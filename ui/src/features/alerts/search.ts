@@ -1,4 +1,4 @@
-import { listField, open, Search, textField } from '../../components/page/search'
+import { freeListField, listField, Search, textField } from '../../components/page/search'
 
 export const severities = ['critical', 'warning', 'notice'] as const
 
@@ -6,7 +6,7 @@ export const severities = ['critical', 'warning', 'notice'] as const
 export const alertSearch = new Search({
   q: textField(),
   severity: listField(severities),
-  kind: open(),
+  kind: freeListField(),
   /** Id of the alert whose drawer is open. */
   alert: textField(),
 })

@@ -54,7 +54,7 @@ export function grantDisabledReason(approval: Pick<Approval, 'by' | 'status'>, m
 
 function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDecide'>) {
   const me = useMe().user.name
-  const over = approval.status === 'pending' ? undefined : 'This request is no longer pending.'
+  const notPendingReason = approval.status === 'pending' ? undefined : 'This request is no longer pending.'
   return (
     <div className="drawer">
       {approval.status === 'pending' && (
@@ -67,7 +67,7 @@ function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDe
           >
             Grant…
           </Action>
-          <Action onClick={() => onDecide('deny', approval)} disabledReason={over}>
+          <Action onClick={() => onDecide('deny', approval)} disabledReason={notPendingReason}>
             Deny…
           </Action>
         </div>
@@ -83,7 +83,7 @@ function facts(approval: Approval): [string, ReactNode][] {
     ['Requested by', actorName(approval.by)],
     ['Requested', dateTime(approval.created_at)],
     ['Action', <code key="action">{approval.action}</code>],
-    ['Object', <About key="about" approval={approval} />],
+    ['Object', <SubjectLink key="about" approval={approval} />],
   ]
   if (approval.status === 'pending') rows.push(['Expires', <Ago key="until" at={approval.expires_at} />])
   if (approval.decided_by)
@@ -92,7 +92,7 @@ function facts(approval: Approval): [string, ReactNode][] {
   return rows
 }
 
-function About({ approval }: { approval: Approval }) {
+function SubjectLink({ approval }: { approval: Approval }) {
   const { kind, id } = approval.object
   if (kind === 'backups') {
     return (

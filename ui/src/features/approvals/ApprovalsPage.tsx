@@ -26,7 +26,7 @@ const listing: Listing<Approval, Params> = {
   fetch: (query) => unwrap(api.GET('/v1/approvals', { params: { query } })),
   matches: (approval, p) =>
     matchesFilter(p.status, approval.status) && hasText(p.q, approval.object.name, approval.by, approval.reason),
-  moves: (a, b) => a.status !== b.status,
+  mayMoveRow: (a, b) => a.status !== b.status,
 }
 
 const noIds: ReadonlySet<string> = new Set()
@@ -40,7 +40,7 @@ export function ApprovalsPage() {
   const [selected, setSelected] = useState(noIds)
   const [verb, setVerb] = useState<Verb>('grant')
   const [deciding, setDeciding] = useState<Approval[]>([])
-  const live = useLiveText()
+  const liveText = useLiveText()
   const filtered = q !== '' || status.length > 0
   const clear = () => setSearch({ q: '', status: [] })
   const chosen = list.rows.filter((approval) => selected.has(approval.id) && approval.status === 'pending')
@@ -51,7 +51,7 @@ export function ApprovalsPage() {
   const disabledReason = chosen.length > 0 ? undefined : 'None of the selected requests is pending.'
 
   return (
-    <Page title="Approvals" note={`Changes that need a second person · ${live}`} fills>
+    <Page title="Approvals" note={`Changes that need a second person · ${liveText}`} fullHeight>
       <div className="card card-fills">
         <FilterBar
           hint="Object, user or reason"
@@ -78,7 +78,7 @@ export function ApprovalsPage() {
           selected={selected}
           onSelect={setSelected}
           onOpen={(approval) => setSearch({ approval: approval.id }, { push: true })}
-          opened={search.approval || undefined}
+          openedId={search.approval || undefined}
           filtered={filtered}
           onClear={clear}
           empty={

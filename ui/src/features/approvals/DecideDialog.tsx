@@ -45,7 +45,7 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       opened={approvals.length > 0}
       onClose={onClose}
       title={`${title} ${plural(approvals.length, 'request')}?`}
-      verb={title}
+      confirmLabel={title}
       onConfirm={confirm}
     >
       <ul>

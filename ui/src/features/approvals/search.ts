@@ -1,4 +1,4 @@
-import { listField, Search, sorting, textField } from '../../components/page/search'
+import { listField, Search, sortField, textField } from '../../components/page/search'
 
 export const decisions = ['pending', 'granted', 'denied', 'expired'] as const
 
@@ -8,5 +8,5 @@ export const approvalSearch = new Search({
   status: listField(decisions),
   /** The approval whose drawer is open. */
   approval: textField(),
-  sort: sorting(['created_at', 'by', 'action', 'status', 'expires_at'], '-created_at'),
+  sort: sortField(['created_at', 'by', 'action', 'status', 'expires_at'], '-created_at'),
 })

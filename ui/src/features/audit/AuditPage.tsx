@@ -47,7 +47,7 @@ const listing: Listing<Event, Params> = {
     matchesFilter(p.result, e.result) &&
     matchesFilter(p.object, e.object.id) &&
     hasText(p.q, e.actor, e.action, e.object.name, e.object.id, e.detail),
-  moves: () => false,
+  mayMoveRow: () => false,
 }
 
 const emptyFilters = { q: '', by: [], kind: [], action: [], result: [], object: [], from: '', to: '' }
@@ -61,12 +61,12 @@ export function AuditPage() {
     [q, by, kind, action, result, object, from, to, sort],
   )
   const list = useList(listing, params)
-  const live = useLiveText()
+  const liveText = useLiveText()
   const users = useUserNames(useDisabledReason('users:read') === undefined)
   const filtered =
     q !== '' || from !== '' || to !== '' || [by, kind, action, result, object].some((values) => values.length > 0)
   return (
-    <Page title="Audit trail" note={`Who did what, and when · ${live}`} actions={<Verify />} fills>
+    <Page title="Audit trail" note={`Who did what, and when · ${liveText}`} actions={<Verify />} fullHeight>
       <div className="card card-fills">
         <FilterBar
           hint="Actor, action or object"
@@ -115,7 +115,7 @@ export function AuditPage() {
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
           onOpen={(event) => setSearch({ event: event.id }, { push: true })}
-          opened={search.event || undefined}
+          openedId={search.event || undefined}
           filtered={filtered}
           onClear={() => setSearch(emptyFilters)}
           empty={<Empty title="No events yet" />}

@@ -1,4 +1,4 @@
-import { day, open, Search, sorting, textField } from '../../components/page/search'
+import { dayField, freeListField, Search, sortField, textField } from '../../components/page/search'
 
 /** Types of objects in the audit trail. */
 export const kinds = [
@@ -36,14 +36,14 @@ export const results = [
 /** URL parameters of the audit trail. */
 export const auditSearch = new Search({
   q: textField(),
-  by: open(),
-  kind: open(),
-  action: open(),
-  result: open(),
-  object: open(),
-  from: day(),
-  to: day(),
-  sort: sorting(['created_at', 'by', 'action'], '-created_at'),
+  by: freeListField(),
+  kind: freeListField(),
+  action: freeListField(),
+  result: freeListField(),
+  object: freeListField(),
+  from: dayField(),
+  to: dayField(),
+  sort: sortField(['created_at', 'by', 'action'], '-created_at'),
   /** The event whose drawer is open. */
   event: textField(),
 })

@@ -38,14 +38,14 @@ export function LoginPage() {
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<Problem>()
   const [lockedUntil, setLockedUntil] = useState(0)
-  const locked = Math.max(0, lockedUntil - useNow())
+  const lockRemainingMs = Math.max(0, lockedUntil - useNow())
   useEffect(() => {
     document.title = 'Log in · Backup Cluster Manager'
   }, [])
 
   const submit = async (event: FormEvent) => {
     event.preventDefault()
-    if (busy || locked > 0) return
+    if (busy || lockRemainingMs > 0) return
     setBusy(true)
     setProblem(undefined)
     try {
@@ -108,10 +108,10 @@ export function LoginPage() {
           <p className="login-problem" role="alert">
             <IconError size={17} aria-hidden="true" />
             {loginError(problem)}
-            {locked > 0 && ` Try again in ${duration(locked)}.`}
+            {lockRemainingMs > 0 && ` Try again in ${duration(lockRemainingMs)}.`}
           </p>
         )}
-        <Button type="submit" size="sm" loading={busy} disabled={locked > 0 || unencrypted}>
+        <Button type="submit" size="sm" loading={busy} disabled={lockRemainingMs > 0 || unencrypted}>
           Log in
         </Button>
         <ServedBy />

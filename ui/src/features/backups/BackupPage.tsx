@@ -16,7 +16,7 @@ import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import {
   fraction,
-  isLive,
+  isActive,
   isStored,
   lostText,
   repeatable,
@@ -43,8 +43,8 @@ import './backups.css'
 export function BackupPage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const query = useBackup(id)
-  const slow = useDelayed(query.isPending, 150)
-  if (query.data) return <Loaded backup={query.data} />
+  const showLoading = useDelayed(query.isPending, 150)
+  if (query.data) return <BackupDetails backup={query.data} />
   const problem = query.error ? asProblem(query.error) : undefined
   return (
     <Page title="Backup" note={<code>{id}</code>}>
@@ -52,12 +52,12 @@ export function BackupPage() {
         <Missing title="Backup not found">It may have been deleted, or the link may be wrong.</Missing>
       )}
       {problem && problem.status !== 404 && <ErrorPanel problem={problem} onRetry={() => void query.refetch()} />}
-      {slow && <div role="status" className="card card-pad skeleton-card" aria-label="Loading" />}
+      {showLoading && <div role="status" className="card card-pad skeleton-card" aria-label="Loading" />}
     </Page>
   )
 }
 
-function Loaded({ backup }: { backup: Backup }) {
+function BackupDetails({ backup }: { backup: Backup }) {
   const remote = isRemote(backup)
   return (
     <Page
@@ -72,10 +72,10 @@ function Loaded({ backup }: { backup: Backup }) {
       <div className="backup">
         <section className="card card-pad">
           <div className="card-head">
-            <h2>{isLive(backup.status) ? 'Progress' : 'Result'}</h2>
+            <h2>{isActive(backup.status) ? 'Progress' : 'Result'}</h2>
             <RunBadge backup={backup} />
           </div>
-          {isLive(backup.status) ? <Running backup={backup} /> : <Ended backup={backup} />}
+          {isActive(backup.status) ? <Running backup={backup} /> : <Ended backup={backup} />}
         </section>
         <section className="card card-pad">
           <div className="card-head">
@@ -100,13 +100,13 @@ function Actions({ backup }: { backup: Backup }) {
   const cannotRun = useDisabledReason('backups:run')
   const cannotRestore = useDisabledReason('backups:restore')
   const cannotDelete = useDisabledReason('backups:delete')
-  const stored = isStored(backup.status) ? undefined : 'This backup has no stored data.'
-  const kept = keptText(backup, useNow())
-  const [again, setAgain] = useState(false)
+  const noDataReason = isStored(backup.status) ? undefined : 'This backup has no stored data.'
+  const retainedReason = keptText(backup, useNow())
+  const [rerunning, setRerunning] = useState(false)
   const queries = useQueryClient()
   const close = () => setOpen(undefined)
   const rerun = async () => {
-    setAgain(true)
+    setRerunning(true)
     try {
       const next = await unwrap(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup: backup.id } } }))
       await queries.invalidateQueries({ queryKey: keys.all('backups') })
@@ -115,19 +115,19 @@ function Actions({ backup }: { backup: Backup }) {
     } catch (thrown) {
       notifyError('Could not run the backup again', thrown)
     } finally {
-      setAgain(false)
+      setRerunning(false)
     }
   }
   return (
     <>
-      {isLive(backup.status) ? (
+      {isActive(backup.status) ? (
         <Action onClick={() => setOpen('cancel')} disabledReason={cannotRun}>
           Cancel
         </Action>
       ) : (
         <>
           {repeatable(backup.status) && (
-            <Action onClick={() => void rerun()} loading={again} disabledReason={cannotRun}>
+            <Action onClick={() => void rerun()} loading={rerunning} disabledReason={cannotRun}>
               Run again
             </Action>
           )}
@@ -137,18 +137,18 @@ function Actions({ backup }: { backup: Backup }) {
               variant="subtle"
               color="danger"
               onClick={() => setOpen('delete')}
-              disabledReason={cannotDelete ?? (kept ? `${capitalise(kept)}.` : undefined)}
+              disabledReason={cannotDelete ?? (retainedReason ? `${capitalise(retainedReason)}.` : undefined)}
             >
               Delete…
             </Action>
           )}
           <Action
             onClick={() => void navigate({ to: '/backups/$id/browse', params: { id: backup.id } })}
-            disabledReason={stored}
+            disabledReason={noDataReason}
           >
             Browse files
           </Action>
-          <Action variant="filled" onClick={() => setOpen('restore')} disabledReason={stored ?? cannotRestore}>
+          <Action variant="filled" onClick={() => setOpen('restore')} disabledReason={noDataReason ?? cannotRestore}>
             Restore
           </Action>
         </>
@@ -219,13 +219,13 @@ function Figure({ name, value, of }: { name: string; value: string; of?: string 
 function Ended({ backup }: { backup: Backup }) {
   const now = useNow()
   const { stats } = backup
-  const kept = keptText(backup, now)
+  const retainedReason = keptText(backup, now)
   return (
     <div className="running">
       {backup.lost && <p className="backup-error">{lostText}</p>}
       {backup.error && <p className={backup.status === 'warning' ? 'drawer-reason' : 'backup-error'}>{backup.error}</p>}
       <Anomaly backup={backup} />
-      {kept && <p className="drawer-note">{capitalise(kept)}.</p>}
+      {retainedReason && <p className="drawer-note">{capitalise(retainedReason)}.</p>}
       <dl className="figures">
         <Figure name="Data" value={bytes(stats.bytes)} />
         {!isRemote(backup) && (

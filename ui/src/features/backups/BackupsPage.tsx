@@ -14,8 +14,9 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { noTaskSelected } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
-import { isLive, titleOf } from '../../components/runs/run'
+import { isActive, titleOf } from '../../components/runs/run'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { lookOf, runStates } from '../../components/status/states'
@@ -50,9 +51,9 @@ const listing: Listing<Backup, Params> = {
     matchesFilter(p.node, backup.node) &&
     matchesFilter(p.origin, backup.origin) &&
     hasText(p.q, backup.id, backup.task, backup.client, backup.node),
-  moves: (a, b) => a.status !== b.status || a.node !== b.node,
+  mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node,
   // The event stream does not report the end of runs that a SEP sesam server started itself.
-  every: (rows) => (rows.some((backup) => isRemote(backup) && isLive(backup.status)) ? 5000 : false),
+  pollInterval: (rows) => (rows.some((backup) => isRemote(backup) && isActive(backup.status)) ? 5000 : false),
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -76,9 +77,9 @@ export function BackupsPage() {
   const filtered = q + from + to !== '' || [status, client, task, node, origin].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', status: [], client: [], task: [], node: [], origin: [], from: '', to: '' })
   const chosen = list.rows.filter((backup) => selected.has(backup.id))
-  const live = chosen.filter((backup) => isLive(backup.status))
-  const finished = chosen.filter((backup) => !isLive(backup.status) && backup.status !== 'deleted')
-  const repeats = toRepeat(chosen)
+  const activeBackups = chosen.filter((backup) => isActive(backup.status))
+  const finished = chosen.filter((backup) => !isActive(backup.status) && backup.status !== 'deleted')
+  const repeatableBackups = toRepeat(chosen)
   const runAgain = useRunAgain()
   const running = stats?.backups.running ?? 0
   const liveText = useLiveText()
@@ -91,13 +92,13 @@ export function BackupsPage() {
         <Action
           variant="filled"
           leftSection={<IconPlus size={16} />}
-          onClick={() => setSearch({ run: '?' }, { push: true })}
+          onClick={() => setSearch({ run: noTaskSelected }, { push: true })}
           disabledReason={cannotRun}
         >
           Run backup
         </Action>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -148,7 +149,7 @@ export function BackupsPage() {
           onSort={(field) => setSearch({ sort: field })}
           selected={selected}
           onSelect={setSelected}
-          fixed={isRemote}
+          isReadOnly={isRemote}
           onOpen={(backup) => void navigate({ to: '/backups/$id', params: { id: backup.id } })}
           filtered={filtered}
           onClear={clear}
@@ -156,7 +157,7 @@ export function BackupsPage() {
             <Empty
               title="No backups yet"
               action="Run backup"
-              onAction={() => setSearch({ run: '?' }, { push: true })}
+              onAction={() => setSearch({ run: noTaskSelected }, { push: true })}
               disabledReason={cannotRun}
             >
               A backup is one run of a task with the data that it stored.
@@ -164,14 +165,14 @@ export function BackupsPage() {
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          {live.length > 0 && (
-            <BulkAction onClick={() => setCancelling(live)} disabledReason={cannotRun}>
-              Cancel {plural(live.length, 'run')}
+          {activeBackups.length > 0 && (
+            <BulkAction onClick={() => setCancelling(activeBackups)} disabledReason={cannotRun}>
+              Cancel {plural(activeBackups.length, 'run')}
             </BulkAction>
           )}
-          {repeats.length > 0 && (
+          {repeatableBackups.length > 0 && (
             <BulkAction
-              onClick={() => void runAgain(repeats).then((failed) => setSelected(new Set(failed)))}
+              onClick={() => void runAgain(repeatableBackups).then((failed) => setSelected(new Set(failed)))}
               disabledReason={cannotRun}
             >
               Run again

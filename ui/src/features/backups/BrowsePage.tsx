@@ -34,7 +34,7 @@ interface Folder {
  * Returns the entries of a folder. Without a path, it skips top-level folders that
  * contain only one folder, to save the user some clicks.
  */
-async function open(backup: string, path: string): Promise<Folder> {
+async function loadFolder(backup: string, path: string): Promise<Folder> {
   const list = (at: string) =>
     unwrap(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
   let at = path || '/'
@@ -53,7 +53,7 @@ export function BrowsePage() {
   const backup = useBackup(id).data
   const folder = useQuery({
     queryKey: [...keys.one('backups', id), 'files', path],
-    queryFn: () => open(id, path),
+    queryFn: () => loadFolder(id, path),
     staleTime: Infinity, // a stored backup never changes
   })
   const at = folder.data?.at ?? (path || '/')
@@ -69,7 +69,7 @@ export function BrowsePage() {
     if (!next.delete(name)) next.add(name)
     setSelected(next)
   }
-  const slow = useDelayed(folder.isPending, 150)
+  const showLoading = useDelayed(folder.isPending, 150)
   return (
     <Page
       title="Files"
@@ -113,7 +113,7 @@ export function BrowsePage() {
           </p>
         )}
         {folder.error && <ErrorPanel problem={asProblem(folder.error)} onRetry={() => void folder.refetch()} />}
-        {slow && <p className="files-note">Reading the backup…</p>}
+        {showLoading && <p className="files-note">Reading the backup…</p>}
         {folder.data?.items.length === 0 && <Empty title="This folder is empty" />}
         {folder.data && folder.data.items.length > 0 && (
           <Entries

@@ -9,7 +9,7 @@ import { Ago } from '../../components/page/Ago'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { JobBadge } from '../../components/runs/JobView'
 import { outcome } from '../../components/runs/jobs'
-import { isLive, isStored } from '../../components/runs/run'
+import { isActive, isStored } from '../../components/runs/run'
 
 /** Lists the restore drills and verifications of a backup, and starts new ones. */
 export function Checks({ backup }: { backup: Backup }) {
@@ -73,7 +73,7 @@ export function Checks({ backup }: { backup: Backup }) {
               {job.kind === 'drill' ? 'Restore drill' : 'Verification'}
             </Link>
             <JobBadge job={job} />
-            <span className="cell-muted">{isLive(job.status) ? 'running' : outcome(job)}</span>
+            <span className="cell-muted">{isActive(job.status) ? 'running' : outcome(job)}</span>
             <span className="cell-muted cell-number">
               <Ago at={job.created_at} />
             </span>

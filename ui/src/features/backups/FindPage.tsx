@@ -14,7 +14,7 @@ import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dayLimit } from '../../text/days'
 import { count, plural } from '../../text/format'
-import { type Asked, Found, type FoundRow, type RowActions } from './Found'
+import { type FileQuery, Found, type FoundRow, type RowActions } from './Found'
 import { FoundAnywhere } from './FoundAnywhere'
 import { HistoryDrawer } from './HistoryDrawer'
 import { RestoreDialog } from './RestoreDialog'
@@ -24,7 +24,7 @@ import './backups.css'
 const pageSize = 100
 
 /** Searches the backups of a client for files, page by page. */
-function useFound({ client, task, name, from, to }: Asked) {
+function useFoundFiles({ client, task, name, from, to }: FileQuery) {
   return useInfiniteQuery({
     queryKey: ['backups', 'find', client, task, name, from, to],
     queryFn: ({ pageParam }) => {
@@ -50,7 +50,7 @@ function useFound({ client, task, name, from, to }: Asked) {
 export function FindPage() {
   const [search, setSearch] = useSearchState(findSearch)
   const { client, task, name, from, to, path, of } = search
-  const listed = useRight('data:read') // without it, the user types the name of the client
+  const canListClients = useRight('data:read') // without it, the user types the name of the client
   const clients = useClientNames()
   const tasks = useTaskNames()
   const [restoring, setRestoring] = useState<FoundFile>()
@@ -76,7 +76,7 @@ export function FindPage() {
             spellCheck={false}
             autoComplete="off"
           />
-          {listed ? (
+          {canListClients ? (
             <Select
               label="Client"
               placeholder="All"
@@ -97,7 +97,7 @@ export function FindPage() {
               autoComplete="off"
             />
           )}
-          {listed && client !== '' && (
+          {canListClients && client !== '' && (
             <Select
               label="Task"
               placeholder="Any"
@@ -121,7 +121,7 @@ export function FindPage() {
           (client === '' ? (
             <FoundAnywhere {...search} {...rowActions} />
           ) : (
-            <FoundOfClient {...search} {...rowActions} />
+            <FoundInClient {...search} {...rowActions} />
           ))}
       </section>
       <HistoryDrawer
@@ -140,8 +140,8 @@ export function FindPage() {
 }
 
 /** The files of one client, page by page. */
-function FoundOfClient({ onHistory, onRestore, ...asked }: Asked & RowActions) {
-  const found = useFound(asked)
+function FoundInClient({ onHistory, onRestore, ...asked }: FileQuery & RowActions) {
+  const found = useFoundFiles(asked)
   const first = found.data?.pages[0]
   const rows = found.data?.pages.flatMap((page) => page.items) ?? []
   return (

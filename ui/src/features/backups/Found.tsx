@@ -7,7 +7,7 @@ import { bytes, dateTime } from '../../text/format'
 import { folderOf } from './paths'
 
 /** Search parameters. If the client is empty, all clients are searched. */
-export interface Asked {
+export interface FileQuery {
   client: string
   task: string
   name: string
@@ -26,14 +26,14 @@ export interface RowActions {
 /** The table of files that were found. */
 export function Found({ rows, onHistory, onRestore }: RowActions & { rows: FoundRow[] }) {
   const cannotRestore = useDisabledReason('backups:restore')
-  const named = rows.some((row) => row.client)
+  const showClient = rows.some((row) => row.client)
   return (
     <table className="file-table find-table">
       <thead>
         <tr>
-          {named && <th scope="col">Client</th>}
+          {showClient && <th scope="col">Client</th>}
           <th scope="col">Path</th>
-          <th scope="col" className={named ? 'find-wide' : undefined}>
+          <th scope="col" className={showClient ? 'find-wide' : undefined}>
             Size
           </th>
           <th scope="col" className="find-wide">
@@ -52,7 +52,7 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
           const Icon = row.type === 'directory' ? IconFolder : IconFile
           return (
             <tr key={`${row.backup}${row.path}`}>
-              {named && (
+              {showClient && (
                 <td className="find-client" title={row.client}>
                   {row.client}
                 </td>
@@ -69,7 +69,7 @@ export function Found({ rows, onHistory, onRestore }: RowActions & { rows: Found
                   </Link>
                 </span>
               </td>
-              <td className={`cell-number no-wrap ${named ? 'find-wide' : ''}`}>
+              <td className={`cell-number no-wrap ${showClient ? 'find-wide' : ''}`}>
                 {row.type === 'file' ? bytes(row.size) : '–'}
               </td>
               <td className="cell-muted cell-number find-wide">

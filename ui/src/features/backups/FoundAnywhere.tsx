@@ -7,10 +7,10 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { dayLimit } from '../../text/days'
 import { count, plural } from '../../text/format'
-import { type Asked, Found, type RowActions } from './Found'
+import { type FileQuery, Found, type RowActions } from './Found'
 
 /** The search pauses after this many files, until the user wants more. */
-const pauseEvery = 200
+const filesPerPause = 200
 
 /** Returns one sentence for all clients that can't be searched because of the same storages. */
 export function outagesOf(missed: { unavailable?: string[] }[]): string[] {
@@ -28,7 +28,7 @@ export function outagesOf(missed: { unavailable?: string[] }[]): string[] {
 }
 
 /** The files of all clients. The server searches a part of the clients at a time. */
-export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & RowActions) {
+export function FoundAnywhere({ name, from, to, onHistory, onRestore }: FileQuery & RowActions) {
   const found = useInfiniteQuery({
     queryKey: ['backups', 'find anywhere', name, from, to],
     queryFn: ({ pageParam, signal }) => {
@@ -50,9 +50,9 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
     () => (parts ?? []).flatMap((part) => part.items).sort((a, b) => b.started_at.localeCompare(a.started_at)),
     [parts],
   )
-  const [enough, setEnough] = useState(pauseEvery)
+  const [pauseAt, setPauseAt] = useState(filesPerPause)
   const { hasNextPage, isFetching, isError, fetchNextPage } = found
-  const searching = hasNextPage && !isError && rows.length < enough
+  const searching = hasNextPage && !isError && rows.length < pauseAt
   useEffect(() => {
     if (searching && !isFetching) void fetchNextPage()
   }, [searching, isFetching, fetchNextPage])
@@ -78,7 +78,7 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: Asked & 
             (searching ? '…' : '.')
           : 'Searching…'}{' '}
         {hasNextPage && !searching && !isError && (
-          <Button variant="default" onClick={() => setEnough(rows.length + pauseEvery)}>
+          <Button variant="default" onClick={() => setPauseAt(rows.length + filesPerPause)}>
             Search the other clients
           </Button>
         )}

@@ -5,7 +5,7 @@ import { keys } from '../../api/queries'
 import type { Backup, Line } from '../../api/types'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { AllWarnings } from '../../components/runs/AllWarnings'
-import { isLive } from '../../components/runs/run'
+import { isActive } from '../../components/runs/run'
 import { isRemote } from '../../components/sesam/origin'
 import { dateTime, plural, timeOfDay } from '../../text/format'
 
@@ -13,7 +13,7 @@ const tones: Record<string, string> = { error: 'red', warning: 'amber' }
 
 /** The log of a backup. */
 export function LogCard({ backup }: { backup: Backup }) {
-  const live = isLive(backup.status)
+  const live = isActive(backup.status)
   const log = useQuery({
     // The status is part of the key, so that the log is fetched once more after the end.
     queryKey: [...keys.one('backups', backup.id), 'log', live],

@@ -46,7 +46,7 @@ export function keptText(backup: Pick<Backup, 'pinned' | 'hold' | 'until'>, now:
 /** Buttons to pin a backup or place it on hold, and to undo that. */
 export function ProtectActions({ backup }: { backup: Backup }) {
   const protect = useProtect(backup)
-  const cannotKeep = useDisabledReason('data:write')
+  const cannotProtect = useDisabledReason('data:write')
   const cannotRelease = useDisabledReason('backups:delete')
   const [open, setOpen] = useState<'hold' | 'unpin' | 'lift'>()
   const close = () => setOpen(undefined)
@@ -59,20 +59,20 @@ export function ProtectActions({ backup }: { backup: Backup }) {
   return (
     <>
       {backup.pinned ? (
-        <Action onClick={() => setOpen('unpin')} disabledReason={cannotRelease ?? cannotKeep}>
+        <Action onClick={() => setOpen('unpin')} disabledReason={cannotRelease ?? cannotProtect}>
           Unpin…
         </Action>
       ) : (
-        <Action onClick={pin} disabledReason={cannotKeep}>
+        <Action onClick={pin} disabledReason={cannotProtect}>
           Pin
         </Action>
       )}
       {backup.hold ? (
-        <Action onClick={() => setOpen('lift')} disabledReason={cannotRelease ?? cannotKeep}>
+        <Action onClick={() => setOpen('lift')} disabledReason={cannotRelease ?? cannotProtect}>
           Release hold…
         </Action>
       ) : (
-        <Action onClick={() => setOpen('hold')} disabledReason={cannotKeep}>
+        <Action onClick={() => setOpen('hold')} disabledReason={cannotProtect}>
           Place hold…
         </Action>
       )}
@@ -83,8 +83,8 @@ export function ProtectActions({ backup }: { backup: Backup }) {
         opened={open === 'unpin'}
         onClose={close}
         title="Unpin this backup?"
-        verb="Unpin"
-        keep="Keep pinned"
+        confirmLabel="Unpin"
+        cancelLabel="Keep pinned"
         onConfirm={() => protect({ pinned: false })}
       >
         <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
@@ -93,8 +93,8 @@ export function ProtectActions({ backup }: { backup: Backup }) {
         opened={open === 'lift'}
         onClose={close}
         title="Release the hold?"
-        verb="Release hold"
-        keep="Keep hold"
+        confirmLabel="Release hold"
+        cancelLabel="Keep hold"
         onConfirm={() => protect({ hold: {} })}
       >
         <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
@@ -140,7 +140,7 @@ function HoldForm({ backup, onClose }: { backup: Backup; onClose: () => void }) 
         autoComplete="off"
       />
       <FormFoot
-        verb="Place hold"
+        submitLabel="Place hold"
         busy={busy}
         disabled={until === ''}
         problem={problem}

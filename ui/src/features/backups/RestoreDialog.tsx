@@ -11,7 +11,7 @@ import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { JobBadge, JobState } from '../../components/runs/JobView'
 import { changeText, useJob } from '../../components/runs/jobs'
-import { isLive } from '../../components/runs/run'
+import { isActive } from '../../components/runs/run'
 import { plural } from '../../text/format'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
@@ -43,7 +43,7 @@ export function RestoreDialog({ backup, paths, onClose }: Props) {
   return (
     <Modal opened={paths.length > 0} onClose={close} title={title} size={520}>
       {paths.length > 0 && job === '' && <Form backup={backup} paths={paths} onClose={close} onStarted={started} />}
-      {job !== '' && <Watch id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
+      {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
     </Modal>
   )
 }
@@ -53,23 +53,23 @@ interface FormProps extends Props {
 }
 
 /**
- * Returns the nodes that can write files of a backup. Their home is the client's agent, or else the
- * node that ran it.
+ * Returns the nodes that can write files of a backup. The default (home) is the client's agent,
+ * or else the node that ran the backup.
  */
 function useDestinations(backup: string) {
   const { node, client = '' } = useBackup(backup).data ?? {}
-  const own = useQuery({
+  const clientAgent = useQuery({
     queryKey: keys.one('clients', client),
     queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
     enabled: client !== '',
   }).data?.node
-  const home = own || node
+  const defaultNode = clientAgent || node
   const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({
     value: name,
     disabled: status === 'offline' || status === 'left',
-    home: name === home,
+    home: name === defaultNode,
   }))
-  const agent = own ? [{ value: own, disabled: false, home: true }] : []
+  const agent = clientAgent ? [{ value: clientAgent, disabled: false, home: true }] : []
   return [...agent, ...managers]
 }
 
@@ -108,7 +108,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   const ready = isComplete(options)
   const exact = options.overwrite === 'exact'
 
-  const begin = async (dry: boolean) => {
+  const startRestore = async (dry: boolean) => {
     setBusy(dry ? 'try' : 'do')
     setProblem(undefined)
     try {
@@ -128,7 +128,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   }
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (ready) void begin(exact)
+    if (ready) void startRestore(exact)
   }
 
   return (
@@ -202,7 +202,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
           Cancel
         </Button>
         {!exact && (
-          <Button variant="default" disabled={!ready} loading={busy === 'try'} onClick={() => void begin(true)}>
+          <Button variant="default" disabled={!ready} loading={busy === 'try'} onClick={() => void startRestore(true)}>
             Dry run
           </Button>
         )}
@@ -214,7 +214,7 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
   )
 }
 
-interface WatchProps extends Pick<FormProps, 'onStarted' | 'onClose'> {
+interface RestoreProgressProps extends Pick<FormProps, 'onStarted' | 'onClose'> {
   id: string
   onBack: () => void
 }
@@ -226,7 +226,7 @@ function confirmExact({ id, backup, path, paths, node, origin, target, owners }:
   return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
 }
 
-function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
+function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProps) {
   const { data: job, error, refetch } = useJob('restores', id)
   const confirm = useMutation({ mutationFn: confirmExact, onSuccess: (started) => onStarted(started.id, false) })
   const previewed = job?.exact && job.dry_run && ['succeeded', 'warning'].includes(job.status)
@@ -239,7 +239,7 @@ function Watch({ id, onStarted, onBack, onClose }: WatchProps) {
             {restoreHeadline(job)} <JobBadge job={job} />
           </p>
           <JobState job={job} />
-          {isLive(job.status) && (
+          {isActive(job.status) && (
             <p className="cell-muted">You can close this dialog. The Restores page shows the progress.</p>
           )}
         </>
@@ -267,7 +267,7 @@ function restoreHeadline(job: Job): string {
   const where = job.origin ? 'to the original location' : `to ${job.target}`
   const node = job.node ? ` on ${job.node}` : ''
   if (!job.dry_run) return `Restore ${where}${node}`
-  return isLive(job.status)
+  return isActive(job.status)
     ? `Dry run: checking what a restore ${where}${node} would change`
     : `Dry run, nothing was written. A restore ${where}${node} would change: ${changeText(job)}`
 }

@@ -10,10 +10,11 @@ import { Modal } from '../../components/dialog/Dialog'
 import { useTasks } from '../../components/form/names'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { noTaskSelected } from '../../components/page/search'
 import { isRemote, refOf } from '../../components/sesam/origin'
 
 interface Props {
-  /** The task to select at first; "?" for none; "" while the dialog is closed. */
+  /** The task to select at first; noTaskSelected for none; "" while the dialog is closed. */
   task: string
   onClose: () => void
 }
@@ -38,7 +39,7 @@ function Body({ task, onClose }: Props) {
   const tasks = useTasks()
   const queries = useQueryClient()
   const navigate = useNavigate()
-  const [chosen, setChosen] = useState(task === '?' ? '' : task)
+  const [chosen, setChosen] = useState(task === noTaskSelected ? '' : task)
   const requestKey = useRef(requestId())
   const [busy, setBusy] = useState(false)
   const [problem, setProblem] = useState<Problem>()

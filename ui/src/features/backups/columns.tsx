@@ -2,7 +2,7 @@ import type { Backup } from '../../api/types'
 import { useNow } from '../../components/hooks'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
-import { fraction, isLive, lostText, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
+import { fraction, isActive, lostText, progressText, runDuration, titleOf, waitText } from '../../components/runs/run'
 import { OriginMark } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
@@ -19,7 +19,7 @@ export function RunBadge({ backup }: { backup: Backup }) {
   )
 }
 
-function Took({ backup }: { backup: Backup }) {
+function BackupDuration({ backup }: { backup: Backup }) {
   return <>{runDuration(backup, useNow())}</>
 }
 
@@ -33,7 +33,7 @@ export function Result({ backup }: { backup: Backup }) {
       </span>
     )
   }
-  if (isLive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
+  if (isActive(backup.status)) return <span className="cell-muted">{waitText(backup) ?? '–'}</span>
   if (backup.error)
     return <span className={backup.status === 'warning' ? 'cell-caution' : 'cell-error'}>{backup.error}</span>
   if (backup.stats.bytes === undefined || backup.status === 'deleted') return <span className="cell-muted">–</span>
@@ -100,7 +100,7 @@ export const backupColumns: Column<Backup>[] = [
     width: '96px',
     cell: (backup) => (
       <span className="cell-muted cell-number">
-        <Took backup={backup} />
+        <BackupDuration backup={backup} />
       </span>
     ),
   },

@@ -20,7 +20,7 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
   const queries = useQueryClient()
   const stored = backups.filter((backup) => isStored(backup.status))
   const size = stored.reduce((sum, backup) => sum + (backup.stats.bytes ?? 0), 0)
-  const one = backups.length === 1 ? backups[0] : undefined
+  const singleBackup = backups.length === 1 ? backups[0] : undefined
   const confirm = async () => {
     const failed = await runForEach(
       backups.map((backup) => backup.id),
@@ -34,9 +34,11 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
     <ConfirmTyped
       opened={backups.length > 0}
       onClose={onClose}
-      title={one ? `Delete this backup of ${titleOf(one)}?` : `Delete ${plural(backups.length, 'backup')}?`}
+      title={
+        singleBackup ? `Delete this backup of ${titleOf(singleBackup)}?` : `Delete ${plural(backups.length, 'backup')}?`
+      }
       phrase={`delete ${backups.length}`}
-      verb="Delete"
+      confirmLabel="Delete"
       onConfirm={confirm}
     >
       {stored.length > 0 ? (
@@ -68,8 +70,8 @@ export function CancelDialog({ backups, onClose, onDone }: Props) {
       opened={backups.length > 0}
       onClose={onClose}
       title={`Cancel ${plural(backups.length, 'run')}?`}
-      verb={backups.length === 1 ? 'Cancel run' : 'Cancel runs'}
-      keep="Keep running"
+      confirmLabel={backups.length === 1 ? 'Cancel run' : 'Cancel runs'}
+      cancelLabel="Keep running"
       onConfirm={confirm}
     >
       <p>The backup stops and stores no data. Its task runs again as scheduled.</p>

@@ -1,4 +1,4 @@
-import { day, listField, open, Search, sorting, textField } from '../../components/page/search'
+import { dayField, freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
 export const statuses = [
   'failed',
@@ -16,14 +16,14 @@ export const statuses = [
 export const backupSearch = new Search({
   q: textField(),
   status: listField(statuses),
-  client: open(),
-  task: open(),
-  node: open(),
-  origin: open(),
-  from: day(),
-  to: day(),
-  sort: sorting(['task', 'client', 'node', 'status', 'bytes', 'created_at'], '-created_at'),
-  /** The task to run, which opens the dialog; "?" without a selected task. */
+  client: freeListField(),
+  task: freeListField(),
+  node: freeListField(),
+  origin: freeListField(),
+  from: dayField(),
+  to: dayField(),
+  sort: sortField(['task', 'client', 'node', 'status', 'bytes', 'created_at'], '-created_at'),
+  /** The task to run, which opens the dialog; noTaskSelected opens it without a task. */
   run: textField(),
 })
 
@@ -35,8 +35,8 @@ export const findSearch = new Search({
   client: textField(),
   task: textField(),
   name: textField(),
-  from: day(),
-  to: day(),
+  from: dayField(),
+  to: dayField(),
   /** The file whose history is open, and its client if the search is not limited to one. */
   path: textField(),
   of: textField(),

@@ -31,7 +31,7 @@ const empty: CertificateDraft = { node: '', from: 'issue', hosts: '', certificat
 const fields = ['node', 'hosts', 'certificate', 'key'] as const
 
 /** Returns the managers and SEP sesam servers. Other nodes create their own keys. */
-function useHolders(): string[] {
+function useTargetNodes(): string[] {
   const nodes = useQuery({
     queryKey: keys.top('nodes', targetNodesQuery),
     queryFn: () => unwrap(api.GET('/v1/nodes', { params: { query: targetNodesQuery } })),
@@ -42,7 +42,7 @@ function useHolders(): string[] {
 
 function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const queries = useQueryClient()
-  const nodes = useHolders()
+  const nodes = useTargetNodes()
   const form = useDraft('certificates/new', empty, ['key'])
   const { values: draft, set } = form
   const { busy, problem, send } = useSend()
@@ -51,16 +51,16 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const made = await unwrap(
+      const created = await unwrap(
         api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }),
       )
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })
       notifySuccess(`Installing the certificate on ${draft.node}. If this fails, the old certificate stays in use.`)
       form.forget()
-      onAdded(made.id)
+      onAdded(created.id)
     })
   }
-  const text = (field: 'hosts' | 'certificate' | 'key') => ({
+  const textFieldProps = (field: 'hosts' | 'certificate' | 'key') => ({
     value: draft[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
     error: problem?.fields[field],
@@ -95,14 +95,14 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
             description="In PEM format, followed by its intermediate certificates."
             classNames={{ input: 'cell-mono' }}
             rows={6}
-            {...text('certificate')}
+            {...textFieldProps('certificate')}
           />
           <Textarea
             label="Private key"
             description="In PEM format, without a passphrase. It is stored encrypted until it is installed."
             classNames={{ input: 'cell-mono' }}
             rows={4}
-            {...text('key')}
+            {...textFieldProps('key')}
           />
         </>
       ) : (
@@ -110,7 +110,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
           label="Host names and addresses"
           description="In addition to the known address of the node."
           placeholder="backup.example.org"
-          {...text('hosts')}
+          {...textFieldProps('hosts')}
         />
       )}
       <p className="drawer-note">
@@ -120,7 +120,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
           : 'It is renewed automatically.'}
       </p>
       <FormFoot
-        verb={isImport ? 'Import' : 'Issue'}
+        submitLabel={isImport ? 'Import' : 'Issue'}
         busy={busy}
         disabled={!complete}
         problem={problem}

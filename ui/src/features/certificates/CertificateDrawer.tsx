@@ -55,7 +55,7 @@ function facts(data: Certificate): [string, ReactNode][] {
       : []),
     ['Valid from', dateTime(data.not_before)],
     ['Valid until', dateTime(data.not_after)],
-    ['In use', inUse(data)],
+    ['In use', inUseText(data)],
     ...(data.kind === 'https' && data.renew_at
       ? [['Next renewal', dateTime(data.renew_at)] as [string, ReactNode]]
       : []),
@@ -113,7 +113,7 @@ export function CertificateDrawer({ certificate, onClose, onRevoke, onRotated }:
   )
 }
 
-function inUse(c: Certificate): string {
+function inUseText(c: Certificate): string {
   if (c.kind !== 'https') return c.current ? 'yes' : 'no, the node has a newer one'
   if (c.current) return 'yes, confirmed on the HTTPS port'
   return c.status === 'installing' ? 'not yet, installation is in progress' : 'no'
@@ -134,7 +134,7 @@ function Rotate({
   const rotate = () =>
     send(async (requestKey) => {
       const path = { certificate: certificate.id }
-      const made = await unwrap(
+      const created = await unwrap(
         api.POST('/v1/certificates/{certificate}/rotate', {
           params: { path },
           headers: { 'Bcm-Request-Id': requestKey },
@@ -142,7 +142,7 @@ function Rotate({
       )
       notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
       await queries.invalidateQueries({ queryKey: keys.all('certificates') })
-      onRotated(made.id)
+      onRotated(created.id)
     })
   const notIssuedHere =
     certificate.imported || certificate.directory

@@ -19,6 +19,7 @@ import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { AddCertificate } from './AddCertificate'
 import { CertificateDrawer } from './CertificateDrawer'
@@ -42,7 +43,7 @@ const listing: Listing<Certificate, Params> = {
     matchesFilter(p.kind, c.kind) &&
     matchesFilter(p.revoked, String(c.revoked_at !== null)) &&
     hasText(p.q, c.node, c.id),
-  moves: (a, b) => a.revoked_at !== b.revoked_at || a.current !== b.current || a.status !== b.status,
+  mayMoveRow: (a, b) => a.revoked_at !== b.revoked_at || a.current !== b.current || a.status !== b.status,
 }
 
 const columns: Column<Certificate>[] = [
@@ -106,7 +107,7 @@ export function CertificatesPage() {
   const list = useList(listing, params)
   const [ca, setCA] = useState(false)
   const [revoking, setRevoking] = useState<Certificate>()
-  const live = useLiveText()
+  const liveText = useLiveText()
   const cannotWrite = useDisabledReason('certificates:write')
   const filtered = q !== '' || node.length > 0 || kind !== 'any' || show !== 'valid'
   const clear = () => setSearch({ q: '', node: [], kind: 'any', show: 'valid' })
@@ -114,7 +115,7 @@ export function CertificatesPage() {
   return (
     <Page
       title="Certificates"
-      note={`Node certificates and HTTPS certificates · ${live}`}
+      note={`Node certificates and HTTPS certificates · ${liveText}`}
       actions={
         <>
           <Button variant="default" onClick={() => setCA(true)}>
@@ -122,14 +123,14 @@ export function CertificatesPage() {
           </Button>
           <Action
             variant="filled"
-            onClick={() => setSearch({ edit: '?', certificate: '' }, { push: true })}
+            onClick={() => setSearch({ edit: newObject, certificate: '' }, { push: true })}
             disabledReason={cannotWrite}
           >
             Add HTTPS certificate
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -171,7 +172,7 @@ export function CertificatesPage() {
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
           onOpen={(certificate) => open(certificate.id)}
-          opened={search.certificate || undefined}
+          openedId={search.certificate || undefined}
           filtered={filtered}
           onClear={clear}
           empty={<Empty title="No certificates yet" />}
@@ -184,7 +185,7 @@ export function CertificatesPage() {
         onRotated={open}
       />
       <AddCertificate
-        opened={search.edit === '?'}
+        opened={search.edit === newObject}
         onClose={() => setSearch({ edit: '' }, { push: true })}
         onAdded={open}
       />
@@ -211,7 +212,7 @@ function RevokeDialog({ certificate, onClose }: { certificate: Certificate | und
       onClose={onClose}
       title={`Revoke the certificate of ${certificate?.node ?? ''}?`}
       phrase={certificate?.node}
-      verb="Revoke"
+      confirmLabel="Revoke"
       onConfirm={confirm}
     >
       <p>

@@ -1,14 +1,14 @@
-import { choiceField, open, Search, sorting, textField } from '../../components/page/search'
+import { choiceField, freeListField, Search, sortField, textField } from '../../components/page/search'
 
 /** URL parameters of the list of certificates. */
 export const certificateSearch = new Search({
   q: textField(),
-  node: open(),
+  node: freeListField(),
   kind: choiceField(['any', 'member', 'https'], 'any'),
   show: choiceField(['valid', 'revoked', 'all'], 'valid'),
-  sort: sorting(['not_after', 'node', 'created_at'], 'not_after'),
+  sort: sortField(['not_after', 'node', 'created_at'], 'not_after'),
   /** The certificate whose drawer is open. */
   certificate: textField(),
-  /** "?" while the form for a new one is open. */
+  /** newObject while the form for a new one is open. */
   edit: textField(),
 })

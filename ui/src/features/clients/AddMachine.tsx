@@ -10,6 +10,7 @@ import { useScheduleNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { JoinCommand } from '../../components/nodes/JoinCommand'
+import { newObject } from '../../components/page/search'
 import { clusterOrigin } from '../../components/sesam/origin'
 import { zone } from '../../text/format'
 import { lines } from '../../text/lines'
@@ -17,7 +18,7 @@ import { FirstBackup } from './FirstBackup'
 import { emptyMachine, enrolmentOf, type MachineDraft } from './machine'
 
 interface Props {
-  /** Name of the client; "?" for a new one; "" when the dialog is closed. */
+  /** Name of the client; newObject for a new one; "" when the dialog is closed. */
   machine: string
   /** Called with the name of the client if its agent has joined. */
   onClose: (joined?: string) => void
@@ -29,11 +30,11 @@ export function AddMachine({ machine, onClose }: Props) {
     <Modal
       opened={machine !== ''}
       onClose={() => onClose()}
-      title={machine === '?' ? 'Add machine' : `Install agent on ${machine}`}
+      title={machine === newObject ? 'Add machine' : `Install agent on ${machine}`}
       size={560}
       closeOnClickOutside={false}
     >
-      {machine !== '' && <Form given={machine === '?' ? '' : machine} onClose={onClose} />}
+      {machine !== '' && <Form given={machine === newObject ? '' : machine} onClose={onClose} />}
     </Modal>
   )
 }
@@ -53,7 +54,7 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   const queries = useQueryClient()
   const form = useDraft(`machines/${given || 'new'}`, { ...emptyMachine, name: given })
   const { values: draft, set } = form
-  const [tried, setTried] = useState(false)
+  const [submitted, setSubmitted] = useState(false)
   const [token, setToken] = useState<MadeJoinToken>()
   const { busy, problem, send } = useSend()
   const exists = useExists(given)
@@ -61,17 +62,17 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   const noPaths = !exists && draft.only && lines(draft.paths).length === 0
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setTried(true)
+    setSubmitted(true)
     if (client === '' || noPaths) return
     void send(async (requestKey) => {
       const params = { path: { client } }
       const body = { ...(!exists && enrolmentOf(draft)), zone }
-      const made = await unwrap(
+      const created = await unwrap(
         api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }),
       )
       await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
-      setToken(made)
+      setToken(created)
     })
   }
   if (token) {
@@ -102,7 +103,7 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
             placeholder="web-1"
             value={draft.name}
             onChange={(e) => set({ name: e.currentTarget.value })}
-            error={problem?.fields.name ?? (tried && client === '' ? 'Enter a name' : undefined)}
+            error={problem?.fields.name ?? (submitted && client === '' ? 'Enter a name' : undefined)}
             autoComplete="off"
             spellCheck={false}
             data-autofocus
@@ -113,13 +114,13 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
             error={
               problem?.fields['task.paths'] ??
               problem?.fields.paths ??
-              (tried && noPaths ? 'Enter at least one path' : undefined)
+              (submitted && noPaths ? 'Enter at least one path' : undefined)
             }
           />
         </>
       )}
       <FormFoot
-        verb="Show command"
+        submitLabel="Show command"
         busy={busy}
         problem={problem}
         fields={['name', 'paths', 'task.paths']}

@@ -13,6 +13,7 @@ import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { newObject } from '../../components/page/search'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -25,7 +26,7 @@ interface Props {
   onClose: () => void
   onEdit: (client: Client) => void
   /** Installs an agent on the machine of the client. */
-  onJoin: (client: Client) => void
+  onInstallAgent: (client: Client) => void
   onRemove: (client: Client) => void
 }
 
@@ -34,23 +35,25 @@ export function useClient(client: string) {
   return useQuery({
     queryKey: keys.one('clients', client),
     queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
-    enabled: client !== '' && client !== '?',
+    enabled: client !== '' && client !== newObject,
   })
 }
 
 /** Drawer with the details of one client. */
-export function ClientDrawer({ client, onClose, ...does }: Props) {
+export function ClientDrawer({ client, onClose, ...handlers }: Props) {
   const query = useClient(client)
   return (
     <DetailsDrawer name={client} query={query} size={540} onClose={onClose} title={(data) => data?.name ?? client}>
-      {(data) => (isRemote(data) ? <RemoteDetails client={data} /> : <Body key={data.id} client={data} {...does} />)}
+      {(data) =>
+        isRemote(data) ? <RemoteDetails client={data} /> : <Body key={data.id} client={data} {...handlers} />
+      }
     </DetailsDrawer>
   )
 }
 
-function Body({ client, onEdit, onJoin, onRemove }: { client: Client } & Omit<Props, 'client' | 'onClose'>) {
+function Body({ client, onEdit, onInstallAgent, onRemove }: { client: Client } & Omit<Props, 'client' | 'onClose'>) {
   const cannotWrite = useDisabledReason('data:write')
-  const cannotJoin = useDisabledReason('tokens:write')
+  const cannotInstallAgent = useDisabledReason('tokens:write')
   return (
     <div className="drawer">
       <div className="drawer-actions">
@@ -58,7 +61,7 @@ function Body({ client, onEdit, onJoin, onRemove }: { client: Client } & Omit<Pr
           Edit
         </Action>
         {!client.node && (
-          <Action onClick={() => onJoin(client)} disabledReason={cannotJoin}>
+          <Action onClick={() => onInstallAgent(client)} disabledReason={cannotInstallAgent}>
             Install agent…
           </Action>
         )}
@@ -129,7 +132,7 @@ function RemoteDetails({ client }: { client: Client }) {
   )
 }
 
-function placeText(place: Client['placement']['managers']): string {
+function placementText(place: Client['placement']['managers']): string {
   const labels = Object.entries(place.labels).map(([key, value]) => `${key}=${value}`)
   return [...place.sites.map((site) => `at ${site}`), ...labels].join(', ') || 'any'
 }
@@ -153,8 +156,8 @@ function facts(client: Client): [string, ReactNode][] {
             {client.node}
           </Link>,
         ]
-      : ['Backup managers', placeText(placement.managers)],
-    ['Storages', placeText(placement.storages)],
+      : ['Backup managers', placementText(placement.managers)],
+    ['Storages', placementText(placement.storages)],
   ]
   if (placement.spread) rows.push(['Copies spread by', placement.spread.replace(/^label:/, 'the label ')])
   const labels = Object.entries(client.labels)
@@ -178,7 +181,7 @@ function Tasks({ of, name }: { of: { client: string[]; origin?: string[] }; name
       <p className="cell-muted">
         No tasks. This client is not backed up.{' '}
         {name && canWrite && (
-          <Link to="/tasks" search={{ edit: '?', of: name }}>
+          <Link to="/tasks" search={{ edit: newObject, of: name }}>
             Create task
           </Link>
         )}

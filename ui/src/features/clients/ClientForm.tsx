@@ -14,10 +14,10 @@ import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { limitProblem } from '../../text/format'
 import { useClient } from './ClientDrawer'
-import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlaceDraft } from './draft'
+import { changeOf, type Draft, draftOf, emptyDraft, inputOf, type PlacementDraft } from './draft'
 
 interface Props {
-  /** Name of the client; "?" for a new one; "" when the drawer is closed. */
+  /** Name of the client; newObject for a new one; "" when the drawer is closed. */
   client: string
   /** Called with the name of the client if it was saved. */
   onClose: (saved?: string) => void
@@ -58,13 +58,13 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
   const queries = useQueryClient()
   const form = useDraft(`clients/${client?.id ?? 'new'}`, () => (client ? draftOf(client) : emptyDraft))
   const { values: draft, set } = form
-  const [tried, setTried] = useState(false)
+  const [submitted, setSubmitted] = useState(false)
   const { busy, problem, send } = useSend()
   const name = draft.name.trim()
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setTried(true)
+    setSubmitted(true)
     if (name === '' || (draft.repository === '' && limitProblem(draft.quota))) return
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
@@ -88,7 +88,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         label="Name"
         value={draft.name}
         onChange={(e) => set({ name: e.currentTarget.value })}
-        error={errors.name ?? (tried && name === '' ? 'Enter a name' : undefined)}
+        error={errors.name ?? (submitted && name === '' ? 'Enter a name' : undefined)}
         autoComplete="off"
         spellCheck={false}
         data-autofocus
@@ -133,8 +133,8 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
       <details className="form-more">
         <summary>Placement</summary>
         <div className="dialog">
-          <Place title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
-          <Place title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
+          <PlacementFields title="Backup managers" place={draft.managers} onChange={(managers) => set({ managers })} />
+          <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
           <TextInput
             label="Spread copies by"
             placeholder="site, or label:rack"
@@ -145,7 +145,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         </div>
       </details>
       <FormFoot
-        verb={client ? 'Save' : 'Create client'}
+        submitLabel={client ? 'Save' : 'Create client'}
         busy={busy}
         problem={problem}
         fields={fields}
@@ -200,14 +200,14 @@ function Repository({
   )
 }
 
-function Place({
+function PlacementFields({
   title,
   place,
   onChange,
 }: {
   title: string
-  place: PlaceDraft
-  onChange: (place: PlaceDraft) => void
+  place: PlacementDraft
+  onChange: (place: PlacementDraft) => void
 }) {
   return (
     <fieldset className="form-section">

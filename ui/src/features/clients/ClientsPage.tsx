@@ -13,6 +13,7 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
@@ -37,7 +38,7 @@ const listing: Listing<Client, Params> = {
     matchesFilter(p.repository, client.repository) &&
     matchesFilter(p.origin, client.origin) &&
     hasText(p.q, client.name, client.id, client.address),
-  moves: (a, b) => a.name !== b.name || a.address !== b.address,
+  mayMoveRow: (a, b) => a.name !== b.name || a.address !== b.address,
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -52,30 +53,35 @@ export function ClientsPage() {
   )
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
-  const [removing, setRemoving] = useState<Client[]>([])
+  const [clientsToRemove, setClientsToRemove] = useState<Client[]>([])
   const cannotWrite = useDisabledReason('data:write')
-  const cannotJoin = useDisabledReason('tokens:write')
-  const live = useLiveText()
+  const cannotAddMachine = useDisabledReason('tokens:write')
+  const liveText = useLiveText()
   const filtered = q !== '' || repository.length + origin.length > 0
   const clear = () => setSearch({ q: '', repository: [], origin: [] })
-  const add = () => setSearch({ edit: '?', client: '' }, { push: true })
-  const join = () => setSearch({ machine: '?', client: '' }, { push: true })
+  const openCreateForm = () => setSearch({ edit: newObject, client: '' }, { push: true })
+  const openAddMachine = () => setSearch({ machine: newObject, client: '' }, { push: true })
 
   return (
     <Page
       title="Clients"
-      note={`Protected machines and data sources · ${live}`}
+      note={`Protected machines and data sources · ${liveText}`}
       actions={
         <>
-          <Action onClick={add} disabledReason={cannotWrite}>
+          <Action onClick={openCreateForm} disabledReason={cannotWrite}>
             Create client
           </Action>
-          <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={join} disabledReason={cannotJoin}>
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={openAddMachine}
+            disabledReason={cannotAddMachine}
+          >
             Add machine
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -103,13 +109,18 @@ export function ClientsPage() {
           onSort={(field) => setSearch({ sort: field })}
           selected={selected}
           onSelect={setSelected}
-          fixed={isRemote}
+          isReadOnly={isRemote}
           onOpen={(client) => setSearch({ client: refOf(client) }, { push: true })}
-          opened={list.rows.find((client) => refOf(client) === search.client || client.id === search.client)?.id}
+          openedId={list.rows.find((client) => refOf(client) === search.client || client.id === search.client)?.id}
           filtered={filtered}
           onClear={clear}
           empty={
-            <Empty title="No clients yet" action="Add machine" onAction={join} disabledReason={cannotJoin}>
+            <Empty
+              title="No clients yet"
+              action="Add machine"
+              onAction={openAddMachine}
+              disabledReason={cannotAddMachine}
+            >
               A client is a machine or data source that you want to back up.
             </Empty>
           }
@@ -117,7 +128,7 @@ export function ClientsPage() {
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
           <BulkAction
             danger
-            onClick={() => setRemoving(list.rows.filter((client) => selected.has(client.id)))}
+            onClick={() => setClientsToRemove(list.rows.filter((client) => selected.has(client.id)))}
             disabledReason={cannotWrite}
           >
             Remove
@@ -128,9 +139,9 @@ export function ClientsPage() {
         client={search.edit + search.machine === '' ? search.client : ''}
         onClose={() => setSearch({ client: '' }, { push: true })}
         onEdit={(client) => setSearch({ edit: client.name }, { push: true })}
-        onJoin={(client) => setSearch({ machine: client.name }, { push: true })}
+        onInstallAgent={(client) => setSearch({ machine: client.name }, { push: true })}
         onRemove={(client) => {
-          setRemoving([client])
+          setClientsToRemove([client])
           setSearch({ client: '' }) // the drawer must not request a removed client
         }}
       />
@@ -144,10 +155,10 @@ export function ClientsPage() {
       />
       <RemoveDialog
         noun="clients"
-        one="client"
-        objects={removing}
+        singularNoun="client"
+        objects={clientsToRemove}
         remove={(client) => unwrap(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}
-        onClose={() => setRemoving([])}
+        onClose={() => setClientsToRemove([])}
         onDone={(failed) => setSelected(new Set(failed))}
       >
         <p>You can only remove a client that has no tasks and no backups.</p>

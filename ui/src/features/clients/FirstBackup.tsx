@@ -7,6 +7,7 @@ import type { Backup } from '../../api/types'
 import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
+import { newObject } from '../../components/page/search'
 import { isStored, progressText, titleOf, waitText } from '../../components/runs/run'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook } from '../../components/status/states'
@@ -36,7 +37,7 @@ export function FirstBackup({ client, since }: { client: string; since: string }
           ))}
         </ul>
       ) : (
-        <Start client={client} />
+        <StartFirstBackup client={client} />
       )}
       <p>
         <Link to="/clients" search={{ client }}>
@@ -54,7 +55,7 @@ function resultText(backup: Backup): string {
 }
 
 /** Runs the enabled tasks of a client, or leads to the form for its first task. */
-function Start({ client }: { client: string }) {
+function StartFirstBackup({ client }: { client: string }) {
   const queries = useQueryClient()
   const cannotRun = useDisabledReason('backups:run')
   const { busy, problem, send } = useSend()
@@ -70,7 +71,7 @@ function Start({ client }: { client: string }) {
     return (
       <p>
         No task backs it up yet.{' '}
-        <Link to="/tasks" search={{ edit: '?', of: client }}>
+        <Link to="/tasks" search={{ edit: newObject, of: client }}>
           Create task
         </Link>
       </p>

@@ -15,7 +15,7 @@ import { useAssignment } from './hooks'
 /** Shows which nodes back up and store a client, with the reasons on request. */
 export function Responsible({ client }: { client: Client }) {
   const { data, error, refetch } = useAssignment(client.id)
-  const [why, setWhy] = useState(false)
+  const [showReasons, setShowReasons] = useState(false)
   const assignment = data?.items[0]
   return (
     <div className="responsible">
@@ -30,11 +30,11 @@ export function Responsible({ client }: { client: Client }) {
         </>
       )}
       <div>
-        <Button variant="default" onClick={() => setWhy(!why)} aria-expanded={why}>
-          {why ? 'Hide reasons' : 'Why these nodes?'}
+        <Button variant="default" onClick={() => setShowReasons(!showReasons)} aria-expanded={showReasons}>
+          {showReasons ? 'Hide reasons' : 'Why these nodes?'}
         </Button>
       </div>
-      {why && <Why client={client} />}
+      {showReasons && <AssignmentReasons client={client} />}
     </div>
   )
 }
@@ -75,7 +75,7 @@ export function sortVerdicts(verdicts: Verdict[]): Verdict[] {
   )
 }
 
-function Why({ client }: { client: Client }) {
+function AssignmentReasons({ client }: { client: Client }) {
   const { data, error, refetch } = useQuery({
     queryKey: ['assignments', 'why', client.id],
     queryFn: () => unwrap(api.POST('/v1/assignments/explain', { body: { client: client.id } })),
@@ -84,10 +84,10 @@ function Why({ client }: { client: Client }) {
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
   if (!data) return <p className="cell-muted">Loading…</p>
   const verdicts = sortVerdicts(data.nodes)
-  const readers = client.node ? 'backup-client' : 'backup-manager'
+  const backupRole = client.node ? 'backup-client' : 'backup-manager'
   return (
     <div className="why">
-      {[readers, 'backup-storage'].map((role) => (
+      {[backupRole, 'backup-storage'].map((role) => (
         <section key={role} aria-label={roleName(role)}>
           <h3>{roleName(role)}s</h3>
           <ul className="rows">

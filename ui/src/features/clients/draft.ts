@@ -3,7 +3,7 @@ import { gibibyte, limitOf } from '../../text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
 
 /** Form fields that restrict the nodes for a client. */
-export interface PlaceDraft {
+export interface PlacementDraft {
   /** One per line. */
   sites: string
   labels: string
@@ -17,14 +17,14 @@ export interface Draft {
   copies: string
   parallel: string
   spread: string
-  managers: PlaceDraft
-  storages: PlaceDraft
+  managers: PlacementDraft
+  storages: PlacementDraft
   /** Only for new clients: an existing repository, or the quota in GiB of a new one. */
   repository: string
   quota: string
 }
 
-const emptyPlacement: PlaceDraft = { sites: '', labels: '' }
+const emptyPlacement: PlacementDraft = { sites: '', labels: '' }
 
 export const emptyDraft: Draft = {
   name: '',
@@ -39,7 +39,7 @@ export const emptyDraft: Draft = {
   quota: '',
 }
 
-function placeDraft(place: Client['placement']['managers']): PlaceDraft {
+function placementDraft(place: Client['placement']['managers']): PlacementDraft {
   return { sites: place.sites.join('\n'), labels: labelLines(place.labels) }
 }
 
@@ -53,12 +53,12 @@ export function draftOf(client: Client): Draft {
     copies: String(client.copies),
     parallel: client.parallel > 0 ? String(client.parallel) : '',
     spread: client.placement.spread,
-    managers: placeDraft(client.placement.managers),
-    storages: placeDraft(client.placement.storages),
+    managers: placementDraft(client.placement.managers),
+    storages: placementDraft(client.placement.storages),
   }
 }
 
-const placementOf = (draft: PlaceDraft) => ({ sites: lines(draft.sites), labels: labelsOf(draft.labels) })
+const placementOf = (draft: PlacementDraft) => ({ sites: lines(draft.sites), labels: labelsOf(draft.labels) })
 
 function commonFields(draft: Draft) {
   return {
@@ -78,8 +78,8 @@ function commonFields(draft: Draft) {
 /** Converts the form fields to a request for a new client. */
 export function inputOf(draft: Draft) {
   const quota = limitOf(draft.quota, gibibyte)
-  const own = draft.repository === ''
-  return { ...commonFields(draft), ...(own ? quota > 0 && { quota } : { repository: draft.repository }) }
+  const hasOwnRepository = draft.repository === ''
+  return { ...commonFields(draft), ...(hasOwnRepository ? quota > 0 && { quota } : { repository: draft.repository }) }
 }
 
 /** Returns the changed fields for an update request. */

@@ -18,10 +18,10 @@ export function useAssignments(): ReadonlyMap<string, Assignment> {
 
 /** Returns the node assignment of one client. */
 export function useAssignment(client: string) {
-  const of = { client: [client], limit: 1 }
+  const clientFilter = { client: [client], limit: 1 }
   return useQuery({
-    queryKey: keys.top('assignments', of),
-    queryFn: () => unwrap(api.GET('/v1/assignments', { params: { query: of } })),
+    queryKey: keys.top('assignments', clientFilter),
+    queryFn: () => unwrap(api.GET('/v1/assignments', { params: { query: clientFilter } })),
   })
 }
 

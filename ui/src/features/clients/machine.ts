@@ -13,7 +13,7 @@ export interface MachineDraft {
 
 export const emptyMachine: MachineDraft = { name: '', only: false, paths: '', schedule: 'nightly' }
 
-/** Converts the form fields to a request. The server adds what is absent. */
+/** Converts the form fields to a request. The server uses defaults for omitted fields. */
 export function enrolmentOf({ only, paths, schedule }: MachineDraft): EnrolmentInput {
   const task = { ...(only && { paths: lines(paths) }), ...(schedule !== emptyMachine.schedule && { schedule }) }
   return Object.keys(task).length > 0 ? { task } : {}

@@ -161,12 +161,12 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
           {[...cluster.members]
             .sort((a, b) => a.name.localeCompare(b.name))
             .map((member) => {
-              const leads = member.name === cluster.leader
+              const isLeader = member.name === cluster.leader
               return (
                 <tr key={member.id}>
                   <th scope="row">
                     <span className="cell-name">
-                      {leads ? (
+                      {isLeader ? (
                         <IconCrown size={16} role="img" aria-label="Leader" />
                       ) : (
                         <IconManager size={16} aria-hidden="true" />
@@ -175,7 +175,9 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                     </span>
                   </th>
                   <td>
-                    <StateBadge look={lookOf(memberStates, leads ? 'leader' : member.healthy ? 'follower' : 'away')} />
+                    <StateBadge
+                      look={lookOf(memberStates, isLeader ? 'leader' : member.healthy ? 'follower' : 'away')}
+                    />
                     {problemText(member) && <span className="card-note">{problemText(member)}</span>}
                   </td>
                   <td>{member.voter ? 'yes' : 'no'}</td>
@@ -188,7 +190,11 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                       onClick={() => onLead(member)}
                       disabledReason={
                         disabledReason ??
-                        (leads ? 'Already the leader.' : !member.voter ? 'Non-voters can’t become leader.' : undefined)
+                        (isLeader
+                          ? 'Already the leader.'
+                          : !member.voter
+                            ? 'Non-voters can’t become leader.'
+                            : undefined)
                       }
                     >
                       Make leader…
@@ -198,7 +204,7 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
                       variant="subtle"
                       color="danger"
                       onClick={() => onRemove(member)}
-                      disabledReason={disabledReason ?? (leads ? 'Transfer the leadership first.' : undefined)}
+                      disabledReason={disabledReason ?? (isLeader ? 'Transfer the leadership first.' : undefined)}
                     >
                       Remove…
                     </Action>
@@ -225,7 +231,7 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
       opened={to !== undefined}
       onClose={onClose}
       title={name ? `Make ${name} the leader?` : 'Transfer leadership to another manager?'}
-      verb="Transfer"
+      confirmLabel="Transfer"
       onConfirm={confirm}
     >
       <p>Changes are delayed for a moment. Running jobs continue.</p>
@@ -247,7 +253,7 @@ function Remove({ member, onClose }: { member: Member | undefined; onClose: () =
       onClose={onClose}
       title={`Remove ${member?.name ?? ''} from the cluster?`}
       phrase={member?.name}
-      verb="Remove"
+      confirmLabel="Remove"
       onConfirm={confirm}
     >
       <p>

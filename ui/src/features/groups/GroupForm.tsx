@@ -62,7 +62,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
   const queries = useQueryClient()
   const form = useDraft(`groups/${group?.id ?? 'new'}`, () => draftOf(group))
   const { name, description, rank, rights, external } = form.values
-  const fixed = group?.predefined === true
+  const isPredefined = group?.predefined === true
   const { busy, problem, send } = useSend()
   const submit = (event: FormEvent) => {
     event.preventDefault()
@@ -77,10 +77,10 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
       onClose()
     })
   }
-  const all = rights.includes('*')
+  const hasAllRights = rights.includes('*')
   return (
     <form className="dialog form" onSubmit={submit} noValidate>
-      {!fixed && (
+      {!isPredefined && (
         <>
           <div className="form-row">
             <TextInput
@@ -113,7 +113,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
           <Checkbox
             size="xs"
             label="All rights, including those added in later releases"
-            checked={all}
+            checked={hasAllRights}
             onChange={(e) => form.set({ rights: e.currentTarget.checked ? ['*'] : [] })}
           />
           <Matrix rights={rights} onChange={(rights) => form.set({ rights })} />
@@ -135,7 +135,7 @@ function Body({ group, onClose }: { group: Group | undefined; onClose: () => voi
         You can’t change users of a higher rank than yours, and you can’t grant more rights than you have.
       </p>
       <FormFoot
-        verb={group ? 'Save' : 'Create'}
+        submitLabel={group ? 'Save' : 'Create'}
         busy={busy}
         disabled={name.trim() === ''}
         problem={problem}

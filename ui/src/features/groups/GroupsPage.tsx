@@ -17,6 +17,7 @@ import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import {
   allOrigins,
@@ -45,7 +46,7 @@ const listing: Listing<Group, Params> = {
   fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query } })),
   matches: (group, p) =>
     matchesFilter(p.origin, ...originsOf(group)) && hasText(p.q, group.name, group.id, group.description),
-  moves: (a, b) => a.name !== b.name || a.rank !== b.rank,
+  mayMoveRow: (a, b) => a.name !== b.name || a.rank !== b.rank,
 }
 
 const emptyCell = <span className="cell-muted">–</span>
@@ -126,24 +127,24 @@ export function GroupsPage() {
   const [editing, setEditing] = useState<Group>()
   const [removing, setRemoving] = useState<Group[]>([])
   const cannotWrite = useDisabledReason('groups:write')
-  const live = useLiveText()
+  const liveText = useLiveText()
   const filtered = q !== '' || origin.length > 0
   const clear = () => setSearch({ q: '', origin: [] })
   return (
     <Page
       title="Groups & rights"
-      note={`Groups define what their members can do · ${live}`}
+      note={`Groups define what their members can do · ${liveText}`}
       actions={
         <Action
           variant="filled"
           leftSection={<IconPlus size={16} />}
-          onClick={() => setSearch({ edit: '?', group: '' }, { push: true })}
+          onClick={() => setSearch({ edit: newObject, group: '' }, { push: true })}
           disabledReason={cannotWrite}
         >
           Create group
         </Action>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -164,7 +165,7 @@ export function GroupsPage() {
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
           onOpen={(group) => setSearch({ group: refOf(group) }, { push: true })}
-          opened={list.rows.find((group) => refOf(group) === search.group || group.id === search.group)?.id}
+          openedId={list.rows.find((group) => refOf(group) === search.group || group.id === search.group)?.id}
           filtered={filtered}
           onClear={clear}
           empty={<Empty title="No groups yet" />}
@@ -180,12 +181,12 @@ export function GroupsPage() {
         }}
       />
       <GroupForm
-        group={search.edit === '?' ? 'new' : editing}
-        onClose={() => (search.edit === '?' ? setSearch({ edit: '' }, { push: true }) : setEditing(undefined))}
+        group={search.edit === newObject ? 'new' : editing}
+        onClose={() => (search.edit === newObject ? setSearch({ edit: '' }, { push: true }) : setEditing(undefined))}
       />
       <RemoveDialog
         noun="groups"
-        one="group"
+        singularNoun="group"
         objects={removing}
         remove={(group) => unwrap(api.DELETE('/v1/groups/{group}', { params: { path: { group } } }))}
         onClose={() => setRemoving([])}
@@ -221,8 +222,8 @@ function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
 
 function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 'onEdit' | 'onRemove'>) {
   const cannotWrite = useDisabledReason('groups:write')
-  const fixed = group.predefined ? 'Predefined groups can’t be removed.' : undefined
-  const full = group.members > 0 ? 'Remove its members from the group first.' : undefined
+  const predefinedReason = group.predefined ? 'Predefined groups can’t be removed.' : undefined
+  const hasMembersReason = group.members > 0 ? 'Remove its members from the group first.' : undefined
   return (
     <div className="drawer">
       <div className="drawer-actions">
@@ -236,7 +237,7 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
           variant="subtle"
           color="danger"
           onClick={() => onRemove(group)}
-          disabledReason={fixed ?? full ?? cannotWrite}
+          disabledReason={predefinedReason ?? hasMembersReason ?? cannotWrite}
         >
           Remove…
         </Action>

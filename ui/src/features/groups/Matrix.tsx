@@ -44,9 +44,9 @@ export function Matrix({ rights, onChange }: Props) {
 }
 
 function Cell({ area, verb, rights, onChange }: Props & { area: string; verb: string }) {
-  const given = hasRight(rights, area, verb)
+  const granted = hasRight(rights, area, verb)
   if (!onChange) {
-    return given ? (
+    return granted ? (
       <IconCheck size={15} role="img" aria-label={`${area} ${verb}: yes`} />
     ) : (
       <span className="cell-muted" aria-label={`${area} ${verb}: no`} role="img">
@@ -59,7 +59,7 @@ function Cell({ area, verb, rights, onChange }: Props & { area: string; verb: st
       <input
         type="checkbox"
         aria-label={`${area} ${verb}`}
-        checked={given}
+        checked={granted}
         disabled={rights.includes('*')}
         onChange={(event) => onChange(toggleRight(rights, area, verb, event.currentTarget.checked))}
       />

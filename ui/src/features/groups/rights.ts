@@ -22,7 +22,7 @@ export function exists(area: string, verb: string): boolean {
   return areas.some((known) => known.area === area && (known.verbs as readonly string[]).includes(verb))
 }
 
-/** Whether the rights include one. * stands for all. */
+/** Whether the list grants an action in an area. The entry "*" grants all rights. */
 export function hasRight(rights: string[], area: string, verb: string): boolean {
   return rights.includes('*') || rights.includes(`${area}:${verb}`)
 }

@@ -1,12 +1,12 @@
-import { open, Search, sorting, textField } from '../../components/page/search'
+import { freeListField, Search, sortField, textField } from '../../components/page/search'
 
 /** URL parameters of the list of groups. */
 export const groupSearch = new Search({
   q: textField(),
-  origin: open(),
-  sort: sorting(['name', 'rank', 'members', 'created_at'], '-rank'),
+  origin: freeListField(),
+  sort: sortField(['name', 'rank', 'members', 'created_at'], '-rank'),
   /** The group whose drawer is open. */
   group: textField(),
-  /** "?" while the form for a new one is open. */
+  /** newObject while the form for a new one is open. */
   edit: textField(),
 })

@@ -112,7 +112,7 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         error={problem?.fields[drill ? 'files' : 'percent']}
       />
       <FormFoot
-        verb={drill ? 'Run drill' : 'Verify'}
+        submitLabel={drill ? 'Run drill' : 'Verify'}
         busy={busy}
         disabled={!backup}
         problem={problem}

@@ -59,12 +59,12 @@ function ChecksPage({ kind }: { kind: Kind }) {
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
       <JobList
         key={kind}
         noun={kind}
-        one={drill ? 'restore drill' : 'verification'}
+        singularNoun={drill ? 'restore drill' : 'verification'}
         columns={checkColumns}
         empty={
           <Empty

@@ -12,7 +12,7 @@ import { runForEach } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
 import { JobBadge, JobFacts, JobState } from '../../components/runs/JobView'
 import { kindText, useCancelJob, useJob } from '../../components/runs/jobs'
-import { isLive } from '../../components/runs/run'
+import { isActive } from '../../components/runs/run'
 import { lookOf, runStates } from '../../components/status/states'
 import { plural } from '../../text/format'
 import { JobCard } from './columns'
@@ -39,7 +39,7 @@ function listingOf(noun: Noun): Listing<Job, Params> {
       matchesFilter(p.node, job.node) &&
       matchesFilter(p.backup, job.backup) &&
       hasText(p.q, job.id, job.node),
-    moves: (a, b) => a.status !== b.status || a.node !== b.node,
+    mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node,
   }
 }
 
@@ -53,13 +53,13 @@ const noSelection: ReadonlySet<string> = new Set()
 interface Props {
   noun: Noun
   /** What one job is called in messages. */
-  one: string
+  singularNoun: string
   columns: Column<Job>[]
   empty: ReactNode
 }
 
 /** A list of jobs of one kind, with a drawer for the details. */
-export function JobList({ noun, one, columns, empty }: Props) {
+export function JobList({ noun, singularNoun, columns, empty }: Props) {
   const [search, setSearch] = useSearchState(jobSearch)
   const { q, status, node, backup, sort } = search
   const params = useMemo(() => ({ q: q || undefined, status, node, backup, sort }), [q, status, node, backup, sort])
@@ -69,12 +69,12 @@ export function JobList({ noun, one, columns, empty }: Props) {
   const cancel = useCancelJob()
   const filtered = q !== '' || [status, node, backup].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', status: [], node: [], backup: [] })
-  const live = list.rows.filter((job) => selected.has(job.id) && isLive(job.status))
+  const activeJobs = list.rows.filter((job) => selected.has(job.id) && isActive(job.status))
   const stop = async () => {
     const failed = await runForEach(
-      live.map((job) => job.id),
-      (n) => `Cancelling ${plural(n, one)}.`,
-      (id) => cancel(live.find((job) => job.id === id)!),
+      activeJobs.map((job) => job.id),
+      (n) => `Cancelling ${plural(n, singularNoun)}.`,
+      (id) => cancel(activeJobs.find((job) => job.id === id)!),
     )
     setSelected(new Set(failed))
   }
@@ -99,7 +99,7 @@ export function JobList({ noun, one, columns, empty }: Props) {
         )}
       </FilterBar>
       <DataGrid
-        noun={one}
+        noun={singularNoun}
         list={list}
         columns={columns}
         card={(job) => <JobCard job={job} />}
@@ -109,7 +109,7 @@ export function JobList({ noun, one, columns, empty }: Props) {
         selected={selected}
         onSelect={setSelected}
         onOpen={(job) => setSearch({ job: job.id }, { push: true })}
-        opened={search.job || undefined}
+        openedId={search.job || undefined}
         filtered={filtered}
         onClear={clear}
         empty={empty}
@@ -117,7 +117,7 @@ export function JobList({ noun, one, columns, empty }: Props) {
       <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
         <BulkAction
           onClick={() => void stop()}
-          disabledReason={live.length === 0 ? 'None of the selected jobs is running.' : disabledReason}
+          disabledReason={activeJobs.length === 0 ? 'None of the selected jobs is running.' : disabledReason}
         >
           Cancel
         </BulkAction>

@@ -10,21 +10,21 @@ import { JobList } from './JobList'
 /** Lists all restores. */
 export function RestoresPage() {
   const navigate = useNavigate()
-  const live = useLiveText()
+  const liveText = useLiveText()
   return (
     <Page
       title="Restores"
-      note={`Running and completed restores · ${live}`}
+      note={`Running and completed restores · ${liveText}`}
       actions={
         <Action variant="filled" leftSection={<IconFind size={16} />} onClick={() => void navigate({ to: '/find' })}>
           Find a file
         </Action>
       }
-      fills
+      fullHeight
     >
       <JobList
         noun="restores"
-        one="restore"
+        singularNoun="restore"
         columns={restoreColumns}
         empty={
           <Empty title="No restores yet" action="Find a file" onAction={() => void navigate({ to: '/find' })}>

@@ -2,8 +2,8 @@ import type { Job } from '../../api/types'
 import type { Column } from '../../components/list/DataGrid'
 import { Ago } from '../../components/page/Ago'
 import { JobBadge } from '../../components/runs/JobView'
-import { describePaths, kindText, outcome, whereTo } from '../../components/runs/jobs'
-import { fraction, isLive, progressText } from '../../components/runs/run'
+import { describePaths, destinationText, kindText, outcome } from '../../components/runs/jobs'
+import { fraction, isActive, progressText } from '../../components/runs/run'
 import { Progress } from '../../components/status/Meter'
 
 /** The progress of a running job, or the result of a completed one. */
@@ -16,7 +16,7 @@ function Result({ job }: { job: Job }) {
       </span>
     )
   }
-  if (isLive(job.status)) return <span className="cell-muted">waiting</span>
+  if (isActive(job.status)) return <span className="cell-muted">waiting</span>
   return <span className={job.error ? 'cell-error' : undefined}>{outcome(job)}</span>
 }
 
@@ -82,7 +82,7 @@ export const restoreColumns: Column<Job>[] = [
     id: 'to',
     title: 'Destination',
     width: 'minmax(120px, 1fr)',
-    cell: (job) => (job.dry_run ? 'none (dry run)' : <span className="cell-mono">{whereTo(job)}</span>),
+    cell: (job) => (job.dry_run ? 'none (dry run)' : <span className="cell-mono">{destinationText(job)}</span>),
   },
   result,
   ...trailingColumns,
@@ -101,7 +101,7 @@ export function JobCard({ job }: { job: Job }) {
       <span>
         <JobBadge job={job} />
       </span>
-      <span className="card-note">{isLive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)}</span>
+      <span className="card-note">{isActive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)}</span>
       <span className="card-side">
         <Ago at={job.created_at} />
       </span>

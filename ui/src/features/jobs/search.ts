@@ -1,4 +1,4 @@
-import { listField, open, Search, sorting, textField } from '../../components/page/search'
+import { freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
 export const statuses = [
   'failed',
@@ -15,9 +15,9 @@ export const statuses = [
 export const jobSearch = new Search({
   q: textField(),
   status: listField(statuses),
-  node: open(),
-  backup: open(),
-  sort: sorting(['created_at', 'finished_at', 'status', 'node'], '-created_at'),
+  node: freeListField(),
+  backup: freeListField(),
+  sort: sortField(['created_at', 'finished_at', 'status', 'node'], '-created_at'),
   /** The job whose drawer is open. */
   job: textField(),
 })

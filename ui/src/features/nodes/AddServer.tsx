@@ -10,7 +10,7 @@ import { useSesamAgents } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
-import { bodyOf, fetchCertificate, type ServerDraft, type Shown } from './certificate'
+import { bodyOf, fetchCertificate, type PresentedCertificate, type ServerDraft } from './certificate'
 import { Trust } from './Trust'
 import './servers.css'
 
@@ -41,19 +41,19 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
   const agents = useSesamAgents()
   const form = useDraft('nodes/new-server', empty, ['password'])
   const { values: draft, set } = form
-  const [shown, setShown] = useState<Shown>()
+  const [presented, setPresented] = useState<PresentedCertificate>()
   const { busy, problem, send } = useSend()
   const complete = [draft.name, draft.address, draft.user, draft.password].every((value) => value.trim() !== '')
 
-  const ask = () => send(async () => setShown(await fetchCertificate(draft.address)))
-  const add = (trusted: Shown) =>
+  const loadCertificate = () => send(async () => setPresented(await fetchCertificate(draft.address)))
+  const add = (trusted: PresentedCertificate) =>
     send(async (requestKey) => {
       try {
         const body = { ...bodyOf(draft), fingerprint: trusted.fingerprint }
         await unwrap(api.POST('/v1/nodes', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       } catch (thrown) {
         // Show the first step again, where the wrong field is.
-        if (fields.some((field) => field in asProblem(thrown).fields)) setShown(undefined)
+        if (fields.some((field) => field in asProblem(thrown).fields)) setPresented(undefined)
         throw thrown
       }
       await queries.invalidateQueries({ queryKey: keys.all('nodes') })
@@ -63,9 +63,9 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
     })
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    void (shown ? add(shown) : ask())
+    void (presented ? add(presented) : loadCertificate())
   }
-  const text = (field: (typeof fields)[number]) => ({
+  const textFieldProps = (field: (typeof fields)[number]) => ({
     value: draft[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
     error: problem?.fields[field],
@@ -73,31 +73,36 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
     spellCheck: false,
   })
 
-  if (shown) {
+  if (presented) {
     return (
       <form className="dialog" onSubmit={submit}>
-        <Trust shown={shown} />
+        <Trust shown={presented} />
         <FormFoot
-          verb="Trust and add server"
+          submitLabel="Trust and add server"
           busy={busy}
           problem={problem}
-          onCancel={() => setShown(undefined)}
-          cancel="Back"
+          onCancel={() => setPresented(undefined)}
+          cancelLabel="Back"
         />
       </form>
     )
   }
   return (
     <form className="dialog" onSubmit={submit} noValidate>
-      <TextInput label="Name" description="The name of the server in this grid." data-autofocus {...text('name')} />
-      <TextInput label="Address" placeholder="https://sesam.example.org:11401" {...text('address')} />
+      <TextInput
+        label="Name"
+        description="The name of the server in this grid."
+        data-autofocus
+        {...textFieldProps('name')}
+      />
+      <TextInput label="Address" placeholder="https://sesam.example.org:11401" {...textFieldProps('address')} />
       <div className="form-row">
-        <TextInput label="Account" description="On the server, with all rights." {...text('user')} />
+        <TextInput label="Account" description="On the server, with all rights." {...textFieldProps('user')} />
         <PasswordInput
           label="Password"
           description="It is stored encrypted."
           visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
-          {...text('password')}
+          {...textFieldProps('password')}
           autoComplete="new-password"
         />
       </div>
@@ -112,7 +117,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
           clearable
           clearButtonProps={{ 'aria-label': 'Any manager' }}
         />
-        <TextInput label="Site" {...text('site')} />
+        <TextInput label="Site" {...textFieldProps('site')} />
       </div>
       <Checkbox
         size="xs"
@@ -121,7 +126,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         onChange={(event) => set({ passthrough: event.currentTarget.checked })}
       />
       <FormFoot
-        verb="Show certificate"
+        submitLabel="Show certificate"
         busy={busy}
         disabled={!complete}
         problem={problem}

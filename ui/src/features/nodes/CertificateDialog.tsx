@@ -9,7 +9,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
-import { fetchCertificate, type Shown } from './certificate'
+import { fetchCertificate, type PresentedCertificate } from './certificate'
 import { Trust } from './Trust'
 
 /** Compares a server's current certificate with the trusted one, and can trust a new one. */
@@ -50,7 +50,7 @@ function Compare({
   onClose,
 }: {
   node: Node
-  shown: Shown
+  shown: PresentedCertificate
   trusted: string
   onClose: () => void
 }) {
@@ -86,12 +86,12 @@ function Compare({
         )}
       </Trust>
       <FormFoot
-        verb="Trust certificate"
+        submitLabel="Trust certificate"
         busy={busy}
         disabled={same}
         problem={problem}
         onCancel={onClose}
-        cancel={same ? 'Close' : 'Cancel'}
+        cancelLabel={same ? 'Close' : 'Cancel'}
       />
     </form>
   )

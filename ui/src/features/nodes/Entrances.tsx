@@ -1,6 +1,6 @@
 import type { SesamServer } from '../../api/types'
 import { Code } from '../../components/page/Details'
-import { wayText } from './entrances'
+import { connectionText } from './entrances'
 import './servers.css'
 
 /** Lists the addresses at which a server's own clients can reach it through the cluster. */
@@ -12,7 +12,7 @@ export function Entrances({ server }: { server: SesamServer }) {
       <dl className="details ways">
         {server.ways.map((way) => (
           <div key={`${way.way} ${way.listen}`}>
-            <dt>{wayText(way, server.entrances)}</dt>
+            <dt>{connectionText(way, server.entrances)}</dt>
             <dd>
               {way.at.map((address) => (
                 <Code key={address}>{address}</Code>

@@ -98,7 +98,7 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
           <SyncSteps diff={diff} takeOver={takeOver} brief />
         </section>
       )}
-      <FormFoot verb="Manage server" busy={busy} disabled={choice === ''} problem={problem} onCancel={onClose} />
+      <FormFoot submitLabel="Manage server" busy={busy} disabled={choice === ''} problem={problem} onCancel={onClose} />
     </form>
   )
 }
@@ -122,8 +122,8 @@ export function StandaloneDialog({ node, onClose }: Props) {
       onClose={onClose}
       title={`Make ${node?.name ?? ''} standalone?`}
       phrase={node?.name}
-      verb="Make standalone"
-      keep="Keep managed"
+      confirmLabel="Make standalone"
+      cancelLabel="Keep managed"
       onConfirm={confirm}
     >
       <p>

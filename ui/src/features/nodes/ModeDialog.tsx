@@ -26,11 +26,12 @@ interface Props {
 
 /** Sets the mode of one or several nodes. */
 export function ModeDialog({ ids, known, onClose, onDone }: Props) {
-  const one = ids.length === 1 ? known.find((node) => node.id === ids[0]) : undefined
-  const title = ids.length === 1 ? `Mode of ${one?.name ?? 'this node'}` : `Mode of ${plural(ids.length, 'node')}`
+  const singleNode = ids.length === 1 ? known.find((node) => node.id === ids[0]) : undefined
+  const title =
+    ids.length === 1 ? `Mode of ${singleNode?.name ?? 'this node'}` : `Mode of ${plural(ids.length, 'node')}`
   return (
     <Modal opened={ids.length > 0} onClose={onClose} title={title} size={440}>
-      {ids.length > 0 && <Body ids={ids} now={one?.mode} onClose={onClose} onDone={onDone} />}
+      {ids.length > 0 && <Body ids={ids} now={singleNode?.mode} onClose={onClose} onDone={onDone} />}
     </Modal>
   )
 }

@@ -29,7 +29,7 @@ interface Props {
 }
 
 /** Drawer with the details of one node. */
-export function NodeDrawer({ node, onClose, ...does }: Props) {
+export function NodeDrawer({ node, onClose, ...handlers }: Props) {
   const query = useQuery({
     queryKey: keys.one('nodes', node),
     queryFn: () => unwrap(api.GET('/v1/nodes/{node}', { params: { path: { node } } })),
@@ -48,13 +48,13 @@ export function NodeDrawer({ node, onClose, ...does }: Props) {
         </>
       )}
     >
-      {(data) => <Body node={data} {...does} />}
+      {(data) => <Body node={data} {...handlers} />}
     </DetailsDrawer>
   )
 }
 
 function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 'onMode' | 'onDrain' | 'onRemove'>) {
-  const draining = node.mode === 'draining' ? 'Already draining.' : undefined
+  const alreadyDrainingReason = node.mode === 'draining' ? 'Already draining.' : undefined
   const cannotWrite = useDisabledReason('nodes:write')
   const cannotChangeManagers = useDisabledReason('cluster:write')
   const disabledReason = cannotWrite ?? (node.roles.includes('cluster-manager') ? cannotChangeManagers : undefined)
@@ -66,7 +66,7 @@ function Body({ node, onMode, onDrain, onRemove }: { node: Node } & Pick<Props, 
           Change mode
         </Action>
         {!node.server && (
-          <Action onClick={() => onDrain(node)} disabledReason={disabledReason ?? draining}>
+          <Action onClick={() => onDrain(node)} disabledReason={disabledReason ?? alreadyDrainingReason}>
             Drain…
           </Action>
         )}

@@ -41,7 +41,7 @@ const listing: Listing<Node, Params> = {
     matchesFilter(p.mode, node.mode) &&
     matchesFilter(p.site, node.site) &&
     hasText(p.q, node.name, node.id, node.address),
-  moves: (a, b) => a.status !== b.status || a.mode !== b.mode || a.name !== b.name || a.site !== b.site,
+  mayMoveRow: (a, b) => a.status !== b.status || a.mode !== b.mode || a.name !== b.name || a.site !== b.site,
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -61,17 +61,17 @@ export function NodesPage() {
   const [removing, setRemoving] = useState<Node[]>([])
   const add = (what: 'node' | 'server' | '') => setSearch({ add: what }, { push: true })
   const disabledReason = useDisabledReason('nodes:write')
-  const cannotJoin = useDisabledReason('tokens:write')
+  const cannotAddNode = useDisabledReason('tokens:write')
   const filtered = q !== '' || [status, role, mode, site].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', status: [], role: [], mode: [], site: [] })
   const stats = useStats().data
-  const live = useLiveText()
+  const liveText = useLiveText()
   const sites = useSites(list.rows)
 
   return (
     <Page
       title="Nodes"
-      note={stats ? `${plural(stats.nodes.total, 'node')} · ${live}` : ''}
+      note={stats ? `${plural(stats.nodes.total, 'node')} · ${liveText}` : ''}
       actions={
         <>
           <Action onClick={() => add('server')} disabledReason={disabledReason}>
@@ -81,13 +81,13 @@ export function NodesPage() {
             variant="filled"
             leftSection={<IconPlus size={16} />}
             onClick={() => add('node')}
-            disabledReason={cannotJoin}
+            disabledReason={cannotAddNode}
           >
             Add node
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -136,11 +136,11 @@ export function NodesPage() {
           selected={selected}
           onSelect={setSelected}
           onOpen={(node) => setSearch({ node: node.name }, { push: true })}
-          opened={list.rows.find((node) => node.name === search.node || node.id === search.node)?.id}
+          openedId={list.rows.find((node) => node.name === search.node || node.id === search.node)?.id}
           filtered={filtered}
           onClear={clear}
           empty={
-            <Empty title="No nodes yet" action="Add node" onAction={() => add('node')} disabledReason={cannotJoin}>
+            <Empty title="No nodes yet" action="Add node" onAction={() => add('node')} disabledReason={cannotAddNode}>
               A node manages the grid, runs backups or stores them. You get a command to run on the new machine.
             </Empty>
           }

@@ -31,10 +31,10 @@ interface Params {
 
 const listing: Listing<ServerObject, Params> = {
   noun: 'objects',
-  every: 10_000,
+  pollInterval: 10_000,
   fetch: ({ node, ...query }) => unwrap(api.GET('/v1/nodes/{node}/objects', { params: { path: { node }, query } })),
   matches: (object, p) => matchesFilter(p.kind, object.kind) && hasText(p.q, object.name),
-  moves: (a, b) => a.name !== b.name || a.status !== b.status,
+  mayMoveRow: (a, b) => a.name !== b.name || a.status !== b.status,
 }
 
 /** Lists the objects of a SEP sesam server by kind, in their last known state. */
@@ -54,7 +54,7 @@ export function ObjectsPage() {
     </>
   )
   return (
-    <Page title={`Objects of ${name}`} note={note} actions={node.data && <NodeBadge node={node.data} />} fills>
+    <Page title={`Objects of ${name}`} note={note} actions={node.data && <NodeBadge node={node.data} />} fullHeight>
       {node.error ? (
         <ErrorPanel problem={asProblem(node.error)} onRetry={() => void node.refetch()} />
       ) : (
@@ -84,7 +84,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
   const sort = search.sort || (kind === 'result' ? '-at' : 'name')
   const params = useMemo(() => ({ node: name, kind: [kind], q: q || undefined, sort }), [name, kind, q, sort])
   const list = useList(listing, params)
-  const away = node && !isReachable(node)
+  const unreachable = node && !isReachable(node)
   return (
     <div className="card card-fills">
       <div className="tabs" role="tablist" aria-label="Types of objects">
@@ -108,7 +108,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
         filtered={q !== ''}
         onClear={() => setSearch({ q: '' })}
       >
-        {away && (
+        {unreachable && (
           <span className="cell-warn" role="status">
             Stale: {node.server?.error || 'the server is not monitored'}
           </span>
@@ -123,7 +123,7 @@ function Objects({ name, node }: { name: string; node: Node | undefined }) {
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
         onOpen={(object) => setSearch({ object: object.id }, { push: true })}
-        opened={search.object || undefined}
+        openedId={search.object || undefined}
         filtered={q !== ''}
         onClear={() => setSearch({ q: '' })}
         empty={<Empty title={`The server has no ${pluralOf(kindLabel(kind))}`} />}

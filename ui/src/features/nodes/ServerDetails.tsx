@@ -33,7 +33,7 @@ export function capabilityText(capability: string): string {
 export function ServerActions({ node, server }: { node: Node; server: SesamServer }) {
   const navigate = useNavigate()
   const cannotWrite = useDisabledReason('nodes:write')
-  const cannotData = useDisabledReason('data:read')
+  const cannotReadData = useDisabledReason('data:read')
   const [open, setOpen] = useState<'manage' | 'standalone' | 'settings' | 'certificate'>()
   const close = () => setOpen(undefined)
   const managed = node.cluster_mode === 'managed'
@@ -51,7 +51,7 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
         )}
         <Action
           onClick={() => void navigate({ to: '/nodes/$name/objects', params: { name: node.name }, search: {} })}
-          disabledReason={cannotData}
+          disabledReason={cannotReadData}
         >
           Objects
         </Action>

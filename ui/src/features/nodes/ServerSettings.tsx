@@ -47,14 +47,14 @@ export function changedSettings(
   before: SettingsDraft,
   typed: SettingsDraft,
 ): Partial<Omit<SettingsDraft, 'ports'>> & { entrances?: Entrance[] } {
-  const now: SettingsDraft = {
+  const normalised: SettingsDraft = {
     ...typed,
     address: addressOf(typed.address),
     user: typed.user.trim(),
     sni: typed.sni.trim().toLowerCase(),
   }
   const { ports, ...rest } = Object.fromEntries(
-    Object.entries(now).filter(([field, value]) => value !== before[field as keyof SettingsDraft]),
+    Object.entries(normalised).filter(([field, value]) => value !== before[field as keyof SettingsDraft]),
   ) as Partial<SettingsDraft>
   return ports === undefined ? rest : { ...rest, entrances: portsOf(ports) ?? [] }
 }
@@ -99,7 +99,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
     })
   }
   const invalidPorts = portsOf(typed.ports) === undefined
-  const text = (field: 'address' | 'user' | 'password' | 'sni') => ({
+  const textFieldProps = (field: 'address' | 'user' | 'password' | 'sni') => ({
     value: typed[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
     error: problem?.fields[field],
@@ -114,15 +114,15 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
         onChange={(value) => set({ drift_policy: value ?? typed.drift_policy })}
         error={problem?.fields.drift_policy}
       />
-      <TextInput label="Address" autoComplete="off" {...text('address')} />
+      <TextInput label="Address" autoComplete="off" {...textFieldProps('address')} />
       <div className="form-row">
-        <TextInput label="Account" autoComplete="off" {...text('user')} />
+        <TextInput label="Account" autoComplete="off" {...textFieldProps('user')} />
         <PasswordInput
           label="New password"
           placeholder="Unchanged"
           autoComplete="new-password"
           visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
-          {...text('password')}
+          {...textFieldProps('password')}
         />
       </div>
       <Select
@@ -156,12 +156,12 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
             label="Server name (SNI)"
             description="For the port that all servers share"
             autoComplete="off"
-            {...text('sni')}
+            {...textFieldProps('sni')}
           />
         </div>
       )}
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
         disabled={Object.keys(body).length === 0 || invalidPorts}
         problem={problem}

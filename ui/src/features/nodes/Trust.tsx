@@ -1,10 +1,10 @@
 import { Code, Details } from '../../components/page/Details'
 import { dateTime } from '../../text/format'
-import { formatFingerprint, type Shown } from './certificate'
+import { formatFingerprint, type PresentedCertificate } from './certificate'
 
 /** Shows a certificate that the user is asked to trust. */
-export function Trust({ shown, children }: { shown: Shown; children?: React.ReactNode }) {
-  const own = shown.subject === shown.issuer
+export function Trust({ shown, children }: { shown: PresentedCertificate; children?: React.ReactNode }) {
+  const selfSigned = shown.subject === shown.issuer
   return (
     <>
       {children ?? (
@@ -17,7 +17,7 @@ export function Trust({ shown, children }: { shown: Shown; children?: React.Reac
         rows={[
           ...(shown.release ? ([['Release', shown.release]] as [string, React.ReactNode][]) : []),
           ['Subject', shown.subject],
-          ['Issued by', own ? 'self-signed' : shown.issuer],
+          ['Issued by', selfSigned ? 'self-signed' : shown.issuer],
           ['Valid until', dateTime(shown.until)],
           [
             'Fingerprint',

@@ -1,7 +1,7 @@
 import { api, unwrap } from '../../api/client'
 
 /** The certificate of a server that is not trusted yet. */
-export interface Shown {
+export interface PresentedCertificate {
   subject: string
   issuer: string
   until: string
@@ -50,7 +50,7 @@ export function bodyOf(draft: ServerDraft) {
 }
 
 /** Fetches the certificate and release of a server without sending any credentials. */
-export async function fetchCertificate(address: string): Promise<Shown> {
+export async function fetchCertificate(address: string): Promise<PresentedCertificate> {
   const shown = await unwrap(api.POST('/v1/nodes/probe', { body: { address: addressOf(address) } }))
   return {
     subject: shown.subject,

@@ -20,7 +20,7 @@ interface DrainProps {
 /** Drains nodes: they finish their jobs and get no new ones. */
 export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
   const queries = useQueryClient()
-  const one = nodes.length === 1 ? nodes[0] : undefined
+  const singleNode = nodes.length === 1 ? nodes[0] : undefined
   const running = nodes.reduce((sum, node) => sum + node.running, 0)
   const confirm = async () => {
     const drain = (node: string) => unwrap(api.POST('/v1/nodes/{node}/drain', { params: { path: { node } } }))
@@ -36,9 +36,9 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
     <ConfirmTyped
       opened={nodes.length > 0}
       onClose={onClose}
-      title={one ? `Drain ${one.name}?` : `Drain ${plural(nodes.length, 'node')}?`}
-      phrase={one ? undefined : `drain ${nodes.length}`}
-      verb="Drain"
+      title={singleNode ? `Drain ${singleNode.name}?` : `Drain ${plural(nodes.length, 'node')}?`}
+      phrase={singleNode ? undefined : `drain ${nodes.length}`}
+      confirmLabel="Drain"
       onConfirm={confirm}
     >
       <p>
@@ -73,7 +73,7 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
       onClose={close}
       title={`Remove ${node?.name ?? ''}?`}
       phrase={node?.name}
-      verb="Remove"
+      confirmLabel="Remove"
       onConfirm={confirm}
     >
       {node?.server ? (

@@ -16,7 +16,7 @@ export function portsOf(text: string): Entrance[] | undefined {
 }
 
 /** Returns the display name of a client connection. */
-export function wayText(way: Way, entrances: Entrance[]): string {
+export function connectionText(way: Way, entrances: Entrance[]): string {
   switch (way.way) {
     case 'passthrough':
       return 'Base URL'

@@ -8,7 +8,7 @@ import type { ObjectKind } from './search'
 
 type Col = Column<ServerObject>
 
-const muted = (text: string) => (text ? text : <span className="cell-muted">–</span>)
+const textOrDash = (text: string) => (text ? text : <span className="cell-muted">–</span>)
 
 /** The status of an object, as a run state or in the server's own words. */
 export function ObjectState({ object }: { object: ServerObject }) {
@@ -28,7 +28,7 @@ export function usageText(shown: ServerObject['shown']): string {
 }
 
 /** Returns a text field from the server's raw data. */
-function shownText(shown: ServerObject['shown'], field: string): string {
+function rawFieldText(shown: ServerObject['shown'], field: string): string {
   const value = (shown as Record<string, unknown>)[field]
   return typeof value === 'string' ? value : ''
 }
@@ -52,13 +52,18 @@ const state: Col = {
   sort: 'status',
   cell: (o) => <ObjectState object={o} />,
 }
-const comment: Col = { id: 'comment', title: 'Comment', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.comment) }
+const comment: Col = {
+  id: 'comment',
+  title: 'Comment',
+  width: 'minmax(160px, 2fr)',
+  cell: (o) => textOrDash(o.comment),
+}
 const parent = (title: string): Col => ({
   id: 'parent',
   title,
   width: 'minmax(120px, 1fr)',
   sort: 'parent',
-  cell: (o) => muted(o.parent),
+  cell: (o) => textOrDash(o.parent),
 })
 const seenColumn: Col = {
   id: 'seen',
@@ -76,7 +81,7 @@ export const objectColumns: Record<ObjectKind, Col[]> = {
   user: [
     name,
     enabled,
-    { id: 'groups', title: 'Groups', width: 'minmax(160px, 1.5fr)', cell: (o) => muted(o.groups.join(', ')) },
+    { id: 'groups', title: 'Groups', width: 'minmax(160px, 1.5fr)', cell: (o) => textOrDash(o.groups.join(', ')) },
     comment,
     seenColumn,
   ],
@@ -84,18 +89,23 @@ export const objectColumns: Record<ObjectKind, Col[]> = {
   'external-group': [
     name,
     enabled,
-    { id: 'groups', title: 'Groups', width: 'minmax(160px, 2fr)', cell: (o) => muted(o.groups.join(', ')) },
+    { id: 'groups', title: 'Groups', width: 'minmax(160px, 2fr)', cell: (o) => textOrDash(o.groups.join(', ')) },
     seenColumn,
   ],
   credential: [
     name,
     enabled,
-    { id: 'url', title: 'Directory', width: 'minmax(200px, 2fr)', cell: (o) => muted(shownText(o.shown, 'path')) },
+    {
+      id: 'url',
+      title: 'Directory',
+      width: 'minmax(200px, 2fr)',
+      cell: (o) => textOrDash(rawFieldText(o.shown, 'path')),
+    },
     seenColumn,
   ],
   acl: [
     name,
-    { id: 'rights', title: 'Permissions', width: 'minmax(240px, 3fr)', cell: (o) => muted(o.rights.join(', ')) },
+    { id: 'rights', title: 'Permissions', width: 'minmax(240px, 3fr)', cell: (o) => textOrDash(o.rights.join(', ')) },
     seenColumn,
   ],
   client: [name, enabled, parent('Location'), comment, seenColumn],
@@ -104,7 +114,7 @@ export const objectColumns: Record<ObjectKind, Col[]> = {
   datastore: [
     name,
     state,
-    { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => muted(usageText(o.shown)) },
+    { id: 'used', title: 'Used', width: 'minmax(180px, 1.5fr)', cell: (o) => textOrDash(usageText(o.shown)) },
     comment,
     seenColumn,
   ],

@@ -1,5 +1,5 @@
 import { roles } from '../../components/nodes/roles'
-import { choiceField, listField, open, Search, sorting, textField } from '../../components/page/search'
+import { choiceField, freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
 export const statuses = ['offline', 'degraded', 'joining', 'left', 'online'] as const
 export const modes = ['active', 'draining', 'maintenance'] as const
@@ -10,10 +10,10 @@ export const nodeSearch = new Search({
   status: listField(statuses),
   role: listField(roles),
   mode: listField(modes),
-  site: open(),
-  sort: sorting(['name', 'status', 'mode', 'site', 'used', 'version', 'last_seen', 'address'], 'status'),
+  site: freeListField(),
+  sort: sortField(['name', 'status', 'mode', 'site', 'used', 'version', 'last_seen', 'address'], 'status'),
   node: textField(),
-  /** What is being added. */
+  /** Which dialog for adding is open; "" for none. */
   add: choiceField(['', 'node', 'server'], ''),
 })
 
@@ -37,7 +37,7 @@ export const objectSearch = new Search({
   kind: choiceField(objectKinds, 'user'),
   q: textField(),
   /** By default, results are sorted by time and all other objects by name. */
-  sort: sorting(['name', 'status', 'parent', 'at'], ''),
+  sort: sortField(['name', 'status', 'parent', 'at'], ''),
   /** The object whose drawer is open. */
   object: textField(),
 })

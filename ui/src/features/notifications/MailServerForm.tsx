@@ -117,7 +117,7 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
         spellCheck={false}
       />
       <FormFoot
-        verb="Connect and save"
+        submitLabel="Connect and save"
         busy={busy}
         problem={problem}
         fields={['address', 'security', 'from']}

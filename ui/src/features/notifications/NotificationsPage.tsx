@@ -30,7 +30,8 @@ interface Params {
   sort: string
 }
 
-const rules = { every: 10_000, matches: () => true, moves: () => false } // the event stream does not report them
+// The event stream does not report receivers and notifications.
+const rules = { pollInterval: 10_000, matches: () => true, mayMoveRow: () => false }
 const receivers: Listing<Receiver, Params> = {
   ...rules,
   noun: 'receivers',
@@ -42,7 +43,7 @@ const notifications: Listing<Notification, Params> = {
   fetch: (query) => unwrap(api.GET('/v1/notifications', { params: { query } })),
 }
 
-/** Says who is told about alerts, and shows what was sent. */
+/** Lists the receivers of alerts and the notifications that were sent. */
 export function NotificationsPage() {
   const [search, setSearch] = useSearchState(notificationSearch)
   const cannotWrite = useDisabledReason('cluster:write')
@@ -83,7 +84,7 @@ export function NotificationsPage() {
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
       {sent ? <Sent /> : <Receivers onEdit={setEditing} />}
       <ReceiverForm receiver={editing} onClose={() => setEditing(undefined)} />
@@ -127,7 +128,7 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
         onOpen={setOpened}
-        opened={opened?.id}
+        openedId={opened?.id}
         filtered={q !== ''}
         onClear={clear}
         empty={
@@ -169,7 +170,7 @@ function ReceiverDrawer({
     await queries.invalidateQueries({ queryKey: keys.all('receivers') })
     notifySuccess(`Receiver ${removing!.name} removed.`)
   }
-  const leaveFor = (next: () => void) => {
+  const closeThen = (next: () => void) => {
     onClose()
     next()
   }
@@ -195,13 +196,13 @@ function ReceiverDrawer({
               <Action onClick={() => test(receiver)} loading={busy} disabledReason={cannotWrite}>
                 Send test message
               </Action>
-              <Action onClick={() => leaveFor(() => onEdit(receiver))} disabledReason={cannotWrite}>
+              <Action onClick={() => closeThen(() => onEdit(receiver))} disabledReason={cannotWrite}>
                 Edit
               </Action>
               <Action
                 variant="subtle"
                 color="danger"
-                onClick={() => leaveFor(() => setRemoving(receiver))}
+                onClick={() => closeThen(() => setRemoving(receiver))}
                 disabledReason={cannotWrite}
               >
                 Remove…
@@ -225,7 +226,7 @@ function ReceiverDrawer({
         opened={removing !== undefined}
         onClose={() => setRemoving(undefined)}
         title={`Remove receiver ${removing?.name ?? ''}?`}
-        verb="Remove"
+        confirmLabel="Remove"
         onConfirm={remove}
       >
         <p>It gets no more notifications.</p>
@@ -236,7 +237,7 @@ function ReceiverDrawer({
 
 function Sent() {
   const [{ q, ...search }, setSearch] = useSearchState(notificationSearch)
-  const sort = search.sort === 'created_at' ? search.sort : '-created_at' // they have no names
+  const sort = search.sort === 'created_at' ? search.sort : '-created_at' // notifications can't be sorted by name
   const [opened, setOpened] = useState<Notification>()
   const list = useList(
     notifications,
@@ -260,7 +261,7 @@ function Sent() {
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
         onOpen={setOpened}
-        opened={opened?.id}
+        openedId={opened?.id}
         filtered={q !== ''}
         onClear={clear}
         empty={<Empty title="Nothing sent yet">Notifications appear here with their delivery status.</Empty>}

@@ -166,7 +166,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
       />
       <Checkbox label="Enabled" checked={draft.enabled} onChange={(e) => set({ enabled: e.currentTarget.checked })} />
       <FormFoot
-        verb={receiver ? 'Save' : 'Send test and save'}
+        submitLabel={receiver ? 'Save' : 'Send test and save'}
         busy={busy}
         problem={problem}
         fields={fields}

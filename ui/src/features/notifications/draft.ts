@@ -36,7 +36,7 @@ export function draftOf(r: Receiver): Draft {
   return { name, severity, alerts, hours, weekdays, report_at, zone, enabled, ...place }
 }
 
-/** Returns the e-mail addresses in a text, which commas, spaces or lines separate. The server reads names. */
+/** Returns the e-mail addresses in a text, which commas, spaces or lines separate. The server parses display names. */
 export function addressesOf(text: string): string[] {
   if (text.includes('<')) return [text]
 

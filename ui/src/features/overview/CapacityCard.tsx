@@ -4,7 +4,7 @@ import { Meter } from '../../components/status/Meter'
 import { bytes, percent } from '../../text/format'
 import { hasSites } from './topology'
 
-/** Used storage by site. Without sites, the tile for storage says the same. */
+/** Shows used storage by site. Without sites it would only repeat the storage tile. */
 export function CapacityCard({ stats }: { stats: Stats | undefined }) {
   const sites = stats?.storage.sites ?? []
   if (!hasSites(sites.map(({ site }) => site))) return null

@@ -6,6 +6,7 @@ import { IconPlus } from '../../components/icons'
 import { Action } from '../../components/page/Action'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
+import { noTaskSelected } from '../../components/page/search'
 import { count, plural } from '../../text/format'
 import { AttentionCard, useAttention, useSilencedCount } from './AttentionCard'
 import { CapacityCard } from './CapacityCard'
@@ -23,8 +24,8 @@ export function OverviewPage() {
   const attention = useAttention()
   const silenced = useSilencedCount()
   const navigate = useNavigate()
-  // One column, as in overview.css.
-  const single = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false })
+  // The breakpoint must match overview.css.
+  const singleColumn = useMediaQuery('(max-width: 1250px)', undefined, { getInitialValueInEffect: false })
   const cannotRun = useDisabledReason('backups:run')
   const note = stats.data
     ? `${plural(stats.data.nodes.total, 'node')}. ${problemsText(attention.length, silenced)}`
@@ -37,7 +38,7 @@ export function OverviewPage() {
         <Action
           variant="filled"
           leftSection={<IconPlus size={16} />}
-          onClick={() => void navigate({ to: '/backups', search: { run: '?' } })}
+          onClick={() => void navigate({ to: '/backups', search: { run: noTaskSelected } })}
           disabledReason={cannotRun}
         >
           Run backup
@@ -46,9 +47,9 @@ export function OverviewPage() {
     >
       {stats.error && <ErrorPanel problem={asProblem(stats.error)} onRetry={() => void stats.refetch()} />}
       <div className="overview overview-first">
-        {single && <AttentionCard items={attention} />}
+        {singleColumn && <AttentionCard items={attention} />}
         <ProtectionCard />
-        {!single && <AttentionCard items={attention} />}
+        {!singleColumn && <AttentionCard items={attention} />}
       </div>
       <Tiles stats={stats.data} cluster={cluster.data} />
       <div className="overview">

@@ -13,9 +13,9 @@ import { headline } from './headline'
 export function ProtectionCard() {
   const { data, error, refetch } = useProtection()
   const serverClients = useServerClientsText()
-  const bad = data?.items.filter((row) => !isFine(row.status)) ?? []
+  const problemClients = data?.items.filter((row) => !isFine(row.status)) ?? []
   const counts = data?.by_status ?? {}
-  const wrong = Object.entries(counts).reduce((sum, [status, n]) => sum + (isFine(status) ? 0 : n), 0)
+  const problemCount = Object.entries(counts).reduce((sum, [status, n]) => sum + (isFine(status) ? 0 : n), 0)
   return (
     <section className="card card-pad protection">
       <div className="card-head">
@@ -25,8 +25,8 @@ export function ProtectionCard() {
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
       {data && (
         <p className="protection-figure">
-          {wrong === 0 && data.clients > 0 && <IconCheck size={22} aria-hidden="true" />}
-          {headline(data.clients, wrong)}
+          {problemCount === 0 && data.clients > 0 && <IconCheck size={22} aria-hidden="true" />}
+          {headline(data.clients, problemCount)}
         </p>
       )}
       {data && data.clients > 0 && (
@@ -43,14 +43,16 @@ export function ProtectionCard() {
         </ul>
       )}
       {serverClients && <p className="cell-muted">{serverClients}</p>}
-      {bad.length > 0 && (
+      {problemClients.length > 0 && (
         <ul className="protection-list">
-          {bad.map((row) => (
+          {problemClients.map((row) => (
             <Row key={row.id} row={row} />
           ))}
         </ul>
       )}
-      {wrong > bad.length && <Link to="/protection">{count(wrong - bad.length)} more</Link>}
+      {problemCount > problemClients.length && (
+        <Link to="/protection">{count(problemCount - problemClients.length)} more</Link>
+      )}
     </section>
   )
 }

@@ -2,7 +2,7 @@ import type { Stats } from '../../api/types'
 import { StateMark } from '../../components/status/StateBadge'
 import { runStates } from '../../components/status/states'
 import { count, dateTime } from '../../text/format'
-import { type Bucket, hours, scaleMax } from './results'
+import { type Bucket, hourLabels, scaleMax } from './results'
 
 const legend = ['succeeded', 'warning', 'failed'] as const
 
@@ -47,7 +47,7 @@ function Chart({ buckets }: { buckets: Bucket[] }) {
         {most === 0 && <p className="chart-none">No backups completed in the last 24 hours.</p>}
       </div>
       <div className="chart-hours" aria-hidden="true">
-        {hours(buckets).map(({ at, label }) => (
+        {hourLabels(buckets).map(({ at, label }) => (
           <span key={at} style={{ left: `${at * 100}%` }}>
             {label}
           </span>

@@ -43,37 +43,40 @@ function Tile({ title, figure, of, note, meter }: TileProps) {
   )
 }
 
-const waitingTile = { figure: '–', of: '', note: '\u00a0', meter: <Meter label="Loading" parts={[]} total={1} /> }
+const loadingTile = { figure: '–', of: '', note: '\u00a0', meter: <Meter label="Loading" parts={[]} total={1} /> }
 
 function NodesTile({ stats }: Pick<Props, 'stats'>) {
-  if (!stats) return <Tile title="Nodes online" {...waitingTile} />
+  if (!stats) return <Tile title="Nodes online" {...loadingTile} />
   const { total, by_status } = stats.nodes
-  const of = (status: string) => by_status[status] ?? 0
+  const countWithStatus = (status: string) => by_status[status] ?? 0
   const parts: Part[] = [
-    { key: 'online', count: of('online'), tone: 'green' },
-    { key: 'joining', count: of('joining'), tone: 'blue' },
-    { key: 'degraded', count: of('degraded'), tone: 'amber' },
-    { key: 'offline', count: of('offline'), tone: 'red' },
+    { key: 'online', count: countWithStatus('online'), tone: 'green' },
+    { key: 'joining', count: countWithStatus('joining'), tone: 'blue' },
+    { key: 'degraded', count: countWithStatus('degraded'), tone: 'amber' },
+    { key: 'offline', count: countWithStatus('offline'), tone: 'red' },
   ]
-  const wrong = [
-    of('offline') > 0 && `${count(of('offline'))} offline`,
-    of('degraded') > 0 && `${count(of('degraded'))} degraded`,
+  const problemTexts = [
+    countWithStatus('offline') > 0 && `${count(countWithStatus('offline'))} offline`,
+    countWithStatus('degraded') > 0 && `${count(countWithStatus('degraded'))} degraded`,
   ].filter(Boolean)
   return (
     <Tile
       title="Nodes online"
-      figure={count(of('online'))}
+      figure={count(countWithStatus('online'))}
       of={`of ${count(total)}`}
       note={
-        wrong.join(', ') || (of('online') === total ? 'All online' : `${count(total - of('online'))} joining or left`)
+        problemTexts.join(', ') ||
+        (countWithStatus('online') === total
+          ? 'All online'
+          : `${count(total - countWithStatus('online'))} joining or left`)
       }
-      meter={<Meter label={`${of('online')} of ${total} nodes are online`} parts={parts} total={total} />}
+      meter={<Meter label={`${countWithStatus('online')} of ${total} nodes are online`} parts={parts} total={total} />}
     />
   )
 }
 
 function SuccessTile({ stats }: Pick<Props, 'stats'>) {
-  if (!stats) return <Tile title="Backup success, 24 h" {...waitingTile} />
+  if (!stats) return <Tile title="Backup success, 24 h" {...loadingTile} />
   const { succeeded, warning, failed } = stats.backups.last_24h
   const all = succeeded + warning + failed
   const words = [failed > 0 && `${count(failed)} failed`, warning > 0 && `${count(warning)} with warnings`].filter(
@@ -106,7 +109,7 @@ export function successRate(good: number, all: number): string {
 }
 
 function RunningTile({ stats }: Pick<Props, 'stats'>) {
-  if (!stats) return <Tile title="Running now" {...waitingTile} />
+  if (!stats) return <Tile title="Running now" {...loadingTile} />
   const { running, by_status } = stats.backups
   const waiting = ['queued', 'assigned', 'interrupted'].reduce((sum, status) => sum + (by_status[status] ?? 0), 0)
   return (
@@ -127,7 +130,7 @@ function RunningTile({ stats }: Pick<Props, 'stats'>) {
 }
 
 function StorageTile({ stats }: Pick<Props, 'stats'>) {
-  if (!stats) return <Tile title="Storage used" {...waitingTile} />
+  if (!stats) return <Tile title="Storage used" {...loadingTile} />
   const { used, capacity } = stats.storage
   const full = capacity > 0 && used / capacity > 0.9
   return (
@@ -152,17 +155,17 @@ function StorageTile({ stats }: Pick<Props, 'stats'>) {
 }
 
 function ManagersTile({ cluster }: Pick<Props, 'cluster'>) {
-  if (!cluster) return <Tile title="Manager cluster" {...waitingTile} />
+  if (!cluster) return <Tile title="Manager cluster" {...loadingTile} />
   const voters = cluster.members.filter((member) => member.voter)
   const healthy = voters.filter((member) => member.healthy)
-  const spare = Math.max(0, cluster.failure_tolerance)
+  const toleratedFailures = Math.max(0, cluster.failure_tolerance)
   const leader = cluster.leader ? `Leader ${cluster.leader}` : 'No leader'
   return (
     <Tile
       title="Manager cluster"
       figure={count(healthy.length)}
       of={`of ${count(voters.length)} voters healthy`}
-      note={`${leader}, tolerates ${plural(spare, 'failure')}`}
+      note={`${leader}, tolerates ${plural(toleratedFailures, 'failure')}`}
       meter={
         <Meter
           segments

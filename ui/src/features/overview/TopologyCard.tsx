@@ -7,7 +7,7 @@ import { distributeMarks } from '../../components/status/marks'
 import { StateMark } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
 import { count } from '../../text/format'
-import { buildTable, hasSites, order, type Place, type Table } from './topology'
+import { buildTable, hasSites, type NodeGroup, stateOrder, type Table } from './topology'
 
 const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const
 
@@ -15,8 +15,8 @@ const legend = ['offline', 'degraded', 'draining', 'joining', 'online'] as const
 export function TopologyCard({ stats, cluster }: { stats: Stats | undefined; cluster: Cluster | undefined }) {
   const managers = useManagers().data?.items ?? []
   const narrow = useNarrow()
-  const few = useFewNodes(stats?.nodes.total).data?.items
-  const picture = { table: buildTable(stats?.nodes.cells ?? [], few), managers, cluster }
+  const namedNodes = useFewNodes(stats?.nodes.total).data?.items
+  const picture = { table: buildTable(stats?.nodes.cells ?? [], namedNodes), managers, cluster }
   return (
     <section className="card card-pad">
       <div className="card-head">
@@ -62,7 +62,7 @@ function Matrix({ table: { sites, rows }, managers, cluster }: PictureProps) {
             {managers
               .filter((node) => node.site === site)
               .map((node) => (
-                <Named key={node.id} node={node} leads={node.name === cluster?.leader} />
+                <NamedNode key={node.id} node={node} leads={node.name === cluster?.leader} />
               ))}
           </div>
         ))}
@@ -88,14 +88,14 @@ function Bands({ table: { sites, rows }, managers, cluster }: PictureProps) {
             {managers
               .filter((node) => node.site === site)
               .map((node) => (
-                <Named key={node.id} node={node} leads={node.name === cluster?.leader} />
+                <NamedNode key={node.id} node={node} leads={node.name === cluster?.leader} />
               ))}
           </div>
           <div className="band-cells">
             {rows
               .filter((row) => row.places[i]!.total > 0)
               .map((row) => (
-                <Cell key={row.role} place={row.places[i]!} role={row.role} title={row.title} site={site} named />
+                <Cell key={row.role} place={row.places[i]!} role={row.role} title={row.title} site={site} showRole />
               ))}
           </div>
         </div>
@@ -120,7 +120,7 @@ function Tier({ title, note }: { title: string; note: string }) {
 }
 
 /** A node with its name and state. */
-function Named({ node, leads }: { node: Node; leads: boolean }) {
+function NamedNode({ node, leads }: { node: Node; leads: boolean }) {
   const look = lookOf(nodeStates, node.status)
   return (
     <Link
@@ -144,22 +144,22 @@ function Named({ node, leads }: { node: Node; leads: boolean }) {
 }
 
 interface CellProps {
-  place: Place
+  place: NodeGroup
   role: string
   title: string
   site: string
   /** Shows the role in the cell, for layouts without row titles. */
-  named?: boolean
+  showRole?: boolean
 }
 
-function Cell({ place, role, title, site, named }: CellProps) {
+function Cell({ place, role, title, site, showRole }: CellProps) {
   if (place.total === 0) return <span className="cell-none" />
   if (place.nodes) {
     return (
       <div className="cell-few">
-        {named && <span className="cell-title">{title}</span>}
+        {showRole && <span className="cell-title">{title}</span>}
         {place.nodes.map((node) => (
-          <Named key={node.id} node={node} leads={false} />
+          <NamedNode key={node.id} node={node} leads={false} />
         ))}
       </div>
     )
@@ -167,7 +167,7 @@ function Cell({ place, role, title, site, named }: CellProps) {
   const { offline, degraded } = place.by
   return (
     <Link to="/nodes" search={site ? { role, site } : { role }} className={offline > 0 ? 'cell is-bad' : 'cell'}>
-      {named && <span className="cell-title">{title}</span>}
+      {showRole && <span className="cell-title">{title}</span>}
       <span className="cell-head">
         <b>{count(place.total)}</b>
         <span className="visually-hidden">
@@ -197,9 +197,9 @@ const dotRows = 4
 const dotColumns = 25
 
 /** One dot for each node, or for several if there are many. Every state that occurs gets at least one. */
-function Dots({ place }: { place: Place }) {
+function Dots({ place }: { place: NodeGroup }) {
   const shares = distributeMarks(
-    order.map((key) => ({ key, count: place.by[key] })),
+    stateOrder.map((key) => ({ key, count: place.by[key] })),
     dotRows * dotColumns,
   )
   const tones = shares.flatMap(({ key, marks }) => Array.from({ length: marks }, () => nodeStates[key].tone))

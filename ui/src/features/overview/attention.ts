@@ -13,7 +13,7 @@ export interface AttentionItem {
   to: Target
 }
 
-/** The input of attention. */
+/** The data from which the "Needs attention" list is built. */
 export interface AttentionInput {
   /** The current alerts. */
   alerts: Alert[] | undefined

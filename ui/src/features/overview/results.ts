@@ -15,9 +15,9 @@ export function scaleMax(n: number): number {
 
 /**
  * Returns the labels for every third hour in the user's time zone, with their positions between 0 and
- * 1. At the end is no room for one.
+ * 1. The right edge has no room for a label.
  */
-export function hours(buckets: Bucket[]): { at: number; label: string }[] {
+export function hourLabels(buckets: Bucket[]): { at: number; label: string }[] {
   return buckets.flatMap(({ from }, i) => {
     const date = new Date(from)
     const at = i / buckets.length

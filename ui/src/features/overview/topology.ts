@@ -4,13 +4,13 @@ import { tiers } from '../../components/nodes/roles'
 type Cell = Stats['nodes']['cells'][number]
 
 /** States in drawing order, problems first. */
-export const order = ['offline', 'degraded', 'draining', 'joining', 'left', 'online'] as const
-export type Shown = (typeof order)[number]
+export const stateOrder = ['offline', 'degraded', 'draining', 'joining', 'left', 'online'] as const
+export type ShownState = (typeof stateOrder)[number]
 
 /** All nodes of one role at one site. */
-export interface Place {
+export interface NodeGroup {
   total: number
-  by: Record<Shown, number>
+  by: Record<ShownState, number>
   /** The nodes themselves, if there are few enough to show by name. */
   nodes?: Node[]
 }
@@ -18,7 +18,7 @@ export interface Place {
 /** The grid as a table, with a column for each site and a row for each role that has nodes. */
 export interface Table {
   sites: string[]
-  rows: { role: string; title: string; note: string; places: Place[] }[]
+  rows: { role: string; title: string; note: string; places: NodeGroup[] }[]
 }
 
 /** Maximum number of nodes that a cell shows by name. */
@@ -32,7 +32,7 @@ export function buildTable(cells: Cell[], nodes: Node[] = []): Table {
   const rows = tiers
     .map((tier) => {
       const at = (site: string) =>
-        place(
+        nodeGroup(
           cells.filter((cell) => cell.role === tier.role && cell.site === site),
           nodes.filter((node) => node.roles.includes(tier.role) && node.site === site),
         )
@@ -42,10 +42,10 @@ export function buildTable(cells: Cell[], nodes: Node[] = []): Table {
   return { sites, rows }
 }
 
-function place(cells: Cell[], nodes: Node[]): Place {
-  const by = Object.fromEntries(order.map((state) => [state, 0])) as Record<Shown, number>
+function nodeGroup(cells: Cell[], nodes: Node[]): NodeGroup {
+  const by = Object.fromEntries(stateOrder.map((state) => [state, 0])) as Record<ShownState, number>
   for (const { status, nodes } of cells) {
-    if (status in by) by[status as Shown] += nodes
+    if (status in by) by[status as ShownState] += nodes
   }
   const total = cells.reduce((sum, cell) => sum + cell.nodes, 0)
   return nodes.length === total && total <= maxNamed ? { total, by, nodes } : { total, by }

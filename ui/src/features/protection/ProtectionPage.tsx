@@ -28,10 +28,10 @@ interface Params {
 
 const listing: Listing<ClientProtection, Params> = {
   noun: 'protection',
-  every: 30_000, // time alone can change it
+  pollInterval: 30_000, // time alone can change it
   fetch: (query) => unwrap(api.GET('/v1/protection', { params: { query } })),
   matches: (row, p) => matchesFilter(p.status, row.status) && hasText(p.q, row.client),
-  moves: (a, b) => a.status !== b.status,
+  mayMoveRow: (a, b) => a.status !== b.status,
 }
 
 function Status({ row }: { row: ClientProtection }) {
@@ -119,7 +119,7 @@ export function ProtectionPage() {
     <Page
       title="Protection"
       note={`Last backup, copies and last restore test of each client, worst first. ${serverClients}`}
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar

@@ -1,4 +1,4 @@
-import { listField, Search, sorting, textField } from '../../components/page/search'
+import { listField, Search, sortField, textField } from '../../components/page/search'
 
 export const statuses = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'new', 'protected'] as const
 
@@ -6,5 +6,5 @@ export const statuses = ['unprotected', 'overdue', 'at_risk', 'unscheduled', 'ne
 export const protectionSearch = new Search({
   q: textField(),
   status: listField(statuses),
-  sort: sorting(['status', 'client', 'backed_up_at', 'newest_backup_at'], 'status'),
+  sort: sortField(['status', 'client', 'backed_up_at', 'newest_backup_at'], 'status'),
 })

@@ -65,7 +65,7 @@ export function Copies({ repository }: { repository: Repository }) {
             </span>
           </div>
           <p className="cell-muted">
-            {heldText(held)}; last scrub: <Scrubbed at={held.scrubbed_at} />
+            {copySizeText(held)}; last scrub: <Scrubbed at={held.scrubbed_at} />
             {held.as_of && (
               <>
                 ; complete as of <Ago at={held.as_of} />
@@ -87,7 +87,7 @@ export function Copies({ repository }: { repository: Repository }) {
 }
 
 /** Describes the size of a copy. */
-export function heldText(copy: Pick<Copy, 'blobs' | 'bytes' | 'extra' | 'deleted_bytes'>): string {
+export function copySizeText(copy: Pick<Copy, 'blobs' | 'bytes' | 'extra' | 'deleted_bytes'>): string {
   if (copy.blobs === 0) return 'size not known yet'
   const extra = copy.extra ? `, ${plural(copy.extra, 'blob')} no longer on the source` : ''
   const deleted = copy.deleted_bytes ? `, ${bytes(copy.deleted_bytes)} deleted but still kept` : ''

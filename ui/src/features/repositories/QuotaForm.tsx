@@ -33,7 +33,7 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         read: () => unwrap(api.GET('/v1/repositories/{repository}', { params })),
         draftOf,
         write: ({ current, before, after, headers }) => {
-          // The text is rounded.
+          // The field shows a rounded quota, so keep the exact one unless the user has edited it.
           const quota = after.quota === before.quota ? current.quota : limitOf(after.quota, gibibyte)
           return unwrap(api.PATCH('/v1/repositories/{repository}', { params, body: { quota }, headers }))
         },
@@ -57,7 +57,7 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         data-autofocus
       />
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
         disabled={invalid !== undefined}
         problem={problem}

@@ -34,8 +34,8 @@ const listing: Listing<Repository, Params> = {
     matchesFilter(p.node, ...repository.storages) &&
     matchesFilter(p.origin, repository.origin) &&
     hasText(p.q, repository.name, repository.id, ...repository.clients),
-  moves: (a, b) => a.name !== b.name || a.quota !== b.quota,
-  every: 15_000, // the stream does not announce new sizes
+  mayMoveRow: (a, b) => a.name !== b.name || a.quota !== b.quota,
+  pollInterval: 15_000, // the stream does not announce new sizes
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -48,7 +48,7 @@ export function RepositoriesPage() {
   const list = useList(listing, params)
   const [selected, setSelected] = useState(noSelection)
   const cannotWrite = useDisabledReason('data:write')
-  const live = useLiveText()
+  const liveText = useLiveText()
   const filtered = q !== '' || node.length + origin.length > 0
   const clear = () => setSearch({ q: '', node: [], origin: [] })
   const scrub = async () => {
@@ -58,7 +58,7 @@ export function RepositoriesPage() {
   }
 
   return (
-    <Page title="Repositories" note={`Stored data and its copies · ${live}`} fills>
+    <Page title="Repositories" note={`Stored data and its copies · ${liveText}`} fullHeight>
       <div className="card card-fills">
         <FilterBar
           hint="Name or ID"
@@ -85,9 +85,9 @@ export function RepositoriesPage() {
           onSort={(field) => setSearch({ sort: field })}
           selected={selected}
           onSelect={setSelected}
-          fixed={isRemote}
+          isReadOnly={isRemote}
           onOpen={(repository) => setSearch({ repository: refOf(repository), edit: '' }, { push: true })}
-          opened={
+          openedId={
             list.rows.find(
               (repository) => refOf(repository) === search.repository || repository.id === search.repository,
             )?.id

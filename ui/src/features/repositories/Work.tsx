@@ -8,7 +8,7 @@ import { Ago } from '../../components/page/Ago'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { JobBadge } from '../../components/runs/JobView'
 import { kindText, outcome } from '../../components/runs/jobs'
-import { isLive, progressText } from '../../components/runs/run'
+import { isActive, progressText } from '../../components/runs/run'
 
 /** The latest jobs of a repository. */
 export function Work({ repository }: { repository: Repository }) {
@@ -19,7 +19,7 @@ export function Work({ repository }: { repository: Repository }) {
     queryFn: () => unwrap(api.GET('/v1/jobs', { params: { query } })),
     enabled: cannotReadBackups === undefined,
     // The event stream does not report copies and scrubs.
-    refetchInterval: ({ state }) => (state.data?.items.some((job) => isLive(job.status)) ? 1500 : 15_000),
+    refetchInterval: ({ state }) => (state.data?.items.some((job) => isActive(job.status)) ? 1500 : 15_000),
   })
   if (cannotReadBackups !== undefined) return <p className="cell-muted">{cannotReadBackups}</p>
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
@@ -31,7 +31,7 @@ export function Work({ repository }: { repository: Repository }) {
           <b>{kindText(job)}</b>
           <JobBadge job={job} />
           <span className="cell-muted">
-            {isLive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)},{' '}
+            {isActive(job.status) ? progressText(job.progress) || 'waiting' : outcome(job)},{' '}
             <Ago at={job.finished_at ?? job.created_at} />
           </span>
         </li>

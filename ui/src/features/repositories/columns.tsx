@@ -9,7 +9,7 @@ import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, percent } from '../../text/format'
-import { fullIn, fullText, scrubbedAt, stateOf } from './health'
+import { daysUntilFull, forecastText, scrubbedAt, stateOf } from './health'
 
 const emptyCell = <span className="cell-muted">–</span>
 
@@ -41,7 +41,7 @@ export function Used({ repository }: { repository: Repository }) {
 
 /** Forecast of when the quota or the first storage of a repository will be full. */
 export function FullIn({ repository }: { repository: Repository }) {
-  const { text, soon } = fullText(fullIn(repository, useStorages().data?.items ?? []))
+  const { text, soon } = forecastText(daysUntilFull(repository, useStorages().data?.items ?? []))
   if (isRemote(repository)) return emptyCell
   return <span className={soon ? 'cell-warn' : 'cell-muted'}>{text}</span>
 }

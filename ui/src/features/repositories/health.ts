@@ -33,7 +33,7 @@ export function scrubbedAt(copies: Pick<Copy, 'scrubbed_at'>[]): string | null {
 }
 
 /** Returns the days until the quota or the first storage is full, or undefined if none is filling up. */
-export function fullIn(
+export function daysUntilFull(
   repository: Pick<Repository, 'storages' | 'quota_full_in_days'>,
   nodes: Pick<Node, 'name' | 'capacity'>[],
 ): number | undefined {
@@ -45,7 +45,7 @@ export function fullIn(
 }
 
 /** Describes the forecast: "full in 6 days". Only a quota has 0 days left; a disk has at least one. */
-export function fullText(days: number | undefined): { text: string; soon: boolean } {
+export function forecastText(days: number | undefined): { text: string; soon: boolean } {
   if (days === undefined) return { text: 'not filling up', soon: false }
   return { text: days === 0 ? 'quota too small' : `full in ${plural(days, 'day')}`, soon: days <= 30 }
 }

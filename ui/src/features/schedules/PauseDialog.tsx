@@ -62,7 +62,14 @@ function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }
         data-autofocus
       />
       <p className="cell-muted">Runs skipped during a pause are not caught up.</p>
-      <FormFoot verb="Pause" busy={busy} problem={problem} fields={['paused_until']} draft={form} onCancel={onClose} />
+      <FormFoot
+        submitLabel="Pause"
+        busy={busy}
+        problem={problem}
+        fields={['paused_until']}
+        draft={form}
+        onCancel={onClose}
+      />
     </form>
   )
 }

@@ -14,6 +14,7 @@ import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { runForEach } from '../../components/page/notify'
+import { newObject } from '../../components/page/search'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
@@ -37,7 +38,7 @@ export function useSchedule(schedule: string) {
   return useQuery({
     queryKey: keys.one('schedules', schedule),
     queryFn: () => unwrap(api.GET('/v1/schedules/{schedule}', { params: { path: { schedule } } })),
-    enabled: schedule !== '' && schedule !== '?',
+    enabled: schedule !== '' && schedule !== newObject,
   })
 }
 
@@ -69,7 +70,7 @@ export function ScheduleDrawer({ schedule, onClose, onEdit, onRemove }: Props) {
 
 /** Read-only details of a schedule on a SEP sesam server. */
 function RemoteDetails({ schedule }: { schedule: Schedule }) {
-  const tasks = useBound(schedule)
+  const tasks = useScheduleTasks(schedule)
   return (
     <div className="drawer">
       <OriginNote row={schedule} />
@@ -90,11 +91,11 @@ function RemoteDetails({ schedule }: { schedule: Schedule }) {
 const listLimit = 50
 
 /** Returns the tasks of a schedule, on the same SEP sesam server if it belongs to one. */
-function useBound(schedule: Schedule) {
-  const which = isRemote(schedule)
+function useScheduleTasks(schedule: Schedule) {
+  const taskFilter = isRemote(schedule)
     ? { schedule: [schedule.name], origin: [schedule.origin] }
     : { schedule: [schedule.id] }
-  const query = { ...which, sort: 'name', limit: listLimit }
+  const query = { ...taskFilter, sort: 'name', limit: listLimit }
   return useQuery({
     queryKey: keys.top('tasks', query),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
@@ -106,8 +107,8 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
   const cannotRun = useDisabledReason('backups:run')
   const change = useChangeSchedules()
   const [open, setOpen] = useState<'run' | 'pause'>()
-  const tasks = useBound(schedule)
-  const ready = (tasks.data?.items ?? []).filter((task) => task.enabled)
+  const tasks = useScheduleTasks(schedule)
+  const enabledTasks = (tasks.data?.items ?? []).filter((task) => task.enabled)
   const close = () => setOpen(undefined)
   return (
     <div className="drawer">
@@ -115,7 +116,7 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
         <Action
           variant="filled"
           onClick={() => setOpen('run')}
-          disabledReason={cannotRun ?? (ready.length === 0 ? 'No enabled task uses this schedule.' : undefined)}
+          disabledReason={cannotRun ?? (enabledTasks.length === 0 ? 'No enabled task uses this schedule.' : undefined)}
         >
           Run tasks now
         </Action>
@@ -156,12 +157,12 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
       <Tasks query={tasks} />
       <AccessList kind="schedules" object={schedule} right="data:write" />
       <PauseDialog schedule={schedule} opened={open === 'pause'} onClose={close} />
-      <RunAll tasks={ready} schedule={schedule.name} opened={open === 'run'} onClose={close} />
+      <RunAll tasks={enabledTasks} schedule={schedule.name} opened={open === 'run'} onClose={close} />
     </div>
   )
 }
 
-function Tasks({ query }: { query: ReturnType<typeof useBound> }) {
+function Tasks({ query }: { query: ReturnType<typeof useScheduleTasks> }) {
   if (query.error) return <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />
   if (!query.data) return null
   const { items: tasks, total } = query.data
@@ -209,7 +210,7 @@ function RunAll({
       opened={opened}
       onClose={onClose}
       title={`Run the tasks of ${schedule} now?`}
-      verb="Run"
+      confirmLabel="Run"
       onConfirm={confirm}
     >
       <p>

@@ -18,7 +18,7 @@ import { Rules } from './Rules'
 import { useSchedule } from './ScheduleDrawer'
 
 interface Props {
-  /** Name of the schedule; "?" for a new one; "" when the drawer is closed. */
+  /** Name of the schedule; newObject for a new one; "" when the drawer is closed. */
   schedule: string
   /** Called with the name of the schedule if it was saved. */
   onClose: (saved?: string) => void
@@ -61,13 +61,13 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
     schedule ? draftOf(schedule) : { ...emptyDraft, zone },
   )
   const { values: draft, set } = form
-  const [tried, setTried] = useState(false)
+  const [submitted, setSubmitted] = useState(false)
   const { busy, problem, send } = useSend()
   const nameless = draft.name.trim() === ''
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setTried(true)
+    setSubmitted(true)
     if (nameless) return
     void send(async (requestKey) => {
       const headers = { 'Bcm-Request-Id': requestKey }
@@ -88,7 +88,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
         label="Name"
         value={draft.name}
         onChange={(e) => set({ name: e.currentTarget.value })}
-        error={errors.name ?? (tried && nameless ? 'Enter a name' : undefined)}
+        error={errors.name ?? (submitted && nameless ? 'Enter a name' : undefined)}
         autoComplete="off"
         spellCheck={false}
         data-autofocus
@@ -120,7 +120,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
       <h2>Next runs</h2>
       <PreviewRuns input={{ ...inputOf(draft), name: draft.name.trim() || 'new' }} />
       <FormFoot
-        verb={schedule ? 'Save' : 'Create schedule'}
+        submitLabel={schedule ? 'Save' : 'Create schedule'}
         busy={busy}
         problem={problem}
         fields={fields}

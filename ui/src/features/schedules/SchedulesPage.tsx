@@ -12,6 +12,7 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
@@ -19,7 +20,7 @@ import { ScheduleCard, scheduleColumns } from './columns'
 import { useChangeSchedules } from './hooks'
 import { ScheduleDrawer } from './ScheduleDrawer'
 import { ScheduleFormDrawer } from './ScheduleForm'
-import { scheduleSearch, switches } from './search'
+import { enabledValues, scheduleSearch } from './search'
 import './schedules.css'
 
 interface Params {
@@ -36,7 +37,7 @@ const listing: Listing<Schedule, Params> = {
     matchesFilter(p.enabled, String(schedule.enabled)) &&
     matchesFilter(p.origin, schedule.origin) &&
     hasText(p.q, schedule.name, schedule.id, schedule.cron, schedule.zone),
-  moves: (a, b) => a.name !== b.name || a.enabled !== b.enabled || a.cron !== b.cron || a.zone !== b.zone,
+  mayMoveRow: (a, b) => a.name !== b.name || a.enabled !== b.enabled || a.cron !== b.cron || a.zone !== b.zone,
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -54,23 +55,28 @@ export function SchedulesPage() {
   const [removing, setRemoving] = useState<Schedule[]>([])
   const cannotWrite = useDisabledReason('data:write')
   const change = useChangeSchedules()
-  const live = useLiveText()
+  const liveText = useLiveText()
   const filtered = q !== '' || enabled.length + origin.length > 0
   const clear = () => setSearch({ q: '', enabled: [], origin: [] })
-  const keep = (failed: string[]) => setSelected(new Set(failed))
-  const add = () => setSearch({ edit: '?', schedule: '' }, { push: true })
+  const selectFailed = (failed: string[]) => setSelected(new Set(failed))
+  const openCreateForm = () => setSearch({ edit: newObject, schedule: '' }, { push: true })
   const ids = [...selected]
 
   return (
     <Page
       title="Schedules"
-      note={`When tasks run automatically · ${live}`}
+      note={`When tasks run automatically · ${liveText}`}
       actions={
-        <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={add} disabledReason={cannotWrite}>
+        <Action
+          variant="filled"
+          leftSection={<IconPlus size={16} />}
+          onClick={openCreateForm}
+          disabledReason={cannotWrite}
+        >
           Create schedule
         </Action>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -83,8 +89,8 @@ export function SchedulesPage() {
           <Filter
             name="State"
             values={enabled}
-            choices={switches.map((value) => ({ value, label: value === 'true' ? 'Enabled' : 'Disabled' }))}
-            onChange={(values) => setSearch({ enabled: switches.filter((s) => values.includes(s)) })}
+            choices={enabledValues.map((value) => ({ value, label: value === 'true' ? 'Enabled' : 'Disabled' }))}
+            onChange={(values) => setSearch({ enabled: enabledValues.filter((s) => values.includes(s)) })}
           />
           <OriginFilter values={origin} onChange={setSearch} />
         </FilterBar>
@@ -98,28 +104,33 @@ export function SchedulesPage() {
           onSort={(field) => setSearch({ sort: field })}
           selected={selected}
           onSelect={setSelected}
-          fixed={isRemote}
+          isReadOnly={isRemote}
           onOpen={(schedule) => setSearch({ schedule: refOf(schedule) }, { push: true })}
-          opened={
+          openedId={
             list.rows.find((schedule) => refOf(schedule) === search.schedule || schedule.id === search.schedule)?.id
           }
           filtered={filtered}
           onClear={clear}
           empty={
-            <Empty title="No schedules yet" action="Create schedule" onAction={add} disabledReason={cannotWrite}>
+            <Empty
+              title="No schedules yet"
+              action="Create schedule"
+              onAction={openCreateForm}
+              disabledReason={cannotWrite}
+            >
               A schedule defines when its tasks run automatically.
             </Empty>
           }
         />
         <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
           <BulkAction
-            onClick={() => void change(ids, { enabled: true }, 'enabled').then(keep)}
+            onClick={() => void change(ids, { enabled: true }, 'enabled').then(selectFailed)}
             disabledReason={cannotWrite}
           >
             Enable
           </BulkAction>
           <BulkAction
-            onClick={() => void change(ids, { enabled: false }, 'disabled').then(keep)}
+            onClick={() => void change(ids, { enabled: false }, 'disabled').then(selectFailed)}
             disabledReason={cannotWrite}
           >
             Disable
@@ -148,11 +159,11 @@ export function SchedulesPage() {
       />
       <RemoveDialog
         noun="schedules"
-        one="schedule"
+        singularNoun="schedule"
         objects={removing}
         remove={(schedule) => unwrap(api.DELETE('/v1/schedules/{schedule}', { params: { path: { schedule } } }))}
         onClose={() => setRemoving([])}
-        onDone={keep}
+        onDone={selectFailed}
       >
         <p>You can only remove a schedule that no task uses. To stop its tasks temporarily, pause it instead.</p>
       </RemoveDialog>

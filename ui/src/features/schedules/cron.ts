@@ -1,14 +1,16 @@
 import type { Rule } from '../../api/types'
 import { weekdays } from '../../text/days'
 
-const numbers = ['sun', ...weekdays] // 0 and 7 are both Sunday
+const weekdaysByNumber = ['sun', ...weekdays] // 0 and 7 are both Sunday
 
 /** Parses days such as "1-5", "sat" or "mon,wed". Returns undefined if they are written in another way. */
 function daysOf(text: string): string[] | undefined {
   const week: readonly string[] = weekdays
   const found = new Set<string>()
   for (const part of text.toLowerCase().split(',')) {
-    const [first, last = first, ...more] = part.split('-').map((day) => week.indexOf(numbers[Number(day)] ?? day))
+    const [first, last = first, ...more] = part
+      .split('-')
+      .map((day) => week.indexOf(weekdaysByNumber[Number(day)] ?? day))
     if (first === undefined || last === undefined || first < 0 || last < first || more.length > 0) return undefined
     for (const day of week.slice(first, last + 1)) found.add(day)
   }

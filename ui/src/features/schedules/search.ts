@@ -1,15 +1,15 @@
-import { listField, open, Search, sorting, textField } from '../../components/page/search'
+import { freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
-export const switches = ['true', 'false'] as const
+export const enabledValues = ['true', 'false'] as const
 
 /** URL parameters of the list of schedules. */
 export const scheduleSearch = new Search({
   q: textField(),
-  enabled: listField(switches),
-  origin: open(),
-  sort: sorting(['name', 'cron', 'zone', 'enabled', 'created_at'], 'name'),
+  enabled: listField(enabledValues),
+  origin: freeListField(),
+  sort: sortField(['name', 'cron', 'zone', 'enabled', 'created_at'], 'name'),
   /** The schedule whose drawer is open. */
   schedule: textField(),
-  /** The schedule that is being changed; "?" for a new one. */
+  /** The schedule that is being changed; newObject for a new one. */
   edit: textField(),
 })

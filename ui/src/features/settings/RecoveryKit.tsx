@@ -6,7 +6,7 @@ import { FormFoot } from '../../components/form/FormFoot'
 import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { saveFile } from '../../components/page/saveFile'
-import { kitBody, makeKey, minPassphrase, passphraseProblem } from './passphrase'
+import { kitBody, makeKey, minPassphraseLength, passphraseProblem } from './passphrase'
 
 /** Time in ms for the browser to save the file before its memory is released. */
 const saveTime = 60_000
@@ -17,7 +17,7 @@ export function RecoveryKit() {
   const [first, setFirst] = useState('')
   const [second, setSecond] = useState('')
   const { busy, problem, send } = useSend()
-  const wrong = passphraseProblem(first, second)
+  const passphraseError = passphraseProblem(first, second)
   const clear = () => {
     setFirst('')
     setSecond('')
@@ -52,7 +52,7 @@ export function RecoveryKit() {
             <TextInput
               type="password"
               label="Kit passphrase"
-              description={`At least ${minPassphrase} characters`}
+              description={`At least ${minPassphraseLength} characters`}
               autoComplete="new-password"
               value={first}
               onChange={(e) => setFirst(e.currentTarget.value)}
@@ -64,18 +64,18 @@ export function RecoveryKit() {
               autoComplete="new-password"
               value={second}
               onChange={(e) => setSecond(e.currentTarget.value)}
-              error={second !== '' && wrong}
+              error={second !== '' && passphraseError}
             />
           </div>
         </fieldset>
         {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
         <FormFoot
-          verb="Download kit"
+          submitLabel="Download kit"
           busy={busy}
-          disabled={cannotWrite !== undefined || wrong !== undefined}
+          disabled={cannotWrite !== undefined || passphraseError !== undefined}
           problem={problem}
           onCancel={clear}
-          cancel="Clear"
+          cancelLabel="Clear"
         />
       </form>
     </section>

@@ -20,21 +20,21 @@ import './settings.css'
 
 /** Settings of the cluster and of the user's account. */
 export function SettingsPage() {
-  const ofCluster = useRight('cluster:read')
+  const canReadCluster = useRight('cluster:read')
   const settings = useQuery({
     queryKey: keys.all('settings'),
     queryFn: () => unwrap(api.GET('/v1/settings')),
-    enabled: ofCluster,
+    enabled: canReadCluster,
   })
   return (
-    <Page title="Settings" note={ofCluster ? 'Cluster settings and your account' : 'Your account'}>
+    <Page title="Settings" note={canReadCluster ? 'Cluster settings and your account' : 'Your account'}>
       {settings.error && <ErrorPanel problem={asProblem(settings.error)} onRetry={() => void settings.refetch()} />}
       <div className="settings">
         {settings.data && <Form key={JSON.stringify(settings.data)} settings={settings.data} />}
         <Account />
-        {ofCluster && <RecoveryKit />}
+        {canReadCluster && <RecoveryKit />}
         {
-          ofCluster && !settings.isPending && (
+          canReadCluster && !settings.isPending && (
             <StateCopiesSettings />
           ) /* links scroll to it, so nothing may move it later */
         }
@@ -130,7 +130,7 @@ function Form({ settings }: { settings: Settings }) {
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
         disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
         problem={problem}
@@ -138,7 +138,7 @@ function Form({ settings }: { settings: Settings }) {
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}
-        cancel="Discard changes"
+        cancelLabel="Discard changes"
       />
     </form>
   )
@@ -207,7 +207,7 @@ function Password() {
         error={problem?.fields.new_password}
       />
       <FormFoot
-        verb="Change password"
+        submitLabel="Change password"
         busy={busy}
         disabled={now === '' || next === ''}
         problem={problem}
@@ -216,7 +216,7 @@ function Password() {
           setNow('')
           setNext('')
         }}
-        cancel="Clear"
+        cancelLabel="Clear"
       />
     </form>
   )

@@ -14,7 +14,7 @@ import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { apiDuration, shortDuration } from '../../text/durations'
-import { makeKey, minPassphrase, passphraseProblem } from './passphrase'
+import { makeKey, minPassphraseLength, passphraseProblem } from './passphrase'
 
 /** Settings for the encrypted copies of the cluster's state. */
 export function StateCopiesSettings() {
@@ -90,13 +90,13 @@ function Form({ copies }: { copies: StateCopies }) {
   const form = useDraft('state-copies', () => draftOf(copies), ['first', 'second'])
   const { values: draft, before, set } = form
   const { busy, problem, send } = useSend()
-  const typed = draft.first !== '' || draft.second !== ''
-  const wrong = typed ? passphraseProblem(draft.first, draft.second) : undefined
+  const hasNewPassphrase = draft.first !== '' || draft.second !== ''
+  const passphraseError = hasNewPassphrase ? passphraseProblem(draft.first, draft.second) : undefined
   const body = changeOf(before, draft)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const key = typed ? { key: await makeKey(draft.first) } : {}
+      const key = hasNewPassphrase ? { key: await makeKey(draft.first) } : {}
       const now = await form.save(requestKey, {
         read: () => unwrap(api.GET('/v1/cluster/state-copies')),
         draftOf,
@@ -104,7 +104,7 @@ function Form({ copies }: { copies: StateCopies }) {
           unwrap(api.PATCH('/v1/cluster/state-copies', { body: { ...changeOf(before, after), ...key }, headers })),
       })
 
-      notifySuccess(typed ? 'Passphrase set. The first copy is being created.' : 'Settings saved.')
+      notifySuccess(hasNewPassphrase ? 'Passphrase set. The first copy is being created.' : 'Settings saved.')
       queries.setQueryData(keys.stateCopies, now)
       form.reset(draftOf(now))
     })
@@ -118,7 +118,7 @@ function Form({ copies }: { copies: StateCopies }) {
           <TextInput
             type="password"
             label="Passphrase"
-            description={`At least ${minPassphrase} characters`}
+            description={`At least ${minPassphraseLength} characters`}
             autoComplete="new-password"
             value={draft.first}
             onChange={(e) => set({ first: e.currentTarget.value })}
@@ -130,7 +130,7 @@ function Form({ copies }: { copies: StateCopies }) {
             autoComplete="new-password"
             value={draft.second}
             onChange={(e) => set({ second: e.currentTarget.value })}
-            error={draft.second !== '' && wrong}
+            error={draft.second !== '' && passphraseError}
           />
         </div>
       </fieldset>
@@ -167,14 +167,18 @@ function Form({ copies }: { copies: StateCopies }) {
       </fieldset>
       {cannotWrite && <p className="cell-muted">{cannotWrite}</p>}
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
-        disabled={cannotWrite !== undefined || wrong !== undefined || (!typed && Object.keys(body).length === 0)}
+        disabled={
+          cannotWrite !== undefined ||
+          passphraseError !== undefined ||
+          (!hasNewPassphrase && Object.keys(body).length === 0)
+        }
         problem={problem}
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}
-        cancel="Discard changes"
+        cancelLabel="Discard changes"
       />
     </form>
   )

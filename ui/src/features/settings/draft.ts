@@ -1,7 +1,7 @@
 import type { Settings } from '../../api/types'
 import { apiDuration, shortDuration } from '../../text/durations'
 
-const spans = ['prune_every', 'verify_every', 'drill_every', 'scrub_every'] as const
+const intervalNames = ['prune_every', 'verify_every', 'drill_every', 'scrub_every'] as const
 
 /** The form fields of the settings. */
 export interface SettingsDraft {
@@ -31,7 +31,7 @@ export function draftOf({ maintenance: m, approval, audit }: Settings): Settings
 /** Returns only the changed settings. */
 export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
   const maintenance: Partial<Settings['maintenance']> = {}
-  for (const field of spans) if (draft[field] !== before[field]) maintenance[field] = apiDuration(draft[field])
+  for (const field of intervalNames) if (draft[field] !== before[field]) maintenance[field] = apiDuration(draft[field])
   for (const field of ['verify_percent', 'drill_files'] as const)
     if (draft[field] !== before[field]) maintenance[field] = Number(draft[field])
   return {

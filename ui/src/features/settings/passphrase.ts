@@ -1,9 +1,10 @@
 /** Minimum length of a passphrase, as in the command line. */
-export const minPassphrase = 12
+export const minPassphraseLength = 12
 
 /** Returns why a repeated passphrase is not accepted, or undefined if it is. */
 export function passphraseProblem(first: string, second: string): string | undefined {
-  if ([...first].length < minPassphrase) return `Use at least ${minPassphrase} characters, for example several words.`
+  if ([...first].length < minPassphraseLength)
+    return `Use at least ${minPassphraseLength} characters, for example several words.`
   if (first !== second) return 'The passphrases don’t match.'
   return undefined
 }

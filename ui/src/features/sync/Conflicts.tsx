@@ -16,7 +16,7 @@ import { capitalise, plural } from '../../text/format'
  * Time in ms after the list has moved during which clicks are ignored, because they were meant for the
  * previous entry.
  */
-const ignoreClicks = 600
+const ignoreClicksMs = 600
 
 /** Lists conflicts with the versions of all origins side by side. Renders nothing if there are none. */
 export function Conflicts() {
@@ -41,7 +41,7 @@ export function Conflicts() {
         <ConflictDetails
           key={keyOf(conflict)}
           conflict={conflict}
-          acceptsClicks={() => performance.now() - movedAt.current >= ignoreClicks}
+          acceptsClicks={() => performance.now() - movedAt.current >= ignoreClicksMs}
         />
       ))}
     </section>
@@ -60,10 +60,10 @@ function keyOf({ kind, name }: Conflict): string {
 function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acceptsClicks: () => boolean }) {
   const queries = useQueryClient()
   const { busy, problem, send } = useSend()
-  const cannotUsers = useDisabledReason('users:write')
-  const cannotGroups = useDisabledReason('groups:write')
+  const cannotWriteUsers = useDisabledReason('users:write')
+  const cannotWriteGroups = useDisabledReason('groups:write')
   const cannotResolve =
-    cannotUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotGroups)
+    cannotWriteUsers ?? (conflict.kind === 'user' || conflict.kind === 'credential' ? undefined : cannotWriteGroups)
   const { kind, name, index, sides } = conflict
   const resolve = (take: string) =>
     void send(async (requestKey) => {

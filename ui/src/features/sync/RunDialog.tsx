@@ -34,10 +34,10 @@ export function RunDialog({ servers, onClose }: Props) {
 
 function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) {
   const queries = useQueryClient()
-  const which = servers.length > 0 ? { nodes: servers } : {}
-  const dry = useQuery({
+  const serverSelection = servers.length > 0 ? { nodes: servers } : {}
+  const dryRun = useQuery({
     queryKey: ['sync', 'dry', ...servers],
-    queryFn: () => unwrap(api.POST('/v1/sync', { body: { ...which, dry_run: true } })),
+    queryFn: () => unwrap(api.POST('/v1/sync', { body: { ...serverSelection, dry_run: true } })),
     staleTime: 0,
     gcTime: 0,
   })
@@ -45,16 +45,18 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
   const submit = (event: FormEvent) => {
     event.preventDefault()
     void send(async (requestKey) => {
-      const { diffs } = await unwrap(api.POST('/v1/sync', { body: which, headers: { 'Bcm-Request-Id': requestKey } }))
+      const { diffs } = await unwrap(
+        api.POST('/v1/sync', { body: serverSelection, headers: { 'Bcm-Request-Id': requestKey } }),
+      )
       await queries.invalidateQueries({ queryKey: keys.all('sync') })
       notifySuccess(`Sync of ${plural(diffs.length, 'server')} started.`)
       onClose()
     })
   }
-  if (dry.error) return <ErrorPanel problem={asProblem(dry.error)} onRetry={() => void dry.refetch()} />
-  if (!dry.data) return <p className="cell-muted">Preparing the preview…</p>
-  const { diffs } = dry.data
-  const busyServers = diffs.filter((diff) => diff.steps.length > 0)
+  if (dryRun.error) return <ErrorPanel problem={asProblem(dryRun.error)} onRetry={() => void dryRun.refetch()} />
+  if (!dryRun.data) return <p className="cell-muted">Preparing the preview…</p>
+  const { diffs } = dryRun.data
+  const diffsWithSteps = diffs.filter((diff) => diff.steps.length > 0)
   if (diffs.length === 0) {
     return (
       <div className="dialog">
@@ -70,7 +72,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
   return (
     <form className="dialog" onSubmit={submit}>
       <p>
-        {busyServers.length === 0
+        {diffsWithSteps.length === 0
           ? 'There are no known differences. A sync checks the servers again and corrects what differs.'
           : 'Nothing has changed yet. Preview:'}
       </p>
@@ -89,7 +91,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
           </section>
         ))}
       </div>
-      <FormFoot verb="Sync now" busy={busy} problem={problem} onCancel={onClose} />
+      <FormFoot submitLabel="Sync now" busy={busy} problem={problem} onCancel={onClose} />
     </form>
   )
 }

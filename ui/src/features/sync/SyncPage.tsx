@@ -27,10 +27,10 @@ interface Params {
 
 const listing: Listing<SyncState, Params> = {
   noun: 'sync',
-  every: 3000, // the event stream does not report sync states
+  pollInterval: 3000, // the event stream does not report sync states
   fetch: (query) => unwrap(api.GET('/v1/sync', { params: { query } })),
   matches: (state, p) => matchesFilter(p.cluster_mode, state.cluster_mode) && hasText(p.q, state.node),
-  moves: (a, b) => a.status !== b.status || a.node !== b.node,
+  mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node,
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -71,7 +71,7 @@ export function SyncPage() {
           Sync all…
         </Action>
       }
-      fills
+      fullHeight
     >
       <Conflicts />
       <div className="card card-fills">
@@ -94,7 +94,7 @@ export function SyncPage() {
           selected={selected}
           onSelect={setSelected}
           onOpen={(state) => setSearch({ server: state.node }, { push: true })}
-          opened={list.rows.find((state) => state.node === server)?.id}
+          openedId={list.rows.find((state) => state.node === server)?.id}
           filtered={filtered}
           onClear={clear}
           empty={

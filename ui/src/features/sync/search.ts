@@ -1,4 +1,4 @@
-import { listField, Search, sorting, textField } from '../../components/page/search'
+import { listField, Search, sortField, textField } from '../../components/page/search'
 
 export const clusterModes = ['managed', 'standalone'] as const
 
@@ -6,7 +6,7 @@ export const clusterModes = ['managed', 'standalone'] as const
 export const syncSearch = new Search({
   q: textField(),
   mode: listField(clusterModes),
-  sort: sorting(['node', 'status'], 'node'),
+  sort: sortField(['node', 'status'], 'node'),
   /** The server whose drawer is open. */
   server: textField(),
 })

@@ -3,14 +3,14 @@ import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { lines } from '../../text/lines'
 import { FolderPicker } from './FolderPicker'
-import { type Reader, useFolder, useHasNoAgent } from './folders'
-import type { PartProps } from './TaskForm'
+import { type FolderSource, useFolder, useHasNoAgent } from './folders'
+import type { SectionProps } from './TaskForm'
 
 /**
  * Offers the folders of a client. Without an agent, only those of a backup manager can be
  * listed. They appear on request, so that nobody takes them for the client's.
  */
-export function ClientFolders({ reader, draft, set, task }: { reader: Reader } & Omit<PartProps, 'errors'>) {
+export function ClientFolders({ reader, draft, set, task }: { reader: FolderSource } & Omit<SectionProps, 'errors'>) {
   const [requested, setRequested] = useState(task !== undefined)
   const noAgent = useHasNoAgent(draft)
   const node = useFolder(reader, '/').data?.node
@@ -49,7 +49,7 @@ export function ClientFolders({ reader, draft, set, task }: { reader: Reader } &
           reader={reader}
           start={task?.source.paths?.[0] ?? '/'}
           paths={paths}
-          foreign={foreign}
+          onOtherMachine={foreign}
           onToggle={toggle}
         />
       )}

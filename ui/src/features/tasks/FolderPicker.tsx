@@ -6,47 +6,47 @@ import { IconFile, IconFolder, IconLink } from '../../components/icons'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, count } from '../../text/format'
 import { breadcrumbs } from '../../text/paths'
-import { type Reader, useFolder } from './folders'
+import { type FolderSource, useFolder } from './folders'
 
 interface Props {
-  reader: Reader
+  reader: FolderSource
   /** A path whose folder is open at first. */
   start: string
   /** The chosen paths. */
   paths: string[]
   /** Whether the folders belong to another machine than the client. */
-  foreign: boolean
+  onOtherMachine: boolean
   onToggle: (path: string) => void
 }
 
 /** Browses the folders of a node live, to choose what to back up. */
-export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props) {
-  const [at, setAt] = useState(breadcrumbs(start).at(-2)?.path ?? '/')
-  const query = useFolder(reader, at, true)
+export function FolderPicker({ reader, start, paths, onOtherMachine, onToggle }: Props) {
+  const [currentPath, setCurrentPath] = useState(breadcrumbs(start).at(-2)?.path ?? '/')
+  const query = useFolder(reader, currentPath, true)
   const folder = query.error ? undefined : query.data
-  const slow = useDelayed(query.isFetching, 300)
+  const showLoading = useDelayed(query.isFetching, 300)
   const list = useRef<HTMLUListElement>(null)
   const opened = useRef(false)
   const open = (path: string) => {
     opened.current = true
-    setAt(path)
+    setCurrentPath(path)
   }
   useLayoutEffect(() => {
     if (opened.current) list.current?.focus() // the button that had the focus is gone
     opened.current = false
   }, [folder?.path])
-  const more = folder ? folder.total - folder.items.length : 0
+  const unlistedCount = folder ? folder.total - folder.items.length : 0
   return (
     <section className="picker" aria-label="Folders">
       <p className="picker-title">{query.data ? `Folders of ${query.data.node}` : 'Folders'}</p>
       <nav className="crumbs" aria-label="Path">
-        {breadcrumbs(at).map(({ name, path }) => (
-          <button key={path} type="button" onClick={() => open(path)} disabled={path === at}>
+        {breadcrumbs(currentPath).map(({ name, path }) => (
+          <button key={path} type="button" onClick={() => open(path)} disabled={path === currentPath}>
             {name}
           </button>
         ))}
         <span className="picker-note" role="status">
-          {slow && 'Loading…'}
+          {showLoading && 'Loading…'}
         </span>
       </nav>
       {query.error && <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />}
@@ -57,7 +57,7 @@ export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props)
       )}
       {folder?.readable && folder.type === 'directory' && (
         <ul ref={list} tabIndex={-1} aria-label={folder.path}>
-          {folder.items.length > 0 && !(foreign && folder.path === '/') && (
+          {folder.items.length > 0 && !(onOtherMachine && folder.path === '/') && (
             <Entry entry={{ ...folder, name: `all of ${folder.path}` }} paths={paths} onToggle={onToggle} />
           )}
           {folder.items.map((entry) => (
@@ -66,7 +66,7 @@ export function FolderPicker({ reader, start, paths, foreign, onToggle }: Props)
           {folder.items.length === 0 && <li className="picker-note">This folder is empty.</li>}
         </ul>
       )}
-      {more > 0 && folder && (
+      {unlistedCount > 0 && folder && (
         <p className="picker-note">
           {count(folder.items.length)} of {count(folder.total)} entries. Type the paths of others below.
         </p>

@@ -6,10 +6,10 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useBackupManagers } from '../../components/form/names'
 import { clusterOrigin } from '../../components/sesam/origin'
-import type { PartProps } from './TaskForm'
+import type { SectionProps } from './TaskForm'
 
 /** Returns the names of the first clients that match a text. */
-function useClientsLike(text: string) {
+function useMatchingClients(text: string) {
   const query = { q: text || undefined, sort: 'name', limit: 50, origin: [clusterOrigin] }
   return useQuery({
     queryKey: keys.top('clients', query),
@@ -20,30 +20,30 @@ function useClientsLike(text: string) {
 }
 
 /** Selects the client of a task. Backup managers and typed names can become new clients. */
-export function MachineField({ draft, set, errors, task }: PartProps) {
+export function MachineField({ draft, set, errors, task }: SectionProps) {
   const [typed, setTyped] = useState(draft.client)
   const text = typed.trim()
-  const [sought] = useDebouncedValue(text === draft.client ? '' : text, 200)
-  const clients = useClientsLike(sought)
+  const [debouncedText] = useDebouncedValue(text === draft.client ? '' : text, 200)
+  const clients = useMatchingClients(debouncedText)
   const managers = (useBackupManagers().data?.items ?? []).map(({ name }) => name)
   const found = clients.data?.items.map(({ name }) => name) ?? []
   const known = [...new Set([...found, ...(draft.client && !draft.new_client ? [draft.client] : [])])]
-  const fresh = [
+  const newClientNames = [
     ...new Set([
       ...managers,
       ...(draft.new_client ? [draft.client] : []),
-      ...(sought === text && !clients.isPlaceholderData ? [text] : []),
+      ...(debouncedText === text && !clients.isPlaceholderData ? [text] : []),
     ]),
   ].filter((name) => name !== '' && !known.includes(name))
   const groups = [
     { group: 'Clients', items: known },
-    { group: 'New client', items: fresh },
+    { group: 'New client', items: newClientNames },
   ]
   const choose = (value: string | null) => {
     const client = value ?? ''
-    // Others have other files.
+    // A client that is a backup manager must run its own task, since other managers have different files.
     const nodes = managers.includes(client) ? [client] : managers.includes(draft.client) ? [] : draft.nodes
-    set({ client, new_client: fresh.includes(client), nodes })
+    set({ client, new_client: newClientNames.includes(client), nodes })
   }
   return (
     <Select
@@ -60,7 +60,7 @@ export function MachineField({ draft, set, errors, task }: PartProps) {
       renderOption={({ option }) => (
         <span>
           {option.value}
-          {managers.includes(option.value) && fresh.includes(option.value) && (
+          {managers.includes(option.value) && newClientNames.includes(option.value) && (
             <span className="cell-muted"> (files of this backup manager)</span>
           )}
         </span>

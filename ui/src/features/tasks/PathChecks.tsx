@@ -2,15 +2,15 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { asProblem } from '../../api/problem'
 import { bytes, count } from '../../text/format'
 import { lines } from '../../text/lines'
-import { type Reader, useFolder } from './folders'
+import { type FolderSource, useFolder } from './folders'
 
 /** How many paths are checked. */
 const maxChecked = 20
 
 /** Says for each path whether the agent can read it now. */
-export function PathChecks({ reader, paths }: { reader: Reader; paths: string }) {
-  const [settled] = useDebouncedValue(paths, 500)
-  const absolute = [...new Set(lines(settled))].filter((path) => path.startsWith('/')).slice(0, maxChecked)
+export function PathChecks({ reader, paths }: { reader: FolderSource; paths: string }) {
+  const [debouncedPaths] = useDebouncedValue(paths, 500)
+  const absolute = [...new Set(lines(debouncedPaths))].filter((path) => path.startsWith('/')).slice(0, maxChecked)
   return (
     <ul className="path-checks" aria-label="Check of the paths" aria-live="polite">
       {absolute.map((path) => (
@@ -20,7 +20,7 @@ export function PathChecks({ reader, paths }: { reader: Reader; paths: string })
   )
 }
 
-function PathCheck({ reader, path }: { reader: Reader; path: string }) {
+function PathCheck({ reader, path }: { reader: FolderSource; path: string }) {
   const { data, error } = useFolder(reader, path)
   if (error) {
     const problem = asProblem(error)

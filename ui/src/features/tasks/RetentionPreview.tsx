@@ -11,12 +11,15 @@ const maxShown = 30
 
 /** Previews which backups of a task a retention would keep, and why. */
 export function KeptList({ task, retention }: { task: string; retention: Retention }) {
-  const [tried] = useDebouncedValue(retention, 300)
+  const [debouncedRetention] = useDebouncedValue(retention, 300)
   const preview = useQuery({
-    queryKey: keys.top('backups', { task, retention: tried }), // every backup can change it
+    queryKey: keys.top('backups', { task, retention: debouncedRetention }), // every backup can change it
     queryFn: () =>
       unwrap(
-        api.POST('/v1/tasks/{task}/retention/preview', { params: { path: { task } }, body: { retention: tried } }),
+        api.POST('/v1/tasks/{task}/retention/preview', {
+          params: { path: { task } },
+          body: { retention: debouncedRetention },
+        }),
       ),
     placeholderData: keepPreviousData,
     retry: false,

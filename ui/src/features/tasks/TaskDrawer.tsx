@@ -9,6 +9,7 @@ import { AccessList } from '../../components/access/AccessList'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
+import { newObject } from '../../components/page/search'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
@@ -59,7 +60,7 @@ export function useTask(task: string) {
   return useQuery({
     queryKey: keys.one('tasks', task),
     queryFn: () => unwrap(api.GET('/v1/tasks/{task}', { params: { path: { task } } })),
-    enabled: task !== '' && task !== '?',
+    enabled: task !== '' && task !== newObject,
   })
 }
 

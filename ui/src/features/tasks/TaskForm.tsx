@@ -12,9 +12,9 @@ import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { ClientFolders } from './ClientFolders'
 import { createTask } from './create'
-import { type Draft, draftOf, emptyDraft, fieldProblems, lastingPaths, nameFor } from './draft'
+import { type Draft, draftOf, emptyDraft, fieldProblems, nameFor, pathsExpectedNow } from './draft'
 import { fieldTexts, taskEdit } from './edit'
-import { useReader } from './folders'
+import { useFolderSource } from './folders'
 import { MachineField } from './MachineField'
 import { PathChecks } from './PathChecks'
 import { retentionOf, retentionText } from './retention'
@@ -22,7 +22,7 @@ import { useTask } from './TaskDrawer'
 import { advancedFields, Lines, TaskOptions } from './TaskOptions'
 
 interface Props {
-  /** Name of the task; "?" for a new one; "" when the drawer is closed. */
+  /** Name of the task; newObject for a new one; "" when the drawer is closed. */
   task: string
   /** The client of a new task; "" if it is not chosen yet. */
   client: string
@@ -44,7 +44,7 @@ const visibleFields = ['client', 'source'] as const
 const options = ['name', 'as', 'schedule', 'retention', ...advancedFields]
 
 /** Properties of a section of the form. */
-export interface PartProps {
+export interface SectionProps {
   draft: Draft
   set: (change: Partial<Draft>) => void
   errors: Record<string, string | undefined>
@@ -57,7 +57,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
     task ? draftOf(task) : { ...emptyDraft, client },
   )
   const { values: draft, set } = form
-  const [tried, setTried] = useState(false)
+  const [submitted, setSubmitted] = useState(false)
   const [open, setOpen] = useState(task !== undefined)
   const { busy, problem, send } = useSend()
   const cannotRun = useDisabledReason('backups:run')
@@ -68,11 +68,11 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
   )
   const name = draft.name.trim() || (task?.name ?? defaultName)
   const missing = fieldProblems(draft)
-  const errors: PartProps['errors'] = { ...problem?.fields, ...(tried && missing) }
+  const errors: SectionProps['errors'] = { ...problem?.fields, ...(submitted && missing) }
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setTried(true)
+    setSubmitted(true)
     if (Object.keys(missing).length > 0) return
     void send(async (requestKey) => {
       const saved = await (task
@@ -86,7 +86,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
     })
   }
 
-  const part: PartProps = { draft, errors, task, set }
+  const part: SectionProps = { draft, errors, task, set }
   return (
     <form onSubmit={submit} className="dialog form" noValidate>
       <MachineField {...part} />
@@ -118,7 +118,7 @@ function Form({ task, client, onClose }: { task?: Task } & Pick<Props, 'client' 
         </>
       )}
       <FormFoot
-        verb={task ? 'Save' : 'Create task'}
+        submitLabel={task ? 'Save' : 'Create task'}
         busy={busy}
         problem={problem}
         fields={[...visibleFields, ...options]}
@@ -137,8 +137,8 @@ function optionsSummary(draft: Draft, name: string): string {
   return `${name} ${runs} and keeps ${kept.endsWith('backups') ? kept : `${kept} backups`}.`
 }
 
-function SourceFields({ draft, set, errors, task }: PartProps) {
-  const reader = useReader(draft)
+function SourceFields({ draft, set, errors, task }: SectionProps) {
+  const reader = useFolderSource(draft)
   return (
     <>
       <SegmentedControl
@@ -160,7 +160,7 @@ function SourceFields({ draft, set, errors, task }: PartProps) {
             onChange={(text) => set({ paths: text })}
             error={errors.paths ?? errors.source}
           />
-          {reader && <PathChecks reader={reader} paths={lastingPaths(draft)} />}
+          {reader && <PathChecks reader={reader} paths={pathsExpectedNow(draft)} />}
         </>
       ) : (
         <>

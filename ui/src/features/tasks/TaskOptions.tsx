@@ -6,10 +6,10 @@ import { capitalise } from '../../text/format'
 import { hasTimedLimits, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
 import { retentionOf, rules } from './retention'
-import type { PartProps } from './TaskForm'
+import type { SectionProps } from './TaskForm'
 
 /** Everything about a task that has a sensible default. */
-export function TaskOptions(part: PartProps & { defaultName: string }) {
+export function TaskOptions(part: SectionProps & { defaultName: string }) {
   const { draft, set, errors, defaultName } = part
   return (
     <>
@@ -91,7 +91,7 @@ export function Lines({ label, note, value, onChange, error }: LinesProps) {
   )
 }
 
-function ScheduleSection({ draft, set, errors }: PartProps) {
+function ScheduleSection({ draft, set, errors }: SectionProps) {
   const schedules = useScheduleNames().map((s) => s.value)
   const isNew = !schedules.includes(nightly.name)
   return (
@@ -116,7 +116,7 @@ function ScheduleSection({ draft, set, errors }: PartProps) {
   )
 }
 
-function RetentionSection({ draft, set, errors, task }: PartProps) {
+function RetentionSection({ draft, set, errors, task }: SectionProps) {
   return (
     <Section title="Retention">
       <p className="cell-muted">Number of backups to keep. Without any number, all backups are kept.</p>
@@ -153,7 +153,7 @@ export const advancedFields = [
   'command_user',
 ]
 
-function AdvancedSection({ draft, set, errors, task }: PartProps) {
+function AdvancedSection({ draft, set, errors, task }: SectionProps) {
   const nodes = useNodeNames()
   const [open, setOpen] = useState(false)
   const hasError = advancedFields.some((field) => errors[field])

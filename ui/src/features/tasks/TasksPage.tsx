@@ -13,12 +13,13 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { ownedByCluster, refOf } from '../../components/sesam/origin'
 import { TaskCard, taskColumns } from './columns'
-import { useFollowLast, useRun, useSetEnabled } from './hooks'
-import { switches, taskSearch } from './search'
+import { useLastBackupUpdates, useRun, useSetEnabled } from './hooks'
+import { enabledValues, taskSearch } from './search'
 import { TaskDrawer } from './TaskDrawer'
 import { TaskFormDrawer } from './TaskForm'
 import './tasks.css'
@@ -41,7 +42,7 @@ const listing: Listing<Task, Params> = {
     matchesFilter(p.schedule, task.schedule ?? '') &&
     matchesFilter(p.origin, task.origin) &&
     hasText(p.q, task.name, task.id, task.client),
-  moves: (a, b) =>
+  mayMoveRow: (a, b) =>
     a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
 }
 
@@ -62,25 +63,30 @@ export function TasksPage() {
   const cannotRun = useDisabledReason('backups:run')
   const setEnabled = useSetEnabled()
   const run = useRun()
-  useFollowLast()
-  const live = useLiveText()
+  useLastBackupUpdates()
+  const liveText = useLiveText()
   const filtered = q !== '' || [enabled, client, schedule, origin].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], origin: [] })
   const chosen = list.rows.filter((task) => selected.has(task.id))
   const changeable = ownedByCluster(chosen)
-  const keep = (failed: string[]) => setSelected(new Set(failed))
-  const add = () => setSearch({ edit: '?', task: '' }, { push: true })
+  const selectFailed = (failed: string[]) => setSelected(new Set(failed))
+  const openCreateForm = () => setSearch({ edit: newObject, task: '' }, { push: true })
 
   return (
     <Page
       title="Tasks"
-      note={`What to back up, when and for how long · ${live}`}
+      note={`What to back up, when and for how long · ${liveText}`}
       actions={
-        <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={add} disabledReason={cannotWrite}>
+        <Action
+          variant="filled"
+          leftSection={<IconPlus size={16} />}
+          onClick={openCreateForm}
+          disabledReason={cannotWrite}
+        >
           Create task
         </Action>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -93,8 +99,8 @@ export function TasksPage() {
           <Filter
             name="State"
             values={enabled}
-            choices={switches.map((value) => ({ value, label: value === 'true' ? 'Enabled' : 'Disabled' }))}
-            onChange={(values) => setSearch({ enabled: switches.filter((s) => values.includes(s)) })}
+            choices={enabledValues.map((value) => ({ value, label: value === 'true' ? 'Enabled' : 'Disabled' }))}
+            onChange={(values) => setSearch({ enabled: enabledValues.filter((s) => values.includes(s)) })}
           />
           <Filter
             name="Client"
@@ -121,11 +127,11 @@ export function TasksPage() {
           selected={selected}
           onSelect={setSelected}
           onOpen={(task) => setSearch({ task: refOf(task) }, { push: true })}
-          opened={list.rows.find((task) => refOf(task) === search.task || task.id === search.task)?.id}
+          openedId={list.rows.find((task) => refOf(task) === search.task || task.id === search.task)?.id}
           filtered={filtered}
           onClear={clear}
           empty={
-            <Empty title="No tasks yet" action="Create task" onAction={add} disabledReason={cannotWrite}>
+            <Empty title="No tasks yet" action="Create task" onAction={openCreateForm} disabledReason={cannotWrite}>
               A task defines what to back up from a client, when to run and how long to keep the backups.
             </Empty>
           }
@@ -139,10 +145,16 @@ export function TasksPage() {
           </BulkAction>
           {changeable.length > 0 && (
             <>
-              <BulkAction onClick={() => void setEnabled(changeable, true).then(keep)} disabledReason={cannotWrite}>
+              <BulkAction
+                onClick={() => void setEnabled(changeable, true).then(selectFailed)}
+                disabledReason={cannotWrite}
+              >
                 Enable
               </BulkAction>
-              <BulkAction onClick={() => void setEnabled(changeable, false).then(keep)} disabledReason={cannotWrite}>
+              <BulkAction
+                onClick={() => void setEnabled(changeable, false).then(selectFailed)}
+                disabledReason={cannotWrite}
+              >
                 Disable
               </BulkAction>
               <BulkAction danger onClick={() => setRemoving(changeable)} disabledReason={cannotWrite}>
@@ -168,11 +180,11 @@ export function TasksPage() {
       />
       <RemoveDialog
         noun="tasks"
-        one="task"
+        singularNoun="task"
         objects={removing}
         remove={(task) => unwrap(api.DELETE('/v1/tasks/{task}', { params: { path: { task } } }))}
         onClose={() => setRemoving([])}
-        onDone={keep}
+        onDone={selectFailed}
       >
         <p>The task stops running. Its existing backups are kept, and retention no longer deletes them.</p>
         <p>To restore or delete them, search for the name of the task on the Backups page.</p>

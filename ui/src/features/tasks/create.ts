@@ -25,7 +25,7 @@ async function createIfMissing(field: string, create: Promise<unknown>) {
 }
 
 /**
- * Creates a task, before it the client and the schedule if they are new, and starts the
+ * Creates the client and the schedule if they are new, then the task, and starts the
  * first backup. The key makes repeated requests harmless.
  */
 export async function createTask(draft: Draft, schedules: readonly string[], key: string): Promise<Task> {

@@ -2,7 +2,7 @@ import type { ScheduleInput, Task, TaskInput } from '../../api/types'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
 import { changedFields, lines } from '../../text/lines'
-import { type RuleName, retentionOf, retentionTyped } from './retention'
+import { type RuleName, retentionDraft, retentionOf } from './retention'
 
 /** The form fields of a task. */
 export interface Draft {
@@ -17,7 +17,7 @@ export interface Draft {
   exclude: string
   one_file_system: boolean
   exclude_snapshots: boolean
-  /** The paths that the paths stand for. */
+  /** The original location of each path, one per line, for paths that are read from a snapshot. */
   as: string
   command: string
   /** Whether the command is a shell script. */
@@ -57,7 +57,7 @@ export const emptyDraft: Draft = {
   shell: false,
   file: '',
   schedule: nightly.name,
-  retention: retentionTyped({ daily: 7, weekly: 4, monthly: 12 }),
+  retention: retentionDraft({ daily: 7, weekly: 4, monthly: 12 }),
   nodes: [],
   priority: '0',
   attempts: '',
@@ -74,7 +74,7 @@ export const emptyDraft: Draft = {
 /** Converts a task to form fields. */
 export function draftOf(task: Task): Draft {
   const { source, retry, bandwidth } = task
-  const always = bandwidth.length === 1 && !bandwidth[0]!.from ? bandwidth[0]!.rate : 0
+  const constantRate = bandwidth.length === 1 && !bandwidth[0]!.from ? bandwidth[0]!.rate : 0
   return {
     name: task.name,
     client: task.client,
@@ -89,14 +89,14 @@ export function draftOf(task: Task): Draft {
     shell: source.shell ?? false,
     file: source.name ?? '',
     schedule: task.schedule ?? '',
-    retention: retentionTyped(task.retention),
+    retention: retentionDraft(task.retention),
     nodes: task.nodes,
     priority: String(task.priority),
     attempts: retry.attempts > 1 ? String(retry.attempts) : '',
     pause: shortDuration(retry.pause ?? ''),
     max_runtime: shortDuration(task.max_runtime),
     max_age: shortDuration(task.max_age),
-    rate: limitText(always, mebibyte),
+    rate: limitText(constantRate, mebibyte),
     pre: task.pre.join('\n'),
     post: task.post.join('\n'),
     command_user: task.command_user ?? '',
@@ -161,14 +161,14 @@ export function changeOf(before: Draft, after: Draft): Partial<Omit<TaskInput, '
 export function nameFor(draft: Draft, taken: readonly string[]): string {
   const source = draft.kind === 'paths' ? lines(draft.paths)[0] : draft.file || lines(draft.command)[0]
   const last = (source ?? '').split('/').filter(Boolean).at(-1) ?? ''
-  const name = [draft.client, last.replace(/[\\?#%]/g, '')].filter(Boolean).join('-').slice(0, maxName)
+  const name = [draft.client, last.replace(/[\\?#%]/g, '')].filter(Boolean).join('-').slice(0, maxNameLength)
   let free = name
   for (let n = 2; taken.includes(free); n++) free = `${name}-${n}`
   return free
 }
 
 /** Length of derived names. The server permits more. */
-const maxName = 60
+const maxNameLength = 60
 
 /** Returns messages for missing and invalid fields. */
 export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>> {
@@ -206,6 +206,6 @@ export function sourceText(source: Task['source']): string {
 }
 
 /** Returns the paths that should exist now. A snapshot that a command creates only exists during a backup. */
-export function lastingPaths(draft: Draft): string {
+export function pathsExpectedNow(draft: Draft): string {
   return draft.as.trim() && draft.pre.trim() ? draft.as : draft.paths
 }

@@ -4,7 +4,7 @@ import type { FieldTexts } from '../../components/form/ConflictQuestion'
 import type { Edit } from '../../components/form/edit'
 import { changeOf, type Draft, draftOf, hasTimedLimits } from './draft'
 
-/** Returns how the form changes a task. */
+/** Returns the functions with which the form reads and updates a task. */
 export function taskEdit(id: string): Edit<Draft, Task, Task> {
   const params = { path: { task: id } }
 
@@ -16,7 +16,7 @@ export function taskEdit(id: string): Edit<Draft, Task, Task> {
       const body = changeOf(before, { ...after, name: after.name.trim() || current.name })
       if (hasTimedLimits(current)) delete body.bandwidth // the form can't show limits by time of day
 
-      // Must throws if it needs an approval.
+      // unwrap throws if the change needs an approval, so the result is always a task.
       return unwrap(api.PATCH('/v1/tasks/{task}', { params, body, headers })) as Promise<Task>
     },
   }

@@ -5,10 +5,10 @@ import { useBackupManagers } from '../../components/form/names'
 import type { Draft } from './draft'
 
 /** The node whose folders a task can back up, or a client whose node the server chooses. */
-export type Reader = { node: string } | { client: string }
+export type FolderSource = { node: string } | { client: string }
 
-/** Returns whose folders the form shows, or undefined before a client is chosen. */
-export function useReader(draft: Draft): Reader | undefined {
+/** Returns the node or client whose folders the form shows, or undefined before a client is chosen. */
+export function useFolderSource(draft: Draft): FolderSource | undefined {
   const managers = useBackupManagers().data?.items ?? []
   if (draft.client === '') return undefined
   if (draft.nodes[0]) return { node: draft.nodes[0] }
@@ -33,8 +33,8 @@ export function useHasNoAgent(draft: Draft): boolean | undefined {
   return isNew || (data && data.node === '')
 }
 
-/** Returns what is at a path now. Folders of a node stay visible while the next one is loading. */
-export function useFolder(reader: Reader, path: string, keep = false) {
+/** Returns the current file or folder at a path. Folders of a node stay visible while the next one is loading. */
+export function useFolder(reader: FolderSource, path: string, keep = false) {
   return useQuery({
     queryKey: ['folders', reader, path],
     queryFn: () => {

@@ -6,31 +6,31 @@ import { keys } from '../../api/queries'
 import type { Backup, Task } from '../../api/types'
 import { useSchedules } from '../../components/form/names'
 import { runForEach } from '../../components/page/notify'
-import { isLive } from '../../components/runs/run'
+import { isActive } from '../../components/runs/run'
 import { isRemote } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
 
-const lastKey = ({ task, origin }: Pick<Backup, 'task' | 'origin'>) => ['backups', 'last', origin, task] as const
+const lastBackupKey = ({ task, origin }: Pick<Backup, 'task' | 'origin'>) => ['backups', 'last', origin, task] as const
 
-/** Returns the latest backup of a task, or null if it has none. useFollowLast keeps it up to date. */
+/** Returns the latest backup of a task, or null if it has none. useLastBackupUpdates keeps it up to date. */
 export function useLastBackup({ name, origin }: Pick<Task, 'name' | 'origin'>): Backup | null | undefined {
   const query = { task: [name], origin: [origin], sort: '-created_at', limit: 1 }
   return useQuery({
-    queryKey: lastKey({ task: name, origin }),
+    queryKey: lastBackupKey({ task: name, origin }),
     queryFn: async () => (await unwrap(api.GET('/v1/backups', { params: { query } }))).items[0] ?? null,
     staleTime: 300_000,
     // The event stream does not report the end of runs that a SEP sesam server started itself.
-    refetchInterval: ({ state }) => (state.data && isRemote(state.data) && isLive(state.data.status) ? 5000 : false),
+    refetchInterval: ({ state }) => (state.data && isRemote(state.data) && isActive(state.data.status) ? 5000 : false),
   }).data
 }
 
-/** Whether after replaces before as the latest backup of a task. */
+/** Whether the backup `after` replaces `before` as the latest backup of a task. */
 export function replacesLatest(before: Backup | null | undefined, after: Backup): boolean {
   return !before || after.id === before.id || after.created_at > before.created_at
 }
 
 /** Updates the latest backups of tasks from the event stream. */
-export function useFollowLast() {
+export function useLastBackupUpdates() {
   const client = useQueryClient()
   useEffect(
     () =>
@@ -38,7 +38,7 @@ export function useFollowLast() {
         for (const change of batch) {
           if (change.topic !== 'backups' || change.kind !== 'changed') continue
           const backup = change.object as Backup
-          client.setQueryData<Backup | null>(lastKey(backup), (was) =>
+          client.setQueryData<Backup | null>(lastBackupKey(backup), (was) =>
             was !== undefined && replacesLatest(was, backup) ? backup : was,
           )
         }

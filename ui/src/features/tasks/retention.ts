@@ -32,7 +32,7 @@ export function retentionOf(typed: Record<RuleName, string>): Retention {
 }
 
 /** Converts a retention to form fields. */
-export function retentionTyped(retention: Retention | undefined): Record<RuleName, string> {
+export function retentionDraft(retention: Retention | undefined): Record<RuleName, string> {
   return Object.fromEntries(rules.map((rule) => [rule, retention?.[rule] ? String(retention[rule]) : ''])) as Record<
     RuleName,
     string

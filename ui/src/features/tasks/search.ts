@@ -1,18 +1,18 @@
-import { listField, open, Search, sorting, textField } from '../../components/page/search'
+import { freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
-export const switches = ['true', 'false'] as const
+export const enabledValues = ['true', 'false'] as const
 
 /** URL parameters of the list of tasks. */
 export const taskSearch = new Search({
   q: textField(),
-  enabled: listField(switches),
-  client: open(),
-  schedule: open(),
-  origin: open(),
-  sort: sorting(['name', 'client', 'schedule', 'priority', 'enabled', 'created_at'], 'name'),
+  enabled: listField(enabledValues),
+  client: freeListField(),
+  schedule: freeListField(),
+  origin: freeListField(),
+  sort: sortField(['name', 'client', 'schedule', 'priority', 'enabled', 'created_at'], 'name'),
   /** The task whose drawer is open. */
   task: textField(),
-  /** The task that is being changed; "?" for a new one. */
+  /** The task that is being changed; newObject for a new one. */
   edit: textField(),
   /** The client of the new task. */
   of: textField(),

@@ -29,19 +29,19 @@ export function CreateToken({ kind, onClose }: Props) {
       closeOnClickOutside={false}
     >
       {kind === 'join' && <JoinForm onClose={onClose} />}
-      {kind === 'api' && <Api onClose={onClose} />}
+      {kind === 'api' && <ApiTokenForm onClose={onClose} />}
     </Modal>
   )
 }
 
-const apiTimes = [
+const apiTokenLifetimes = [
   { value: '24h', label: '1 day' },
   { value: '720h', label: '30 days' },
   { value: '8760h', label: '1 year' },
   { value: '', label: 'No expiry' },
 ]
 
-function Api({ onClose }: { onClose: () => void }) {
+function ApiTokenForm({ onClose }: { onClose: () => void }) {
   const queries = useQueryClient()
   const me = useMe().user.name
   const users = useUserNames(useDisabledReason('users:read') === undefined)
@@ -53,10 +53,10 @@ function Api({ onClose }: { onClose: () => void }) {
     event.preventDefault()
     void send(async (requestKey) => {
       const body = { name: name.trim(), ...(ttl && { ttl }), ...(user !== me && { user }) }
-      const made = await unwrap(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+      const created = await unwrap(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
       await queries.invalidateQueries({ queryKey: keys.all('api-tokens') })
       form.forget()
-      setToken(made.token)
+      setToken(created.token)
     })
   }
   if (token)
@@ -90,7 +90,7 @@ function Api({ onClose }: { onClose: () => void }) {
         />
         <Select
           label="Valid for"
-          data={apiTimes}
+          data={apiTokenLifetimes}
           value={ttl}
           onChange={(value) => form.set({ ttl: value ?? '720h' })}
           error={problem?.fields.ttl}
@@ -100,7 +100,7 @@ function Api({ onClose }: { onClose: () => void }) {
         The token has the rights of the user. It stops working when the user is disabled or removed.
       </p>
       <FormFoot
-        verb="Create"
+        submitLabel="Create"
         busy={busy}
         problem={problem}
         fields={['name', 'user', 'ttl']}

@@ -18,6 +18,7 @@ import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
 import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dateTime, plural } from '../../text/format'
 import { CreateToken } from './CreateToken'
@@ -34,7 +35,7 @@ interface Params {
 }
 
 const refreshInterval = 10_000 // the event stream does not report tokens
-const rules = { every: refreshInterval, matches: () => true, moves: () => false }
+const rules = { pollInterval: refreshInterval, matches: () => true, mayMoveRow: () => false }
 const listings: Record<Kind, Listing<Token, Params>> = {
   join: { ...rules, noun: 'join-tokens', fetch: (query) => unwrap(api.GET('/v1/join-tokens', { params: { query } })) },
   api: { ...rules, noun: 'api-tokens', fetch: (query) => unwrap(api.GET('/v1/api-tokens', { params: { query } })) },
@@ -51,7 +52,7 @@ export function TokensPage() {
   const [search, setSearch] = useSearchState(tokenSearch)
   const { kind } = search
   const cannotWrite = useDisabledReason('tokens:write')
-  const add = () => setSearch({ edit: '?' }, { push: true })
+  const openCreateForm = () => setSearch({ edit: newObject }, { push: true })
   const verb = kind === 'join' ? 'Create join token' : 'Create API token'
   return (
     <Page
@@ -69,16 +70,21 @@ export function TokensPage() {
             value={kind}
             onChange={(value) => setSearch({ kind: value, q: '', sort: '-created_at' }, { push: true })}
           />
-          <Action variant="filled" leftSection={<IconPlus size={16} />} onClick={add} disabledReason={cannotWrite}>
+          <Action
+            variant="filled"
+            leftSection={<IconPlus size={16} />}
+            onClick={openCreateForm}
+            disabledReason={cannotWrite}
+          >
             {verb}
           </Action>
         </>
       }
-      fills
+      fullHeight
     >
-      <Tokens key={kind} kind={kind} onMake={add} verb={verb} />
+      <Tokens key={kind} kind={kind} onMake={openCreateForm} verb={verb} />
       <CreateToken
-        kind={search.edit === '?' ? kind : undefined}
+        kind={search.edit === newObject ? kind : undefined}
         onClose={() => setSearch({ edit: '' }, { push: true })}
       />
     </Page>
@@ -131,7 +137,7 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
         selected={selected}
         onSelect={setSelected}
         onOpen={setOpened}
-        opened={opened?.id}
+        openedId={opened?.id}
         filtered={filtered}
         onClear={clear}
         empty={
@@ -254,7 +260,7 @@ function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
       opened={tokens.length > 0}
       onClose={onClose}
       title={`Revoke ${tokens.length === 1 ? tokenName(tokens[0]!) : plural(tokens.length, 'token')}?`}
-      verb="Revoke"
+      confirmLabel="Revoke"
       onConfirm={confirm}
     >
       <p>

@@ -12,7 +12,7 @@ export function TokenBadge({ token }: { token: APIToken | JoinToken }) {
   return <StateBadge look={lookOf(tokenStates, tokenState(token, now))} />
 }
 
-function Ends({ at }: { at: string | null }) {
+function Expiry({ at }: { at: string | null }) {
   return at ? <Ago at={at} /> : <>never</>
 }
 
@@ -41,7 +41,7 @@ const times = <T extends APIToken | JoinToken>(): Column<T>[] => [
     sort: 'expires_at',
     cell: (token) => (
       <span className="cell-number">
-        <Ends at={token.expires_at} />
+        <Expiry at={token.expires_at} />
       </span>
     ),
   },
@@ -100,7 +100,7 @@ export function TokenCard({ token }: { token: APIToken | JoinToken }) {
         {'roles' in token ? `${roleList(token.roles)}, used ${token.used} of ${token.uses}` : `for ${token.user}`}
       </span>
       <span className="card-side">
-        <Ends at={token.expires_at} />
+        <Expiry at={token.expires_at} />
       </span>
     </>
   )

@@ -32,17 +32,17 @@ function Form({ onClose }: { onClose: () => void }) {
   const known = useGroups()
   const form = useDraft('users/new', empty, ['password'])
   const { name, full_name, password, groups } = form.values
-  const [tried, setTried] = useState(false)
+  const [submitted, setSubmitted] = useState(false)
   const { busy, problem, send } = useSend()
   const errors: Record<string, string | undefined> = {
     ...problem?.fields,
-    ...(tried && name.trim() === '' && { name: 'Enter a name' }),
-    ...(tried && password === '' && { password: 'Enter a password' }),
+    ...(submitted && name.trim() === '' && { name: 'Enter a name' }),
+    ...(submitted && password === '' && { password: 'Enter a password' }),
   }
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setTried(true)
+    setSubmitted(true)
     if (name.trim() === '' || password === '') return
     void send(async (requestKey) => {
       const body = { name: name.trim(), password, groups, ...(full_name.trim() && { full_name: full_name.trim() }) }
@@ -94,7 +94,7 @@ function Form({ onClose }: { onClose: () => void }) {
       />
       {groups.length === 0 && name.trim() !== '' && <NoGroup name={name.trim()} />}
       <FormFoot
-        verb={groups.length === 0 ? 'Create without group' : 'Create'}
+        submitLabel={groups.length === 0 ? 'Create without group' : 'Create'}
         busy={busy}
         problem={problem}
         fields={fields}

@@ -16,7 +16,7 @@ interface Props {
 /** Removes users permanently. */
 export function RemoveUsers({ users, onClose, onDone }: Props) {
   const queries = useQueryClient()
-  const one = users.length === 1 ? users[0] : undefined
+  const singleUser = users.length === 1 ? users[0] : undefined
   const confirm = async () => {
     const failed = await runForEach(
       users.map((user) => user.id),
@@ -31,15 +31,15 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
     <ConfirmTyped
       opened={users.length > 0}
       onClose={onClose}
-      title={one ? `Remove ${one.name}?` : `Remove ${plural(users.length, 'user')}?`}
-      phrase={one ? one.name : `remove ${users.length}`}
-      verb="Remove"
+      title={singleUser ? `Remove ${singleUser.name}?` : `Remove ${plural(users.length, 'user')}?`}
+      phrase={singleUser ? singleUser.name : `remove ${users.length}`}
+      confirmLabel="Remove"
       onConfirm={confirm}
     >
       <p>
-        {one ? 'The user' : 'These users'} will no longer be able to log in, and open sessions end immediately. The name
-        can be used again. Past actions stay in the audit trail. To block access temporarily, disable the account
-        instead.
+        {singleUser ? 'The user' : 'These users'} will no longer be able to log in, and open sessions end immediately.
+        The name can be used again. Past actions stay in the audit trail. To block access temporarily, disable the
+        account instead.
       </p>
     </ConfirmTyped>
   )

@@ -171,7 +171,7 @@ function Groups({ user, onDone }: EditProps) {
         hidePickedOptions
       />
       {values.length === 0 && <NoGroup name={user.name} />}
-      <FormFoot verb="Save" busy={busy} problem={problem} draft={form} onCancel={onDone} />
+      <FormFoot submitLabel="Save" busy={busy} problem={problem} draft={form} onCancel={onDone} />
     </form>
   )
 }
@@ -205,7 +205,7 @@ function Password({ user, onDone }: EditProps) {
         data-autofocus
       />
       <FormFoot
-        verb="Save"
+        submitLabel="Save"
         busy={busy}
         disabled={password === ''}
         problem={problem}

@@ -12,6 +12,7 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
+import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, originsOf, refOf } from '../../components/sesam/origin'
@@ -40,7 +41,7 @@ const listing: Listing<User, Params> = {
     matchesFilter(p.origin, ...originsOf(user)) &&
     matchesFilter(p.sync, user.sync) &&
     hasText(p.q, user.name, user.id),
-  moves: (a, b) => a.enabled !== b.enabled || a.name !== b.name || a.groups.join() !== b.groups.join(),
+  mayMoveRow: (a, b) => a.enabled !== b.enabled || a.name !== b.name || a.groups.join() !== b.groups.join(),
 }
 
 const noSelection: ReadonlySet<string> = new Set()
@@ -58,7 +59,7 @@ export function UsersPage() {
   const [removing, setRemoving] = useState<User[]>([])
   const disabledReason = useDisabledReason('users:write')
   const setEnabled = useSetEnabled()
-  const live = useLiveText()
+  const liveText = useLiveText()
   const groups = useGroups()
   const servers = useServerNames()
   const filtered = q !== '' || [enabled, group, origin, sync].some((values) => values.length > 0)
@@ -69,18 +70,18 @@ export function UsersPage() {
   return (
     <Page
       title="Users"
-      note={`Accounts that can log in · ${live}`}
+      note={`Accounts that can log in · ${liveText}`}
       actions={
         <Action
           variant="filled"
           leftSection={<IconPlus size={16} />}
-          onClick={() => setSearch({ edit: '?', user: '' }, { push: true })}
+          onClick={() => setSearch({ edit: newObject, user: '' }, { push: true })}
           disabledReason={disabledReason}
         >
           Create user
         </Action>
       }
-      fills
+      fullHeight
     >
       <div className="card card-fills">
         <FilterBar
@@ -125,9 +126,9 @@ export function UsersPage() {
           onSort={(field) => setSearch({ sort: field })}
           selected={selected}
           onSelect={setSelected}
-          fixed={isRemote}
+          isReadOnly={isRemote}
           onOpen={(user) => setSearch({ user: refOf(user) }, { push: true })}
-          opened={list.rows.find((user) => refOf(user) === search.user || user.id === search.user)?.id}
+          openedId={list.rows.find((user) => refOf(user) === search.user || user.id === search.user)?.id}
           filtered={filtered}
           onClear={clear}
           empty={<Empty title="No users yet" />}
@@ -153,7 +154,7 @@ export function UsersPage() {
         onClose={() => setSearch({ user: '' }, { push: true })}
         onRemove={(user) => setRemoving([user])}
       />
-      <CreateUser opened={search.edit === '?'} onClose={() => setSearch({ edit: '' }, { push: true })} />
+      <CreateUser opened={search.edit === newObject} onClose={() => setSearch({ edit: '' }, { push: true })} />
       <RemoveUsers
         users={removing}
         onClose={() => setRemoving([])}

@@ -1,15 +1,15 @@
-import { listField, open, Search, sorting, textField } from '../../components/page/search'
+import { freeListField, listField, Search, sortField, textField } from '../../components/page/search'
 
 /** URL parameters of the list of users. */
 export const userSearch = new Search({
   q: textField(),
   enabled: listField(['true', 'false']),
-  group: open(),
-  origin: open(),
+  group: freeListField(),
+  origin: freeListField(),
   sync: listField(['in-step', 'waiting', 'drift', 'standalone']),
-  sort: sorting(['name', 'full_name', 'enabled', 'origin', 'created_at'], 'name'),
+  sort: sortField(['name', 'full_name', 'enabled', 'origin', 'created_at'], 'name'),
   /** Name or id of the user in the drawer. */
   user: textField(),
-  /** "?" while the form for a new one is open. */
+  /** newObject while the form for a new one is open. */
   edit: textField(),
 })
