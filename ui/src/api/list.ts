@@ -96,7 +96,7 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
       void fetchNextPage()
   }, [hasNextPage, isFetchingNextPage, isPlaceholderData, fetchNextPage])
   useEffect(loadMore, [loadMore, rows.length])
-  const reach = useCallback(
+  const loadUpTo = useCallback(
     (index: number) => {
       wantedRows.current = index
       loadMore()
