@@ -187,9 +187,9 @@ func (i *Identity) Managers() []fsm.Peer {
 	return slices.Clone(i.file.Managers)
 }
 
-// Usable returns nil if the node can connect to its cluster without a token. Otherwise the
+// CheckUsable returns nil if the node can connect to its cluster without a token. Otherwise the
 // error is [pki.ErrNoIdentity] (not admitted yet) or wraps [ErrExpired].
-func (i *Identity) Usable(now time.Time) error {
+func (i *Identity) CheckUsable(now time.Time) error {
 	cert := i.Holder.Certificate()
 	if cert == nil {
 		return pki.ErrNoIdentity
@@ -202,9 +202,11 @@ func (i *Identity) Usable(now time.Time) error {
 	return nil
 }
 
-// Request returns a certificate signing request. hosts are the names and addresses by which
+// SigningRequest returns a certificate signing request. hosts are the names and addresses by which
 // users reach a manager; other nodes pass none.
-func (i *Identity) Request(hosts ...string) ([]byte, error) { return pki.NewCSR(i.key, hosts...) }
+func (i *Identity) SigningRequest(hosts ...string) ([]byte, error) {
+	return pki.NewCSR(i.key, hosts...)
+}
 
 // Accept stores a certificate issued by the cluster, the trusted CA certificates and the
 // managers (nil keeps the known ones). It changes nothing if the certificate isn't this node's
@@ -267,15 +269,15 @@ func (i *Identity) SetManagerNames(names []string) error {
 	return i.save()
 }
 
-// Token returns the id of the join token last used, "" if unknown.
-func (i *Identity) Token() string {
+// JoinTokenID returns the id of the join token last used, "" if unknown.
+func (i *Identity) JoinTokenID() string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.file.Token
 }
 
 // SetJoinTokenID stores the id of the join token that the node used.
-func (i *Identity) SetToken(id string) error {
+func (i *Identity) SetJoinTokenID(id string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.file.Token = id

@@ -58,7 +58,7 @@ func (a *authority) Renew(_ context.Context, csr []byte) (cert, ca []byte, err e
 func (a *authority) admit(t *testing.T, i *Identity) {
 	t.Helper()
 	a.id = i.ID()
-	csr, err := i.Request()
+	csr, err := i.SigningRequest()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestIdentityIsStored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := i.Usable(time.Now()); !errors.Is(err, pki.ErrNoIdentity) {
+	if err := i.CheckUsable(time.Now()); !errors.Is(err, pki.ErrNoIdentity) {
 		t.Errorf("before it is admitted: %v", err)
 	}
 
@@ -103,10 +103,10 @@ func TestIdentityIsStored(t *testing.T) {
 		t.Errorf("got %+v, want %+v", again.file, i.file)
 	}
 
-	if err := again.Usable(time.Now()); err != nil {
+	if err := again.CheckUsable(time.Now()); err != nil {
 		t.Error(err)
 	}
-	if err := again.Usable(time.Now().Add(2 * time.Hour)); !errors.Is(err, ErrExpired) {
+	if err := again.CheckUsable(time.Now().Add(2 * time.Hour)); !errors.Is(err, ErrExpired) {
 		t.Errorf("after its expiry: %v", err)
 	}
 
@@ -135,7 +135,7 @@ func TestAcceptRefuses(t *testing.T) {
 
 	first := newAuthority(t, "c1")
 	first.admit(t, i)
-	csr, err := i.Request()
+	csr, err := i.SigningRequest()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +253,7 @@ func TestKeepFresh(t *testing.T) {
 		}
 
 		advance(5 * 24 * time.Hour)
-		err = i.Usable(time.Now())
+		err = i.CheckUsable(time.Now())
 		if err != nil || renewals.Load() < 5 {
 			t.Errorf("after five days: %v, %d renewals", err, renewals.Load())
 		}
@@ -283,7 +283,7 @@ func TestKeepFreshAfterExpiry(t *testing.T) {
 		go func() { ended <- i.RunRenewal(ctx, a, nil, quiet()) }()
 		advance(2 * time.Minute)
 
-		err = i.Usable(time.Now())
+		err = i.CheckUsable(time.Now())
 		if err != nil || a.given.Load() != 2 {
 			t.Errorf("%v, %d certificates issued", err, a.given.Load())
 		}

@@ -37,7 +37,7 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 	at, wait := i.renewAt(), minRenewPause
 	for {
 		left := time.Until(at)
-		if left > 0 && i.Usable(time.Now()) == nil {
+		if left > 0 && i.CheckUsable(time.Now()) == nil {
 			if backoff.Sleep(ctx, min(left, renewMaxSleep)) != nil {
 				return nil
 			}
@@ -52,7 +52,7 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 			}
 
 			// the new certificate can be invalid if one of the clocks is wrong
-			at, err = i.renewAt(), i.Usable(time.Now())
+			at, err = i.renewAt(), i.CheckUsable(time.Now())
 		}
 
 		if err == nil {
@@ -87,7 +87,7 @@ func (i *Identity) renewAt() time.Time {
 }
 
 func (i *Identity) renew(ctx context.Context, renewer Renewer) error {
-	csr, err := i.Request()
+	csr, err := i.SigningRequest()
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ type Stats struct {
 	Running         map[fsm.OrderKind]int // running attempts; 0 for other kinds that the node's roles support
 	Unreported      int                   // results and starts that no manager has answered
 	JournalAttempts int                   // attempts in the journal
-	Journal         int64                 // size of the journal in bytes
+	JournalBytes    int64                 // size of the journal in bytes
 	LastAnswerAt    time.Time             // when an answer was last accepted; zero if never
 	StartedAt       time.Time             // when the agent was created
 }
@@ -24,7 +24,7 @@ func (a *Agent) Stats() Stats {
 	s := Stats{
 		Running:      make(map[fsm.OrderKind]int),
 		Unreported:   a.outbox.count(),
-		Journal:      a.journal.size,
+		JournalBytes: a.journal.size,
 		LastAnswerAt: a.newestOrdersAt,
 		StartedAt:    a.startedAt,
 	}

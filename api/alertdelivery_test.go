@@ -67,7 +67,7 @@ func TestEmptyStorageIsNotRead(t *testing.T) {
 	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})
 
 	w.mentions(t, "/v1/files?name=a.txt", `"unavailable":["storage-1"]`, true)
-	got := dispatch.AccessTo(w.view(), "r1", "").Storages
+	got := dispatch.RepositoryAccess(w.view(), "r1", "").Storages
 	if len(got) != 1 || got[0].ID != "n2" {
 		t.Errorf("got the storages %v to read from, want only n2", got)
 	}

@@ -265,7 +265,7 @@ func serverScenes() []scene {
 		}},
 		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)
-			w.Must(t, "plan:sync", &sesamcmd.NoteDrift{
+			w.Must(t, "plan:sync", &sesamcmd.RecordDrift{
 				ID:       "v1",
 				Revision: sesamsync.Revision(w.view().Tables),
 				Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},
@@ -293,9 +293,9 @@ func serverScenes() []scene {
 		{"a task of a SEP sesam server failed", []string{"backup_failed"}, func(t *testing.T, w *testEnv) {
 			w.serve(t, "v1", "sesam-1")
 			w.Must(t, "node:m1", &sesamcmd.ObserveObjects{
-				Server: "v1",
-				Kind:   fsm.ServerTask,
-				Whole:  true,
+				Server:   "v1",
+				Kind:     fsm.ServerTask,
+				Complete: true,
 				Objects: []fsm.Observed{{
 					Name:   "nightly",
 					Parent: "far",

@@ -67,7 +67,7 @@ func TestEnrolmentChoices(t *testing.T) {
 		id := w.enrol(t, "db", body)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)
 		got := ""
-		if task := token.Enrols.Task; task != nil {
+		if task := token.Enrolment.Task; task != nil {
 			got = strings.Join(
 				[]string{
 					task.Name,
@@ -79,7 +79,7 @@ func TestEnrolmentChoices(t *testing.T) {
 				" ")
 		}
 
-		if got != want || token.Enrols.New != nil {
+		if got != want || token.Enrolment.New != nil {
 			t.Errorf("%s: %q", body, got)
 		}
 	}
@@ -133,8 +133,8 @@ func TestEnrolmentOfWholeMachine(t *testing.T) {
 		id := w.enrol(t, "web", `{"zone":"Asia/Tokyo","task":`+task+`}`)["id"].(string)
 		token, _ := w.view().Tokens.Get(id)
 
-		skips := token.Enrols.Task.Source.ExcludeSnapshots
-		zone := token.Enrols.Schedule.Zone
+		skips := token.Enrolment.Task.Source.ExcludeSnapshots
+		zone := token.Enrolment.Schedule.Zone
 		if skips != want || zone != "Asia/Tokyo" {
 			t.Errorf("%s: got %v in %q, want %v in Asia/Tokyo", task, skips, zone, want)
 		}

@@ -10,7 +10,9 @@ import (
 // Entries about refused logins count as refused, although recording them succeeded.
 func TestRefusedLoginsAreFiltered(t *testing.T) {
 	w := newTestEnv(t)
-	w.Must(t, "system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{From: "10.0.0.9", Wrong: 1}}})
+	w.Must(t, "system:login", &clustercmd.RefuseLogins{
+		Tries: []audit.RefusedLogins{{From: "10.0.0.9", WrongPasswords: 1}},
+	})
 
 	for result, want := range map[string]float64{"unauthorized": 1, "ok": 0} {
 		page := w.want(t, 200, "GET", "/v1/events?action=login.refuse&result="+result, "")

@@ -135,7 +135,7 @@ func (w *hiddenEnv) addHiddenData(t *testing.T) {
 		w.clientWithRepository("h-client", "hush-client"),
 		w.clientWithRepository("h-inside", "hush-inside"),
 		w.clientWithRepository("open", "open"),
-		&catalogcmd.CreateClient{ID: "h-sharer", Name: "hush-sharer", Share: "open"},
+		&catalogcmd.CreateClient{ID: "h-sharer", Name: "hush-sharer", SharedRepository: "open"},
 		&catalogcmd.CreateSchedule{
 			ID:   "h-schedule",
 			Name: "hush-schedule",
@@ -228,14 +228,14 @@ func (w *hiddenEnv) addHiddenAgents(t *testing.T) {
 
 func laptopToken(id string, enrols *catalog.Enrolment) *tokencmd.CreateToken {
 	return &tokencmd.CreateToken{
-		ID:     id,
-		Kind:   access.JoinToken,
-		Name:   "agent of hush-laptop",
-		Hash:   pki.HashSecret(id),
-		Roles:  []string{grid.RoleClient},
-		Uses:   1,
-		TTL:    time.Hour,
-		Enrols: enrols,
+		ID:        id,
+		Kind:      access.JoinToken,
+		Name:      "agent of hush-laptop",
+		Hash:      pki.HashSecret(id),
+		Roles:     []string{grid.RoleClient},
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: enrols,
 	}
 }
 

@@ -281,7 +281,7 @@ func hiddenRows(v *fsm.View) map[string]uint64 {
 	}
 
 	for j := range v.Jobs.All() {
-		add(j.Meta, j.Repository, j.Backup, j.Snapshot, j.Wish)
+		add(j.Meta, j.Repository, j.Backup, j.Snapshot, j.RequestedNode)
 	}
 
 	return rows

@@ -29,7 +29,7 @@ func (w *testEnv) host(t testing.TB, id string) {
 	}
 
 	s, _ := v.Servers.Get(id)
-	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: id, Via: &s.Carrier})
+	w.Must(t, "user:admin", &sesamcmd.UpdateServer{ID: id, Via: &s.Monitor})
 }
 
 // pair issues a certificate for a server and installs it.

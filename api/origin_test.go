@@ -23,20 +23,20 @@ func TestListsIncludeServerObjects(t *testing.T) {
 	}
 
 	s, _ := v.Servers.Get("v1")
-	by := "node:" + s.Carrier
+	by := "node:" + s.Monitor
 	w.Must(
 		t,
 		by,
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerClient,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "far-away", Remote: "3"}},
+			Server:   "v1",
+			Kind:     fsm.ServerClient,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "far-away", Remote: "3"}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: "v1",
-			Kind:   fsm.ServerTask,
-			Whole:  true,
+			Server:   "v1",
+			Kind:     fsm.ServerTask,
+			Complete: true,
 			Objects: []fsm.Observed{{
 				Name:      "Backup of it",
 				Parent:    "far-away",
@@ -46,9 +46,9 @@ func TestListsIncludeServerObjects(t *testing.T) {
 			}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: "v1",
-			Kind:   fsm.ServerSchedule,
-			Whole:  true,
+			Server:   "v1",
+			Kind:     fsm.ServerSchedule,
+			Complete: true,
 			Objects: []fsm.Observed{
 				{
 					Name:     "EVENING",
@@ -65,10 +65,10 @@ func TestListsIncludeServerObjects(t *testing.T) {
 			},
 		},
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerGroup,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}},
+			Server:   "v1",
+			Kind:     fsm.ServerGroup,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "Tape", Facts: fsm.Facts{Enabled: true}}},
 		},
 	)
 
@@ -186,9 +186,9 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	}
 
 	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
-		Server: "v1",
-		Kind:   fsm.ServerUser,
-		Whole:  true,
+		Server:   "v1",
+		Kind:     fsm.ServerUser,
+		Complete: true,
 		Objects: []fsm.Observed{
 			has("ada", "Ada Lovelace", true, "OPERATOR"),
 			has("bob", "", true),
@@ -221,7 +221,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 	}
 
 	s, _ := v.Servers.Get("v1")
-	by := "node:" + s.Carrier
+	by := "node:" + s.Monitor
 	at := func(minute int) fsm.Time { return fsm.At(time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)) }
 	result := func(id, state string, minute int) fsm.Observed {
 		return fsm.Observed{
@@ -239,37 +239,37 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t,
 		by,
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerClient,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "far-away"}, {Name: "c1"}},
+			Server:   "v1",
+			Kind:     fsm.ServerClient,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "far-away"}, {Name: "c1"}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: "v1",
-			Kind:   fsm.ServerTask,
-			Whole:  true,
+			Server:   "v1",
+			Kind:     fsm.ServerTask,
+			Complete: true,
 			Objects: []fsm.Observed{{Name: "far", Parent: "far-away", Facts: fsm.Facts{Enabled: true}},
 				{Name: "near", Parent: "c1"}, {Name: "files", Parent: "c1"}, {Name: "both"}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerDatastore,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "Disk"}},
+			Server:   "v1",
+			Kind:     fsm.ServerDatastore,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "Disk"}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerResult,
-			Whole:   true,
-			Objects: []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)},
+			Server:   "v1",
+			Kind:     fsm.ServerResult,
+			Complete: true,
+			Objects:  []fsm.Observed{result("SV1", "succeeded", 1), result("SV2", "failed", 2)},
 		},
 	)
 
 	w.Must(t, "node:"+carrierOf(t, w, "v2"), &sesamcmd.ObserveObjects{
-		Server:  "v2",
-		Kind:    fsm.ServerTask,
-		Whole:   true,
-		Objects: []fsm.Observed{{Name: "both"}},
+		Server:   "v2",
+		Kind:     fsm.ServerTask,
+		Complete: true,
+		Objects:  []fsm.Observed{{Name: "both"}},
 	})
 
 	made := w.want(t, 201, "POST", "/v1/backups", `{"task":"far","level":"incremental"}`)
@@ -298,7 +298,7 @@ func TestBackupsIncludeThoseOfServers(t *testing.T) {
 		t.Errorf("a task that the cluster has, too: %+v", p)
 	}
 
-	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Carrier})
+	w.Must(t, "plan:sync", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: s.Monitor})
 	w.Must(t, by, &jobcmd.StartJob{ID: id, Attempt: 1},
 		&sesamcmd.ObserveObjects{
 			Server:  "v1",
@@ -399,7 +399,7 @@ func carrierOf(t *testing.T, w *testEnv, server string) string {
 	}
 
 	s, _ := v.Servers.Get(server)
-	return s.Carrier
+	return s.Monitor
 }
 
 // A user or group of several servers is listed once, and the filter finds it by each of them.
@@ -410,18 +410,18 @@ func TestOriginsOfUsersAndGroups(t *testing.T) {
 		s, _ := w.view().Servers.Get(server)
 		w.Must(
 			t,
-			"node:"+s.Carrier,
+			"node:"+s.Monitor,
 			&sesamcmd.ObserveObjects{
-				Server:  server,
-				Kind:    fsm.ServerGroup,
-				Whole:   true,
-				Objects: []fsm.Observed{{Name: "Both"}},
+				Server:   server,
+				Kind:     fsm.ServerGroup,
+				Complete: true,
+				Objects:  []fsm.Observed{{Name: "Both"}},
 			},
 			&sesamcmd.ObserveObjects{
-				Server:  server,
-				Kind:    fsm.ServerUser,
-				Whole:   true,
-				Objects: []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}},
+				Server:   server,
+				Kind:     fsm.ServerUser,
+				Complete: true,
+				Objects:  []fsm.Observed{{Name: "both", Facts: fsm.Facts{Groups: []string{"Both"}}}, {Name: "ada"}},
 			},
 		)
 	}

@@ -45,10 +45,10 @@ func TestPagesIncludeServerObjects(t *testing.T) {
 	}
 
 	w.Must(t, "node:"+carrierOf(t, w, "v1"), &sesamcmd.ObserveObjects{
-		Server:  "v1",
-		Kind:    fsm.ServerResult,
-		Whole:   true,
-		Objects: results,
+		Server:   "v1",
+		Kind:     fsm.ServerResult,
+		Complete: true,
+		Objects:  results,
 	})
 
 	for _, sort := range []string{"-created_at", "status"} {

@@ -108,10 +108,10 @@ func TestStatsMatchLists(t *testing.T) {
 		fsm.ServerResult: results,
 	} {
 		w.Must(t, by, &sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    kind,
-			Whole:   true,
-			Objects: objects,
+			Server:   "v1",
+			Kind:     kind,
+			Complete: true,
+			Objects:  objects,
 		})
 	}
 

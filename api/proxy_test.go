@@ -190,7 +190,7 @@ func TestUpgradedConnectionsEndWithTheRight(t *testing.T) {
 		if who == "logged-out" {
 			secret, by = w.login(t, who, adminPassword), "user:"+who
 		}
-		token, _, err := tokencmd.Bearer(w.State.Now(), pki.HashSecret(secret), fsm.At(w.Clock()))
+		token, _, err := tokencmd.Authenticate(w.State.Now(), pki.HashSecret(secret), fsm.At(w.Clock()))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -40,8 +40,8 @@ func TestRestoreOfSeveralPaths(t *testing.T) {
 		got := j.Restore
 		got.At = 0
 		a, b := mustJSON(t, got), mustJSON(t, want)
-		if a != b || j.Wish != "n1" {
-			t.Errorf("%s: %s on %s, want %s", body, a, j.Wish, b)
+		if a != b || j.RequestedNode != "n1" {
+			t.Errorf("%s: %s on %s, want %s", body, a, j.RequestedNode, b)
 		}
 
 		if (shown.Note != "") != want.DryRun ||

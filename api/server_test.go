@@ -45,7 +45,7 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 		Fingerprint: aFingerprint,
 	})
 
-	w.Must(t, "plan:sync", &sesamcmd.CarryServer{ID: id, To: manager.ID})
+	w.Must(t, "plan:sync", &sesamcmd.AssignMonitor{ID: id, To: manager.ID})
 	w.Must(
 		t,
 		"node:"+manager.ID,
@@ -55,9 +55,9 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 			Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: id,
-			Kind:   fsm.ServerUser,
-			Whole:  true,
+			Server:   id,
+			Kind:     fsm.ServerUser,
+			Complete: true,
 			Objects: []fsm.Observed{
 				{
 					Name:   "ada",
@@ -74,9 +74,9 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 			},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: id,
-			Kind:   fsm.ServerTask,
-			Whole:  true,
+			Server:   id,
+			Kind:     fsm.ServerTask,
+			Complete: true,
 			Objects: []fsm.Observed{{
 				Name:   "nightly",
 				Parent: "far",
@@ -254,7 +254,7 @@ func TestServersInMaintenanceAreQuiet(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.Must(t, "plan:sync", &sesamcmd.NoteDrift{
+	w.Must(t, "plan:sync", &sesamcmd.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(v.Tables),
 		Drift:    []fsm.Step{{Do: fsm.DisableStep, Kind: fsm.ServerUser, Name: "local"}},

@@ -67,10 +67,10 @@ func (n *Node) exchangeAddresses(ctx context.Context) {
 		}
 
 		alone := len(others) == 0 && n.leaderID() == ""
-		shouldSearch := n.cfg.Find != nil && (anyMissing || alone)
+		shouldSearch := n.cfg.FindManagers != nil && (anyMissing || alone)
 		if shouldSearch && times.tryBegin("") {
 			calls.Go(func() {
-				n.searchManagers(ctx, n.cfg.Find(ctx))
+				n.searchManagers(ctx, n.cfg.FindManagers(ctx))
 				times.end("", true)
 			})
 		}

@@ -54,7 +54,7 @@ func (n *Node) Report(ctx context.Context, node string, cmd fsm.Command) error {
 		return nil
 	}
 
-	machine.Reduce(v, cmd)
+	machine.ClearNewerFields(v, cmd)
 	_, err := n.Apply(ctx, "node:"+node, cmd)
 	return err
 }
@@ -75,15 +75,15 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		var leaderErr *rpc.LeaderError
 		if !errors.As(err, &leaderErr) {
 			if unknown && fsm.CodeOf(err).NotDone() {
-				return result, (&rpc.LeaderError{Cause: err, Unknown: true}).AsFSMError()
+				return result, (&rpc.LeaderError{Cause: err, OutcomeUnknown: true}).AsFSMError()
 			}
 			return result, err
 		}
 
-		unknown = unknown || leaderErr.Unknown
+		unknown = unknown || leaderErr.OutcomeUnknown
 		if noMajority := n.noMajority(); noMajority != nil {
 			if unknown {
-				return result, (&rpc.LeaderError{Cause: noMajority, Unknown: true}).AsFSMError()
+				return result, (&rpc.LeaderError{Cause: noMajority, OutcomeUnknown: true}).AsFSMError()
 			}
 			return result, noMajority
 		}
@@ -94,7 +94,7 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 		}
 
 		if ctx.Err() != nil || n.closed() || !repeatable {
-			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, Unknown: unknown}).AsFSMError()
+			return fsm.Result{}, (&rpc.LeaderError{Cause: leaderErr.Cause, OutcomeUnknown: unknown}).AsFSMError()
 		}
 	}
 }
@@ -213,7 +213,7 @@ func (n *Node) checkEntry(e fsm.Entry) error {
 	if err := n.store.CheckSpace(); err != nil {
 		return err
 	}
-	if !machine.Known(e.Kind) {
+	if !machine.IsKnownKind(e.Kind) {
 		return fsm.Errorf(fsm.Invalid, "the leader does not know changes of kind %q; upgrade it", e.Kind)
 	}
 
@@ -223,11 +223,11 @@ func (n *Node) checkEntry(e fsm.Entry) error {
 	}
 
 	v := n.state.Now()
-	if err := machine.Permits(v, cmd); err != nil {
+	if err := machine.CheckVersion(v, cmd); err != nil {
 		return err
 	}
 
-	return machine.CheckName(v, cmd)
+	return machine.CheckLookalikeName(v, cmd)
 }
 
 func checkSize(e fsm.Entry) error {

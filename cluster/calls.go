@@ -171,12 +171,12 @@ func (n *Node) runOnLeader(ctx context.Context, path string, in, out any, local 
 		}
 
 		noMajority := n.noMajority()
-		if noMajority != nil && !leaderErr.Unknown {
+		if noMajority != nil && !leaderErr.OutcomeUnknown {
 			return noMajority
 		}
 
 		waitUntil(ctx, changed, time.Now().Add(retry.Next()))
-		if leaderErr.Unknown || ctx.Err() != nil || n.closed() {
+		if leaderErr.OutcomeUnknown || ctx.Err() != nil || n.closed() {
 			return leaderErr.AsFSMError()
 		}
 	}

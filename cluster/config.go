@@ -29,18 +29,18 @@ type Config struct {
 	Seeds           []string // gossip addresses for the first contact; the state contains the others
 
 	Managers []fsm.Peer // the other managers and their addresses when this member last stopped
-	// Find returns addresses of members' ports where missing managers may be. It may take a
+	// FindManagers returns addresses of members' ports where missing managers may be. It may take a
 	// few seconds. nil disables the search.
-	Find func(ctx context.Context) []string
+	FindManagers func(ctx context.Context) []string
 
 	Key      pki.Key     // decrypts sealed values
 	Identity *pki.Holder // certificate and key of the member
 
-	LogStore string // [raftstore.WAL] or [raftstore.Bolt]
-	Reserve  int64  // bytes to keep free; with less free space, changes are refused
+	LogStore    string // [raftstore.WAL] or [raftstore.Bolt]
+	DiskReserve int64  // bytes to keep free; with less free space, changes are refused
 
-	Heartbeat time.Duration // a follower without a message from the leader for so long starts an election
-	Election  time.Duration // a candidate without a majority starts another election after so long
+	HeartbeatTimeout time.Duration // a follower without a message from the leader for so long starts an election
+	ElectionTimeout  time.Duration // a candidate without a majority starts another election after so long
 	// LeaderLease is how long a leader may go without a majority before it steps down. Reads do not
 	// rely on it, and short leases end leaderships needlessly on busy machines.
 	LeaderLease time.Duration
@@ -63,20 +63,20 @@ type Config struct {
 
 	Network network.Network // zero value: the network of the operating system
 
-	// Free measures the file system of a directory. Tests replace it.
-	Free func(dir string) (raftstore.Space, error)
-	// Fault is called before each access to the log and the vote. If it returns an error, the
+	// MeasureSpace measures the file system of a directory. Tests replace it.
+	MeasureSpace func(dir string) (raftstore.Space, error)
+	// InjectFault is called before each access to the log and the vote. If it returns an error, the
 	// access fails with it. It is for tests only and may be nil.
-	Fault func(op string) error
+	InjectFault func(op string) error
 }
 
 // DefaultConfig returns the settings for a local network.
 func DefaultConfig() Config {
 	return Config{
 		LogStore:          raftstore.WAL,
-		Reserve:           raftstore.DefaultReserve,
-		Heartbeat:         300 * time.Millisecond,
-		Election:          300 * time.Millisecond,
+		DiskReserve:       raftstore.DefaultReserve,
+		HeartbeatTimeout:  300 * time.Millisecond,
+		ElectionTimeout:   300 * time.Millisecond,
 		LeaderLease:       300 * time.Millisecond,
 		StableFor:         10 * time.Second,
 		NodeTimeout:       9 * time.Second,
@@ -86,7 +86,7 @@ func DefaultConfig() Config {
 		SnapshotBytes:     64 << 20,
 		TrailingLogs:      10240,
 		Tasks:             make(map[string]Task),
-		Free:              raftstore.MeasureSpace,
+		MeasureSpace:      raftstore.MeasureSpace,
 	}
 }
 
@@ -115,15 +115,20 @@ func (c Config) Validate() error {
 		need(err == nil, "address to listen on: %v", err)
 	}
 
-	need(c.Heartbeat >= 5*time.Millisecond && c.Election >= 5*time.Millisecond && c.LeaderLease >= 5*time.Millisecond,
+	need(
+		c.HeartbeatTimeout >= 5*time.Millisecond &&
+			c.ElectionTimeout >= 5*time.Millisecond &&
+			c.LeaderLease >= 5*time.Millisecond,
 		"heartbeat, election and lease must be at least 5ms")
-	need(c.LeaderLease <= c.Heartbeat, "the leader's lease %v is longer than the heartbeat %v",
-		c.LeaderLease, c.Heartbeat)
-	need(c.Election >= c.Heartbeat, "the election timeout %v is shorter than the heartbeat %v", c.Election, c.Heartbeat)
+
+	need(c.LeaderLease <= c.HeartbeatTimeout, "the leader's lease %v is longer than the heartbeat %v",
+		c.LeaderLease, c.HeartbeatTimeout)
+	need(c.ElectionTimeout >= c.HeartbeatTimeout, "the election timeout %v is shorter than the heartbeat %v",
+		c.ElectionTimeout, c.HeartbeatTimeout)
 	need(c.NodeTimeout > 0 && c.StableFor >= 0 && c.Timeout > 0, "timeouts must be positive")
 	need(c.SnapshotBytes > 0, "the bytes after which a snapshot is due must be positive")
-	need(c.Reserve >= 0, "the disk reserve must not be negative")
-	need(c.Free != nil, "the function that measures free space is missing")
+	need(c.DiskReserve >= 0, "the disk reserve must not be negative")
+	need(c.MeasureSpace != nil, "the function that measures free space is missing")
 
 	return errors.Join(errs...)
 }

@@ -88,7 +88,7 @@ func (n *Node) sendBatch(
 		err = &rpc.LeaderError{
 			Cause: fmt.Errorf("manager %s answered %d of %d entries",
 				leader, len(response.Outcomes), len(batch)),
-			Unknown: true,
+			OutcomeUnknown: true,
 		}
 	}
 

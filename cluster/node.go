@@ -139,9 +139,9 @@ func (n *Node) open() (err error) {
 		Cluster: n.cfg.Cluster,
 		ID:      n.cfg.ID,
 		Log:     n.cfg.LogStore,
-		Reserve: n.cfg.Reserve,
-		Free:    n.cfg.Free,
-		Fault:   n.cfg.Fault,
+		Reserve: n.cfg.DiskReserve,
+		Free:    n.cfg.MeasureSpace,
+		Fault:   n.cfg.InjectFault,
 	}, n.log)
 	if err != nil {
 		return err

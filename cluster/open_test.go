@@ -198,12 +198,12 @@ func TestValidate(t *testing.T) {
 		"gossip key is":   func(c *Config) { c.GossipKeys = nil },
 		"instead of 32":   func(c *Config) { c.GossipKeys = [][]byte{make([]byte, 16)} },
 		"listen on":       func(c *Config) { c.Bind = "nowhere" },
-		"lease":           func(c *Config) { c.LeaderLease = 2 * c.Heartbeat },
-		"election":        func(c *Config) { c.Election = c.Heartbeat / 2 },
+		"lease":           func(c *Config) { c.LeaderLease = 2 * c.HeartbeatTimeout },
+		"election":        func(c *Config) { c.ElectionTimeout = c.HeartbeatTimeout / 2 },
 		"timeouts":        func(c *Config) { c.NodeTimeout = 0 },
-		"disk reserve":    func(c *Config) { c.Reserve = -1 },
-		"free space":      func(c *Config) { c.Free = nil },
-		"at least 5ms":    func(c *Config) { c.Heartbeat = 1 },
+		"disk reserve":    func(c *Config) { c.DiskReserve = -1 },
+		"free space":      func(c *Config) { c.MeasureSpace = nil },
+		"at least 5ms":    func(c *Config) { c.HeartbeatTimeout = 1 },
 		"gossip key 2 ha": func(c *Config) { c.GossipKeys = append(c.GossipKeys, nil) },
 	} {
 		bad := good

@@ -38,8 +38,8 @@ func (n *Node) openRaft() (err error) {
 	n.raftTransport = transport.NewRaft(n.port, n.cfg.ID, n.store.Intercept, log)
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.ID)
-	c.HeartbeatTimeout = n.cfg.Heartbeat
-	c.ElectionTimeout = n.cfg.Election
+	c.HeartbeatTimeout = n.cfg.HeartbeatTimeout
+	c.ElectionTimeout = n.cfg.ElectionTimeout
 	c.LeaderLeaseTimeout = n.cfg.LeaderLease
 	c.CommitTimeout = commitTimeout
 	c.MaxAppendEntries = maxAppendEntries
@@ -72,7 +72,7 @@ func applyError(err error) error {
 	case fsm.CodeOf(err) == fsm.NoRoom:
 		return err
 	default: // leadership lost, shut down or storage failed: other members may have the entry
-		return &rpc.LeaderError{Cause: err, Unknown: true}
+		return &rpc.LeaderError{Cause: err, OutcomeUnknown: true}
 	}
 }
 

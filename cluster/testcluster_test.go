@@ -69,10 +69,10 @@ func (w *testCluster) config(t testing.TB) (Config, grid.Certificate) {
 	cfg.GossipBind = "127.0.0.1:0"
 	cfg.GossipKeys = [][]byte{w.gossip[:]}
 	cfg.Key = w.key
-	cfg.Heartbeat = 50 * time.Millisecond
-	cfg.Election = 50 * time.Millisecond
+	cfg.HeartbeatTimeout = 50 * time.Millisecond
+	cfg.ElectionTimeout = 50 * time.Millisecond
 	cfg.LeaderLease = 50 * time.Millisecond
-	cfg.Reserve = 0
+	cfg.DiskReserve = 0
 	var cert grid.Certificate
 
 	cfg.Identity, cert = w.holder(t, pki.Manager, cfg.ID, grid.RoleManager)

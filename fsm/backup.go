@@ -95,11 +95,11 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 		switch {
 		case !known || !n.Up():
 			return t.NodeName(id) + " is not online"
-		case !copied || !t.HasCompleteCopy(r, id) || c.Heal != "":
+		case !copied || !t.HasCompleteCopy(r, id) || c.RefillFrom != "":
 			return "the copy on " + n.Name + " is not complete"
-		case c.Lost > 0 || c.Differ > 0 || c.Suspect || u.Lost > 0:
+		case c.Lost > 0 || c.DifferingBlobs > 0 || c.Suspect || u.Lost > 0:
 			return "the copy on " + n.Name + " is damaged"
-		case u.Blobs == 0 || u.Reported <= t.ReplacedAtIndex():
+		case u.Blobs == 0 || u.ReportIndex <= t.ReplacedAtIndex():
 			return n.Name + " has not reported data of the repository yet"
 		}
 	}
@@ -127,7 +127,7 @@ func (t *Tables) TaskZone(task *catalog.Task) string {
 // HasWriter reports whether a backup, or a job that needs no lease, is writing to the repository.
 func (t *Tables) HasWriter(r *catalog.Repository) bool {
 	for j := range t.Jobs.By("open", r.ID) {
-		if j.Kind.Writes() && !j.Kind.Maintains() && j.Status.Live() {
+		if j.Kind.Writes() && !j.Kind.NeedsLease() && j.Status.Live() {
 			return true
 		}
 	}

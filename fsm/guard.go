@@ -104,7 +104,7 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 	case *catalog.Assignment:
 		return t.guardsOfClient(r.ID)
 	case *access.ACL:
-		return t.Guards(audit.Object{Noun: r.Noun, ID: r.Object})
+		return t.GuardsOfObject(audit.Object{Noun: r.Noun, ID: r.Object})
 	case *access.Approval:
 		return t.guardsOfMentioned(r.Object)
 	case *audit.Event:
@@ -141,7 +141,7 @@ func (t *Tables) remoteObjectOf(row any) (*sesamstate.RemoteObject, bool) {
 func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 	named := func(name string) []audit.Object {
 		if o, err := t.ObjectOfServerACL(name); err == nil {
-			return t.Guards(o)
+			return t.GuardsOfObject(o)
 		}
 		return nil
 	}
@@ -181,9 +181,9 @@ func guardedNouns() []string {
 	return []string{"acl", "approval", "assignment", "backup", "client", "job", "repository", "schedule", "task"}
 }
 
-// Guards returns the objects whose access lists apply to an object that may have one
+// GuardsOfObject returns the objects whose access lists apply to an object that may have one
 // itself.
-func (t *Tables) Guards(o audit.Object) []audit.Object {
+func (t *Tables) GuardsOfObject(o audit.Object) []audit.Object {
 	switch o.Noun {
 	case catalog.ClientSchema.Name:
 		return t.guardsOfClient(o.ID)
@@ -225,8 +225,8 @@ func (t *Tables) clientsOfRepository(repository string) (all []audit.Object) {
 	return all
 }
 
-// GuardsWithin returns the objects whose access lists apply to all data in a repository.
-func (t *Tables) GuardsWithin(repository string) []audit.Object {
+// GuardsOfAllData returns the objects whose access lists apply to all data in a repository.
+func (t *Tables) GuardsOfAllData(repository string) []audit.Object {
 	return append(t.clientsOfRepository(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
 }
 
@@ -238,7 +238,7 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 		return t.GuardsOf(b)
 	}
 	if j.Backup != "" || j.Snapshot != "" { // of one client, which is not known
-		return t.GuardsWithin(j.Repository)
+		return t.GuardsOfAllData(j.Repository)
 	}
 
 	return t.guardsOfRepository(j.Repository)
@@ -251,7 +251,7 @@ func (t *Tables) guardsOfMentioned(o audit.Object) []audit.Object {
 	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
 		found, err := t.NamedObject(o.Noun, o.ID)
 		if err == nil && found.ID == o.ID {
-			return t.Guards(o)
+			return t.GuardsOfObject(o)
 		}
 	case catalog.BackupSchema.Name:
 		if b, ok := t.Backups.Get(o.ID); ok {

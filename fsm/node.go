@@ -11,11 +11,11 @@ import (
 // NodeName returns the name of a node, also of a removed one.
 func (t *Tables) NodeName(id string) string { return audit.NameOf(t.Tombstones, t.Nodes, id) }
 
-// OnlyCopies returns the repositories with data of which no other online storage has a
+// RepositoriesOnlyOn returns the repositories with data of which no other online storage has a
 // complete copy.
-func (t *Tables) OnlyCopies(n *grid.Node) (only []*catalog.Repository) {
+func (t *Tables) RepositoriesOnlyOn(n *grid.Node) (only []*catalog.Repository) {
 	for r := range t.Repositories.By("storage", n.ID) {
-		if !r.Filled {
+		if !r.HasData {
 			continue
 		}
 		if !t.HasCompleteCopy(r, n.ID) && !t.HasCopy(r, n.ID) {

@@ -40,11 +40,11 @@ const workFactor = 18
 // CheckPassphrase returns an error if a passphrase is short or easy to guess. Somebody who
 // finds a kit can try passphrases for years.
 func CheckPassphrase(passphrase string) error {
-	if n := utf8.RuneCountInString(passphrase); n < pki.MinPassword {
+	if n := utf8.RuneCountInString(passphrase); n < pki.MinPasswordLength {
 		return fmt.Errorf("the passphrase has %d characters, at least %d are needed; take several words",
-			n, pki.MinPassword)
+			n, pki.MinPasswordLength)
 	}
-	if err := pki.CheckPolicy(passphrase, ""); err != nil {
+	if err := pki.CheckPasswordPolicy(passphrase, ""); err != nil {
 		return fmt.Errorf("the passphrase is too easy to guess: %w", err)
 	}
 

@@ -10,10 +10,10 @@ import (
 	"bcm/fsm/receiver"
 )
 
-// Addresses extracts the bare e-mail addresses from user input. An entry may contain display names,
-// spaces or several addresses. It keeps an entry that it can't read, which [Target.RedactedURL]
-// then refuses.
-func Addresses(entries []string) (all []string) {
+// ParseAddresses extracts the bare e-mail addresses from user input. An entry may contain display
+// names, spaces or several addresses. It keeps an entry that it can't read, which
+// [Target.RedactedURL] then refuses.
+func ParseAddresses(entries []string) (all []string) {
 	for _, entry := range entries {
 		list, err := mail.ParseAddressList(entry)
 		if err != nil {

@@ -217,7 +217,7 @@ func sizeOf(alerts ...alerting.NotifiedAlert) (size int) {
 func unsentAlerts(v *fsm.View, r *alerting.Receiver, stable []Alert, now time.Time) (unsent []alerting.NotifiedAlert) {
 	for _, a := range stable {
 		known, ok := v.KnownAlerts.Get(a.ID)
-		suppressed := ok && (known.Silent(fsm.At(now)) || slices.Contains(known.Told, r.ID))
+		suppressed := ok && (known.IsSilenced(fsm.At(now)) || slices.Contains(known.QueuedFor, r.ID))
 		if !matchesRule(&r.Rule, &a) || suppressed {
 			continue
 		}
@@ -239,7 +239,7 @@ func resolvedAlerts(v *fsm.View, r *alerting.Receiver, ended []string) (solved [
 	known := make(map[string]*alerting.KnownAlert)
 	for _, id := range ended {
 		a, ok := v.KnownAlerts.Get(id)
-		if ok && slices.Contains(a.Told, r.ID) {
+		if ok && slices.Contains(a.QueuedFor, r.ID) {
 			known[id] = a
 		}
 	}
@@ -256,8 +256,8 @@ func resolvedAlerts(v *fsm.View, r *alerting.Receiver, ended []string) (solved [
 				continue
 			}
 
-			reachedSome := partial.Is(n.Error) && n.CreatedAt >= k.CreatedAt
-			if reachedSome || slices.Contains(k.Got, r.ID) {
+			reachedSome := partial.IsPartial(n.Error) && n.CreatedAt >= k.CreatedAt
+			if reachedSome || slices.Contains(k.DeliveredTo, r.ID) {
 				notified[a.ID] = a
 			}
 		}

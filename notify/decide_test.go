@@ -144,7 +144,7 @@ func TestMissingLeaderIsReported(t *testing.T) {
 		defer cancel()
 
 		for _, reporter := range []bool{true, false} {
-			quorum := func() Quorum { return Quorum{HasLeader: !leaderless.Load(), Reporter: reporter} }
+			quorum := func() Quorum { return Quorum{HasLeader: !leaderless.Load(), IsReporter: reporter} }
 			running.Go(func() { g.notifier().WatchLeader(ctx, quorum) })
 		}
 

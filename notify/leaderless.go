@@ -16,9 +16,9 @@ import (
 
 // Quorum is the group of managers as one of them sees it.
 type Quorum struct {
-	Manager   string // name of this manager
-	HasLeader bool
-	Reporter  bool // of the managers that reach each other, this one sends the alert
+	Manager    string // name of this manager
+	HasLeader  bool
+	IsReporter bool // of the managers that reach each other, this one sends the alert
 }
 
 // leaderlessRetryPause is the initial pause of a delivery without a leader. Each failure doubles
@@ -57,7 +57,7 @@ func (n *Notifier) WatchLeader(ctx context.Context, quorum func() Quorum) {
 		}
 
 		waited += n.cfg.Timing.CheckEvery
-		if solved != nil || !q.Reporter || waited < max(n.cfg.Timing.Delay, rebootTime) {
+		if solved != nil || !q.IsReporter || waited < max(n.cfg.Timing.Delay, rebootTime) {
 			continue
 		}
 

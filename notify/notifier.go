@@ -157,8 +157,8 @@ func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*no
 func isBeingDelivered(v *fsm.View, alert string, busy map[string]bool) bool {
 	known, ok := v.KnownAlerts.Get(alert)
 
-	return ok && slices.ContainsFunc(known.Told, func(id string) bool {
-		return busy[id] && !slices.Contains(known.Got, id)
+	return ok && slices.ContainsFunc(known.QueuedFor, func(id string) bool {
+		return busy[id] && !slices.Contains(known.DeliveredTo, id)
 	})
 }
 

@@ -44,7 +44,7 @@ func TestSign(t *testing.T) {
 			id,
 			[]string{"Grid.example", "10.0.0.1", "::1", "grid.example"},
 			now,
-			ManagerLife,
+			ManagerLifetime,
 		))
 
 		return must[*x509.Certificate](t)(x509.ParseCertificate(must[[]byte](t)(decodeOnePEM(certPEM, pemCert))))
@@ -61,7 +61,7 @@ func TestSign(t *testing.T) {
 	if got := fmt.Sprint(cert.IPAddresses); got != "[10.0.0.1 ::1]" {
 		t.Errorf("IP addresses %s", got)
 	}
-	if !cert.NotBefore.Equal(now.Add(-Backdate)) || !cert.NotAfter.Equal(now.Add(ManagerLife)) {
+	if !cert.NotBefore.Equal(now.Add(-Backdate)) || !cert.NotAfter.Equal(now.Add(ManagerLifetime)) {
 		t.Errorf("valid from %v to %v", cert.NotBefore, cert.NotAfter)
 	}
 	if cert.IsCA || !key.PublicKey.Equal(cert.PublicKey) {
@@ -110,7 +110,7 @@ func TestSignRefusesRequests(t *testing.T) {
 		"garbage":         pem.EncodeToMemory(&pem.Block{Type: pemCSR, Bytes: []byte("x")}),
 	} {
 		t.Run(name, func(t *testing.T) {
-			cert, err := ca.Sign(csr, Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil, time.Now(), AgentLife)
+			cert, err := ca.Sign(csr, Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil, time.Now(), AgentLifetime)
 			if !errors.Is(err, ErrKey) || cert != nil {
 				t.Errorf("signed %d bytes, error %v", len(cert), err)
 			}
@@ -152,7 +152,7 @@ func TestSignRefusesNames(t *testing.T) {
 		"host too long":         {Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, strings.Repeat("a.", 127) + "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cert, err := ca.Sign(csr, c.id, []string{c.host}, time.Now(), AgentLife)
+			cert, err := ca.Sign(csr, c.id, []string{c.host}, time.Now(), AgentLifetime)
 			if !errors.Is(err, ErrIdentity) || cert != nil {
 				t.Errorf("signed %d bytes, error %v", len(cert), err)
 			}
@@ -170,8 +170,8 @@ func TestSignRefusesTimes(t *testing.T) {
 	}{
 		"no life":                 {now, 0},
 		"negative life":           {now, -time.Second},
-		"authority expired":       {now.Add(caLifetime), AgentLife},
-		"authority not yet valid": {now.Add(-2 * Backdate), AgentLife},
+		"authority expired":       {now.Add(caLifetime), AgentLifetime},
+		"authority not yet valid": {now.Add(-2 * Backdate), AgentLifetime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cert, err := ca.Sign(csr, Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil, c.now, c.life)
@@ -187,7 +187,7 @@ func TestCertificateEndsWithItsAuthority(t *testing.T) {
 	ca := must[*CA](t)(NewCA("c1", now))
 	key := must[[]byte](t)(NewKey())
 	cert := must[[]byte](t)(ca.Sign(must[[]byte](t)(NewCSR(key)), Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil,
-		now.Add(caLifetime-time.Hour), AgentLife))
+		now.Add(caLifetime-time.Hour), AgentLifetime))
 
 	var h Holder
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {

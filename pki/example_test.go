@@ -93,7 +93,7 @@ func admit(ca *pki.CA, id pki.Identity, now time.Time) (*pki.Holder, error) {
 		return nil, err
 	}
 
-	cert, err := ca.Sign(csr, id, nil, now, pki.AgentLife)
+	cert, err := ca.Sign(csr, id, nil, now, pki.AgentLifetime)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func renew(t testing.TB, h *Holder, ca *CA, id Identity, at time.Time) {
 	t.Helper()
 	key := must[[]byte](t)(NewKey())
 	csr := must[[]byte](t)(NewCSR(key))
-	cert := must[[]byte](t)(ca.Sign(csr, id, []string{"grid.example", "127.0.0.1"}, at, AgentLife))
+	cert := must[[]byte](t)(ca.Sign(csr, id, []string{"grid.example", "127.0.0.1"}, at, AgentLifetime))
 	if err := h.Set(cert, key, ca.CertPEM()); err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func forge(
 	key := must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	template := &x509.Certificate{
 		NotBefore:             time.Now().Add(-Backdate),
-		NotAfter:              time.Now().Add(AgentLife),
+		NotAfter:              time.Now().Add(AgentLifetime),
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,

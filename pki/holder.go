@@ -210,7 +210,7 @@ func nearestValidTime(leaf *x509.Certificate) time.Time {
 func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 	cfg := &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		ServerName: MemberName,
+		ServerName: MemberServerName,
 		// The identity is the URI, not the host name; VerifyConnection verifies.
 		InsecureSkipVerify: true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -238,20 +238,20 @@ func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 	return cfg
 }
 
-// MemberName is the server name that members request from each other. A port with several
+// MemberServerName is the server name that members request from each other. A port with several
 // certificates then shows the node's own.
-const MemberName = "member.bcm.internal"
+const MemberServerName = "member.bcm.internal"
 
-// HTTPSTLS returns the configuration of the port for people and joining nodes: TLS 1.2 or
+// HTTPSConfig returns the configuration of the port for people and joining nodes: TLS 1.2 or
 // newer, no client certificate, HTTP/2 or HTTP/1.1. It sends the bundle after the certificate,
 // which [PinnedTLS] needs. selectCert selects the certificate for the requested server name, except
 // for [MemberServerName]. If selectCert is nil or returns nil, the node's own certificate is used.
-func (h *Holder) HTTPSTLS(selectCert func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
+func (h *Holder) HTTPSConfig(selectCert func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if selectCert != nil && hello.ServerName != MemberName {
+			if selectCert != nil && hello.ServerName != MemberServerName {
 				if cert := selectCert(hello); cert != nil {
 					return cert, nil
 				}

@@ -17,9 +17,9 @@ import (
 	"time"
 )
 
-// HTTPSLife is how long an HTTPS certificate from the cluster's authority is valid. It is long
+// HTTPSLifetime is how long an HTTPS certificate from the cluster's authority is valid. It is long
 // enough for a server to outlast an outage of the cluster.
-const HTTPSLife = 90 * 24 * time.Hour
+const HTTPSLifetime = 90 * 24 * time.Hour
 
 var (
 	// ErrChain is wrapped when a certificate chain is unsuitable for HTTPS. The text says what

@@ -21,7 +21,7 @@ import (
 // names, and for no connection as a member.
 func TestNewPair(t *testing.T) {
 	ca := newCA(t, "c1")
-	p := must[Pair](t)(ca.NewPair([]string{"Sesam-1.example", "10.0.0.7"}, time.Now(), HTTPSLife))
+	p := must[Pair](t)(ca.NewPair([]string{"Sesam-1.example", "10.0.0.7"}, time.Now(), HTTPSLifetime))
 	cert := must[tls.Certificate](t)(tls.X509KeyPair(p.CertPEM, p.KeyPEM()))
 	roots := poolOf(ca.bundle)
 	for _, host := range []string{"sesam-1.example", "10.0.0.7"} {
@@ -63,12 +63,12 @@ func TestNewPair(t *testing.T) {
 	}
 
 	for _, hosts := range [][]string{nil, {"*.example"}, {"a b"}} {
-		if _, err := ca.NewPair(hosts, time.Now(), HTTPSLife); !errors.Is(err, ErrIdentity) {
+		if _, err := ca.NewPair(hosts, time.Now(), HTTPSLifetime); !errors.Is(err, ErrIdentity) {
 			t.Errorf("%q: %v", hosts, err)
 		}
 	}
 
-	if _, err := ca.NewPair([]string{"x"}, time.Now().AddDate(20, 0, 0), HTTPSLife); !errors.Is(err, ErrKey) {
+	if _, err := ca.NewPair([]string{"x"}, time.Now().AddDate(20, 0, 0), HTTPSLifetime); !errors.Is(err, ErrKey) {
 		t.Errorf("after the end of the authority: %v", err)
 	}
 }

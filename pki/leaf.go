@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// AgentLife is how long an agent's certificate is valid. It is short because an agent that
+	// AgentLifetime is how long an agent's certificate is valid. It is short because an agent that
 	// no manager can reach is excluded by not renewing its certificate.
-	AgentLife = 24 * time.Hour
-	// ManagerLife is how long a manager's certificate is valid. It is longer, so that managers
+	AgentLifetime = 24 * time.Hour
+	// ManagerLifetime is how long a manager's certificate is valid. It is longer, so that managers
 	// can still connect to each other after a weekend without a majority.
-	ManagerLife = 72 * time.Hour
+	ManagerLifetime = 72 * time.Hour
 	// Backdate is how long before its creation a certificate becomes valid, for nodes whose
 	// clocks are slow.
 	Backdate = 5 * time.Minute

@@ -126,7 +126,7 @@ func TestCheckPolicy(t *testing.T) {
 		"my backup of tuesday":  "ada",
 		"administrator-rosebud": "administrator",
 	} {
-		if err := CheckPolicy(password, user); err != nil {
+		if err := CheckPasswordPolicy(password, user); err != nil {
 			t.Errorf("%q for %q: %v", password, user, err)
 		}
 	}
@@ -152,8 +152,8 @@ func TestCheckPolicy(t *testing.T) {
 		"two rows":              {"asdfghjklzxcvbnm", "ada", "attackers try"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := CheckPolicy(c.password, c.user)
-			if !errors.Is(err, ErrWeak) || !strings.Contains(err.Error(), c.says) {
+			err := CheckPasswordPolicy(c.password, c.user)
+			if !errors.Is(err, ErrWeakPassword) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%q: %v, want %q", c.password, err, c.says)
 			}
 		})

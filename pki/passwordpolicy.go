@@ -7,12 +7,12 @@ import (
 	"unicode/utf8"
 )
 
-// ErrWeak is wrapped when a password is refused. The text tells the user why.
-var ErrWeak = errors.New("password refused")
+// ErrWeakPassword is wrapped when a password is refused. The text tells the user why.
+var ErrWeakPassword = errors.New("password refused")
 
 const (
-	// MinPassword is the minimum length of a password, in characters.
-	MinPassword = 12
+	// MinPasswordLength is the minimum length of a password, in characters.
+	MinPasswordLength = 12
 	// maxPasswordBytes is the maximum length of a password, in bytes. It limits the cost of
 	// hashing.
 	maxPasswordBytes = 1024
@@ -26,32 +26,32 @@ const (
 	minDistinct = 5
 )
 
-// CheckPolicy returns an error for passwords that are too short or among the first that
+// CheckPasswordPolicy returns an error for passwords that are too short or among the first that
 // attackers try: a common word with a few characters around it, a row of the keyboard, or the
 // user name. It does not require particular types of characters, since that leads to worse
 // passwords. The error wraps [ErrWeakPassword].
-func CheckPolicy(password, username string) error {
+func CheckPasswordPolicy(password, username string) error {
 	if !utf8.ValidString(password) {
-		return fmt.Errorf("%w: it is not valid UTF-8", ErrWeak)
+		return fmt.Errorf("%w: it is not valid UTF-8", ErrWeakPassword)
 	}
-	if n := utf8.RuneCountInString(password); n < MinPassword {
-		return fmt.Errorf("%w: it has %d characters, at least %d are needed", ErrWeak, n, MinPassword)
+	if n := utf8.RuneCountInString(password); n < MinPasswordLength {
+		return fmt.Errorf("%w: it has %d characters, at least %d are needed", ErrWeakPassword, n, MinPasswordLength)
 	}
 	if len(password) > maxPasswordBytes {
-		return fmt.Errorf("%w: it is longer than %d bytes", ErrWeak, maxPasswordBytes)
+		return fmt.Errorf("%w: it is longer than %d bytes", ErrWeakPassword, maxPasswordBytes)
 	}
 
 	lower := strings.ToLower(password)
 	name := strings.ToLower(strings.TrimSpace(username))
 	if name != "" && strings.Contains(lower, name) &&
 		utf8.RuneCountInString(strings.ReplaceAll(lower, name, "")) < minWithoutName {
-		return fmt.Errorf("%w: it consists mostly of the user name", ErrWeak)
+		return fmt.Errorf("%w: it consists mostly of the user name", ErrWeakPassword)
 	}
 	if countDistinct(lower) < minDistinct {
-		return fmt.Errorf("%w: it repeats too few characters", ErrWeak)
+		return fmt.Errorf("%w: it repeats too few characters", ErrWeakPassword)
 	}
 	if isGuessable(lower) {
-		return fmt.Errorf("%w: it is one of the first that attackers try", ErrWeak)
+		return fmt.Errorf("%w: it is one of the first that attackers try", ErrWeakPassword)
 	}
 
 	return nil

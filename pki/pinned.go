@@ -23,7 +23,7 @@ var ErrPin = errors.New("the server's authority does not match the pin")
 func PinnedTLS(pin string, onBundle func(bundlePEM []byte)) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		ServerName: MemberName,
+		ServerName: MemberServerName,
 		NextProtos: []string{"h2", "http/1.1"},
 		// No authority is known yet; VerifyConnection compares the pin.
 		InsecureSkipVerify: true,

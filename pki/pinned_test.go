@@ -23,7 +23,7 @@ func TestPinned(t *testing.T) {
 				Identity{Cluster: "c1", Kind: Manager, ID: "n1"},
 				nil,
 				time.Now(),
-				ManagerLife,
+				ManagerLifetime,
 			))
 
 			var server Holder
@@ -34,7 +34,7 @@ func TestPinned(t *testing.T) {
 			var got []byte
 			_, atClient := connect(
 				t,
-				server.HTTPSTLS(nil),
+				server.HTTPSConfig(nil),
 				PinnedTLS(must[string](t)(Pin(bundle)), func(b []byte) { got = b }),
 			)
 			if atClient.err != nil || string(got) != string(bundle) {

@@ -33,9 +33,10 @@ func (h *Holder) Sign(text []byte) (signature, certificate []byte, err error) {
 	return signature, current.cert.Leaf.Raw, err
 }
 
-// Signer returns the identity that signed a text. The authority in bundlePEM must have issued the
-// certificate, which must have been valid at the given time. The error wraps [ErrSignature].
-func Signer(bundlePEM, certificate, text, signature []byte, at time.Time) (Identity, error) {
+// VerifySignature returns the identity that signed a text. The authority in bundlePEM must have
+// issued the certificate, which must have been valid at the given time. The error wraps
+// [ErrSignature].
+func VerifySignature(bundlePEM, certificate, text, signature []byte, at time.Time) (Identity, error) {
 	bundle, err := parseBundle(bundlePEM)
 	if err != nil {
 		return Identity{}, fmt.Errorf("%w: %w", ErrSignature, err)

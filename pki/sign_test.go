@@ -45,34 +45,34 @@ func TestSignedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	who, err := Signer(ca.CertPEM(), der, []byte("text"), sig, now)
+	who, err := VerifySignature(ca.CertPEM(), der, []byte("text"), sig, now)
 	if err != nil || who.ID != "n1" {
 		t.Errorf("%+v, %v", who, err)
 	}
 
 	for name, check := range map[string]func() error{
 		"another text": func() error {
-			_, err := Signer(ca.CertPEM(), der, []byte("texts"), sig, now)
+			_, err := VerifySignature(ca.CertPEM(), der, []byte("texts"), sig, now)
 			return err
 		},
 		"another authority": func() error {
-			_, err := Signer(other.CertPEM(), der, []byte("text"), sig, now)
+			_, err := VerifySignature(other.CertPEM(), der, []byte("text"), sig, now)
 			return err
 		},
 		"another time": func() error {
-			_, err := Signer(ca.CertPEM(), der, []byte("text"), sig, now.Add(2*time.Hour))
+			_, err := VerifySignature(ca.CertPEM(), der, []byte("text"), sig, now.Add(2*time.Hour))
 			return err
 		},
 		"no certificate": func() error {
-			_, err := Signer(ca.CertPEM(), nil, []byte("text"), sig, now)
+			_, err := VerifySignature(ca.CertPEM(), nil, []byte("text"), sig, now)
 			return err
 		},
 		"no signature": func() error {
-			_, err := Signer(ca.CertPEM(), der, []byte("text"), nil, now)
+			_, err := VerifySignature(ca.CertPEM(), der, []byte("text"), nil, now)
 			return err
 		},
 		"no authority": func() error {
-			_, err := Signer(nil, der, []byte("text"), sig, now)
+			_, err := VerifySignature(nil, der, []byte("text"), sig, now)
 			return err
 		},
 	} {

@@ -42,7 +42,7 @@ func (c *Confinement) Check(dir string, origin bool) error {
 
 	for _, folder := range c.Folders {
 		permitted, err := resolveLinks(folder)
-		if err == nil && options.Within(resolved, []string{permitted}) {
+		if err == nil && options.IsWithinAny(resolved, []string{permitted}) {
 			return nil
 		}
 	}

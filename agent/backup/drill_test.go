@@ -137,14 +137,14 @@ func TestDrill(t *testing.T) {
 	if r.Job != "j1" || r.Backup != "b1" || r.Node != "n1" || r.Took <= 0 || r.At == 0 {
 		t.Errorf("%+v", r)
 	}
-	who, err := pki.Signer(d.Holder("n1").Bundle(), r.Certificate, r.Signed(), r.Signature, r.At.Time())
+	who, err := pki.VerifySignature(d.Holder("n1").Bundle(), r.Certificate, r.Signed(), r.Signature, r.At.Time())
 	if err != nil || who.ID != "n1" {
 		t.Errorf("signed by %+v, %v", who, err)
 	}
 
 	forged := *r
 	forged.Files = 50
-	_, err = pki.Signer(d.Holder("n1").Bundle(), r.Certificate, forged.Signed(), r.Signature, r.At.Time())
+	_, err = pki.VerifySignature(d.Holder("n1").Bundle(), r.Certificate, forged.Signed(), r.Signature, r.At.Time())
 	if !errors.Is(err, pki.ErrSignature) {
 		t.Errorf("a forged report: %v", err)
 	}

@@ -127,9 +127,9 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Throttle *Throttle
 	// Full makes the backup read all files, including unchanged ones.
 	Full bool
-	// Recheck is the percentage of unchanged files that are read anyway and compared with the
-	// stored data.
-	Recheck float64
+	// RecheckPercent is the percentage of unchanged files that are read anyway and compared with
+	// the stored data.
+	RecheckPercent float64
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.

@@ -6,7 +6,7 @@ import (
 )
 
 // WithNodeName adds the node's name to an error about the node's own disk.
-func OnNode(err error, node string) error {
+func WithNodeName(err error, node string) error {
 	if node == "" || !errors.Is(err, ErrDisk) {
 		return err
 	}

@@ -56,8 +56,8 @@ func (m *Meter) AddUploaded(bytes int64) { m.uploaded.Add(bytes) }
 // CountError counts a file that couldn't be processed.
 func (m *Meter) CountError() { m.errors.Add(1) }
 
-// Total sets the expected number of files and bytes.
-func (m *Meter) Total(files, bytes int64) {
+// SetTotal sets the expected number of files and bytes.
+func (m *Meter) SetTotal(files, bytes int64) {
 	m.totalFiles.Store(files)
 	m.totalBytes.Store(bytes)
 }

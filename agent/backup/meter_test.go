@@ -11,7 +11,7 @@ func TestMeterReportsRegularly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var events []Event
 		m := NewMeter("upload", func(e Event) { events = append(events, e) })
-		m.Total(100, 10_000)
+		m.SetTotal(100, 10_000)
 
 		for range 50 { // every 200 ms two files of 200 bytes in many calls: ten files per second
 			var all sync.WaitGroup
@@ -62,7 +62,7 @@ func TestMeterWithLowEstimate(t *testing.T) {
 	m := &Meter{}
 	m.SetPhase("x")
 	m.SetItem("")
-	m.Total(10, 100)
+	m.SetTotal(10, 100)
 	m.AddDone(12, 300)
 
 	e := m.event()

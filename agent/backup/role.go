@@ -103,7 +103,7 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 
 	repo.Fence = o.Fence
 	out, err := execute(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
-	return out, OnNode(err, r.node)
+	return out, WithNodeName(err, r.node)
 }
 
 // backup runs the task's hooks and makes a backup between them.
@@ -155,15 +155,15 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 	}
 
 	opt := BackupOptions{
-		Client:   o.Client,
-		Task:     o.Task,
-		Run:      o.ID,
-		Attempt:  o.Attempt,
-		Fence:    o.Fence,
-		Full:     o.Level == fsm.Full,
-		Recheck:  r.recheckPercent,
-		Commands: runnerOf(o),
-		Warn:     r.warningLogger(o),
+		Client:         o.Client,
+		Task:           o.Task,
+		Run:            o.ID,
+		Attempt:        o.Attempt,
+		Fence:          o.Fence,
+		Full:           o.Level == fsm.Full,
+		RecheckPercent: r.recheckPercent,
+		Commands:       runnerOf(o),
+		Warn:           r.warningLogger(o),
 	}
 
 	if o.Conduct != nil {

@@ -107,7 +107,7 @@ func (a *Authority) Run(term context.Context) error {
 
 		state := v.ACME()
 		var due time.Time
-		if state.Wants(a.cfg.Directory, a.cfg.Domains) {
+		if state.Matches(a.cfg.Directory, a.cfg.Domains) {
 			due = state.DueAt().Time()
 		}
 
@@ -128,7 +128,7 @@ func (a *Authority) Run(term context.Context) error {
 // requestCertificate makes one attempt and records its result. The start is recorded as well, so
 // that interrupted attempts count.
 func (a *Authority) requestCertificate(term context.Context, state grid.ACME) error {
-	if err := a.record(term, &certcmd.RecordACME{Begun: true}); err != nil {
+	if err := a.record(term, &certcmd.RecordACME{RequestStarted: true}); err != nil {
 		return err
 	}
 

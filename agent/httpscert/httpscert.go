@@ -30,8 +30,8 @@ type Selector struct {
 // Config configures a [Selector].
 type Config struct {
 	Dir            string        // directory for the certificates, used only by the Selector
-	Dial           string        // host:port under which the manager reaches its own HTTPS port
-	Advertise      string        // host under which clients are told to reach the manager
+	DialAddress    string        // host:port under which the manager reaches its own HTTPS port
+	AdvertisedHost string        // host under which clients are told to reach the manager
 	PresentTimeout time.Duration // how long the port may take to present a new certificate; 0 means 10 seconds
 }
 
@@ -107,7 +107,7 @@ func (f *Selector) validFor(leaf *x509.Certificate, hello *tls.ClientHelloInfo) 
 	if hello.ServerName != "" {
 		return leaf.VerifyHostname(hello.ServerName) == nil
 	}
-	if net.ParseIP(f.cfg.Advertise) != nil && leaf.VerifyHostname(f.cfg.Advertise) == nil {
+	if net.ParseIP(f.cfg.AdvertisedHost) != nil && leaf.VerifyHostname(f.cfg.AdvertisedHost) == nil {
 		return true
 	}
 
@@ -133,7 +133,7 @@ func (f *Selector) Install(ctx context.Context, p *fsm.KeyPair, progress func(fs
 	previous := f.current.Load()
 	progress(fsm.Progress{Phase: "install", Item: currentFile})
 	f.current.Store(next)
-	progress(fsm.Progress{Phase: "check", Item: f.cfg.Dial})
+	progress(fsm.Progress{Phase: "check", Item: f.cfg.DialAddress})
 
 	if err = f.checkPort(ctx, next.leaf); err == nil {
 		err = f.save(next)
@@ -191,7 +191,7 @@ func (f *Selector) checkPort(ctx context.Context, want *x509.Certificate) error 
 		InsecureSkipVerify: true, //nolint:gosec // the certificate is compared below
 	}}
 
-	conn, err := d.DialContext(ctx, "tcp", f.cfg.Dial)
+	conn, err := d.DialContext(ctx, "tcp", f.cfg.DialAddress)
 	if err != nil {
 		return fmt.Errorf("the manager's port does not present the certificate: %w", err)
 	}

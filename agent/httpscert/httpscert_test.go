@@ -56,7 +56,7 @@ func newPort(t *testing.T) *port {
 		pki.Identity{Cluster: "cl", Kind: pki.Manager, ID: "m1"},
 		[]string{"manager-1", "127.0.0.1"},
 		time.Now(),
-		pki.ManagerLife,
+		pki.ManagerLifetime,
 	)
 
 	check(t, err)
@@ -70,7 +70,7 @@ func newPort(t *testing.T) *port {
 	s := &http.Server{
 		ErrorLog:          quiet,
 		ReadHeaderTimeout: time.Minute,
-		TLSConfig: p.holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
+		TLSConfig: p.holder.HTTPSConfig(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 			if hello.ServerName == "hang.example" {
 				<-p.hang
 			}
@@ -89,7 +89,7 @@ func newPort(t *testing.T) *port {
 
 // reopen creates the Selector again, like a restart of the manager.
 func (p *port) reopen() (err error) {
-	p.front, err = httpscert.Open(httpscert.Config{Dir: p.dir, Dial: p.addr, Advertise: "192.0.2.1"})
+	p.front, err = httpscert.Open(httpscert.Config{Dir: p.dir, DialAddress: p.addr, AdvertisedHost: "192.0.2.1"})
 	return err
 }
 
@@ -139,7 +139,7 @@ func check(t *testing.T, err error) {
 
 func TestCertificateSelection(t *testing.T) {
 	p := newPort(t)
-	pair := p.issued(time.Hour, "backup.example.org", "backup.example.net", pki.MemberName)
+	pair := p.issued(time.Hour, "backup.example.org", "backup.example.net", pki.MemberServerName)
 	if p.presentedFor("backup.example.org") != p.own() {
 		t.Fatal("the manager does not present its own certificate at first")
 	}
@@ -151,7 +151,7 @@ func TestCertificateSelection(t *testing.T) {
 		"manager-1":          p.own(),
 		"127.0.0.1":          p.own(),
 		"other.example.org":  p.own(),
-		pki.MemberName:       p.own(),
+		pki.MemberServerName: p.own(),
 	} {
 		if got := p.presentedFor(name); got != want {
 			t.Errorf("%s gets the certificate %s", name, got)

@@ -49,7 +49,7 @@ func startOnHost(t *testing.T, change func(*sesam.Host)) (*cluster, *server, ses
 // issue orders a new certificate for the server and waits until the job has ended.
 func (c *cluster) issue(ca *pki.CA, id string) (pki.Pair, *catalog.Job) {
 	c.t.Helper()
-	p, err := ca.NewPair([]string{"127.0.0.1"}, time.Now(), pki.HTTPSLife)
+	p, err := ca.NewPair([]string{"127.0.0.1"}, time.Now(), pki.HTTPSLifetime)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -128,8 +128,8 @@ func TestCertificateInstallation(t *testing.T) {
 		}
 
 		server, _ := c.view().Servers.Get("v1")
-		if server.Fingerprint != p.Fingerprint() || server.Pair.Certificate != id {
-			t.Errorf("%s: the cluster has %s, %+v", id, server.Fingerprint, server.Pair)
+		if server.Fingerprint != p.Fingerprint() || server.KeyPair.Certificate != id {
+			t.Errorf("%s: the cluster has %s, %+v", id, server.Fingerprint, server.KeyPair)
 		}
 	}
 
@@ -232,9 +232,12 @@ func TestCertificateRollback(t *testing.T) {
 	if err != nil || string(data) != string(good.CertPEM) {
 		t.Errorf("the certificate file was not restored: %v", err)
 	}
+
 	server, _ := c.view().Servers.Get("v1")
-	if c.fingerprint(s) != good.Fingerprint() || server.Fingerprint != good.Fingerprint() || server.Pair.Failures != 1 {
-		t.Errorf("the cluster has %s, %+v", server.Fingerprint, server.Pair)
+	if c.fingerprint(s) != good.Fingerprint() ||
+		server.Fingerprint != good.Fingerprint() ||
+		server.KeyPair.Failures != 1 {
+		t.Errorf("the cluster has %s, %+v", server.Fingerprint, server.KeyPair)
 	}
 
 	toggle()

@@ -189,8 +189,8 @@ func TestCredentialsAreSynced(t *testing.T) {
 
 			first, _ := c.view().Credentials.Get("cr1")
 			sv, _ := c.view().Servers.Get("v1")
-			if sv.Secrets["cr1"] != first.Version {
-				t.Errorf("its secret was not written: %v", sv.Secrets)
+			if sv.SecretVersions["cr1"] != first.Version {
+				t.Errorf("its secret was not written: %v", sv.SecretVersions)
 			}
 
 			s.call(http.MethodPost, "/sep/api/v2/credentials/update",
@@ -205,7 +205,7 @@ func TestCredentialsAreSynced(t *testing.T) {
 			c.until("a new secret is written", func(v *fsm.View) bool {
 				row, _ := v.Credentials.Get("cr1")
 				sv, _ := v.Servers.Get("v1")
-				return row.Version != first.Version && sv.Secrets["cr1"] == row.Version
+				return row.Version != first.Version && sv.SecretVersions["cr1"] == row.Version
 			})
 
 			c.inSync("v1")
@@ -348,14 +348,14 @@ func TestConflictShowsTimeOfChange(t *testing.T) {
 		t.Errorf("changed at %v by %q, before at %v", side.Changed, side.ChangedBy, before.Changed)
 	}
 
-	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: access.OriginCluster})
+	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: access.OriginCluster})
 	c.until("the one object is repaired", func(*fsm.View) bool { return s.user("ada").Enabled })
 	c.inSync("v1")
 	s.call(http.MethodPost, "/sep/api/v2/users/update", map[string]any{"id": s.user("ada").ID, "enabled": false}, nil)
 	c.until("it differs again", func(v *fsm.View) bool {
 		return sesamsync.SyncConflict(v.Tables, fsm.ServerUser, "ada") != nil
 	})
-	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Take: "v1"})
+	c.do("user:chief", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ada", Winner: "v1"})
 	c.inSync("v1")
 
 	u, _ := c.view().Users.Get("u-ada")

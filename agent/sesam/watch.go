@@ -190,11 +190,11 @@ func (w *watch) sendChanges(ctx context.Context, cmd sesamcmd.ObserveObjects, fi
 		return nil
 	}
 
-	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Whole, cmd.Keep = false, nil {
+	for objects, gone := cmd.Objects, cmd.Gone; ; cmd.Complete, cmd.Keep = false, nil {
 		cmd.Objects, objects = takeFitting(objects, maxObjectBytes)
 		cmd.Gone, gone = takeFitting(gone, maxObjectBytes)
 		if first {
-			cmd.Whole, first = true, false
+			cmd.Complete, first = true, false
 			names := make([]string, len(objects))
 			for i := range objects {
 				names[i] = objects[i].Name

@@ -29,7 +29,7 @@ func TestReportsFitIntoLogEntries(t *testing.T) {
 					t.Fatalf("a report of %d bytes: %v", len(e.Body), err)
 				}
 				o := cmd.(*sesamcmd.ObserveObjects)
-				if o.Whole {
+				if o.Complete {
 					clear(known)
 				}
 

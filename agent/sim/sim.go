@@ -16,39 +16,39 @@ import (
 
 // Config sets the parameters of the simulation.
 type Config struct {
-	Seed        uint64
-	Speed       int64         // bytes per second of one run
-	Size        int64         // average size of a backup in bytes
-	Spread      float64       // how far sizes differ from the average, as a share from 0 to 1
-	FileSize    int64         // average size of a file in bytes
-	Failures    float64       // share of attempts that fail, 0 to 1
-	WarningRate float64       // share of backups with a warning, 0 to 1
-	Step        time.Duration // interval of progress reports
-	Capacity    int64         // of a storage, in bytes
+	Seed             uint64
+	Speed            int64         // bytes per second of one run
+	Size             int64         // average size of a backup in bytes
+	SizeSpread       float64       // how far sizes differ from the average, as a share from 0 to 1
+	FileSize         int64         // average size of a file in bytes
+	FailureRate      float64       // share of attempts that fail, 0 to 1
+	WarningRate      float64       // share of backups with a warning, 0 to 1
+	ProgressInterval time.Duration // interval of progress reports
+	Capacity         int64         // of a storage, in bytes
 }
 
 // DefaultConfig returns the parameters of small backups on a network of average speed.
 func DefaultConfig() Config {
 	return Config{
-		Seed:        1,
-		Speed:       100 << 20,
-		Size:        500 << 20,
-		Spread:      0.5,
-		FileSize:    100 << 10,
-		Failures:    0.01,
-		WarningRate: 0.03,
-		Step:        500 * time.Millisecond,
-		Capacity:    10 << 40,
+		Seed:             1,
+		Speed:            100 << 20,
+		Size:             500 << 20,
+		SizeSpread:       0.5,
+		FileSize:         100 << 10,
+		FailureRate:      0.01,
+		WarningRate:      0.03,
+		ProgressInterval: 500 * time.Millisecond,
+		Capacity:         10 << 40,
 	}
 }
 
 // Validate returns an error that says what is wrong with the configuration.
 func (c Config) Validate() error {
-	if c.Speed <= 0 || c.Size <= 0 || c.FileSize <= 0 || c.Step <= 0 || c.Capacity <= 0 {
+	if c.Speed <= 0 || c.Size <= 0 || c.FileSize <= 0 || c.ProgressInterval <= 0 || c.Capacity <= 0 {
 		return errors.New("the simulation's speed, sizes, step and capacity must be greater than 0")
 	}
 
-	for _, share := range []float64{c.Failures, c.WarningRate, c.Spread} {
+	for _, share := range []float64{c.FailureRate, c.WarningRate, c.SizeSpread} {
 		if !(share >= 0 && share <= 1) {
 			return errors.New("the simulation's shares of failures and warnings and its spread must be between 0 and 1")
 		}
@@ -83,7 +83,7 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 	total := fsm.Progress{TotalBytes: bytes, TotalFiles: 1 + bytes/b.cfg.FileSize}
 	end := bytes
 
-	fails := random.Float64() < b.cfg.Failures
+	fails := random.Float64() < b.cfg.FailureRate
 	if fails {
 		end = random.Int64N(bytes)
 	}
@@ -133,7 +133,7 @@ func checkOrder(o fsm.Order) error {
 
 // workload returns the number of bytes to process and the name of the phase.
 func (b *Backup) workload(o fsm.Order, random *rand.Rand) (int64, string) {
-	bytes := max(b.cfg.Size+int64(b.cfg.Spread*float64(b.cfg.Size)*(2*random.Float64()-1)), 1)
+	bytes := max(b.cfg.Size+int64(b.cfg.SizeSpread*float64(b.cfg.Size)*(2*random.Float64()-1)), 1)
 	switch o.Kind {
 	case fsm.RestoreOrder:
 		return bytes, "restore"
@@ -174,7 +174,7 @@ func (b *Backup) simulateTransfer(
 			return nil
 		}
 
-		_ = backoff.Sleep(ctx, min(b.cfg.Step, took-passed)) // the loop checks ctx
+		_ = backoff.Sleep(ctx, min(b.cfg.ProgressInterval, took-passed)) // the loop checks ctx
 	}
 
 	return ctx.Err()

@@ -28,7 +28,7 @@ var _ agent.Keeper = (*Storage)(nil)
 func TestContract(t *testing.T) {
 	roletest.Run(t, func(*testing.T) roletest.Subject {
 		cfg := DefaultConfig()
-		cfg.Failures = 0
+		cfg.FailureRate = 0
 		cfg.Speed = cfg.Size * 4
 		long := func(t *testing.T, id string) fsm.Order {
 			o := order(t, id)
@@ -53,7 +53,7 @@ func TestDeterministic(t *testing.T) {
 	run := func(seed uint64, id string) (out fsm.Outcome, failed bool) {
 		synctest.Test(t, func(t *testing.T) {
 			cfg := DefaultConfig()
-			cfg.Seed, cfg.Failures = seed, 0.3
+			cfg.Seed, cfg.FailureRate = seed, 0.3
 			var err error
 			out, err = NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, id), func(fsm.Progress) {})
 			failed = err != nil
@@ -89,7 +89,7 @@ func TestDeterministic(t *testing.T) {
 func TestSpeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := DefaultConfig()
-		cfg.Failures = 0
+		cfg.FailureRate = 0
 		begin := time.Now()
 		out, err := NewBackup(grid.RoleBackupManager, cfg).Do(t.Context(), order(t, "b1"), func(fsm.Progress) {})
 		if err != nil {
@@ -108,7 +108,7 @@ func TestSpeed(t *testing.T) {
 func TestSpread(t *testing.T) {
 	cfg := DefaultConfig()
 	for _, spread := range []float64{0, 0.2, 1} {
-		cfg.Spread = spread
+		cfg.SizeSpread = spread
 		b := NewBackup(grid.RoleBackupManager, cfg)
 		least, most := int64(1)<<62, int64(0)
 		for i := range 200 {
@@ -126,8 +126,12 @@ func TestSpread(t *testing.T) {
 
 func TestConfig(t *testing.T) {
 	for _, bad := range []func(*Config){
-		func(c *Config) { c.Speed = 0 }, func(c *Config) { c.Size = -1 }, func(c *Config) { c.Failures = 1.5 },
-		func(c *Config) { c.WarningRate = -1 }, func(c *Config) { c.Spread = 2 }, func(c *Config) { c.Step = 0 },
+		func(c *Config) { c.Speed = 0 },
+		func(c *Config) { c.Size = -1 },
+		func(c *Config) { c.FailureRate = 1.5 },
+		func(c *Config) { c.WarningRate = -1 },
+		func(c *Config) { c.SizeSpread = 2 },
+		func(c *Config) { c.ProgressInterval = 0 },
 	} {
 		c := DefaultConfig()
 		bad(&c)

@@ -141,8 +141,8 @@ func newTestEnv(t *testing.T, sites ...string) *testEnv {
 		Recover: func(ctx context.Context, file string, key *kit.Key, dir string) error {
 			return w.recover(ctx, file, key, dir)
 		},
-		Free: func() (int64, error) { return w.free, nil },
-		Log:  hclog.NewNullLogger(),
+		FreeBytes: func() (int64, error) { return w.free, nil },
+		Log:       hclog.NewNullLogger(),
 	})
 
 	return w

@@ -35,8 +35,8 @@ type Config struct {
 	// Recover recovers a manager in dir from the kit in a file and checks that its state is the
 	// one named in the kit.
 	Recover func(ctx context.Context, file string, key *kit.Key, dir string) error
-	// Free returns how many bytes can be written to the disk of Dir.
-	Free           func() (int64, error)
+	// FreeBytes returns how many bytes can be written to the disk of Dir.
+	FreeBytes      func() (int64, error)
 	StorageTimeout time.Duration // how long a call waits for a storage that doesn't answer; 0 means 1 minute
 	Log            hclog.Logger
 }
@@ -167,7 +167,7 @@ func (k *Keeper) checkSpace(need int64) error {
 		return err
 	}
 
-	free, err := k.cfg.Free()
+	free, err := k.cfg.FreeBytes()
 	if err != nil {
 		return err
 	}

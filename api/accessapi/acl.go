@@ -109,7 +109,7 @@ func aclInPath(c *rest.Call) (*access.ACL, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.MustSee(c.View.Guards(o)); err != nil {
+	if err := c.MustSee(c.View.GuardsOfObject(o)); err != nil {
 		return nil, err
 	}
 

@@ -35,7 +35,9 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 				Name:          "status",
 				Summary:       "Status of the request",
 				AllowedValues: rest.Strings(approvalStatuses()),
-				Has:           func(a *access.Approval, key string) bool { return string(a.At(fsm.At(now()))) == key },
+				Has: func(a *access.Approval, key string) bool {
+					return string(a.StatusAt(fsm.At(now()))) == key
+				},
 			},
 			{
 				Name:    "by",
@@ -49,7 +51,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[access.Approval, rest.Approval
 			listing.ByName("by", func(a *access.Approval) string { return a.By }),
 			listing.ByName("action", func(a *access.Approval) string { return a.Kind }),
 			listing.ByNumber("status", func(a *access.Approval) int64 {
-				return rest.SeverityRank(approvalStatuses(), a.At(fsm.At(now())))
+				return rest.SeverityRank(approvalStatuses(), a.StatusAt(fsm.At(now())))
 			}),
 			listing.ByTime("expires_at", "", func(a *access.Approval) fsm.Time { return a.ExpiresAt }),
 		},

@@ -100,7 +100,7 @@ func (x Explanation) withAccessLists(v *fsm.View, u *access.User) Explanation {
 	if ok && noun == "backups" {
 		guards = v.GuardsOf(b)
 	} else if o, err := v.NamedObject(noun, ref); err == nil {
-		guards = v.Guards(o)
+		guards = v.GuardsOfObject(o)
 	}
 
 	a := v.BlockingACL(u, guards...)

@@ -113,7 +113,7 @@ func tokenMeta(t *access.Token) *fsm.Meta { return &t.Meta }
 
 func showJoinToken(_ *rest.API, v *fsm.View, t *access.Token) JoinToken {
 	client := ""
-	e := t.Enrols
+	e := t.Enrolment
 	if e != nil && e.New != nil {
 		client = e.New.Name
 	} else if e != nil {

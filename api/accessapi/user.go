@@ -309,7 +309,7 @@ func hashPassword(c *rest.Call, password, user string) (string, error) {
 	if len(password) > rest.MaxPassword {
 		return "", rest.Invalid("password", "must have at most %d bytes", rest.MaxPassword)
 	}
-	if err := pki.CheckPolicy(password, user); err != nil {
+	if err := pki.CheckPasswordPolicy(password, user); err != nil {
 		return "", rest.Invalid("password", "%v", err)
 	}
 

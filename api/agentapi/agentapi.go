@@ -118,7 +118,7 @@ func (a *API) report(ctx context.Context, node string, in reportRequest) (fsm.Re
 		return fsm.Result{Index: view.Index}, nil
 	}
 
-	machine.Reduce(view, cmd)
+	machine.ClearNewerFields(view, cmd)
 	if in.Entry.ID != "" {
 		ctx = fsm.WithRequest(ctx, in.Entry.ID, nil)
 	}

@@ -141,7 +141,7 @@ func TestRefusedCalls(t *testing.T) {
 		pki.Identity{Cluster: "another", Kind: pki.Agent, ID: "n9"},
 		nil,
 		w.Clock(),
-		pki.AgentLife,
+		pki.AgentLifetime,
 	)
 	if err != nil {
 		t.Fatal(err)

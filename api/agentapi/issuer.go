@@ -51,7 +51,7 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 		Roles:   slices.Sorted(slices.Values(s.Roles)),
 	}
 
-	hosts, life := s.Hosts, pki.AgentLife
+	hosts, life := s.Hosts, pki.AgentLifetime
 	if slices.Contains(s.Roles, grid.RoleManager) {
 		requested, err := pki.RequestedHosts(csr)
 		if err != nil {
@@ -59,7 +59,7 @@ func (i Issuer) Sign(v *fsm.View, csr []byte, s Subject) (grid.Certificate, erro
 		}
 
 		id.Kind = pki.Manager
-		life = pki.ManagerLife
+		life = pki.ManagerLifetime
 		hosts = slices.Concat(hosts, requested)
 	}
 

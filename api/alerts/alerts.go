@@ -190,7 +190,7 @@ func Of(in Input) (Alerts, error) {
 // silenceOf returns the silence of an alert, if somebody has silenced it.
 func (a *collector) silenceOf(id string) *Silence {
 	known, ok := a.View.KnownAlerts.Get(id)
-	if !ok || !known.Silent(fsm.At(a.Now)) {
+	if !ok || !known.IsSilenced(fsm.At(a.Now)) {
 		return nil
 	}
 

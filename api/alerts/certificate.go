@@ -58,7 +58,7 @@ func (a *collector) installedCertificate(node string) *grid.Certificate {
 		return nil
 	}
 
-	installed, _ := a.View.Certificates.Get(target.Pair().Certificate)
+	installed, _ := a.View.Certificates.Get(target.KeyPair().Certificate)
 
 	return installed
 }
@@ -116,7 +116,7 @@ func (a *collector) checkHTTPSCertificate(n *grid.Node, node naming.Object) {
 
 	installed := a.installedCertificate(n.ID)
 
-	if failure := target.Pair().Error; failure != "" {
+	if failure := target.KeyPair().Error; failure != "" {
 		p := problem{
 			severity: warning,
 			kind:     "certificate_not_installed",

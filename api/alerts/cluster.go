@@ -204,7 +204,7 @@ func (a *collector) checkACME(cluster naming.Object) {
 // checkApprovals reports changes that need the approval of a second user.
 func (a *collector) checkApprovals() {
 	for row := range a.View.Approvals.By("status", string(access.Pending)) {
-		if row.At(fsm.At(a.Now)) != access.Pending || !a.Sees(row) {
+		if row.StatusAt(fsm.At(a.Now)) != access.Pending || !a.Sees(row) {
 			continue
 		}
 

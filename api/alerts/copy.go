@@ -20,7 +20,7 @@ const failuresBeforeAlert = 3
 func (a *collector) checkCopies() {
 	v := a.View
 	for r := range v.Repositories.All() {
-		if !r.Filled || len(r.Storages) == 0 || !a.Sees(r) {
+		if !r.HasData || len(r.Storages) == 0 || !a.Sees(r) {
 			continue
 		}
 
@@ -115,12 +115,12 @@ func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.Repository
 		a.add(p)
 	}
 
-	if replica.Differ > 0 {
+	if replica.DifferingBlobs > 0 {
 		p.severity = critical
 		p.kind = "copy_differs"
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
-			fsm.Plural(int(replica.Differ), "blob"), storage, naming.Node(a.View, r.Storages[0]))
+			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, naming.Node(a.View, r.Storages[0]))
 		p.nextStep = "Find out which of the two storages was changed before you restore anything from it"
 		a.add(p)
 	}
@@ -148,7 +148,7 @@ func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository nam
 	cause := "The disk of " + storage + " was lost or restored from an older image"
 
 	replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if ok && replica.Heal != "" && slices.Contains(r.Storages, replica.Heal) {
+	if ok && replica.RefillFrom != "" && slices.Contains(r.Storages, replica.RefillFrom) {
 		a.add(problem{
 			severity: warning,
 			kind:     "storage_put_back",
@@ -156,7 +156,7 @@ func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository nam
 			object:   repository,
 			cause:    cause,
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
-				storage, clients, naming.Node(v, replica.Heal)),
+				storage, clients, naming.Node(v, replica.RefillFrom)),
 			nextStep: "Keep both storages online",
 		})
 	}

@@ -180,7 +180,7 @@ func (a *collector) strandedTasks(n *grid.Node) (names []string) {
 // clientsDependingOn returns the clients whose only copy is on a storage, and the clients whose
 // newest backups are only there.
 func (a *collector) clientsDependingOn(n *grid.Node) (only, newest []string) {
-	for _, r := range a.View.OnlyCopies(n) {
+	for _, r := range a.View.RepositoriesOnlyOn(n) {
 		older := slices.ContainsFunc(r.Storages, func(id string) bool {
 			other, ok := a.View.Nodes.Get(id)
 			replica, copied := a.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))

@@ -33,7 +33,7 @@ func (a *collector) checkNotifications() {
 		if n := a.oldestUndelivered(r); n != nil {
 			p.since = n.CreatedAt
 			p.harm = r.Name + " gets no messages about problems"
-			if partial.Is(n.Error) {
+			if partial.IsPartial(n.Error) {
 				p.harm = "Some chats of " + p.object.Name + " get no messages about problems"
 			}
 
@@ -57,7 +57,7 @@ func (a *collector) checkNotifications() {
 // that have reached somebody.
 func (a *collector) oldestUndelivered(r *alerting.Receiver) (oldest *alerting.Notification) {
 	for n := range a.View.Notifications.By("receiver", r.ID) {
-		partlyMailed := len(r.To) > 0 && partial.Is(n.Error)
+		partlyMailed := len(r.To) > 0 && partial.IsPartial(n.Error)
 		if n.Status != alerting.NotificationQueued || n.Failures == 0 || partlyMailed {
 			continue
 		}
@@ -96,7 +96,7 @@ func (a *collector) newestRefused(r *alerting.Receiver) (newest *alerting.Notifi
 
 // keepsBeingRefused reports whether some current addresses of a receiver keep refusing an e-mail.
 func keepsBeingRefused(r *alerting.Receiver, n *alerting.Notification) bool {
-	if !r.Enabled || !partial.Is(n.Error) {
+	if !r.Enabled || !partial.IsPartial(n.Error) {
 		return false
 	}
 

@@ -65,7 +65,7 @@ func (a *collector) describeReclaimableSpace(old []copies.OldCopies) string {
 
 // checkMovedData reports a repository whose data is not where a restored state expects it.
 func (a *collector) checkMovedData(r *catalog.Repository, repository naming.Object) {
-	if !placement.Emptied(a.View, r) {
+	if !placement.IsPrimaryEmptied(a.View, r) {
 		return
 	}
 

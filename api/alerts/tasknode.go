@@ -41,7 +41,7 @@ func (a *collector) checkPostCommand(t *catalog.Task) {
 
 // checkRemovedNodes reports a task that may only run on nodes that were removed.
 func (a *collector) checkRemovedNodes(t *catalog.Task) {
-	why := placement.RemovedNodes(a.View, t)
+	why := placement.WhyNoNodeLeft(a.View, t)
 	if why == "" || !t.Enabled || !a.Sees(t) {
 		return
 	}

@@ -132,7 +132,7 @@ func (c *Cluster) Init(t testing.TB, key pki.Key) *pki.CA {
 		Certificate: grid.Certificate{
 			Meta:     fsm.Meta{ID: "c1"},
 			Roles:    []string{grid.RoleManager},
-			NotAfter: fsm.At(c.Clock().Add(pki.ManagerLife)),
+			NotAfter: fsm.At(c.Clock().Add(pki.ManagerLifetime)),
 		},
 	})
 
@@ -158,7 +158,7 @@ func (c *Cluster) Admit(t testing.TB, id, name string, roles ...string) {
 			Meta:     fsm.Meta{ID: "cert-" + id},
 			Roles:    roles,
 			Key:      []byte(id),
-			NotAfter: fsm.At(c.Clock().Add(pki.AgentLife)),
+			NotAfter: fsm.At(c.Clock().Add(pki.AgentLifetime)),
 		},
 	)
 }

@@ -102,7 +102,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		Storages:   naming.Nodes(v, b.Storages),
 		Level:      string(b.Level),
 		Snapshot:   b.Snapshot,
-		Until:      model.TimeOrNil(b.Until),
+		Until:      model.TimeOrNil(b.StartDeadline),
 		Priority:   b.Priority,
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),

@@ -71,7 +71,7 @@ func repositoryAccess(c *rest.Call, b *catalog.Backup) (backend.Stored, error) {
 		return backend.Stored{}, fsm.Errorf(fsm.Unavailable, "this manager can't read backups; ask another manager")
 	}
 
-	access := dispatch.AccessOf(c.View, b)
+	access := dispatch.BackupAccess(c.View, b)
 	if access == nil {
 		return backend.Stored{}, fsm.Errorf(fsm.NotFound, "the repository of backup %s no longer exists", b.ID)
 	}

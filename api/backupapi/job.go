@@ -149,8 +149,8 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	if j.Storage != "" {
 		out.Storage = naming.Node(v, j.Storage)
 	}
-	if j.Wish != "" {
-		out.Wanted = naming.Node(v, j.Wish)
+	if j.RequestedNode != "" {
+		out.Wanted = naming.Node(v, j.RequestedNode)
 	}
 
 	for _, b := range stats.DamagedBackups(v, j) {
@@ -279,7 +279,7 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 				},
 				Has: func(j *catalog.Job, key string) bool { return j.Backup == key },
 			},
-			rest.ByNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.Wish == key }),
+			rest.ByNode("", func(j *catalog.Job, key string) bool { return j.Node == key || j.RequestedNode == key }),
 			listing.Since("from", "Only jobs created at or after this time", func(j *catalog.Job) fsm.Time {
 				return j.CreatedAt
 			}),
@@ -298,7 +298,7 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 		},
 		MatchRelated: func(v *fsm.View, q string) func(j *catalog.Job) bool {
 			nodes := naming.NodesLike(v, q)
-			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.Wish] }
+			return func(j *catalog.Job) bool { return nodes[j.Node] || nodes[j.RequestedNode] }
 		},
 		Scope: func(*rest.Call) ([]listing.Condition[catalog.Job], error) {
 			return listing.FixedCondition(

@@ -66,7 +66,7 @@ func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository 
 		Quota:    r.Quota,
 		Storages: naming.Nodes(v, r.Storages),
 		Clients:  []string{},
-		Filled:   r.Filled,
+		Filled:   r.HasData,
 		Copies:   []copies.Copy{},
 		Origin:   rest.OriginOf(v, r.ID),
 	}

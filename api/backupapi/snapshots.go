@@ -84,7 +84,7 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 	if err != nil {
 		return backend.Stored{}, err
 	}
-	if err := c.MustSee(c.View.GuardsWithin(r.ID)); err != nil {
+	if err := c.MustSee(c.View.GuardsOfAllData(r.ID)); err != nil {
 		return backend.Stored{}, err
 	}
 	if c.Files == nil {
@@ -101,7 +101,7 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 		storage = n.ID
 	}
 
-	access := dispatch.AccessTo(c.View, r.ID, storage)
+	access := dispatch.RepositoryAccess(c.View, r.ID, storage)
 	if access == nil || len(access.Storages) == 0 {
 		return backend.Stored{}, fsm.Errorf(fsm.Conflict, "no storage has data of repository %s yet", r.Name)
 	}

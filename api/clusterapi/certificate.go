@@ -146,7 +146,7 @@ func certificateKind(c *grid.Certificate) string {
 func isCurrent(v *fsm.View, c *grid.Certificate) bool {
 	if c.Kind == grid.HTTPSCertificate {
 		target, err := v.CertificateTarget(c.Node)
-		return err == nil && target.Pair().Certificate == c.ID
+		return err == nil && target.KeyPair().Certificate == c.ID
 	}
 
 	n, ok := v.Nodes.Get(c.Node)

@@ -69,7 +69,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		Servers:       []string{},
 	}
 
-	for _, r := range rest.Visible(c, c.View.Repositories, i.Only) {
+	for _, r := range rest.Visible(c, c.View.Repositories, i.OnlyCopies) {
 		out.OnlyCopies = append(out.OnlyCopies, OnlyCopies{
 			Repository: r.Name,
 			Clients:    backupapi.ShowRepository(c, r).Clients,

@@ -152,13 +152,13 @@ func parseIntervals(fields []intervalField, example string) error {
 func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	var cmd clustercmd.ChangeSettings
 	if m := in.Maintenance; m != nil {
-		cmd.Upkeep.VerifyPercent = m.VerifyPercent
-		cmd.Upkeep.DrillFiles = m.DrillFiles
+		cmd.Maintenance.VerifyPercent = m.VerifyPercent
+		cmd.Maintenance.DrillFiles = m.DrillFiles
 		intervals := []intervalField{
-			{"maintenance.prune_every", m.PruneEvery, &cmd.Upkeep.PruneEvery},
-			{"maintenance.verify_every", m.VerifyEvery, &cmd.Upkeep.VerifyEvery},
-			{"maintenance.drill_every", m.DrillEvery, &cmd.Upkeep.DrillEvery},
-			{"maintenance.scrub_every", m.ScrubEvery, &cmd.Upkeep.ScrubEvery},
+			{"maintenance.prune_every", m.PruneEvery, &cmd.Maintenance.PruneEvery},
+			{"maintenance.verify_every", m.VerifyEvery, &cmd.Maintenance.VerifyEvery},
+			{"maintenance.drill_every", m.DrillEvery, &cmd.Maintenance.DrillEvery},
+			{"maintenance.scrub_every", m.ScrubEvery, &cmd.Maintenance.ScrubEvery},
 		}
 		if err := parseIntervals(intervals, "24h or 0"); err != nil {
 			return Settings{}, err
@@ -169,7 +169,7 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 		cmd.Approval = in.Approval.Required
 	}
 	if in.Renewal != nil {
-		cmd.Renew = in.Renewal.Percent
+		cmd.RenewalPercent = in.Renewal.Percent
 	}
 
 	if in.Audit != nil && in.Audit.Keep != nil {

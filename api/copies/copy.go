@@ -54,7 +54,7 @@ func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 		out.AsOf = model.TimeOrNil(replica.AsOf)
 		out.ScrubbedAt = model.TimeOrNil(replica.ScrubbedAt)
 		out.Lost = replica.Lost
-		out.Differ = replica.Differ
+		out.Differ = replica.DifferingBlobs
 
 		out.Extra = replica.Extra
 		if replica.Error != "" {
@@ -104,7 +104,7 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 func reportedSize(v *fsm.View, repository, storage string) usage.Report {
 	u := v.UsageOf(repository, storage)
 	c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))
-	if ok && u.Reported == 0 {
+	if ok && u.ReportIndex == 0 {
 		return usage.Report{Blobs: c.Blobs, Bytes: c.Bytes}
 	}
 

@@ -124,7 +124,7 @@ func whyWaiting(v *fsm.View, u *catalog.Usage) string {
 		return n.Name + " needs an upgrade to delete it"
 	case !n.Has(grid.RoleStorage):
 		return n.Name + " needs the role " + grid.RoleStorage + " to delete it"
-	case !u.Counting() || u.Countdown.Until == 0:
+	case !u.CountdownStarted() || u.Countdown.Until == 0:
 		return n.Name + " has not confirmed the deletion yet"
 	}
 

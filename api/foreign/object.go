@@ -90,7 +90,7 @@ func Repository(_ *fsm.View, m *sesamstate.RemoteObject) *catalog.Repository {
 		Meta:     m.Meta,
 		Name:     m.Name,
 		Storages: []string{m.Server},
-		Filled:   true,
+		HasData:  true,
 	}
 }
 

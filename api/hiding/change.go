@@ -71,7 +71,7 @@ func (f *Filter) checkNodeRemoval(node string) error {
 	}
 
 	for r := range f.view.Repositories.By("storage", n.ID) {
-		if r.Filled && !f.Sees(RepositoryGuards(f.view, r.ID)) {
+		if r.HasData && !f.Sees(RepositoryGuards(f.view, r.ID)) {
 			return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
 				"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
 		}
@@ -85,7 +85,7 @@ func (f *Filter) checkNodeRemoval(node string) error {
 func (f *Filter) checkACLChange(noun, ref string) error {
 	o, err := f.view.NamedObject(noun, ref)
 	if err == nil && f.Sees(Guards{o}) {
-		return f.Check(Guards(f.view.Guards(o)))
+		return f.Check(Guards(f.view.GuardsOfObject(o)))
 	}
 
 	return nil // the state refuses the command, and records that
@@ -133,7 +133,7 @@ func (f *Filter) checkSchedule(task string, schedule *string) error {
 
 func (f *Filter) checkJob(c *jobcmd.CreateJob) error {
 	r, ok := f.view.Repositories.Find(c.Repository)
-	if !ok || c.Snapshot == "" || !f.Sees(Guards(f.view.GuardsWithin(r.ID))) {
+	if !ok || c.Snapshot == "" || !f.Sees(Guards(f.view.GuardsOfAllData(r.ID))) {
 		return nil // the state checks the lists of the repository and its clients
 	}
 
@@ -144,8 +144,8 @@ func (f *Filter) checkToken(c *tokencmd.CreateToken) error {
 	if u, ok := f.view.Users.Get(c.User); ok {
 		return f.checkActingAs(u, "create a token for")
 	}
-	if c.Enrols != nil && c.Enrols.Task != nil {
-		return f.checkSchedule("", &c.Enrols.Task.Schedule)
+	if c.Enrolment != nil && c.Enrolment.Task != nil {
+		return f.checkSchedule("", &c.Enrolment.Task.Schedule)
 	}
 
 	return nil

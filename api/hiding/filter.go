@@ -171,7 +171,7 @@ func wasAgent(v *fsm.View, node string) bool {
 // seesToken reports whether the user may see a token. An enrolment is hidden with its client.
 func (f *Filter) seesToken(t *access.Token) bool {
 	clients := f.view.Clients
-	switch e := t.Enrols; {
+	switch e := t.Enrolment; {
 	case e == nil:
 		return true
 	case e.New == nil:

@@ -103,7 +103,7 @@ func (i Issuer) Issue(v *fsm.View, row *grid.Certificate, hosts []string) error 
 		return err
 	}
 
-	p, err := ca.NewPair(hosts, i.Now(), pki.HTTPSLife)
+	p, err := ca.NewPair(hosts, i.Now(), pki.HTTPSLifetime)
 	if errors.Is(err, pki.ErrIdentity) {
 		return problem.Invalid("hosts", "%v", err)
 	}

@@ -14,7 +14,7 @@ type Order[T any] struct {
 
 // ByName sorts by a text. Case only matters between texts that are otherwise equal.
 func ByName[T any](field string, name func(*T) string) Order[T] {
-	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.Folded(name(row)) }}
+	return Order[T]{Name: field, Key: func(_ *fsm.View, row *T) string { return table.SortKey(name(row)) }}
 }
 
 // ByIndexedName is like [ByName], but uses the table's sorted index of names.
@@ -45,7 +45,7 @@ func ByComputedNumber[T any](field string, n func(v *fsm.View, row *T) int64) Or
 
 // ByComputedText sorts by a text that depends on other rows, such as the name of another object.
 func ByComputedText[T any](field string, text func(v *fsm.View, row *T) string) Order[T] {
-	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.Folded(text(v, row)) }}
+	return Order[T]{Name: field, Key: func(v *fsm.View, row *T) string { return table.SortKey(text(v, row)) }}
 }
 
 // ByCreation sorts by the time of creation. index is an index of the table, or "".

@@ -30,7 +30,7 @@ func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.Reposito
 func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 	all := v.Repositories.Len() <= maxDetailedRepositories
 	for r := range v.Repositories.All() {
-		if r.Filled && (all || completeCopies(v, r) < v.WantedCopies(r.ID)) {
+		if r.HasData && (all || completeCopies(v, r) < v.WantedCopies(r.ID)) {
 			put("bcm_repository_copies_wanted",
 				"Number of storages that should have a copy of a repository.",
 				float64(v.WantedCopies(r.ID)), "repository", r.Name)

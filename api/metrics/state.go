@@ -176,8 +176,8 @@ func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 	if target, err := v.CertificateTarget(n.ID); err == nil {
 		put("bcm_certificate_install_failures",
 			"Consecutive failures to install the next HTTPS certificate of a SEP sesam server or a manager.",
-			float64(target.Pair().Failures), "node", n.Name)
-		c, ok := v.Certificates.Get(target.Pair().Certificate)
+			float64(target.KeyPair().Failures), "node", n.Name)
+		c, ok := v.Certificates.Get(target.KeyPair().Certificate)
 		if ok {
 			put("bcm_certificate_not_before_timestamp_seconds",
 				"When the HTTPS certificate of a node became valid.",

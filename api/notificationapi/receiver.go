@@ -161,7 +161,7 @@ func showReceiver(_ *rest.API, _ *fsm.View, r *alerting.Receiver) Receiver {
 		Enabled:      r.Enabled,
 		Type:         string(r.Type),
 		To:           model.List(r.To),
-		URL:          r.Place,
+		URL:          r.RedactedURL,
 		ReceiverRule: showReceiverRule(&r.Rule),
 	}
 }
@@ -190,7 +190,7 @@ func createReceiver(c *rest.Call, in *ReceiverInput) (Receiver, error) {
 		rule.Zone = "UTC"
 	}
 
-	in.To = notify.Addresses(in.To)
+	in.To = notify.ParseAddresses(in.To)
 	cmd := &notifycmd.PutReceiver{
 		ID:      pki.NewID(),
 		New:     true,
@@ -249,7 +249,7 @@ func updateReceiver(c *rest.Call, in *ReceiverChange) (Receiver, error) {
 	setIfPresent(&rule.Hours, in.Hours)
 	setIfPresent(&rule.ReportAt, in.ReportAt)
 	setIfPresent(&rule.Zone, in.Zone)
-	to.To = notify.Addresses(to.To)
+	to.To = notify.ParseAddresses(to.To)
 	cmd.To = to.To
 
 	return putReceiver(c, cmd, rule, to, in.URL != nil || !slices.Equal(to.To, old.To))

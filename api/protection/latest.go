@@ -36,7 +36,7 @@ func (p *Client) newestBackupAt(in Input) fsm.Time {
 
 	var damaged []string // snapshots
 	if job := in.Last.Verified[p.Client.Repository]; job != nil {
-		damaged = job.Hit
+		damaged = job.DamagedSnapshots
 	}
 
 	for b := range in.View.Backups.By("restorable", p.Client.ID) {

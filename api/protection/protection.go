@@ -150,7 +150,7 @@ func (e *evaluator) evaluateClient(c *catalog.Client) Client {
 	}
 
 	r, ok := e.View.Repositories.Get(c.Repository)
-	if ok && r.Filled {
+	if ok && r.HasData {
 		e.countCopies(&out, r)
 	}
 

@@ -232,7 +232,7 @@ func whyClosed(err error) string {
 // already. It returns false if the report failed.
 func (l *listeners) reportClosedPorts(ctx context.Context, v *fsm.View, closed map[int]string) bool {
 	n, ok := v.Nodes.Get(l.cfg.ID)
-	if ok && maps.Equal(n.Closed, closed) {
+	if ok && maps.Equal(n.FailedEntrances, closed) {
 		return true
 	}
 

@@ -244,7 +244,7 @@ func TestPortsThatAreTaken(t *testing.T) {
 
 	reported := func() string {
 		n, _ := w.State.Now().Nodes.Get("m1")
-		return fmt.Sprint(n.Closed)
+		return fmt.Sprint(n.FailedEntrances)
 	}
 
 	p.becomes(t, "it is reported", func() bool { return reported() == "map[18401:another program listens at it]" })

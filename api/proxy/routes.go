@@ -86,7 +86,7 @@ func Routes(v *fsm.View, s *sesamstate.SesamServer) []Way {
 			if err != nil {
 				host = m.Name
 			}
-			return scheme + net.JoinHostPort(host, strconv.Itoa(e.Listen)), m.Closed[e.Listen]
+			return scheme + net.JoinHostPort(host, strconv.Itoa(e.Listen)), m.FailedEntrances[e.Listen]
 		})
 	}
 

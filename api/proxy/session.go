@@ -87,7 +87,7 @@ func (q *Request) responsibleServer() (*sesamstate.SesamServer, error) {
 		}
 	}
 
-	all := placement.Responsible(q.view, client)
+	all := placement.ResponsibleServers(q.view, client)
 	switch len(all) {
 	case 0:
 		return nil, fsm.Errorf(fsm.NotFound, "no SEP sesam server with pass-through is responsible for client %q",

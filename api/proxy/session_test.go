@@ -55,12 +55,12 @@ func newPair(t *testing.T, clients [2][]string) *testEnv {
 			all = append(all, fsm.Observed{Name: name})
 		}
 
-		w.Must(t, "plan:sync", &sesamcmd.CarryServer{ID: id, To: "n1"})
+		w.Must(t, "plan:sync", &sesamcmd.AssignMonitor{ID: id, To: "n1"})
 		w.Must(t, "node:n1", &sesamcmd.ObserveObjects{
-			Server:  id,
-			Kind:    fsm.ServerClient,
-			Whole:   true,
-			Objects: all,
+			Server:   id,
+			Kind:     fsm.ServerClient,
+			Complete: true,
+			Objects:  all,
 		})
 	}
 

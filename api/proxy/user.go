@@ -80,7 +80,7 @@ func (q *Request) Send() error {
 
 	access.Account = q.account.Account
 	access.Password = string(password)
-	access.Said = q.account.Said
+	access.Said = q.account.PasswordIndex
 
 	return q.send(q.Servers.Account(access), q.user.Name())
 }

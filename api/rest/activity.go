@@ -65,7 +65,7 @@ func (a *API) markUsed(t *access.Token) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), CallTimeout)
 		defer cancel()
-		if _, err := a.Cluster.Apply(ctx, "system:session", &tokencmd.SeeSession{ID: t.ID}); err != nil {
+		if _, err := a.Cluster.Apply(ctx, "system:session", &tokencmd.TouchSession{ID: t.ID}); err != nil {
 			a.Logger.Debug("session activity not recorded", "error", err)
 		}
 	}()

@@ -90,7 +90,7 @@ func ShowApproval(api *API, _ *fsm.View, a *access.Approval) Approval {
 		Action:    a.Kind,
 		Object:    naming.ObjectOf(a.Object.Noun, a.Object.ID, a.Object.Name),
 		Reason:    a.Reason,
-		Status:    string(a.At(fsm.At(api.Now()))),
+		Status:    string(a.StatusAt(fsm.At(api.Now()))),
 		ExpiresAt: a.ExpiresAt.Time(),
 		DecidedBy: a.DecidedBy,
 		DecidedAt: model.TimeOrNil(a.DecidedAt),

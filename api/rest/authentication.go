@@ -92,7 +92,7 @@ func requestToken(r *http.Request) (string, error) {
 // not used for too long.
 func (a *API) findToken(v *fsm.View, hash []byte) (*access.Token, *access.User, error) {
 	now := fsm.At(a.Now())
-	t, u, err := tokencmd.Bearer(v, hash, now)
+	t, u, err := tokencmd.Authenticate(v, hash, now)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -119,10 +119,10 @@ func listConflicts(c *rest.Call) (Conflicts, error) {
 
 func resolveConflict(c *rest.Call, in *ConflictDecision) (ConflictAnswer, error) {
 	_, err := c.Apply(&sesamcmd.ResolveConflict{
-		Kind:  fsm.RemoteKind(in.Kind),
-		Name:  in.Name,
-		Take:  in.Take,
-		Index: in.Index,
+		Kind:   fsm.RemoteKind(in.Kind),
+		Name:   in.Name,
+		Winner: in.Take,
+		Index:  in.Index,
 	})
 	if err != nil {
 		return ConflictAnswer{}, err

@@ -77,8 +77,8 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 	if s.Via != "" {
 		out.Via = naming.Node(v, s.Via)
 	}
-	if s.Carrier != "" {
-		out.Carrier = naming.Node(v, s.Carrier)
+	if s.Monitor != "" {
+		out.Carrier = naming.Node(v, s.Monitor)
 	}
 
 	return &mode, out

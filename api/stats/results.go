@@ -205,18 +205,19 @@ func (r *Results) recordVerification(j *catalog.Job) {
 
 // HasValidSignature reports whether the node named in the report of a restore drill has signed it.
 func HasValidSignature(v *fsm.View, r *fsm.Report) bool {
-	signer, err := pki.Signer(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(), r.Signature, r.At.Time())
+	signer, err := pki.VerifySignature(v.Setting(fsm.CACertificate), r.Certificate, r.Signed(),
+		r.Signature, r.At.Time())
 	return err == nil && signer.ID == r.Node
 }
 
 // DamagedBackups returns the existing backups in which a verification has found damage.
 func DamagedBackups(v *fsm.View, j *catalog.Job) (all []*catalog.Backup) {
-	if len(j.Hit) == 0 {
+	if len(j.DamagedSnapshots) == 0 {
 		return nil
 	}
 
-	hit := make(map[string]bool, len(j.Hit))
-	for _, snapshot := range j.Hit {
+	hit := make(map[string]bool, len(j.DamagedSnapshots))
+	for _, snapshot := range j.DamagedSnapshots {
 		hit[snapshot] = true
 	}
 

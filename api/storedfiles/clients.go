@@ -106,7 +106,7 @@ func (s *Search) unreachable(c Client) *backend.MissedClient {
 	}
 
 	slices.Sort(missed.Unavailable)
-	missed.Reason = placement.Unreadable(s.View, placement.DataOf(s.View, c.Backups[0]), storages).Text
+	missed.Reason = placement.WhyUnreadable(s.View, placement.DescribeData(s.View, c.Backups[0]), storages).Text
 
 	return missed
 }

@@ -89,7 +89,7 @@ func (f *Files) waitUntilOffline(ctx context.Context, s backend.Stored) error {
 func (f *Files) offlineError(v *fsm.View, s backend.Stored) error {
 	what := "this repository"
 	if b, ok := v.Backups.Get(s.Backup); ok {
-		what = placement.DataOf(v, b)
+		what = placement.DescribeData(v, b)
 	}
 
 	var storages []string
@@ -97,7 +97,7 @@ func (f *Files) offlineError(v *fsm.View, s backend.Stored) error {
 		storages = append(storages, at.ID)
 	}
 
-	w := placement.Unreadable(v, what, storages)
+	w := placement.WhyUnreadable(v, what, storages)
 	if w.Text == "" {
 		return fsm.Errorf(fsm.Unavailable, "the storage went offline; try again to read another copy")
 	}

@@ -270,8 +270,8 @@ func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, er
 		out.Nodes = append(out.Nodes, Verdict{
 			Node:   naming.Node(c.View, v.Node),
 			Role:   v.Role,
-			Chosen: v.As != "",
-			As:     v.As,
+			Chosen: v.Duty != "",
+			As:     v.Duty,
 			Reason: v.Reason,
 			Detail: v.Detail,
 		})

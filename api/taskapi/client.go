@@ -191,12 +191,12 @@ func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
 	}
 
 	cmd := &catalog.NewClient{
-		ID:       pki.NewID(),
-		Name:     in.Name,
-		Address:  in.Address,
-		Labels:   in.Labels,
-		Share:    in.Repository,
-		Parallel: in.Parallel,
+		ID:               pki.NewID(),
+		Name:             in.Name,
+		Address:          in.Address,
+		Labels:           in.Labels,
+		SharedRepository: in.Repository,
+		Parallel:         in.Parallel,
 	}
 	if err := in.setPlacement(cmd); err != nil {
 		return nil, err

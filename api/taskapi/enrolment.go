@@ -55,11 +55,11 @@ func enrollClient(c *rest.Call, in *model.EnrolmentInput) (accessapi.MadeJoinTok
 	}
 
 	return accessapi.IssueJoinToken(c, &tokencmd.CreateToken{
-		Name:   "agent of " + name,
-		Roles:  []string{grid.RoleClient},
-		Uses:   1,
-		TTL:    ttl,
-		Enrols: e,
+		Name:      "agent of " + name,
+		Roles:     []string{grid.RoleClient},
+		Uses:      1,
+		TTL:       ttl,
+		Enrolment: e,
 	},
 		agentName(c, in.Node, name))
 }

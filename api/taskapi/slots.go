@@ -138,7 +138,7 @@ func otherSchedules(c *rest.Call, except *catalog.Schedule) (all []otherSchedule
 		}
 
 		slots, err := s.Slots()
-		if err != nil || !slots.Shared() {
+		if err != nil || !slots.SameForAllTasks() {
 			continue
 		}
 

@@ -55,7 +55,7 @@ func checkTunnel(v *fsm.View, id, certID string) error {
 	}
 
 	member, _ := v.Nodes.Get(id)
-	if !member.CanActAs(grid.RoleSesam) || !sesamsync.ConnectsServers(v, id) {
+	if !member.CanActAs(grid.RoleSesam) || !sesamsync.IsGateway(v, id) {
 		return fsm.Errorf(fsm.Denied, "no SEP sesam server is reached through node %s", member.Name)
 	}
 

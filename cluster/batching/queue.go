@@ -83,9 +83,9 @@ func (q *Queue) Wait(ctx context.Context, p *Proposal) (fsm.Result, error) {
 	case a := <-p.resolved:
 		return a.result, a.err
 	case <-q.done:
-		return fsm.Result{}, &rpc.LeaderError{Cause: raft.ErrRaftShutdown, Unknown: true}
+		return fsm.Result{}, &rpc.LeaderError{Cause: raft.ErrRaftShutdown, OutcomeUnknown: true}
 	case <-ctx.Done():
-		return fsm.Result{}, &rpc.LeaderError{Cause: ctx.Err(), Unknown: true}
+		return fsm.Result{}, &rpc.LeaderError{Cause: ctx.Err(), OutcomeUnknown: true}
 	}
 }
 

@@ -30,7 +30,7 @@ func (c *Cluster) move(members ...*Member) {
 	}
 
 	c.Settle()
-	if err := c.Write(context.Background(), c.Any()); err != nil {
+	if err := c.Write(context.Background(), c.AnyRunning()); err != nil {
 		c.t.Error(err)
 	}
 }
@@ -56,7 +56,7 @@ func TestAllManagersMove(t *testing.T) {
 		c.move(c.Members...)
 	}, func(c *Cluster) {
 		c.Configure = func(cfg *cluster.Config) {
-			cfg.Find = func(context.Context) []string {
+			cfg.FindManagers = func(context.Context) []string {
 				if seed == "" {
 					return nil
 				}

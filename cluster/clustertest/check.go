@@ -53,14 +53,14 @@ func (c *Cluster) Acknowledged() int {
 // equal states at the same index, with all acknowledged writes.
 func (c *Cluster) Check() {
 	c.t.Helper()
-	c.Net.Lose(0)
+	c.Net.SetPacketLoss(0)
 	c.Heal()
 
 	for _, m := range c.Members {
 		if !m.Up() && !m.wasRemoved() {
-			m.Fail(nil)
-			m.Free(1 << 40)
-			m.FreeFiles(1 << 20)
+			m.SetFault(nil)
+			m.SetFreeBytes(1 << 40)
+			m.SetFreeInodes(1 << 20)
 			m.Start()
 		}
 	}
@@ -73,7 +73,7 @@ func (c *Cluster) Check() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 
-	if err := c.Write(ctx, c.Any()); err != nil {
+	if err := c.Write(ctx, c.AnyRunning()); err != nil {
 		c.t.Errorf("a write after the test: %v", err)
 		return
 	}
@@ -88,7 +88,7 @@ func (c *Cluster) Check() {
 
 // wasRemoved reports whether the member was removed from the grid.
 func (m *Member) wasRemoved() bool {
-	_, ok := m.c.Any().State.Now().Nodes.Get(m.ID)
+	_, ok := m.c.AnyRunning().State.Now().Nodes.Get(m.ID)
 	return !ok
 }
 

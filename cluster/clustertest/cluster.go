@@ -34,9 +34,9 @@ type Cluster struct {
 	LogLevel  hclog.Level
 	LogTo     io.Writer // nil: the output of the test
 
-	// Understands is the version of the stored formats that members report to support. By
+	// FormatVersion is the version of the stored formats that members report to support. By
 	// default, it is that of this program.
-	Understands int
+	FormatVersion int
 
 	t           *testing.T
 	dir         string
@@ -75,15 +75,15 @@ func Run(t *testing.T, n int, test func(t *testing.T, c *Cluster), options ...fu
 func New(t *testing.T, options ...func(*Cluster)) *Cluster {
 	t.Helper()
 	c := &Cluster{
-		ID:          pki.NewID(),
-		Net:         newNet(1),
-		t:           t,
-		key:         pki.NewSecret(),
-		gossipKey:   pki.NewSecret(),
-		joinSecret:  pki.NewSecret(),
-		dir:         t.TempDir(),
-		LogLevel:    hclog.Off,
-		Understands: fsm.Version,
+		ID:            pki.NewID(),
+		Net:           newNet(1),
+		t:             t,
+		key:           pki.NewSecret(),
+		gossipKey:     pki.NewSecret(),
+		joinSecret:    pki.NewSecret(),
+		dir:           t.TempDir(),
+		LogLevel:      hclog.Off,
+		FormatVersion: fsm.Version,
 	}
 
 	var err error
@@ -170,7 +170,7 @@ func (c *Cluster) bootstrap(m *Member) {
 func (c *Cluster) admit(n grid.NewNode, cert grid.Certificate) {
 	c.t.Helper()
 	hash := sha256.Sum256(c.joinSecret[:])
-	_, err := c.Any().Apply(context.Background(), "system:join", &gridcmd.JoinNode{
+	_, err := c.AnyRunning().Apply(context.Background(), "system:join", &gridcmd.JoinNode{
 		Token:       joinTokenID,
 		Secret:      hash[:],
 		Key:         cert.Key,
@@ -202,8 +202,8 @@ func (c *Cluster) AddNode(name, role string) string {
 // Seal encrypts a secret with the cluster's key; see [pki.Seal] for aad.
 func (c *Cluster) Seal(aad string, secret []byte) []byte { return pki.Seal(c.key, aad, secret) }
 
-// Any returns the first running member.
-func (c *Cluster) Any() *Member {
+// AnyRunning returns the first running member.
+func (c *Cluster) AnyRunning() *Member {
 	for _, m := range c.Members {
 		if m.Up() {
 			return m

@@ -128,7 +128,7 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 			}
 		}
 
-		old.Free(1 << 20)
+		old.SetFreeBytes(1 << 20)
 		time.Sleep(time.Second)
 		c.Heal()
 		time.Sleep(5 * time.Second)
@@ -137,7 +137,7 @@ func TestFullDiskDuringReplacement(t *testing.T) {
 			t.Error("entries were written to a full disk")
 		}
 
-		old.Free(1 << 40)
+		old.SetFreeBytes(1 << 40)
 		c.Settle()
 	})
 }
@@ -148,7 +148,7 @@ func TestDiskFullWhileWriting(t *testing.T) {
 	eachLog(t, func(t *testing.T, c *Cluster) {
 		leader := c.Leader()
 		c.faults++
-		leader.Fail(func(op string) error {
+		leader.SetFault(func(op string) error {
 			if op == "write log" {
 				time.Sleep(time.Second)
 			}
@@ -163,17 +163,17 @@ func TestDiskFullWhileWriting(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 
 		for _, m := range c.Members {
-			m.Free(1 << 20)
+			m.SetFreeBytes(1 << 20)
 		}
 
 		time.Sleep(3 * time.Second)
-		leader.Fail(nil)
+		leader.SetFault(nil)
 		if err := <-second; fsm.CodeOf(err) != fsm.NoRoom {
 			t.Errorf("the change after the disk was full: %v", err)
 		}
 
 		for _, m := range c.Members {
-			m.Free(1 << 40)
+			m.SetFreeBytes(1 << 40)
 		}
 
 		err := <-first
@@ -202,7 +202,7 @@ func TestLaggingFollowerBehindSlowLink(t *testing.T) {
 					}
 				}
 
-				c.Net.Slow(leader.Host, late.Host, 64<<10)
+				c.Net.LimitRate(leader.Host, late.Host, 64<<10)
 				late.Start()
 
 				for range 5 {
@@ -254,7 +254,7 @@ func TestDamagedLogEntry(t *testing.T) {
 				}
 
 				remove(t, c, bad)
-				writeDelay(t, c, c.Any())
+				writeDelay(t, c, c.AnyRunning())
 			}, func(c *Cluster) { c.Configure = func(cfg *cluster.Config) { cfg.LogStore = store } })
 		})
 	}
@@ -267,14 +267,14 @@ func TestStatusOfFullManager(t *testing.T) {
 		says, warn string
 	}{
 		"bytes": {
-			fill: func(m *Member) { m.Free(1 << 20) },
-			free: func(m *Member) { m.Free(600 << 20) },
+			fill: func(m *Member) { m.SetFreeBytes(1 << 20) },
+			free: func(m *Member) { m.SetFreeBytes(600 << 20) },
 			says: "less than 256 MiB free",
 			warn: "600 MiB free",
 		},
 		"inodes": {
-			fill: func(m *Member) { m.FreeFiles(3) },
-			free: func(m *Member) { m.FreeFiles(1000) },
+			fill: func(m *Member) { m.SetFreeInodes(3) },
+			free: func(m *Member) { m.SetFreeInodes(1000) },
 			says: "3 free inodes",
 			warn: "1000 free inodes",
 		},
@@ -311,8 +311,8 @@ func TestStatusOfFullManager(t *testing.T) {
 					return strings.Contains(m.Low, tt.warn) && m.Full == "" && m.Healthy && n.Status == grid.Online
 				})
 
-				full.Free(1 << 40)
-				full.FreeFiles(1 << 20)
+				full.SetFreeBytes(1 << 40)
+				full.SetFreeInodes(1 << 20)
 				c.Await("the warning disappears", func() bool {
 					m, _ := at()
 					return m.Low == ""

@@ -112,7 +112,7 @@ func TestKillAll(t *testing.T) {
 				m.Start()
 			}
 
-			t.Logf("writes continued %v after the restart of all members", writeDelay(t, c, c.Any()))
+			t.Logf("writes continued %v after the restart of all members", writeDelay(t, c, c.AnyRunning()))
 			c.Settle()
 		}
 	})
@@ -161,10 +161,10 @@ func TestFailureToleranceIsUpToDate(t *testing.T) {
 
 func TestLossyGossipRaisesNoAlarm(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
-		c.Net.Lose(0.2)
+		c.Net.SetPacketLoss(0.2)
 		time.Sleep(30 * time.Second)
 
-		for n := range c.Any().State.Now().Nodes.All() {
+		for n := range c.AnyRunning().State.Now().Nodes.All() {
 			if n.Status != grid.Online {
 				t.Errorf("%s is %s", n.Name, n.Status)
 			}
@@ -203,7 +203,7 @@ func TestTransferLeadership(t *testing.T) {
 		}
 
 		c.Settle()
-		if err := c.Any().TransferLeadership(context.Background(), "nobody"); fsm.CodeOf(err) != fsm.Invalid {
+		if err := c.AnyRunning().TransferLeadership(context.Background(), "nobody"); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("to an unknown member: %v", err)
 		}
 	})

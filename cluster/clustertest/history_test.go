@@ -204,7 +204,7 @@ func handOver(c *Cluster) {
 	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
 	defer cancel()
 	c.faults++
-	_ = c.Any().TransferLeadership(ctx, "") // fails without a leader, which is fine
+	_ = c.AnyRunning().TransferLeadership(ctx, "") // fails without a leader, which is fine
 }
 
 func allFaults() []func(*Cluster) {
@@ -278,7 +278,7 @@ func TestForwardedWritesHaveOneEffect(t *testing.T) {
 		}
 
 		effects := map[string]int{}
-		for e := range c.Any().State.Now().Events.All() {
+		for e := range c.AnyRunning().State.Now().Events.All() {
 			effects[e.Object.ID]++
 		}
 

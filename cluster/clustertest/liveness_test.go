@@ -56,7 +56,7 @@ func TestHandOverToSilentManager(t *testing.T) {
 		c.Heal()
 		c.Settle()
 
-		if err := c.Any().TransferLeadership(ctx, old.ID); err != nil {
+		if err := c.AnyRunning().TransferLeadership(ctx, old.ID); err != nil {
 			t.Fatal(err)
 		}
 		g := writeDelay(t, c, other)
@@ -83,7 +83,7 @@ func TestWritesDuringHandOvers(t *testing.T) {
 
 		for range 10 {
 			c.faults++
-			if err := c.Any().TransferLeadership(ctx, ""); err != nil {
+			if err := c.AnyRunning().TransferLeadership(ctx, ""); err != nil {
 				t.Error(err)
 			}
 			time.Sleep(100 * time.Millisecond)
@@ -169,7 +169,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 
 		c.Await("it is online", func() bool { return status(c, id) == grid.Online })
 		until := time.Now().Add(12 * time.Second)
-		leader.Fail(func(op string) error {
+		leader.SetFault(func(op string) error {
 			left := time.Until(until)
 			if op == "write log" && left > 0 {
 				time.Sleep(left)
@@ -188,7 +188,7 @@ func TestStalledDiskTakesNoNodeOffline(t *testing.T) {
 		}
 
 		time.Sleep(20 * time.Second)
-		for e := range c.Any().State.Now().Events.All() {
+		for e := range c.AnyRunning().State.Now().Events.All() {
 			if e.Action == "node.mark" && strings.Contains(e.Detail, string(grid.Offline)) {
 				t.Errorf("%s: %s", e.Object.Name, e.Detail)
 			}

@@ -56,7 +56,7 @@ func TestLoginLimitCoversAllManagers(t *testing.T) {
 		}
 
 		time.Sleep(65 * time.Second)
-		says := refusedLogins(c.Any())
+		says := refusedLogins(c.AnyRunning())
 		if len(says) != 2 || !strings.HasPrefix(says[1], "unknown names from 10.9.9.9: 5 wrong") {
 			t.Errorf("the audit trail has %q", says)
 		}

@@ -54,9 +54,9 @@ func (m *Member) Up() bool {
 	return m.up
 }
 
-// Fail calls f before each access to the member's log and vote. If f returns an error, the
+// SetFault calls f before each access to the member's log and vote. If f returns an error, the
 // access fails. nil removes f.
-func (m *Member) Fail(f func(op string) error) {
+func (m *Member) SetFault(f func(op string) error) {
 	if f == nil {
 		m.fault.Store(nil)
 		return
@@ -64,11 +64,11 @@ func (m *Member) Fail(f func(op string) error) {
 	m.fault.Store(&f)
 }
 
-// Free sets the free space of the member's disk in bytes.
-func (m *Member) Free(bytes int64) { m.freeBytes.Store(bytes) }
+// SetFreeBytes sets the free space of the member's disk in bytes.
+func (m *Member) SetFreeBytes(bytes int64) { m.freeBytes.Store(bytes) }
 
-// FreeFiles sets the number of free inodes of the member's file system.
-func (m *Member) FreeFiles(inodes int64) { m.freeInodes.Store(inodes) }
+// SetFreeInodes sets the number of free inodes of the member's file system.
+func (m *Member) SetFreeInodes(inodes int64) { m.freeInodes.Store(inodes) }
 
 // newMember creates a member without starting it.
 func (c *Cluster) newMember() *Member {
@@ -129,10 +129,10 @@ func (m *Member) config() cluster.Config {
 	cfg.GossipKeys = [][]byte{m.c.gossipKey[:]}
 	cfg.Key, cfg.Identity = m.c.key, m.identity
 	cfg.StableFor = time.Second
-	cfg.Network, cfg.Managers = m.c.Net.On(m.Host), m.knownManagers
+	cfg.Network, cfg.Managers = m.c.Net.ForHost(m.Host), m.knownManagers
 	cfg.Seeds = []string{fmt.Sprintf("%s:%d", m.c.Members[0].Host, gossipPort)}
 
-	cfg.Free = func(string) (raftstore.Space, error) {
+	cfg.MeasureSpace = func(string) (raftstore.Space, error) {
 		return raftstore.Space{
 			Total:     1 << 41,
 			Free:      m.freeBytes.Load(),
@@ -141,7 +141,7 @@ func (m *Member) config() cluster.Config {
 		}, nil
 	}
 
-	cfg.Fault = func(op string) error {
+	cfg.InjectFault = func(op string) error {
 		if f := m.fault.Load(); f != nil {
 			return (*f)(op)
 		}
@@ -251,7 +251,7 @@ func (m *Member) newNode() grid.NewNode {
 		Name:        m.Name,
 		Roles:       []string{grid.RoleManager},
 		Version:     "test of " + m.Name,
-		Understands: m.c.Understands,
+		Understands: m.c.FormatVersion,
 		Addresses: grid.Addresses{
 			Member: fmt.Sprintf("%s:%d", m.Host, memberPort),
 			Gossip: fmt.Sprintf("%s:%d", m.Host, gossipPort),

@@ -23,7 +23,7 @@ func voters(c *Cluster) map[string]bool {
 }
 
 func status(c *Cluster, id string) grid.NodeStatus {
-	n, ok := c.Any().State.Now().Nodes.Get(id)
+	n, ok := c.AnyRunning().State.Now().Nodes.Get(id)
 	if !ok {
 		return "gone"
 	}
@@ -96,7 +96,7 @@ func TestReplaceManager(t *testing.T) {
 
 func remove(t *testing.T, c *Cluster, m *Member) {
 	t.Helper()
-	_, err := c.Any().Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: m.ID, Force: true})
+	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &gridcmd.RemoveNode{ID: m.ID, Force: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestRemovalIsReportedAfterRestart(t *testing.T) {
 		}
 
 		out.Kill()
-		writeDelay(t, c, c.Any())
+		writeDelay(t, c, c.AnyRunning())
 	})
 }
 
@@ -211,7 +211,7 @@ func TestLeave(t *testing.T) {
 		if got := status(c, old.ID); got != grid.Left {
 			t.Errorf("it is %s", got)
 		}
-		if g := writeDelay(t, c, c.Any()); g > 50*time.Millisecond {
+		if g := writeDelay(t, c, c.AnyRunning()); g > 50*time.Millisecond {
 			t.Errorf("a write took %v after the leader had left in an orderly way", g)
 		}
 		if !voters(c)[old.ID] {
@@ -264,7 +264,7 @@ func TestNodeLiveness(t *testing.T) {
 			t.Errorf("it was marked offline after %v", took)
 		}
 
-		c.Any().Seen(id)
+		c.AnyRunning().Seen(id)
 		c.Await("it is back", func() bool { return status(c, id) == grid.Online })
 	})
 }

@@ -50,15 +50,15 @@ func (n *Net) Cut(from, to string) {
 	n.cut[[2]string{from, to}] = true
 }
 
-// Lose drops a share of all packets. Streams are not affected.
-func (n *Net) Lose(share float64) {
+// SetPacketLoss drops a share of all packets. Streams are not affected.
+func (n *Net) SetPacketLoss(share float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lossRate = share
 }
 
-// Slow limits each stream from one host to another to a number of bytes per second.
-func (n *Net) Slow(from, to string, rate int) {
+// LimitRate limits each stream from one host to another to a number of bytes per second.
+func (n *Net) LimitRate(from, to string, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.rate[[2]string{from, to}] = rate
@@ -140,8 +140,8 @@ func (n *Net) shouldDrop(from, to string) bool {
 	return n.lossRate > 0 && n.random.Float64() < n.lossRate
 }
 
-// On returns the network for a host.
-func (n *Net) On(host string) network.Network {
+// ForHost returns the network for a host.
+func (n *Net) ForHost(host string) network.Network {
 	return network.Network{
 		Listen:       n.listen,
 		ListenPacket: n.listenPacket,

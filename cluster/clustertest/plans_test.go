@@ -20,7 +20,7 @@ import (
 // client creates a client of the backup system.
 func client(t *testing.T, c *Cluster, name string) {
 	t.Helper()
-	_, err := c.Any().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{
+	_, err := c.AnyRunning().Apply(context.Background(), "user:admin", &catalogcmd.CreateClient{
 		ID:         "id-" + name,
 		Name:       name,
 		Repository: catalog.NewRepository{ID: "repo-" + name, Password: []byte("sealed")},
@@ -52,11 +52,11 @@ func TestPlansRunInEveryTerm(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for _, name := range []string{"first", "second"} {
 			id := c.AddNode(name, grid.RoleStorage)
-			c.Any().Seen(id)
+			c.AnyRunning().Seen(id)
 			c.Await("the plan has handled the node", func() bool { return status(c, id) == grid.Degraded })
 			old := c.Leader()
 			old.Kill()
-			writeDelay(t, c, c.Any())
+			writeDelay(t, c, c.AnyRunning())
 			old.Start()
 		}
 
@@ -81,7 +81,7 @@ func TestRefusedPlanBacksOff(t *testing.T) {
 	Run(t, 1, func(t *testing.T, c *Cluster) {
 		n := asked.Load()
 		for range 600 {
-			if err := c.Write(context.Background(), c.Any()); err != nil {
+			if err := c.Write(context.Background(), c.AnyRunning()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(100 * time.Millisecond)
@@ -139,12 +139,12 @@ func TestSnapshotSaveAndRestore(t *testing.T) {
 
 		damaged := bytes.Clone(data)
 		damaged[len(damaged)/2] ^= 1
-		if err := c.Any().RestoreSnapshot(ctx, bytes.NewReader(damaged)); fsm.CodeOf(err) != fsm.Invalid {
+		if err := c.AnyRunning().RestoreSnapshot(ctx, bytes.NewReader(damaged)); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a damaged snapshot: %v", err)
 		}
 
 		late := c.Add()
-		if err := c.Any().RestoreSnapshot(ctx, bytes.NewReader(data)); err != nil {
+		if err := c.AnyRunning().RestoreSnapshot(ctx, bytes.NewReader(data)); err != nil {
 			t.Errorf("a snapshot from before a manager joined: %v", err)
 		}
 
@@ -176,7 +176,7 @@ func save(t *testing.T, c *Cluster) []byte {
 func TestForeignSnapshotIsRefused(t *testing.T) {
 	var foreign []byte
 	Run(t, 1, func(t *testing.T, c *Cluster) {
-		r, err := c.Any().SaveSnapshot(context.Background())
+		r, err := c.AnyRunning().SaveSnapshot(context.Background())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -186,7 +186,7 @@ func TestForeignSnapshotIsRefused(t *testing.T) {
 	})
 
 	Run(t, 1, func(t *testing.T, c *Cluster) {
-		err := c.Any().RestoreSnapshot(context.Background(), bytes.NewReader(foreign))
+		err := c.AnyRunning().RestoreSnapshot(context.Background(), bytes.NewReader(foreign))
 		if fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("a snapshot of another cluster: %v", err)
 		}

@@ -214,7 +214,7 @@ func TestRecoverRefuses(t *testing.T) {
 		if !errors.Is(err, raftstore.ErrNoMember) {
 			t.Errorf("an empty directory: %v", err)
 		}
-		if err := c.Write(context.Background(), c.Any()); err != nil {
+		if err := c.Write(context.Background(), c.AnyRunning()); err != nil {
 			t.Error(err)
 		}
 	}, func(c *Cluster) { c.skipCheck = true })

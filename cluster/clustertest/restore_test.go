@@ -21,7 +21,7 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		noise := make([]byte, 3*fsm.MaxPiece)
 		rand.NewChaCha8([32]byte{}).Read(noise) // never fails
-		_, err := c.Any().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise})
+		_, err := c.AnyRunning().Apply(t.Context(), "system:test", &clustercmd.PutSetting{Name: "noise", Value: noise})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +32,7 @@ func TestLeaderFailsDuringRestore(t *testing.T) {
 		leader := c.Leader()
 		writes := 0
 
-		leader.Fail(func(op string) error {
+		leader.SetFault(func(op string) error {
 			if op == "write log" {
 				if writes++; writes == 2 { // there are several pieces
 					c.Partition(leader)
@@ -90,7 +90,7 @@ func testRestoreReleasedSnapshot(t *testing.T, version released.Version) {
 		}
 
 		c.Settle()
-		v := c.Any().State.Now()
+		v := c.AnyRunning().State.Now()
 		if v.Backups.Len() != old.Backups.Len() ||
 			v.Version() != fsm.Version ||
 			v.Nodes.Count("role", grid.RoleManager) != 3 {

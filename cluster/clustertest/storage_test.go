@@ -33,7 +33,7 @@ func TestStorageErrorStopsMember(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			Run(t, 3, func(t *testing.T, c *Cluster) {
 				bad := tt.pick(c)
-				bad.Fail(func(op string) error {
+				bad.SetFault(func(op string) error {
 					if op == tt.op {
 						return syscall.EIO
 					}
@@ -78,7 +78,7 @@ func TestStorageErrorStopsMember(t *testing.T) {
 					dead.Start()
 				}
 
-				writeDelay(t, c, c.Any())
+				writeDelay(t, c, c.AnyRunning())
 			})
 		})
 	}
@@ -88,7 +88,7 @@ func TestFullDisk(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		ctx := context.Background()
 		full := c.Leader()
-		full.Free(1 << 20)
+		full.SetFreeBytes(1 << 20)
 		time.Sleep(3 * time.Second)
 
 		if c.Leader() == full {
@@ -102,13 +102,13 @@ func TestFullDisk(t *testing.T) {
 		}
 
 		for _, m := range c.Members {
-			m.Free(1 << 20)
+			m.SetFreeBytes(1 << 20)
 		}
 
 		c.faults += 2
 		time.Sleep(5 * time.Second)
 		short, cancel := context.WithTimeout(ctx, 2*time.Second)
-		err := c.Write(short, c.Any())
+		err := c.Write(short, c.AnyRunning())
 		cancel()
 
 		if fsm.CodeOf(err) != fsm.NoRoom || !strings.Contains(err.Error(), "MiB free") {
@@ -116,11 +116,11 @@ func TestFullDisk(t *testing.T) {
 		}
 
 		for _, m := range c.Members {
-			m.Free(1 << 40)
+			m.SetFreeBytes(1 << 40)
 		}
 
 		time.Sleep(time.Second)
-		if err := c.Write(ctx, c.Any()); err != nil {
+		if err := c.Write(ctx, c.AnyRunning()); err != nil {
 			t.Errorf("after space was freed: %v", err)
 		}
 	})
@@ -212,6 +212,6 @@ func TestBoltLog(t *testing.T) {
 		}
 
 		c.Leader().Kill()
-		writeDelay(t, c, c.Any())
+		writeDelay(t, c, c.AnyRunning())
 	}, bolt)
 }

@@ -16,9 +16,9 @@ import (
 func addServerNode(t *testing.T, c *Cluster) (node string) {
 	t.Helper()
 	node = c.AddNode("near", grid.RoleSesam)
-	c.Any().Seen(node)
+	c.AnyRunning().Seen(node)
 	do := func(by string, cmd fsm.Command) {
-		if _, err := c.Any().Apply(context.Background(), by, cmd); err != nil {
+		if _, err := c.AnyRunning().Apply(context.Background(), by, cmd); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -33,7 +33,7 @@ func addServerNode(t *testing.T, c *Cluster) (node string) {
 		Fingerprint: strings.Repeat("0", 64),
 	})
 
-	do("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: node})
+	do("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: node})
 	c.Settle()
 	return node
 }

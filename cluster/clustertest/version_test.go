@@ -16,7 +16,7 @@ func TestVersionIsRaised(t *testing.T) {
 	Run(t, 3, func(t *testing.T, c *Cluster) {
 		for i, m := range c.Members {
 			time.Sleep(time.Minute)
-			if active := c.Any().State.Now().Version(); active != 1 {
+			if active := c.AnyRunning().State.Now().Version(); active != 1 {
 				t.Fatalf("version %d is active, although only %d of 3 managers support the next one", active, i)
 			}
 
@@ -31,7 +31,9 @@ func TestVersionIsRaised(t *testing.T) {
 			}
 		}
 
-		c.Await("the newest version is active", func() bool { return c.Any().State.Now().Version() == fsm.Version })
+		c.Await("the newest version is active", func() bool {
+			return c.AnyRunning().State.Now().Version() == fsm.Version
+		})
 		c.Settle()
 		time.Sleep(5 * time.Second)
 
@@ -41,5 +43,5 @@ func TestVersionIsRaised(t *testing.T) {
 				t.Errorf("%s: the directory has format %d: %v", m.Name, metadata.Format, err)
 			}
 		}
-	}, func(c *Cluster) { c.Understands = 1 })
+	}, func(c *Cluster) { c.FormatVersion = 1 })
 }

@@ -17,7 +17,7 @@ const (
 	keepProgressFor = time.Minute      // after its last update
 	keepContactsFor = 10 * time.Minute // after the last contact
 	aliveFor        = 1500 * time.Millisecond
-	longSilence     = grid.ClientWait + 5*time.Second // after this, a node may have been marked offline
+	longSilence     = grid.ClientPollTimeout + 5*time.Second // after this, a node may have been marked offline
 )
 
 // Config connects a [State] to its manager.

@@ -31,17 +31,17 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 
 	cmd := &clustercmd.RefuseLogins{More: more}
 	for key, s := range sums {
-		cmd.Tries = append(cmd.Tries, audit.RefusedTries{
-			User:    key.Account,
-			From:    key.Network,
-			Wrong:   s.wrongPassword,
-			Limited: s.rateLimited,
+		cmd.Tries = append(cmd.Tries, audit.RefusedLogins{
+			User:           key.Account,
+			From:           key.Network,
+			WrongPasswords: s.wrongPassword,
+			RateLimited:    s.rateLimited,
 		})
 	}
 
-	slices.SortFunc(cmd.Tries, func(a, b audit.RefusedTries) int {
+	slices.SortFunc(cmd.Tries, func(a, b audit.RefusedLogins) int {
 		return cmp.Or(
-			cmp.Compare(b.Wrong+b.Limited, a.Wrong+a.Limited),
+			cmp.Compare(b.WrongPasswords+b.RateLimited, a.WrongPasswords+a.RateLimited),
 			cmp.Compare(a.User, b.User),
 			cmp.Compare(a.From, b.From),
 		)

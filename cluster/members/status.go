@@ -53,7 +53,7 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 // call less often than other nodes, so they may get longer than timeout.
 func offlineAfter(n *grid.Node, timeout time.Duration) time.Duration {
 	if n.Has(grid.RoleClient) {
-		return max(timeout, 3*grid.ClientWait)
+		return max(timeout, 3*grid.ClientPollTimeout)
 	}
 	return timeout
 }

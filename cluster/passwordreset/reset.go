@@ -57,7 +57,7 @@ func Apply(ctx context.Context, cluster Cluster, key pki.Key, manager string, in
 		return Result{}, fsm.Errorf(fsm.NotFound, "there is no user %q; the superusers are %q", in.User, superusers(v))
 	}
 
-	if err := pki.CheckPolicy(in.Password, user.Name); err != nil {
+	if err := pki.CheckPasswordPolicy(in.Password, user.Name); err != nil {
 		return Result{}, fsm.Errorf(fsm.Invalid, "%v", err)
 	}
 

@@ -22,13 +22,13 @@ func (g *testGrid) enrol(id, client string) {
 	}
 
 	g.do("user:admin", &tokencmd.CreateToken{
-		ID:     "token-" + id,
-		Kind:   access.JoinToken,
-		Hash:   []byte(id),
-		Roles:  []string{grid.RoleClient},
-		Uses:   1,
-		TTL:    time.Hour,
-		Enrols: &catalog.Enrolment{Client: client},
+		ID:        "token-" + id,
+		Kind:      access.JoinToken,
+		Hash:      []byte(id),
+		Roles:     []string{grid.RoleClient},
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: &catalog.Enrolment{Client: client},
 	})
 
 	g.do("system:join", &gridcmd.JoinNode{

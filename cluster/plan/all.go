@@ -16,11 +16,11 @@ type Func = func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time
 
 // All returns new plans by name. The log names the plan of each command. Call it once per term,
 // since some plans remember what they have seen.
-func All() map[string]Func { return AllRetryingWithin(maxJobRetryPause) }
+func All() map[string]Func { return AllWithMaxPause(maxJobRetryPause) }
 
-// AllRetryingWithin is like [All], but repeats interrupted runs and failed copies after at most
+// AllWithMaxPause is like [All], but repeats interrupted runs and failed copies after at most
 // maxPause.
-func AllRetryingWithin(maxPause time.Duration) map[string]Func {
+func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 	return map[string]Func{
 		"assign":   incrementalAssign(),
 		"certify":  Certify,

@@ -20,7 +20,7 @@ func Assign(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		}
 	}
 
-	return cmds, a.chooser.Next()
+	return cmds, a.chooser.NextChange()
 }
 
 // assignPass decides about the clients of one view.

@@ -110,10 +110,10 @@ func TestAssignCopies(t *testing.T) {
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3]")
 
 	g.do("user:admin", &catalogcmd.CreateClient{
-		ID:     "c2",
-		Name:   "c2",
-		Share:  "c1",
-		Copies: 3,
+		ID:               "c2",
+		Name:             "c2",
+		SharedRepository: "c1",
+		Copies:           3,
 	})
 
 	g.expect(plan.Assign, "assignment.put c1 [b2 b1] [s1 s3 s2]")
@@ -212,7 +212,7 @@ func TestAssignSharedRepository(t *testing.T) {
 	for i := range 6 {
 		name := fmt.Sprint("c", i)
 		if i > 0 {
-			g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, Share: "c0"})
+			g.do("user:admin", &catalogcmd.CreateClient{ID: name, Name: name, SharedRepository: "c0"})
 		}
 		g.task("t"+name, name)
 	}

@@ -33,7 +33,7 @@ func incrementalAssign() Func {
 		}
 
 		a := newAssignPass(v, now)
-		this.next = a.chooser.Next()
+		this.next = a.chooser.NextChange()
 		if same {
 			this.fingerprint = last.fingerprint
 		} else {

@@ -58,7 +58,7 @@ func certifyWave(v *fsm.View, now time.Time, wave string) (cmds []fsm.Command, n
 // installCommand returns the command that gives a target a new certificate, which the leader still
 // has to add. variant distinguishes alternative certificates for the same target.
 func installCommand(target sesamstate.CertificateTarget, variant ...string) *certcmd.InstallKeyPair {
-	installed := target.Pair()
+	installed := target.KeyPair()
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
 	return &certcmd.InstallKeyPair{
 		Job:         deriveID(append(stamp, "job")...),
@@ -67,9 +67,10 @@ func installCommand(target sesamstate.CertificateTarget, variant ...string) *cer
 	}
 }
 
-// Share distributes the certificate that an external authority has issued for all managers, in
-// waves like [Certify]. The caller still has to add the certificate to the commands.
-func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+// DistributeSharedCertificate distributes the certificate that an external authority has issued for
+// all managers, in waves like [Certify]. The caller still has to add the certificate to the
+// commands.
+func DistributeSharedCertificate(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	shared := v.ACME().Certificate
 	if shared == nil || !shared.NotAfter.Time().After(now) {
 		return nil, time.Time{}
@@ -77,7 +78,7 @@ func Share(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 	freeSlots := v.RenewalLimit(grid.RoleManager) - v.CountInstallations(grid.RoleManager)
 	for target := range v.CertificateTargets(grid.RoleManager) {
-		installed := target.Pair()
+		installed := target.KeyPair()
 		c, ok := v.Certificates.Get(installed.Certificate)
 		upToDate := ok && c.Fingerprint == shared.Fingerprint
 		if upToDate || !certifiable(v, target) {
@@ -136,7 +137,7 @@ func pendingInstalls(v *fsm.View, now time.Time, wave string) (pending []pending
 func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.CertificateTarget, next time.Time) {
 	expiries := make(map[string]fsm.Time)
 	for target := range v.CertificateTargets(wave) {
-		installed := target.Pair()
+		installed := target.KeyPair()
 		c, ok := v.Certificates.Get(installed.Certificate)
 		if !ok || c.RenewAt() == 0 || c.Directory != "" || !certifiable(v, target) {
 			continue

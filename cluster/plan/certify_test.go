@@ -55,7 +55,7 @@ func (g *testGrid) servers(n int) (ids []string) {
 			Via:         "h-" + id,
 		})
 
-		g.do("plan:sync", &sesamcmd.CarryServer{ID: id, To: "h-" + id})
+		g.do("plan:sync", &sesamcmd.AssignMonitor{ID: id, To: "h-" + id})
 		g.do("node:h-"+id, &sesamcmd.ObserveServer{ID: id})
 		cert := grid.Certificate{Meta: fsm.Meta{ID: "first-" + id}, Node: id}
 		g.sign(&cert)
@@ -144,20 +144,20 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 
 	for _, id := range ids {
 		s := g.server(id)
-		renewed := s.Pair.Certificate != "first-"+id
+		renewed := s.KeyPair.Certificate != "first-"+id
 		if want := id != broken && id != away; renewed != want {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
 
-		c, ok := g.view().Certificates.Get(s.Pair.Certificate)
+		c, ok := g.view().Certificates.Get(s.KeyPair.Certificate)
 		if !ok || renewed && s.Fingerprint != c.Fingerprint {
 			t.Errorf("%s is known by %s, and its certificate is %+v", id, s.Fingerprint, c)
 		}
 	}
 
 	s := g.server(broken)
-	if s.Pair.Failures != 1 || s.Pair.RetryAt <= fsm.At(g.now) {
-		t.Errorf("the failed renewal: %+v", s.Pair)
+	if s.KeyPair.Failures != 1 || s.KeyPair.RetryAt <= fsm.At(g.now) {
+		t.Errorf("the failed renewal: %+v", s.KeyPair)
 	}
 
 	g.mark("h-"+away, grid.Online)
@@ -170,7 +170,7 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 
 	g.finishOn("h-"+away, fsm.Succeeded)
 	_, next = g.plan(plan.Certify)
-	if at := g.server(broken).Pair.RetryAt.Time(); !next.Equal(at) {
+	if at := g.server(broken).KeyPair.RetryAt.Time(); !next.Equal(at) {
 		t.Errorf("the failed renewal is due again at %s, but the plan runs at %s", at, next)
 	}
 
@@ -178,8 +178,8 @@ func TestCertificatesAreRenewedInWaves(t *testing.T) {
 	runPlans(g, plans)
 	g.finishOn("h-"+broken, fsm.Succeeded)
 	s = g.server(broken)
-	if s.Pair.Failures != 0 || s.Pair.Certificate == "first-"+broken {
-		t.Errorf("after the retry: %+v", s.Pair)
+	if s.KeyPair.Failures != 0 || s.KeyPair.Certificate == "first-"+broken {
+		t.Errorf("after the retry: %+v", s.KeyPair)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 	}
 
 	for _, id := range ids {
-		c, _ := g.view().Certificates.Get(g.server(id).Pair.Certificate)
+		c, _ := g.view().Certificates.Get(g.server(id).KeyPair.Certificate)
 		if renewed := c.NotAfter.Time().After(g.now); renewed != (id != odd) {
 			t.Errorf("%s: its certificate ends at %s", id, c.NotAfter)
 		}
@@ -282,7 +282,7 @@ func TestCancelInstallationWithoutAgent(t *testing.T) {
 
 			g.do("user:admin", trust)
 			s := g.server(id)
-			if s.Fingerprint != shown || s.Pair != (grid.PairState{Certificate: known}) {
+			if s.Fingerprint != shown || s.KeyPair != (grid.KeyPairState{Certificate: known}) {
 				t.Errorf("the server: %+v", s)
 			}
 		})
@@ -334,7 +334,7 @@ func TestManagersAreRenewedOneByOne(t *testing.T) {
 
 	for _, id := range []string{"m1", "m2", "m3"} {
 		h, err := g.view().CertificateTarget(id)
-		c, ok := g.view().Certificates.Get(h.Pair().Certificate)
+		c, ok := g.view().Certificates.Get(h.KeyPair().Certificate)
 		if err != nil || !ok || c.ID == "first-"+id || c.InstalledAt == 0 {
 			t.Errorf("%s has %+v, %v", id, c, err)
 		}
@@ -360,7 +360,7 @@ func TestManagersShareACertificate(t *testing.T) {
 	}
 
 	shared := func(v *fsm.View, now time.Time) ([]fsm.Command, time.Time) {
-		do, next := plan.Share(v, now)
+		do, next := plan.DistributeSharedCertificate(v, now)
 		for _, cmd := range do {
 			c := cmd.(*certcmd.InstallKeyPair)
 			row, is := *v.ACME().Certificate, c.Certificate
@@ -383,14 +383,14 @@ func TestManagersShareACertificate(t *testing.T) {
 
 		for _, name := range names {
 			h, err := g.view().CertificateTarget(name)
-			c, ok := g.view().Certificates.Get(h.Pair().Certificate)
+			c, ok := g.view().Certificates.Get(h.KeyPair().Certificate)
 			if err != nil || !ok || c.Fingerprint != want || c.Directory == "" {
 				t.Errorf("%s has %+v, %v", name, c, err)
 			}
 		}
 	}
 
-	do, next := g.plan(plan.Share)
+	do, next := g.plan(plan.DistributeSharedCertificate)
 	if len(do) > 0 || !next.IsZero() {
 		t.Fatalf("without a certificate: %v", describe(do))
 	}

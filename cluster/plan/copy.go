@@ -63,7 +63,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				}
 
 				r, ok := v.Repositories.Get(id)
-				if ok && r.Filled && len(r.Storages) > 1 {
+				if ok && r.HasData && len(r.Storages) > 1 {
 					c.decide(r)
 				}
 
@@ -94,10 +94,10 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		return
 	}
 
-	if primary.Heal != "" && slices.Contains(r.Storages, primary.Heal) {
+	if primary.RefillFrom != "" && slices.Contains(r.Storages, primary.RefillFrom) {
 		// Restore the primary's missing data first. Until then, the other copies must not be
 		// compared with it: they would count as complete, or lose data that it lacks.
-		c.createJob(r, primary, jobcmd.CreateJob{Node: first, Storage: primary.Heal}, primary)
+		c.createJob(r, primary, jobcmd.CreateJob{Node: first, Storage: primary.RefillFrom}, primary)
 		return
 	}
 
@@ -223,7 +223,7 @@ func storageUsable(v *fsm.View, id string) bool {
 // hasOpenCopyJob reports whether there is an unfinished copy job to a storage.
 func (c *copyPass) hasOpenCopyJob(repository, storage string) bool {
 	for j := range c.v.Jobs.By("open", repository) {
-		if j.Kind == catalog.CopyJob && j.Wish == storage {
+		if j.Kind == catalog.CopyJob && j.RequestedNode == storage {
 			return true
 		}
 	}

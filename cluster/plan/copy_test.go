@@ -42,7 +42,7 @@ func (g *testGrid) finishNext(kind catalog.JobKind, out fsm.Outcome) {
 		if j.Kind != kind {
 			continue
 		}
-		node := j.Wish
+		node := j.RequestedNode
 		if node == "" {
 			node = "b1"
 		}
@@ -241,7 +241,7 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 func TestScrubInterval(t *testing.T) {
 	g := newCopied(t)
 	set := func(every time.Duration) {
-		g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{ScrubEvery: &every}})
+		g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{ScrubEvery: &every}})
 	}
 	set(24 * time.Hour)
 

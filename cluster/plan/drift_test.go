@@ -108,12 +108,12 @@ func TestAdoptionLeavesConflicts(t *testing.T) {
 		t.Errorf("the audit trail of the user: %q", said)
 	}
 
-	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: id})
+	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: id})
 	if op, _ = g.view().Users.Find("op"); !slices.Equal(op.Groups, []string{"administrators"}) {
 		t.Errorf("after the conflict was resolved: %+v", op)
 	}
 
-	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Take: access.OriginCluster})
+	g.do("user:admin", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "boss", Winner: access.OriginCluster})
 	for e := range g.view().Events.Since(g.view().Index - 1) {
 		if e.Object.Name != "boss" {
 			t.Errorf("the audit trail names the wrong object: %+v", e.Object)

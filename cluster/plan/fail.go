@@ -73,7 +73,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	}
 
 	for _, b := range v.Backups.Walk("until", false, nil) {
-		if !due(b.Until.Add(1).Time()) {
+		if !due(b.StartDeadline.Add(1).Time()) {
 			break
 		}
 
@@ -89,7 +89,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // windowError returns the error of a backup whose window has passed.
 func windowError(b *catalog.Backup) string {
-	window := fmt.Sprintf("the window of its schedule ended at %s", b.Until)
+	window := fmt.Sprintf("the window of its schedule ended at %s", b.StartDeadline)
 	if b.Attempt == 0 {
 		return "not started: " + window
 	}

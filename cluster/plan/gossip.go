@@ -23,5 +23,5 @@ func Gossip(v *fsm.View, _ time.Time) (cmds []fsm.Command, next time.Time) {
 		}
 	}
 
-	return []fsm.Command{&clustercmd.TurnGossip{From: ring.Version}}, next
+	return []fsm.Command{&clustercmd.AdvanceGossipRotation{From: ring.Version}}, next
 }

@@ -37,9 +37,9 @@ func TestGossip(t *testing.T) {
 	for range 2 {
 		version := g.view().GossipRing().Version
 		turns(false)
-		g.do("node:m1", &clustercmd.HoldGossip{Version: version})
+		g.do("node:m1", &clustercmd.ReportGossipVersion{Version: version})
 		turns(false)
-		g.do("node:m2", &clustercmd.HoldGossip{Version: version})
+		g.do("node:m2", &clustercmd.ReportGossipVersion{Version: version})
 		turns(true)
 	}
 

@@ -45,7 +45,7 @@ var maintainPlan = objectPlan{
 		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
-			if !ok || !r.Filled {
+			if !ok || !r.HasData {
 				return nil, time.Time{}
 			}
 
@@ -66,7 +66,7 @@ var maintainPlan = objectPlan{
 func filledRepositories(v *fsm.View) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for r := range v.Repositories.All() {
-			if r.Filled && !yield(r.ID) {
+			if r.HasData && !yield(r.ID) {
 				return
 			}
 		}

@@ -29,14 +29,14 @@ func newGridWithBackup(t *testing.T) *testGrid {
 // upkeep turns off all maintenance except for that in change.
 func upkeep(g *testGrid, change fsm.MaintenanceChange) {
 	never := time.Duration(0)
-	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{
+	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{
 		PruneEvery:  &never,
 		VerifyEvery: &never,
 		DrillEvery:  &never,
 		ScrubEvery:  &never,
 	}})
 
-	g.do("user:admin", &clustercmd.ChangeSettings{Upkeep: change})
+	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: change})
 }
 
 // runFor runs a plan for a time whenever it is due. It returns the ids of the created jobs, and

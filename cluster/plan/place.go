@@ -193,7 +193,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 }
 
 func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
-	leased := j.Kind.Maintains() && p.leaseTaken(j.Repository)
+	leased := j.Kind.NeedsLease() && p.leaseTaken(j.Repository)
 	if leased || !p.dataAvailable(j) {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	}
 
 	p.occupySlot(w)
-	if j.Kind.Maintains() {
+	if j.Kind.NeedsLease() {
 		p.leased[j.Repository] = true
 	}
 
@@ -222,11 +222,11 @@ func (p *placePass) leaseTaken(repository string) bool {
 
 // workerForJob returns the node that the job requests or, without a request, the least busy one.
 func (p *placePass) workerForJob(j *catalog.Job) *worker {
-	if j.Wish == "" {
+	if j.RequestedNode == "" {
 		return p.leastBusy(nil)
 	}
 
-	w := p.worker(j.Wish)
+	w := p.worker(j.RequestedNode)
 	if w != nil && w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) && !w.full() {
 		return w
 	}

@@ -157,8 +157,8 @@ func (c *schedulePass) slotAfter(t time.Time) time.Time {
 
 // slotUpTo returns the last slot up to t. used is the slot that the task has used last.
 func (c *schedulePass) slotUpTo(t, used time.Time) time.Time {
-	if !c.slots.Shared() {
-		return c.slots.LastOf(used, t)
+	if !c.slots.SameForAllTasks() {
+		return c.slots.LastForTask(used, t)
 	}
 	return c.lookUp(slotQuery{true, fsm.At(t)}, c.slots.Last)
 }

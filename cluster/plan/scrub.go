@@ -90,7 +90,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 			}
 		}
 
-		if after != nil && after.Filled {
+		if after != nil && after.HasData {
 			s.scheduleAll(after)
 		}
 	}) && eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
@@ -100,7 +100,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 		}
 
 		r, ok := v.Repositories.Get(repoCopy.Repository)
-		if ok && r.Filled && slices.Contains(r.Storages, repoCopy.Storage) {
+		if ok && r.HasData && slices.Contains(r.Storages, repoCopy.Storage) {
 			s.schedule(r.ID, repoCopy.Storage, s.nextScrub(r, repoCopy.Storage))
 		}
 	}) && eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
@@ -117,7 +117,7 @@ func (s *scrubSchedule) update(old, v *fsm.View) bool {
 
 		delete(s.suspect, storage)
 		for r := range v.Repositories.By("storage", storage) {
-			if r.Filled {
+			if r.HasData {
 				s.schedule(r.ID, storage, s.nextScrub(r, storage))
 			}
 		}

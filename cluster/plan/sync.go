@@ -71,10 +71,10 @@ func (s *syncPass) expirePasswords() {
 // connected, or else a manager. The node does not change while it is up.
 func (s *syncPass) assignMonitor(server *sesamstate.SesamServer) {
 	to := s.monitorFor(server)
-	if to != server.Carrier {
-		s.cmds = append(s.cmds, &sesamcmd.CarryServer{
+	if to != server.Monitor {
+		s.cmds = append(s.cmds, &sesamcmd.AssignMonitor{
 			ID:   server.ID,
-			From: server.Carrier,
+			From: server.Monitor,
 			To:   to,
 		})
 	}
@@ -85,7 +85,7 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 	if server.Via != "" {
 		return readyMonitor(s.v, server.Via)
 	}
-	if id := readyMonitor(s.v, server.Carrier); id != "" {
+	if id := readyMonitor(s.v, server.Monitor); id != "" {
 		return id
 	}
 
@@ -124,7 +124,7 @@ func (s *syncPass) assignJobs(server *sesamstate.SesamServer) {
 func (s *syncPass) assignJobsInIndex(index string, server *sesamstate.SesamServer) {
 	for j := range s.v.Jobs.By(index, server.ID) {
 		// assignMonitor finds another node in the same pass
-		if !j.Status.Waits() || readyMonitor(s.v, server.Carrier) == "" {
+		if !j.Status.Waits() || readyMonitor(s.v, server.Monitor) == "" {
 			continue
 		}
 
@@ -133,7 +133,7 @@ func (s *syncPass) assignJobsInIndex(index string, server *sesamstate.SesamServe
 				ID:      j.ID,
 				From:    j.Status,
 				Attempt: j.Attempt,
-				Node:    server.Carrier,
+				Node:    server.Monitor,
 			})
 		}
 	}
@@ -155,11 +155,11 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 	switch {
 	case len(steps) == 0:
 		if !server.Sync.Compared(revision) || server.Sync.Failures > 0 || len(server.Sync.Drift) > 0 {
-			s.cmds = append(s.cmds, &sesamcmd.SettleServer{ID: server.ID, Revision: revision})
+			s.cmds = append(s.cmds, &sesamcmd.MarkInSync{ID: server.ID, Revision: revision})
 		}
 	case server.Policy != sesamstate.Repair &&
 		len(fresh) == 0 &&
-		s.handleDrift(server, remote.Without(steps, changed), remote.Wishes(changed), revision):
+		s.handleDrift(server, remote.Without(steps, changed), remote.StepHashes(changed), revision):
 	case len(changed) == 0: // all changes of the cluster have arrived
 	case s.isDue(server.Sync.RetryAt):
 		s.createSyncJob(server, changed, revision)
@@ -215,7 +215,7 @@ func (s *syncPass) handleDrift(
 			From:     server.Index,
 		})
 	default:
-		s.cmds = append(s.cmds, &sesamcmd.NoteDrift{
+		s.cmds = append(s.cmds, &sesamcmd.RecordDrift{
 			ID:       server.ID,
 			Drift:    drift,
 			Owed:     pendingChanges,

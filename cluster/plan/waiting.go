@@ -35,7 +35,7 @@ func waitingBackup(b *catalog.Backup) waitingRun {
 
 // windowPassed reports whether the window of a backup has passed.
 func (w waitingRun) windowPassed(now time.Time) bool {
-	return w.backup != nil && w.backup.Until != 0 && fsm.At(now) > w.backup.Until
+	return w.backup != nil && w.backup.StartDeadline != 0 && fsm.At(now) > w.backup.StartDeadline
 }
 
 // waitingRuns returns the runs to place, the most urgent first.

@@ -96,13 +96,13 @@ func (c *Client) Send(ctx context.Context, id, path string, body io.Reader, out 
 	resp, err := c.HTTP.Do(req)
 	if err != nil {
 		var dial *dialError
-		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), Unknown: !errors.As(err, &dial)}
+		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), OutcomeUnknown: !errors.As(err, &dial)}
 	}
 	defer resp.Body.Close()
 
 	data, err := io.ReadAll(io.LimitReader(resp.Body, MaxBody))
 	if err != nil {
-		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), Unknown: true}
+		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, err), OutcomeUnknown: true}
 	}
 
 	return decodeResponse(id, resp.StatusCode, data, out)
@@ -116,8 +116,8 @@ func decodeResponse(id string, status int, data []byte, out any) error {
 	case http.StatusOK:
 		if err := fsm.Decode(data, out); err != nil {
 			return &LeaderError{
-				Cause:   fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
-				Unknown: true,
+				Cause:          fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
+				OutcomeUnknown: true,
 			}
 		}
 
@@ -126,8 +126,8 @@ func decodeResponse(id string, status int, data []byte, out any) error {
 		refusal := new(fsm.Error)
 		if err := fsm.Decode(data, refusal); err != nil {
 			return &LeaderError{
-				Cause:   fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
-				Unknown: true,
+				Cause:          fmt.Errorf("manager %s sent an unreadable answer: %w", id, err),
+				OutcomeUnknown: true,
 			}
 		}
 

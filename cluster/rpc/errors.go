@@ -18,15 +18,15 @@ const (
 
 // LeaderError means that the called member is not or no longer the leader, or did not answer.
 type LeaderError struct {
-	Cause   error
-	Unknown bool // the entry may have been applied
+	Cause          error
+	OutcomeUnknown bool // the entry may have been applied
 }
 
 func (e *LeaderError) Error() string { return e.Cause.Error() }
 
 // AsFSMError returns the error for callers that do not try again.
 func (e *LeaderError) AsFSMError() *fsm.Error {
-	if e.Unknown {
+	if e.OutcomeUnknown {
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"the leader failed before it answered (%v): the change may have been made; "+
 				"ask again with the same request id", e.Cause)
@@ -56,7 +56,7 @@ func StatusOf(err error) (status int, refusal *fsm.Error) {
 	switch {
 	case err == nil:
 		return http.StatusOK, nil
-	case errors.As(err, &m) && m.Unknown:
+	case errors.As(err, &m) && m.OutcomeUnknown:
 		return StatusOutcomeUnknown, m.AsFSMError()
 	case errors.As(err, &m):
 		return StatusNotLeader, m.AsFSMError()
@@ -74,10 +74,10 @@ func ErrorOf(id string, status int, refusal *fsm.Error) error {
 	case status == http.StatusOK:
 		return nil
 	case refusal == nil:
-		return &LeaderError{Cause: fmt.Errorf("manager %s answered with status %d", id, status), Unknown: true}
+		return &LeaderError{Cause: fmt.Errorf("manager %s answered with status %d", id, status), OutcomeUnknown: true}
 	case status == StatusRefused:
 		return refusal
 	default:
-		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, refusal), Unknown: status != StatusNotLeader}
+		return &LeaderError{Cause: fmt.Errorf("manager %s: %w", id, refusal), OutcomeUnknown: status != StatusNotLeader}
 	}
 }

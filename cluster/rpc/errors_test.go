@@ -23,7 +23,7 @@ func TestReplyRoundTrip(t *testing.T) {
 		{"done", nil, false, ""},
 		{"a refusal", fsm.Errorf(fsm.Conflict, "no"), false, fsm.Conflict},
 		{"not the leader", &LeaderError{Cause: raft.ErrNotLeader}, true, fsm.Unavailable},
-		{"no answer", &LeaderError{Cause: raft.ErrLeadershipLost, Unknown: true}, true, fsm.OutcomeUnknown},
+		{"no answer", &LeaderError{Cause: raft.ErrLeadershipLost, OutcomeUnknown: true}, true, fsm.OutcomeUnknown},
 		{"a fault", errors.New("oh"), false, fsm.Internal},
 	}
 
@@ -49,14 +49,14 @@ func TestReplyRoundTrip(t *testing.T) {
 	for _, status := range []int{http.StatusOK, StatusRefused, StatusNotLeader, http.StatusInternalServerError} {
 		var m *LeaderError
 		err := decodeResponse("m", status, []byte("\xff"), new(fsm.Result))
-		if !errors.As(err, &m) || !m.Unknown {
+		if !errors.As(err, &m) || !m.OutcomeUnknown {
 			t.Errorf("garbage with status %d: %v", status, err)
 		}
 	}
 
 	var m *LeaderError
 	err := decodeResponse("m", http.StatusNotFound, []byte("404 page not found"), nil)
-	if !errors.As(err, &m) || m.Unknown {
+	if !errors.As(err, &m) || m.OutcomeUnknown {
 		t.Errorf("a call that an older manager does not know: %v", err)
 	}
 }

@@ -63,10 +63,11 @@ command for it.`,
 	f.Int("sim", 0, "simulate this many nodes, which store nothing")
 	f.Int64Var(&behaviour.Speed, "sim-speed", behaviour.Speed, "speed of a simulated backup in bytes per second")
 	f.Int64Var(&behaviour.Size, "sim-size", behaviour.Size, "average size of a simulated backup in bytes")
-	f.Float64Var(&behaviour.Spread, "sim-spread", behaviour.Spread, "variation of that size, from 0 to 1")
-	f.Float64Var(&behaviour.Failures, "sim-failures", behaviour.Failures,
+	f.Float64Var(&behaviour.SizeSpread, "sim-spread", behaviour.SizeSpread, "variation of that size, from 0 to 1")
+	f.Float64Var(&behaviour.FailureRate, "sim-failures", behaviour.FailureRate,
 		"share of simulated backups that fail, from 0 to 1")
-	f.DurationVar(&behaviour.Step, "sim-step", behaviour.Step, "interval of progress reports of simulated nodes")
+	f.DurationVar(&behaviour.ProgressInterval, "sim-step", behaviour.ProgressInterval,
+		"interval of progress reports of simulated nodes")
 
 	return cmd
 }
@@ -129,7 +130,7 @@ func (n *node) ensureJoined(ctx context.Context) (err error) {
 		return err
 	}
 
-	err = n.identity.Usable(time.Now())
+	err = n.identity.CheckUsable(time.Now())
 	switch {
 	case errors.Is(err, pki.ErrNoIdentity):
 		return n.join(ctx)
@@ -154,7 +155,7 @@ func (n *node) roles() []string {
 // pause after a failed request. Zero selects the defaults.
 func pollTimeout(roles []string) time.Duration {
 	if slices.Contains(roles, grid.RoleClient) {
-		return grid.ClientWait
+		return grid.ClientPollTimeout
 	}
 	return 0
 }

@@ -50,7 +50,7 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 	gauge("bcm_build_info", "The version of the program; the value is always 1.", 1, "version", version)
 	gauge("bcm_agent_unreported", "Starts and results of runs that no manager has acknowledged yet.",
 		float64(s.Unreported))
-	gauge("bcm_agent_journal_bytes", "Size of the journal.", float64(s.Journal))
+	gauge("bcm_agent_journal_bytes", "Size of the journal.", float64(s.JournalBytes))
 
 	if !s.LastAnswerAt.IsZero() {
 		gauge("bcm_agent_last_answer_timestamp_seconds", "When a manager last responded.",

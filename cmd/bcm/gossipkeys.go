@@ -75,6 +75,6 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 	}
 
 	*applied = ring.Keys
-	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.HoldGossip{Version: ring.Version})
+	_, err = m.node.Apply(ctx, "node:"+me, &clustercmd.ReportGossipVersion{Version: ring.Version})
 	return err
 }

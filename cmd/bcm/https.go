@@ -31,9 +31,9 @@ type httpsPort struct {
 // opens the port for http-01.
 func (m *manager) openHTTPSPort(ctx context.Context, port string) (err error) {
 	m.https.certificates, err = httpscert.Open(httpscert.Config{
-		Dir:       filepath.Join(m.cfg.DataDir, "https"),
-		Dial:      port,
-		Advertise: endpoint.Host(m.endpoints.API.Advertise),
+		Dir:            filepath.Join(m.cfg.DataDir, "https"),
+		DialAddress:    port,
+		AdvertisedHost: endpoint.Host(m.endpoints.API.Advertise),
 	})
 
 	if err != nil {
@@ -91,7 +91,7 @@ func (m *manager) enableACME(cfg *cluster.Config, plans map[string]cluster.Plan)
 
 	m.https.acme = a
 	cfg.Tasks["acme"] = a.Run
-	plans["share"] = m.withSigning(plan.Share)
+	plans["share"] = m.withSigning(plan.DistributeSharedCertificate)
 
 	return nil
 }
@@ -113,7 +113,7 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 
 // tlsConfig returns the TLS configuration of the HTTPS port.
 func (m *manager) tlsConfig() *tls.Config {
-	c := m.identity.Holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
+	c := m.identity.Holder.HTTPSConfig(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 		if m.https.acme != nil {
 			if answer := m.https.acme.ChallengeCertificate(hello); answer != nil {
 				return answer

@@ -68,7 +68,7 @@ func joinGrid(
 			"token (host:7443), or a gossip key and an address to start from")
 	}
 
-	csr, err := id.Request(hosts...)
+	csr, err := id.SigningRequest(hosts...)
 	if err != nil {
 		return client.Admission{}, err
 	}
@@ -84,7 +84,7 @@ func joinGrid(
 		return a, err
 	}
 
-	return a, id.SetToken(token.ID)
+	return a, id.SetJoinTokenID(token.ID)
 }
 
 // explainTakenName adds the next step to the refusal of a name that another node has, as happens to
@@ -136,7 +136,7 @@ func (n *node) join(ctx context.Context) error {
 // example because the whole grid is starting, the node starts anyway and asks again
 // later. If the renewal is refused, the node joins again if it has a new join token.
 func (n *node) renewExpired(ctx context.Context) error {
-	csr, err := n.identity.Request()
+	csr, err := n.identity.SigningRequest()
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (n *node) renewExpired(ctx context.Context) error {
 // hasNewToken reports whether the node has a join token that it has not used before.
 func (n *node) hasNewToken() bool {
 	token, _, err := client.SplitJoin(n.cfg.Join)
-	return err == nil && token != nil && token.ID != n.identity.Token()
+	return err == nil && token != nil && token.ID != n.identity.JoinTokenID()
 }
 
 // rejoinTimeout limits how long a start waits for the node to join again.

@@ -71,13 +71,13 @@ func (m *manager) signCertificate(bundle, sealed, csr []byte) (cert []byte, err 
 		Roles:   []string{grid.RoleManager},
 	}
 
-	return ca.Sign(csr, self, m.certificateHosts(), time.Now(), pki.ManagerLife)
+	return ca.Sign(csr, self, m.certificateHosts(), time.Now(), pki.ManagerLifetime)
 }
 
 // refreshCertificate makes a new certificate at the start if the old one has expired or lacks a
 // name of this host.
 func (m *manager) refreshCertificate(ctx context.Context) error {
-	expiryErr := m.identity.Usable(time.Now())
+	expiryErr := m.identity.CheckUsable(time.Now())
 	if expiryErr != nil && !errors.Is(expiryErr, agent.ErrExpired) {
 		return expiryErr
 	}
@@ -85,7 +85,7 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 		return nil
 	}
 
-	csr, err := m.identity.Request()
+	csr, err := m.identity.SigningRequest()
 	if err != nil {
 		return err
 	}

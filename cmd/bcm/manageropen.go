@@ -81,13 +81,13 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 	// The ways to find the other managers.
 	cfg.Seeds = append(m.secrets.Seeds, m.cfg.Gossip.Seeds...)
 	cfg.Managers = m.identity.Managers()
-	cfg.Find = func(context.Context) []string { return otherAddresses(m.cfg, m.identity) }
+	cfg.FindManagers = func(context.Context) []string { return otherAddresses(m.cfg, m.identity) }
 
 	// Storage and timing.
 	cfg.LogStore = m.cfg.Raft.LogStore
-	cfg.Reserve = m.cfg.Raft.Reserve
-	cfg.Heartbeat = m.cfg.Raft.Heartbeat
-	cfg.Election = m.cfg.Raft.Election
+	cfg.DiskReserve = m.cfg.Raft.Reserve
+	cfg.HeartbeatTimeout = m.cfg.Raft.Heartbeat
+	cfg.ElectionTimeout = m.cfg.Raft.Election
 	cfg.LeaderLease = m.cfg.Raft.LeaderLease
 	cfg.StableFor = m.cfg.Raft.StableFor
 	cfg.NodeTimeout = m.cfg.NodeTimeout
@@ -99,7 +99,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 // and replace the standard plans of the same name.
 func (m *manager) leaderPlans(signing map[string]cluster.Plan) map[string]cluster.Plan {
 	plans := maps.Clone(signing)
-	for name, standard := range plan.AllRetryingWithin(m.cfg.RetryWithin) {
+	for name, standard := range plan.AllWithMaxPause(m.cfg.RetryWithin) {
 		if plans[name] == nil {
 			plans[name] = standard
 		}

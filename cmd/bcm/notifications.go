@@ -71,7 +71,7 @@ func (m *manager) watchLeader(ctx context.Context) {
 			}
 		}
 
-		q.Reporter = len(candidates) > 0 && slices.Min(candidates) == q.Manager
+		q.IsReporter = len(candidates) > 0 && slices.Min(candidates) == q.Manager
 
 		return q
 	})

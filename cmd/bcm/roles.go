@@ -50,7 +50,7 @@ func newRoleComponents(
 		case grid.RoleBackupManager, grid.RoleClient:
 			p.listFolder = folders.New().List
 			cache := filepath.Join(c.DataDir, "cache")
-			p.engine = kopia.New(kopia.Options{Log: log.Named("engine"), Caches: cache})
+			p.engine = kopia.New(kopia.Options{Log: log.Named("engine"), CacheDir: cache})
 			p.roles = append(p.roles, backup.New(backup.Config{
 				Role:           r,
 				Node:           id.Name(),
@@ -162,8 +162,8 @@ func (p *roleComponents) capacity() fsm.Capacity {
 		Grows:     u.GrowthPerDay,
 		Files:     inodes.Total,
 		FreeFiles: inodes.Free,
-		Found:     fsm.At(mark.Found),
-		Began:     fsm.At(mark.Began),
-		Mark:      fsm.At(mark.Last),
+		Found:     fsm.At(mark.BeforeOpen),
+		Began:     fsm.At(mark.AtOpen),
+		Mark:      fsm.At(mark.Latest),
 	}
 }

@@ -127,7 +127,7 @@ func (s *simulatedNode) ensureJoined(ctx context.Context) (err error) {
 		return err
 	}
 
-	err = s.identity.Usable(time.Now())
+	err = s.identity.CheckUsable(time.Now())
 	if errors.Is(err, agent.ErrExpired) {
 		return nil // it renews its certificate first
 	}

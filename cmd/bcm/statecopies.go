@@ -70,9 +70,9 @@ func (m *manager) enableStateCopies(cfg *cluster.Config) {
 		Contents: m.kitContents,
 		Recover:  recovery.Rehearse,
 		Log:      m.log.Named("state"),
-		Free: func() (int64, error) {
+		FreeBytes: func() (int64, error) {
 			space, err := raftstore.MeasureSpace(m.cfg.DataDir)
-			return space.Free - cfg.Reserve, err
+			return space.Free - cfg.DiskReserve, err
 		},
 	})
 

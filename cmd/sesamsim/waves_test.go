@@ -64,7 +64,7 @@ func (f *fleetEnv) apply(by string, cmd fsm.Command) {
 // sign completes a certificate like a manager does.
 func (f *fleetEnv) sign(row *grid.Certificate) {
 	f.t.Helper()
-	p, err := f.ca.NewPair([]string{"127.0.0.1"}, f.now, pki.HTTPSLife)
+	p, err := f.ca.NewPair([]string{"127.0.0.1"}, f.now, pki.HTTPSLifetime)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func newFleetEnv(t *testing.T, servers int, reload func(id, url string) []string
 			Via:         host,
 		})
 
-		f.apply("plan:sync", &sesamcmd.CarryServer{ID: id, To: host})
+		f.apply("plan:sync", &sesamcmd.AssignMonitor{ID: id, To: host})
 		f.apply("node:"+host, &sesamcmd.ObserveServer{ID: id})
 		f.sims[id] = x
 		f.hosts[host] = sesam.New(sesam.Config{
@@ -244,7 +244,7 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 
 		for id := range f.sims {
 			if s, _ := f.state.Now().Servers.Get(id); s.Fingerprint != shown(id) {
-				t.Fatalf("%s presents %s, the cluster has %s: %s", id, shown(id), s.Fingerprint, s.Pair.Error)
+				t.Fatalf("%s presents %s, the cluster has %s: %s", id, shown(id), s.Fingerprint, s.KeyPair.Error)
 			}
 		}
 
@@ -252,7 +252,7 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 	}
 
 	renew() // the first certificates are installed in waves, too
-	f.now = f.now.Add(pki.HTTPSLife/3*2 + time.Minute)
+	f.now = f.now.Add(pki.HTTPSLifetime/3*2 + time.Minute)
 	if err := os.WriteFile(refuses, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -262,13 +262,13 @@ func TestFiftyServersAreRenewed(t *testing.T) {
 
 	for id := range f.sims {
 		s, _ := f.state.Now().Servers.Get(id)
-		if renewed := s.Pair.Certificate != "first-"+id; renewed != (id != broken) {
+		if renewed := s.KeyPair.Certificate != "first-"+id; renewed != (id != broken) {
 			t.Errorf("%s is renewed: %t", id, renewed)
 		}
 	}
 
 	s, _ := f.state.Now().Servers.Get(broken)
-	if s.Pair.Failures != 1 || s.Pair.Error == "" {
-		t.Errorf("the server that refuses: %+v", s.Pair)
+	if s.KeyPair.Failures != 1 || s.KeyPair.Error == "" {
+		t.Errorf("the server that refuses: %+v", s.KeyPair)
 	}
 }

@@ -54,8 +54,8 @@ var ApprovalSchema = table.Define(table.Schema[Approval]{
 // NewTable returns an empty table for these rows.
 func (*Approval) NewTable() table.Any { return table.New(ApprovalSchema) }
 
-// At returns the state of the approval at a moment.
-func (a *Approval) At(now table.Time) Decision {
+// StatusAt returns the state of the approval at a moment.
+func (a *Approval) StatusAt(now table.Time) Decision {
 	if a.Status == Pending && now >= a.ExpiresAt {
 		return Expired
 	}

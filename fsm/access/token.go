@@ -33,7 +33,7 @@ type Token struct {
 	CreatedByOther bool       `cbor:"lent,omitempty"`
 	SeenAt         table.Time `cbor:"seen_at,omitempty"` // last use of a session, to within [SessionTouchInterval]
 
-	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
+	Enrolment *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"` // set if a client's agent joins with it
 
 	// names of other users who may have its secret; see [Control]
 	SecretHolders []string `cbor:"holders,omitempty" since:"7"`

@@ -85,10 +85,10 @@ func (*Notification) NewTable() table.Any { return table.New(NotificationSchema)
 // KnownAlert is an alert that somebody was told about, or that a user has silenced. It is
 // removed when the problem is solved.
 type KnownAlert struct {
-	table.Meta               // ID: see [AlertID]
-	Told       []string      `cbor:"told,omitempty"` // ids of receivers with a notification about it, sorted
-	Got        []string      `cbor:"got,omitempty"`  // ids of receivers that got the notification, sorted
-	Silence    *AlertSilence `cbor:"silence,omitempty"`
+	table.Meta                // ID: see [AlertID]
+	QueuedFor   []string      `cbor:"told,omitempty"` // ids of receivers with a notification about it, sorted
+	DeliveredTo []string      `cbor:"got,omitempty"`  // ids of receivers that got the notification, sorted
+	Silence     *AlertSilence `cbor:"silence,omitempty"`
 }
 
 // AlertSilence stops notifications about an alert.
@@ -99,8 +99,8 @@ type AlertSilence struct {
 	Reason string     `cbor:"reason,omitempty"`
 }
 
-// Silent reports whether nobody is to be told about the alert now.
-func (a *KnownAlert) Silent(now table.Time) bool {
+// IsSilenced reports whether nobody is to be told about the alert now.
+func (a *KnownAlert) IsSilenced(now table.Time) bool {
 	return a.Silence != nil && (a.Silence.Until == 0 || a.Silence.Until > now)
 }
 

@@ -12,14 +12,14 @@ import (
 // Receiver gets notifications by e-mail, through a webhook or through a chat service.
 type Receiver struct {
 	table.Meta
-	Name    string        `cbor:"name"`
-	Enabled bool          `cbor:"enabled"`
-	Type    receiver.Type `cbor:"type"`
-	To      []string      `cbor:"to,omitempty"`     // e-mail addresses
-	Place   string        `cbor:"place,omitempty"`  // the URL without its secrets
-	Sealed  []byte        `cbor:"sealed,omitempty"` // the URL, sealed under "receiver/ID"
-	Key     []byte        `cbor:"key,omitempty"`    // signs the messages to a webhook; sealed like the URL
-	Rule    receiver.Rule `cbor:"rule"`
+	Name        string        `cbor:"name"`
+	Enabled     bool          `cbor:"enabled"`
+	Type        receiver.Type `cbor:"type"`
+	To          []string      `cbor:"to,omitempty"`     // e-mail addresses
+	RedactedURL string        `cbor:"place,omitempty"`  // the URL without its secrets
+	Sealed      []byte        `cbor:"sealed,omitempty"` // the URL, sealed under "receiver/ID"
+	Key         []byte        `cbor:"key,omitempty"`    // signs the messages to a webhook; sealed like the URL
+	Rule        receiver.Rule `cbor:"rule"`
 
 	ReportedAt table.Time `cbor:"reported_at,omitempty"` // when the last daily report was queued
 }
@@ -31,7 +31,7 @@ var ReceiverSchema = table.Define(table.Schema[Receiver]{
 	Meta:  func(r *Receiver) *table.Meta { return &r.Meta },
 	Label: func(r *Receiver) *string { return &r.Name },
 	Texts: func(r *Receiver, emit func(string)) {
-		emit(r.Place)
+		emit(r.RedactedURL)
 		for _, to := range r.To {
 			emit(to)
 		}

@@ -103,11 +103,12 @@ func ObjectIn(t table.Any, ref string) (Object, bool) {
 	return Object{Noun: t.Name(), ID: id, Name: name}, ok
 }
 
-// RefusedTries are refused logins as one user, from one network.
-type RefusedTries struct {
+// RefusedLogins are refused logins as one user, from one network.
+type RefusedLogins struct {
 	// id; "" for unknown names, which are not stored because one may be a password
-	User    string `cbor:"user,omitempty"`
-	From    string `cbor:"from"`
-	Wrong   int    `cbor:"wrong,omitempty"`
-	Limited int    `cbor:"limited,omitempty"` // refused without checking the password, because there had been too many
+	User           string `cbor:"user,omitempty"`
+	From           string `cbor:"from"`
+	WrongPasswords int    `cbor:"wrong,omitempty"`
+	// refused without checking the password, because there had been too many
+	RateLimited int `cbor:"limited,omitempty"`
 }

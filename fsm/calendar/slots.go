@@ -73,17 +73,17 @@ func New(expression string, calendar []Rule, zone string, bothDays bool) (*Slots
 	return slots, nil
 }
 
-// LastOf returns the last slot up to now for a task with that previous slot. The slots of
+// LastForTask returns the last slot up to now for a task with that previous slot. The slots of
 // an interval (@every) are counted from the previous one.
-func (s *Slots) LastOf(previous, now time.Time) time.Time {
+func (s *Slots) LastForTask(previous, now time.Time) time.Time {
 	if s.every == 0 {
 		return s.Last(now)
 	}
 	return previous.Add(max(0, now.Sub(previous)/s.every) * s.every)
 }
 
-// Shared reports whether the slots are the same for all tasks.
-func (s *Slots) Shared() bool { return s.every == 0 }
+// SameForAllTasks reports whether the slots are the same for all tasks.
+func (s *Slots) SameForAllTasks() bool { return s.every == 0 }
 
 // Next returns the first slot after t, zero when there is none.
 func (s *Slots) Next(t time.Time) time.Time {

@@ -13,17 +13,17 @@ import (
 type Backup struct {
 	table.Meta
 	run.Run
-	Task       string                  `cbor:"task,omitempty"` // id; "" for a backup without a task
-	Client     string                  `cbor:"client"`
-	Repository string                  `cbor:"repository"`
-	Storages   []string                `cbor:"storages,omitempty"`
-	Source     *options.Source         `cbor:"source,omitempty"`             // of a backup without a task
-	Commands   *options.CommandOptions `cbor:"commands,omitempty" since:"2"` // of a backup without a task
-	Level      options.Level           `cbor:"level"`
-	Slot       table.Time              `cbor:"slot"`            // the scheduled time; 0 for a manual backup
-	Until      table.Time              `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
-	Snapshot   string                  `cbor:"snapshot,omitempty"`
-	Stats      result.Stats            `cbor:"stats"`
+	Task          string                  `cbor:"task,omitempty"` // id; "" for a backup without a task
+	Client        string                  `cbor:"client"`
+	Repository    string                  `cbor:"repository"`
+	Storages      []string                `cbor:"storages,omitempty"`
+	Source        *options.Source         `cbor:"source,omitempty"`             // of a backup without a task
+	Commands      *options.CommandOptions `cbor:"commands,omitempty" since:"2"` // of a backup without a task
+	Level         options.Level           `cbor:"level"`
+	Slot          table.Time              `cbor:"slot"`            // the scheduled time; 0 for a manual backup
+	StartDeadline table.Time              `cbor:"until,omitempty"` // latest start of an attempt; 0 means no limit
+	Snapshot      string                  `cbor:"snapshot,omitempty"`
+	Stats         result.Stats            `cbor:"stats"`
 	// paths of the source that were missing or not accessible
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it
@@ -74,8 +74,8 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 		table.ByPriority("waiting", func(b *Backup) uint8 { return uint8(127 - int16(b.Priority)) },
 			func(b *Backup, rank uint8) { b.Priority = int8(127 - int16(rank)) },
 			func(b *Backup) *table.Time { return &b.CreatedAt }, func(b *Backup) bool { return b.Status.Waits() }),
-		table.ByNumber("until", func(b *Backup) *table.Time { return &b.Until }, func(b *Backup) bool {
-			return b.Until != 0 && b.Status.Waits()
+		table.ByNumber("until", func(b *Backup) *table.Time { return &b.StartDeadline }, func(b *Backup) bool {
+			return b.StartDeadline != 0 && b.Status.Waits()
 		}),
 		// active runs by client, repository and storage
 		table.ByText("busy", func(b *Backup) *string { return &b.Client }, func(b *Backup) bool {

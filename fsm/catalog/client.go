@@ -56,13 +56,13 @@ func (c *Client) WantedCopies() int { return max(1, c.Copies) }
 
 // NewClient has the settings with which a client is created.
 type NewClient struct {
-	ID         string            `cbor:"id"`
-	Name       string            `cbor:"name"`
-	Address    string            `cbor:"address,omitempty"`
-	Labels     map[string]string `cbor:"labels,omitempty"`
-	Share      string            `cbor:"share,omitempty"` // id or name of an existing repository
-	Repository NewRepository     `cbor:"repository"`      // used when Share is empty
-	Copies     int               `cbor:"copies,omitempty"`
-	Placement  options.Placement `cbor:"placement,omitzero"`
-	Parallel   int               `cbor:"parallel,omitempty"`
+	ID               string            `cbor:"id"`
+	Name             string            `cbor:"name"`
+	Address          string            `cbor:"address,omitempty"`
+	Labels           map[string]string `cbor:"labels,omitempty"`
+	SharedRepository string            `cbor:"share,omitempty"` // id or name of an existing repository
+	Repository       NewRepository     `cbor:"repository"`      // used when Share is empty
+	Copies           int               `cbor:"copies,omitempty"`
+	Placement        options.Placement `cbor:"placement,omitzero"`
+	Parallel         int               `cbor:"parallel,omitempty"`
 }

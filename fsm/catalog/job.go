@@ -20,10 +20,10 @@ type Job struct {
 	// id of the storage whose copy it reads; "" means any that is up
 	Storage string `cbor:"storage,omitempty"`
 	// of a restore without a backup: its id in the repository; of a launch: the saveset
-	Snapshot   string       `cbor:"snapshot,omitempty"`
-	Wish       string       `cbor:"wish,omitempty"` // id of the node that must run it; "" means any
-	AssignedAt table.Time   `cbor:"assigned_at,omitempty"`
-	Stats      result.Stats `cbor:"stats"`
+	Snapshot      string       `cbor:"snapshot,omitempty"`
+	RequestedNode string       `cbor:"wish,omitempty"` // id of the node that must run it; "" means any
+	AssignedAt    table.Time   `cbor:"assigned_at,omitempty"`
+	Stats         result.Stats `cbor:"stats"`
 
 	// Each payload has the fields of one kind of job. The encoding of a job doesn't show which
 	// payload a field belongs to.
@@ -55,7 +55,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 		}),
 		// the job that holds the lease, by repository
 		table.ByText("lease", func(j *Job) *string { return &j.Repository }, func(j *Job) bool {
-			return j.Status.Live() && j.Kind.Maintains()
+			return j.Status.Live() && j.Kind.NeedsLease()
 		}),
 		// active jobs by node
 		table.ByText("active", func(j *Job) *string { return &j.Node }, func(j *Job) bool { return j.Status.Live() }),
@@ -82,7 +82,7 @@ var JobSchema = table.Define(table.Schema[Job]{
 	},
 	Intern: func(j *Job, p *table.Interner) {
 		j.Run.Intern(p)
-		p.Text((*string)(&j.Kind), &j.By, &j.Wish, &j.Repository, &j.Storage, (*string)(&j.Restore.Overwrite))
+		p.Text((*string)(&j.Kind), &j.By, &j.RequestedNode, &j.Repository, &j.Storage, (*string)(&j.Restore.Overwrite))
 	},
 })
 

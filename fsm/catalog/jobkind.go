@@ -102,7 +102,7 @@ var JobKinds = []jobRule{
 		ForRepository:   true,
 		NeedsNode:       true,
 		unfinishedIndex: "scrub",
-		indexKey:        func(j *Job) *string { return &j.Wish },
+		indexKey:        func(j *Job) *string { return &j.RequestedNode },
 	},
 	{
 		Kind:        ForgetJob,
@@ -148,10 +148,10 @@ func (k JobKind) Since() int { return JobRules[k].Since }
 // Role returns the role of the nodes that run jobs of the kind.
 func (k JobKind) Role() string { return JobRules[k].Role }
 
-// Maintains reports whether jobs of the kind need the lease of their repository, which is
+// NeedsLease reports whether jobs of the kind need the lease of their repository, which is
 // the exclusive right to maintain it. The fence of the job is the fence of the lease, and
 // the lease ends with the attempt of the job.
-func (k JobKind) Maintains() bool { return JobRules[k].needsLease }
+func (k JobKind) NeedsLease() bool { return JobRules[k].needsLease }
 
 // Writes reports whether jobs of the kind change a repository.
 func (k JobKind) Writes() bool { return slices.Contains(JobRules[k].Permissions, grant.MayWrite) }

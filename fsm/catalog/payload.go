@@ -53,8 +53,8 @@ type ScrubPayload struct {
 
 // VerifyPayload has the fields that only verifications need.
 type VerifyPayload struct {
-	Percent int      `cbor:"percent,omitempty"` // of the data that is read
-	Hit     []string `cbor:"hit,omitempty"`     // the first damaged snapshots
+	Percent          int      `cbor:"percent,omitempty"` // of the data that is read
+	DamagedSnapshots []string `cbor:"hit,omitempty"`     // the first damaged snapshots
 }
 
 // CertifyPayload has the fields that only installations of certificates need.

@@ -15,11 +15,12 @@ type RepositoryCopy struct {
 	AsOf      table.Time `cbor:"as_of,omitempty"`      // copy: it has everything that was stored by then
 	TrimmedAt table.Time `cbor:"trimmed_at,omitempty"` // copy: everything that was pruned by then is deleted here, too
 
-	Blobs  int64 `cbor:"blobs,omitempty"`
-	Bytes  int64 `cbor:"bytes,omitempty"`
-	Lost   int64 `cbor:"lost,omitempty"`   // blobs that it had and can no longer read
-	Differ int64 `cbor:"differ,omitempty"` // blobs whose content differs from the source; they are kept as they are
-	Extra  int64 `cbor:"extra,omitempty"`  // blobs that the source no longer has
+	Blobs int64 `cbor:"blobs,omitempty"`
+	Bytes int64 `cbor:"bytes,omitempty"`
+	Lost  int64 `cbor:"lost,omitempty"` // blobs that it had and can no longer read
+	// blobs whose content differs from the source; they are kept as they are
+	DifferingBlobs int64 `cbor:"differ,omitempty"`
+	Extra          int64 `cbor:"extra,omitempty"` // blobs that the source no longer has
 
 	ScrubbedAt table.Time `cbor:"scrubbed_at,omitempty"` // when a scrub last read all of it
 	Suspect    bool       `cbor:"suspect,omitempty"`     // a reader has found damage since then
@@ -28,7 +29,7 @@ type RepositoryCopy struct {
 	Error      string     `cbor:"error,omitempty"`       // why it failed
 
 	// Only of a primary that was rolled back to an older image:
-	Heal string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
+	RefillFrom string `cbor:"heal,omitempty" since:"2"` // id of the storage from which it gets the missing data
 	// No storage has the data that was written after LostFrom and until LostTo.
 	LostFrom table.Time `cbor:"lost_from,omitempty" since:"2"`
 	LostTo   table.Time `cbor:"lost_to,omitempty" since:"2"`

@@ -8,14 +8,14 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// AccessOf returns what is needed to read the data of a backup.
-func AccessOf(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
+// BackupAccess returns what is needed to read the data of a backup.
+func BackupAccess(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
 	return repositoryAccess(v, b.Repository, readableStorages(v, b.Repository, ""))
 }
 
-// AccessTo returns what is needed to open a repository on one of its storages, or on any
+// RepositoryAccess returns what is needed to open a repository on one of its storages, or on any
 // when storage is "".
-func AccessTo(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
+func RepositoryAccess(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
 	return repositoryAccess(v, repository, readableStorages(v, repository, storage))
 }
 

@@ -69,8 +69,8 @@ type ACME struct {
 	Error       string            `cbor:"error,omitempty"` // of the last attempt
 }
 
-// Wants reports whether the state is for that authority and those domains.
-func (a *ACME) Wants(directory string, domains []string) bool {
+// Matches reports whether the state is for that authority and those domains.
+func (a *ACME) Matches(directory string, domains []string) bool {
 	return a.Directory == directory && slices.Equal(a.Domains, domains)
 }
 

@@ -8,9 +8,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// PairState is the state of the HTTPS certificate that the cluster has given a server or a
+// KeyPairState is the state of the HTTPS certificate that the cluster has given a server or a
 // manager.
-type PairState struct {
+type KeyPairState struct {
 	Certificate string     `cbor:"certificate,omitempty"` // id of the certificate in use
 	Failures    int        `cbor:"failures,omitempty"`    // consecutive failures to install the next certificate
 	RetryAt     table.Time `cbor:"retry_at,omitempty"`    // earliest time of the next automatic renewal
@@ -28,7 +28,7 @@ func (c *Certificate) RenewAt() table.Time {
 
 // Fail records that the next certificate could not be installed, and when it may be tried
 // again automatically.
-func (p *PairState) Fail(at table.Time, why string) {
+func (p *KeyPairState) Fail(at table.Time, why string) {
 	p.Failures++
 	p.RetryAt = at.Add(InstallRetryDelay(p.Failures))
 	p.Error = why

@@ -53,9 +53,9 @@ type Node struct {
 	Parallel    int             `cbor:"parallel,omitempty"` // backups that may write to it at once; 0 means no limit
 	Certificate string          `cbor:"certificate"`
 	NotAfter    table.Time      `cbor:"not_after"`     // when its certificate expires
-	Pair        PairState       `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
+	KeyPair     KeyPairState    `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
 	// of a manager: the entrances that it could not open, with the reasons
-	Closed map[int]string `cbor:"closed,omitempty"`
+	FailedEntrances map[int]string `cbor:"closed,omitempty"`
 
 	instance.Instances // the processes that act for it, or have tried to
 }

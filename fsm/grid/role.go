@@ -17,10 +17,10 @@ const (
 	RoleClient        = "backup-client" // a client's own agent; see [catalog.Enrolment]
 )
 
-// ClientWait is how long the managers hold a request for orders of a client's own agent. There may
-// be thousands of them, and most have nothing to do. It must be well below the time after which
-// another process may take over a silent node.
-const ClientWait = 10 * time.Second
+// ClientPollTimeout is how long the managers hold a request for orders of a client's own agent.
+// There may be thousands of them, and most have nothing to do. It must be well below the time after
+// which another process may take over a silent node.
+const ClientPollTimeout = 10 * time.Second
 
 // roles lists all roles, with the version of the stored formats that introduced them.
 var roles = []struct {

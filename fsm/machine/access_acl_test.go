@@ -175,11 +175,11 @@ func TestAccessListsGuardSharedRepositories(t *testing.T) {
 		l := populatedEnv(t)
 		share := func(id string) *catalogcmd.CreateClient {
 			return &catalogcmd.CreateClient{
-				ID:        id,
-				Name:      id,
-				Share:     "r1",
-				Placement: fsm.Placement{Spread: fsm.SpreadSite},
-				Copies:    3,
+				ID:               id,
+				Name:             id,
+				SharedRepository: "r1",
+				Placement:        fsm.Placement{Spread: fsm.SpreadSite},
+				Copies:           3,
 			}
 		}
 

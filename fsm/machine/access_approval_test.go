@@ -112,7 +112,7 @@ func TestDestructive(t *testing.T) {
 			name:  "other settings",
 			by:    "user:root",
 			given: nil,
-			cmd:   &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
+			cmd:   &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{DrillFiles: ptr(3)}},
 			says:  "",
 		},
 	} {
@@ -352,8 +352,8 @@ func TestApprovalsEnd(t *testing.T) {
 
 	left := func(l *testEnv, want access.Decision) {
 		l.t.Helper()
-		if a, _ := l.view().Approvals.Get("a"); a.At(l.now) != want {
-			l.t.Errorf("the approval is %s, not %s", a.At(l.now), want)
+		if a, _ := l.view().Approvals.Get("a"); a.StatusAt(l.now) != want {
+			l.t.Errorf("the approval is %s, not %s", a.StatusAt(l.now), want)
 		}
 		if b, _ := l.view().Backups.Get("done"); b.Status != fsm.Succeeded {
 			l.t.Errorf("the backup is %s", b.Status)

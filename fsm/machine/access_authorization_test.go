@@ -64,7 +64,7 @@ func TestKinds(t *testing.T) {
 			t.Errorf("%s was introduced by version %d, which does not exist", k.Name, k.Since)
 		}
 		cmd := k.New()
-		if KindOf(cmd) != k.Name || !Known(k.Name) {
+		if KindOf(cmd) != k.Name || !IsKnownKind(k.Name) {
 			t.Errorf("%s is not found by its type or name", k.Name)
 		}
 
@@ -75,7 +75,7 @@ func TestKinds(t *testing.T) {
 		}
 	}
 
-	if KindOf(nil) != "" || Known("no.such") {
+	if KindOf(nil) != "" || IsKnownKind("no.such") {
 		t.Error("a kind that does not exist is known")
 	}
 }

@@ -409,9 +409,9 @@ func TestTokenCommands(t *testing.T) {
 			want: nil,
 		},
 
-		{"just begun", "system:session", &tokencmd.SeeSession{ID: "ses"}, "", nil},
-		{"an API token", "system:session", &tokencmd.SeeSession{ID: "at"}, fsm.NotFound, nil},
-		{"by a user", "user:root", &tokencmd.SeeSession{ID: "ses"}, fsm.Denied, nil},
+		{"just begun", "system:session", &tokencmd.TouchSession{ID: "ses"}, "", nil},
+		{"an API token", "system:session", &tokencmd.TouchSession{ID: "at"}, fsm.NotFound, nil},
+		{"by a user", "user:root", &tokencmd.TouchSession{ID: "ses"}, fsm.Denied, nil},
 
 		{"own", "user:op", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
 		{"by the system", "system:logout", &tokencmd.EndSession{ID: "ses"}, "", []string{"- tokens/ses"}},
@@ -437,14 +437,14 @@ func TestBearer(t *testing.T) {
 		{"ses-hash", l.now.Add(2 * time.Hour), fsm.Unauthorized},
 		{"jt-hash", l.now, fsm.Unauthorized}, {"nothing", l.now, fsm.Unauthorized}, {"", l.now, fsm.Unauthorized},
 	} {
-		_, u, err := tokencmd.Bearer(l.view(), []byte(c.hash), c.now)
+		_, u, err := tokencmd.Authenticate(l.view(), []byte(c.hash), c.now)
 		if fsm.CodeOf(err) != c.code || err == nil && u.Name != "op" {
 			t.Errorf("%s at %s: %v %v", c.hash, c.now, u, err)
 		}
 	}
 
 	l.mustApply("user:root", &accesscmd.UpdateUser{ID: "u-op", Enabled: ptr(false)})
-	if _, _, err := tokencmd.Bearer(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
+	if _, _, err := tokencmd.Authenticate(l.view(), []byte("at-hash"), l.now); fsm.CodeOf(err) != fsm.Unauthorized {
 		t.Errorf("the token of a disabled user: %v", err)
 	}
 }

@@ -118,7 +118,7 @@ func pendingApproval(tx *fsm.Tx, id string) (*access.Approval, error) {
 	if !ok {
 		return nil, errcode.Missing("approval", id)
 	}
-	if s := old.At(tx.At); s != access.Pending {
+	if s := old.StatusAt(tx.At); s != access.Pending {
 		return nil, fsm.Errorf(fsm.Conflict, "approval %s is %s already", id, s)
 	}
 

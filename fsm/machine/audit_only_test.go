@@ -56,11 +56,11 @@ func TestActionsWithoutRows(t *testing.T) {
 
 func TestRefusedLogins(t *testing.T) {
 	l := populatedEnv(t)
-	l.mustApply("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedTries{{
-		User:    "u-op",
-		From:    "10.0.0.9",
-		Wrong:   5,
-		Limited: 2,
+	l.mustApply("system:login", &clustercmd.RefuseLogins{Tries: []audit.RefusedLogins{{
+		User:           "u-op",
+		From:           "10.0.0.9",
+		WrongPasswords: 5,
+		RateLimited:    2,
 	}}})
 
 	e := l.lastEvent()
@@ -69,8 +69,11 @@ func TestRefusedLogins(t *testing.T) {
 	}
 
 	l.mustApply("system:login", &clustercmd.RefuseLogins{
-		Tries: []audit.RefusedTries{{User: "u-op", From: "10.0.0.9", Wrong: 1}, {From: "10.0.0.8", Wrong: 4}},
-		More:  7,
+		Tries: []audit.RefusedLogins{
+			{User: "u-op", From: "10.0.0.9", WrongPasswords: 1},
+			{From: "10.0.0.8", WrongPasswords: 4},
+		},
+		More: 7,
 	})
 
 	e = l.lastEvent()
@@ -79,7 +82,7 @@ func TestRefusedLogins(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 
-	for _, tries := range [][]audit.RefusedTries{nil, make([]audit.RefusedTries, clustercmd.MaxRefusedTries+1)} {
+	for _, tries := range [][]audit.RefusedLogins{nil, make([]audit.RefusedLogins, clustercmd.MaxRefusedTries+1)} {
 		if _, err := l.try("system:login", &clustercmd.RefuseLogins{Tries: tries}); fsm.CodeOf(err) != fsm.Invalid {
 			t.Errorf("%d rows: %v", len(tries), err)
 		}
@@ -95,16 +98,16 @@ func TestSessionUseIsRecorded(t *testing.T) {
 	}
 
 	events := l.view().Events.Len()
-	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
 	s := session()
 	if s.SeenAt != 0 || s.LastUse() != s.CreatedAt {
 		t.Errorf("seen at once: %+v", s)
 	}
 
 	l.now = l.now.Add(access.SessionTouchInterval)
-	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
 	seen := l.now
-	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
 
 	s = session()
 	if s.SeenAt != seen || s.LastUse() != seen {

@@ -39,13 +39,13 @@ func enrolling(id, client string) *tokencmd.CreateToken {
 	}
 
 	return &tokencmd.CreateToken{
-		ID:     "jt-" + id,
-		Kind:   access.JoinToken,
-		Hash:   []byte(id),
-		Roles:  []string{grid.RoleClient},
-		Uses:   1,
-		TTL:    time.Hour,
-		Enrols: e,
+		ID:        "jt-" + id,
+		Kind:      access.JoinToken,
+		Hash:      []byte(id),
+		Roles:     []string{grid.RoleClient},
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: e,
 	}
 }
 
@@ -199,8 +199,8 @@ func TestEnrolExistingClient(t *testing.T) {
 		},
 	)
 
-	if j, _ := l.view().Jobs.Get("back"); j.Wish != "db-1" {
-		t.Errorf("it is restored to %s", j.Wish)
+	if j, _ := l.view().Jobs.Get("back"); j.RequestedNode != "db-1" {
+		t.Errorf("it is restored to %s", j.RequestedNode)
 	}
 
 	checkInvariants(l)
@@ -223,17 +223,17 @@ func TestRefusedEnrolments(t *testing.T) {
 		"removed client":    {change("x", "gone", nothing), "user:adm", "was removed"},
 		"name taken":        {change("web", "", nothing), "user:adm", "client web exists already"},
 		"task's name taken": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Name = "db dump" }),
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Name = "db dump" }),
 			by:   "user:adm",
 			says: "task db dump exists already",
 		},
 		"no such schedule": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Schedule = "hourly" }),
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Schedule = "hourly" }),
 			by:   "user:adm",
 			says: `no schedule "hourly"`,
 		},
 		"relative path": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols.Task.Source.Paths = []string{"srv"} }),
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment.Task.Source.Paths = []string{"srv"} }),
 			by:   "user:adm",
 			says: "not an absolute path",
 		},
@@ -255,7 +255,7 @@ func TestRefusedEnrolments(t *testing.T) {
 			says: "bcm client enroll",
 		},
 		"for no client": {
-			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrols = nil }),
+			cmd:  change("x", "", func(c *tokencmd.CreateToken) { c.Enrolment = nil }),
 			by:   "user:adm",
 			says: "bcm client enroll",
 		},
@@ -263,7 +263,7 @@ func TestRefusedEnrolments(t *testing.T) {
 		"without the right": {change("x", "", nothing), "user:op", "tokens:write"},
 	} {
 		l := populatedEnv(t)
-		l.mustApply("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"})
+		l.mustApply("user:op", &catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"})
 		l.enrol("db-1", "c2")
 		before := rows(l.view())
 
@@ -284,7 +284,7 @@ func TestClientWithAgent(t *testing.T) {
 	l.enrol("db-1", "c2")
 
 	for name, cmd := range map[string]fsm.Command{
-		"share its repository":    &catalogcmd.CreateClient{ID: "c9", Name: "c9", Share: "db"},
+		"share its repository":    &catalogcmd.CreateClient{ID: "c9", Name: "c9", SharedRepository: "db"},
 		"remove the client":       &catalogcmd.RemoveClient{ID: "c2"},
 		"let others read it":      &catalogcmd.UpdateClient{ID: "c2", Detach: true},
 		"choose a backup manager": &catalogcmd.UpdateTask{ID: "t2", Nodes: &[]string{"b1"}},
@@ -339,7 +339,7 @@ func TestValuesHaveVersions(t *testing.T) {
 	}
 
 	for _, cmd := range values {
-		if err := Permits(l.view(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
+		if err := CheckVersion(l.view(), cmd); fsm.CodeOf(err) != fsm.Unavailable {
 			t.Errorf("%T with a value of the next version: %v", cmd, err)
 		}
 	}
@@ -348,14 +348,14 @@ func TestValuesHaveVersions(t *testing.T) {
 		&tokencmd.CreateToken{Kind: access.JoinToken, Roles: grid.Roles()[:4]},
 		&jobcmd.CreateJob{Kind: catalog.VerifyJob, Backup: "done"},
 	} {
-		if err := Permits(l.view(), cmd); err != nil {
+		if err := CheckVersion(l.view(), cmd); err != nil {
 			t.Errorf("%T with old values: %v", cmd, err)
 		}
 	}
 
 	l.upgrade()
 	for _, cmd := range values {
-		if err := Permits(l.view(), cmd); err != nil {
+		if err := CheckVersion(l.view(), cmd); err != nil {
 			t.Errorf("%T: %v", cmd, err)
 		}
 	}

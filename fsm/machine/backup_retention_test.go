@@ -231,7 +231,9 @@ func TestProtectedBackupStays(t *testing.T) {
 }
 
 func TestSettings(t *testing.T) {
-	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings { return &clustercmd.ChangeSettings{Upkeep: c} }
+	change := func(c fsm.MaintenanceChange) *clustercmd.ChangeSettings {
+		return &clustercmd.ChangeSettings{Maintenance: c}
+	}
 	runCases(t, []commandCase{
 		{
 			name: "upkeep",

@@ -82,8 +82,8 @@ func TestRollbackIsDetected(t *testing.T) {
 			}
 
 			h := l.holding("s1")
-			if h.Heal != c.heal {
-				t.Errorf("the missing data comes from %q, not %q", h.Heal, c.heal)
+			if h.RefillFrom != c.heal {
+				t.Errorf("the missing data comes from %q, not %q", h.RefillFrom, c.heal)
 			}
 			lost := l.lostBackups()
 			if len(lost) != len(c.lost) || len(lost) > 0 && lost[0] != c.lost[0] {
@@ -100,7 +100,7 @@ func TestRollbackIsDetected(t *testing.T) {
 				Storage: c.heal,
 			}, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}})
 
-			if h := l.holding("s1"); h.Heal != "" {
+			if h := l.holding("s1"); h.RefillFrom != "" {
 				t.Errorf("after it was copied back: %+v", h)
 			}
 		})
@@ -130,7 +130,7 @@ func TestRolledBackCopyIsRepeated(t *testing.T) {
 
 	l.mustApply("node:s2", storageReport("s2", 0, l.now.Add(time.Hour), l.now.Add(time.Hour))) // its disk was emptied
 	h := l.holding("s2")
-	if h.AsOf != 0 || h.Heal != "" || l.view().HasCompleteCopy(r, "s2") {
+	if h.AsOf != 0 || h.RefillFrom != "" || l.view().HasCompleteCopy(r, "s2") {
 		t.Errorf("it counts as whole: %+v", h)
 	}
 	if lost := l.lostBackups(); len(lost) > 0 {

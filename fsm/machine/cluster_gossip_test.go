@@ -33,16 +33,17 @@ func TestGossipKeyIsChangedStepByStep(t *testing.T) {
 			keys: nil,
 		}, // the state does not have the old key yet
 		{"user:root", &clustercmd.RotateGossip{Key: key("a"), Old: key("a")}, fsm.Invalid, nil},
-		{"plan:gossip", &clustercmd.TurnGossip{}, fsm.Conflict, nil},
+		{"plan:gossip", &clustercmd.AdvanceGossipRotation{}, fsm.Conflict, nil},
 		{"user:root", &clustercmd.RotateGossip{Key: key("b"), Old: key("a")}, "", []string{"a", "b"}},
 		{"user:root", &clustercmd.RotateGossip{Key: key("c")}, fsm.Conflict, []string{"a", "b"}},
-		{"node:m1", &clustercmd.HoldGossip{Version: 2}, fsm.Conflict, []string{"a", "b"}},
-		{"node:b1", &clustercmd.HoldGossip{Version: 1}, fsm.Conflict, []string{"a", "b"}},
-		{"node:m1", &clustercmd.HoldGossip{Version: 1}, "", []string{"a", "b"}},
-		{"plan:gossip", &clustercmd.TurnGossip{From: 1}, "", []string{"b", "a"}},
-		{"plan:gossip", &clustercmd.TurnGossip{From: 1}, fsm.Conflict, []string{"b", "a"}}, // from an outdated leader
-		{"plan:gossip", &clustercmd.TurnGossip{From: 2}, "", []string{"b"}},
-		{"plan:gossip", &clustercmd.TurnGossip{From: 3}, fsm.Conflict, []string{"b"}},
+		{"node:m1", &clustercmd.ReportGossipVersion{Version: 2}, fsm.Conflict, []string{"a", "b"}},
+		{"node:b1", &clustercmd.ReportGossipVersion{Version: 1}, fsm.Conflict, []string{"a", "b"}},
+		{"node:m1", &clustercmd.ReportGossipVersion{Version: 1}, "", []string{"a", "b"}},
+		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, "", []string{"b", "a"}},
+		// from an outdated leader
+		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, fsm.Conflict, []string{"b", "a"}},
+		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 2}, "", []string{"b"}},
+		{"plan:gossip", &clustercmd.AdvanceGossipRotation{From: 3}, fsm.Conflict, []string{"b"}},
 		{"node:m1", &clustercmd.RotateGossip{Key: key("c")}, "", []string{"b", "c"}},
 	}
 

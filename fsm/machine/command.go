@@ -13,8 +13,8 @@ import (
 // KindOf returns the kind of a command, as in the log and in metrics.
 func KindOf(cmd fsm.Command) string { return kindsByType[reflect.TypeOf(cmd)].Name }
 
-// Known reports whether this program knows a kind of command.
-func Known(kindName string) bool { return kindsByName[kindName].Name != "" }
+// IsKnownKind reports whether this program knows a kind of command.
+func IsKnownKind(kindName string) bool { return kindsByName[kindName].Name != "" }
 
 // NewEntry returns the entry of a command, with the request that ctx carries. The leader
 // sets its time.

@@ -100,7 +100,7 @@ func managerRequirements(t *fsm.Tables, node, verb string) []requirement {
 // lossRequirements returns what the removal of a node needs if backups are lost with it.
 func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 	n, ok := t.Nodes.Get(c.ID)
-	if !ok || !c.Force || len(t.OnlyCopies(n)) == 0 {
+	if !ok || !c.Force || len(t.RepositoriesOnlyOn(n)) == 0 {
 		return nil
 	}
 

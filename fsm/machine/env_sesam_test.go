@@ -39,7 +39,7 @@ func serverEnv(t testing.TB) *testEnv {
 		LastSeen: l.now,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{
 		ID:      "v1",
 		Release: "5.2.0.3",
@@ -49,28 +49,28 @@ func serverEnv(t testing.TB) *testEnv {
 	l.mustApply(
 		"node:m1",
 		&sesamcmd.ObserveObjects{
-			Server: "v1",
-			Kind:   fsm.ServerGroup,
-			Whole:  true,
+			Server:   "v1",
+			Kind:     fsm.ServerGroup,
+			Complete: true,
 			Objects: []fsm.Observed{
 				{Name: "ADMIN", Remote: "1", Facts: fsm.Facts{Enabled: true}},
 				{Name: "Tape", Remote: "7", Facts: fsm.Facts{Enabled: true}},
 			},
 		},
 		&sesamcmd.ObserveObjects{
-			Server: "v1",
-			Kind:   fsm.ServerUser,
-			Whole:  true,
+			Server:   "v1",
+			Kind:     fsm.ServerUser,
+			Complete: true,
 			Objects: []fsm.Observed{
 				{Name: "Administrator", Remote: "1", Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}},
 				{Name: "op", Remote: "5", Facts: fsm.Facts{Enabled: false, Groups: []string{"OPERATOR"}}},
 				{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true, Groups: []string{"OPERATOR", "Tape"}}}},
 		},
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerClient,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "web", Remote: "3"}},
+			Server:   "v1",
+			Kind:     fsm.ServerClient,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "web", Remote: "3"}},
 		},
 	)
 
@@ -89,15 +89,15 @@ func (l *testEnv) useServer() {
 		Fingerprint: finger,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", To: "m1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
 	l.mustApply(
 		"node:m1",
 		&sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
 		&sesamcmd.ObserveObjects{
-			Server:  "v1",
-			Kind:    fsm.ServerUser,
-			Whole:   true,
-			Objects: []fsm.Observed{{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}}},
+			Server:   "v1",
+			Kind:     fsm.ServerUser,
+			Complete: true,
+			Objects:  []fsm.Observed{{Name: "local", Remote: "6", Facts: fsm.Facts{Enabled: true}}},
 		},
 	)
 
@@ -121,8 +121,8 @@ func (l *testEnv) useServer() {
 	l.sync("sync")
 	l.mustApply(
 		"plan:sync",
-		&sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
-		&sesamcmd.NoteDrift{
+		&sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&sesamcmd.RecordDrift{
 			ID:       "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Drift:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "x"}},
@@ -198,7 +198,7 @@ func (l *testEnv) useDirectories() {
 		}},
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.NoteDrift{
+	l.mustApply("plan:sync", &sesamcmd.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Drift: []fsm.Step{{
@@ -209,7 +209,7 @@ func (l *testEnv) useDirectories() {
 		}},
 	})
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Take: "sesam-1"})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "three", Winner: "sesam-1"})
 }
 
 func (l *testEnv) server() *sesamstate.SesamServer {

@@ -60,16 +60,16 @@ type goldenRecord struct {
 func eventfulEnv(t testing.TB) *testEnv {
 	l := populatedEnv(t)
 	l.now = l.now.Add(access.SessionTouchInterval)
-	l.mustApply("system:session", &tokencmd.SeeSession{ID: "ses"})
+	l.mustApply("system:session", &tokencmd.TouchSession{ID: "ses"})
 	l.mustApply("system:login", &clustercmd.RefuseLogins{
-		Tries: []audit.RefusedTries{
+		Tries: []audit.RefusedLogins{
 			{
-				User:    "u-op",
-				From:    "10.0.0.9",
-				Wrong:   5,
-				Limited: 2,
+				User:           "u-op",
+				From:           "10.0.0.9",
+				WrongPasswords: 5,
+				RateLimited:    2,
 			},
-			{From: "10.0.0.9", Wrong: 1},
+			{From: "10.0.0.9", WrongPasswords: 1},
 		},
 		More: 3,
 	})
@@ -100,7 +100,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 		},
 		&catalogcmd.UpdateSchedule{ID: "sundays", Paused: ptr(true)},
 		&catalogcmd.RemoveSchedule{ID: "weekly"},
-		&catalogcmd.CreateClient{ID: "c3", Name: "mail", Share: "web"},
+		&catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
 		&catalogcmd.CreateTask{
 			ID:     "t4",
 			Name:   "mail",
@@ -219,7 +219,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 	})
 
 	l.mustApply("user:adm", &catalogcmd.ProtectBackup{ID: "done", Pinned: ptr(false), Hold: &catalog.Hold{}})
-	l.mustApply("user:root", &clustercmd.ChangeSettings{Upkeep: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
+	l.mustApply("user:root", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{PruneEvery: ptr(time.Hour)}})
 	l.mustApply("user:root", &clustercmd.ChangeSettings{Approval: ptr(true)})
 
 	for id, keep := range sortedByKey(map[string]int{"deny": 1, "grant": 2}) {
@@ -289,7 +289,11 @@ func eventfulEnv(t testing.TB) *testEnv {
 	l.useServer()
 	l.mustApply(
 		"system:acme",
-		&certcmd.RecordACME{Directory: "https://ca.example/dir", Domains: []string{"backup.example.org"}, Begun: true},
+		&certcmd.RecordACME{
+			Directory:      "https://ca.example/dir",
+			Domains:        []string{"backup.example.org"},
+			RequestStarted: true,
+		},
 		&certcmd.RecordACME{
 			Directory: "https://ca.example/dir",
 			Domains:   []string{"backup.example.org"},
@@ -309,8 +313,8 @@ func eventfulEnv(t testing.TB) *testEnv {
 		Old: fsm.GossipKey{ID: "old", Sealed: []byte("sealed")},
 	})
 
-	l.mustApply("node:m1", &clustercmd.HoldGossip{Version: 1})
-	l.mustApply("plan:gossip", &clustercmd.TurnGossip{From: 1}, &clustercmd.TurnGossip{From: 2})
+	l.mustApply("node:m1", &clustercmd.ReportGossipVersion{Version: 1})
+	l.mustApply("plan:gossip", &clustercmd.AdvanceGossipRotation{From: 1}, &clustercmd.AdvanceGossipRotation{From: 2})
 	return l
 }
 

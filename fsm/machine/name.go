@@ -36,10 +36,10 @@ func checkNewName(cmd fsm.Command) error {
 	return check.Unambiguous(c.NewName())
 }
 
-// CheckName returns an error if a command gives an object a name that looks like that of another
-// object: "Ada" and "ada", or the two ways to store "ü". It is called before an entry gets into the
-// log, never when one is applied, so that existing objects with such names stay valid.
-func CheckName(v *fsm.View, cmd fsm.Command) error {
+// CheckLookalikeName returns an error if a command gives an object a name that looks like that of
+// another object: "Ada" and "ada", or the two ways to store "ü". It is called before an entry gets
+// into the log, never when one is applied, so that existing objects with such names stay valid.
+func CheckLookalikeName(v *fsm.View, cmd fsm.Command) error {
 	switch c := cmd.(type) {
 	case *accesscmd.CreateUser:
 		return checkLookalike(v.Users, "user", c.ID, c.Name)
@@ -77,7 +77,7 @@ func checkLookalike[T any](t fsm.Table[T], noun, id, name string) error {
 	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
 		normalized := form.String(name)
 		for _, down := range []bool{false, true} { // names that differ only in case are neighbours in this index
-			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.Folded(normalized)}) {
+			for _, row := range t.Walk(table.SortedIndex, down, &table.Position{Key: table.SortKey(normalized)}) {
 				other := t.Label(row)
 				if !strings.EqualFold(other, normalized) {
 					break

@@ -77,7 +77,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		"another way to store ü": {&catalogcmd.CreateClient{ID: "c7", Name: "Ju\u0308rgen"}, fsm.Conflict},
 		"both":                   {&catalogcmd.CreateClient{ID: "c7", Name: "JU\u0308RGEN"}, fsm.Conflict},
 		"to enrol a client": {
-			cmd:  &tokencmd.CreateToken{Enrols: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}},
+			cmd:  &tokencmd.CreateToken{Enrolment: &catalog.Enrolment{New: &catalog.NewClient{Name: "web-1"}}},
 			code: fsm.Conflict,
 		},
 		"a user":                  {&accesscmd.CreateUser{ID: "u7", Name: strings.ToUpper(user.Name)}, fsm.Conflict},
@@ -91,7 +91,7 @@ func TestLookalikesAreRefused(t *testing.T) {
 		// refused when it is applied, so that a retry gets the first result
 		"an equal name": {cmd: &catalogcmd.CreateClient{ID: "c7", Name: "WEB-1"}, code: ""},
 	} {
-		if err := CheckName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
+		if err := CheckLookalikeName(l.view(), c.cmd); fsm.CodeOf(err) != c.code {
 			t.Errorf("%s: %v, want %q", what, err, c.code)
 		}
 	}

@@ -30,7 +30,7 @@ func TestExternalAuthority(t *testing.T) {
 		t.Fatalf("before all: %+v", is)
 	}
 
-	is = l.recordACME(certcmd.RecordACME{Begun: true})
+	is = l.recordACME(certcmd.RecordACME{RequestStarted: true})
 	if is.DueAt() != l.now.Add(certcmd.ACMEMinDelay) || is.Failures != 0 {
 		t.Errorf("a try that is broken off is not made again at once: %+v", is)
 	}

@@ -46,7 +46,7 @@ func TestManagerGetsCertificate(t *testing.T) {
 
 	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "job-p1", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 	n, c := l.node("m1"), l.certificate("p1")
-	if n.Pair != (grid.PairState{Certificate: "p1"}) ||
+	if n.KeyPair != (grid.KeyPairState{Certificate: "p1"}) ||
 		n.Certificate != before.Certificate ||
 		n.NotAfter != before.NotAfter {
 		t.Errorf("the manager: %+v", n)
@@ -63,11 +63,11 @@ func TestManagerGetsCertificate(t *testing.T) {
 
 	l.installOnManager("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	n = l.node("m1")
-	if n.Pair.Certificate != "p1" ||
-		n.Pair.Failures != 1 ||
-		n.Pair.Error != "it shows another one" ||
-		n.Pair.RetryAt <= l.now {
-		t.Errorf("after a failure: %+v", n.Pair)
+	if n.KeyPair.Certificate != "p1" ||
+		n.KeyPair.Failures != 1 ||
+		n.KeyPair.Error != "it shows another one" ||
+		n.KeyPair.RetryAt <= l.now {
+		t.Errorf("after a failure: %+v", n.KeyPair)
 	}
 
 	l.mustApply("user:adm", l.managerPair("p3"))

@@ -24,7 +24,7 @@ func (l *testEnv) addAgent() {
 	l.t.Helper()
 	l.join("h1", grid.RoleSesam)
 	l.mustApply("user:root", &sesamcmd.UpdateServer{ID: "v1", Via: ptr("name-h1")})
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: l.server().Carrier, To: "h1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", From: l.server().Monitor, To: "h1"})
 	l.mustApply("node:h1", &sesamcmd.ObserveServer{ID: "v1", Release: "5.2"})
 }
 
@@ -87,7 +87,7 @@ func TestServerGetsCertificate(t *testing.T) {
 	c := l.certificate("p1")
 
 	if s.Fingerprint != first.Certificate.Fingerprint ||
-		s.Pair.Certificate != "p1" ||
+		s.KeyPair.Certificate != "p1" ||
 		n.NotAfter != first.Certificate.NotAfter ||
 		n.Certificate != "" {
 		t.Errorf("the server: %+v, its node %+v", s, n)
@@ -101,10 +101,10 @@ func TestServerGetsCertificate(t *testing.T) {
 	l.install("p2", fsm.Outcome{Status: fsm.Failed, Error: "it shows another one"})
 	s, c = l.server(), l.certificate("p2")
 	if s.Fingerprint != first.Certificate.Fingerprint ||
-		s.Pair.Certificate != "p1" ||
-		s.Pair.Failures != 1 ||
-		s.Pair.Error != "it shows another one" ||
-		s.Pair.RetryAt <= l.now {
+		s.KeyPair.Certificate != "p1" ||
+		s.KeyPair.Failures != 1 ||
+		s.KeyPair.Error != "it shows another one" ||
+		s.KeyPair.RetryAt <= l.now {
 		t.Errorf("after a failure: %+v", s)
 	}
 
@@ -119,13 +119,13 @@ func TestServerGetsCertificate(t *testing.T) {
 
 	l.install("p3", fsm.Outcome{Status: fsm.Succeeded})
 	s = l.server()
-	if s.Pair.Certificate != "p3" || s.Pair.Failures != 0 || l.certificate("p1") != nil {
+	if s.KeyPair.Certificate != "p3" || s.KeyPair.Failures != 0 || l.certificate("p1") != nil {
 		t.Errorf("after the next one: %+v", s)
 	}
 
 	checkInvariants(l)
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Fingerprint: ptr(strings.Repeat("b", 64))})
-	if l.server().Pair != (grid.PairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
+	if l.server().KeyPair != (grid.KeyPairState{}) || l.certificate("p3") != nil || l.node("v1").NotAfter != 0 {
 		t.Error("the cluster still has a certificate for a server that got one from elsewhere")
 	}
 
@@ -213,7 +213,10 @@ func TestBadPairs(t *testing.T) {
 	if _, err := l.try("user:adm", &certcmd.RevokeCertificate{ID: "p1"}); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("revoked: %v", err)
 	}
-	if _, err := l.try("user:root", &clustercmd.ChangeSettings{Renew: ptr(0)}); fsm.CodeOf(err) != fsm.Invalid {
+
+	if _, err := l.try("user:root", &clustercmd.ChangeSettings{
+		RenewalPercent: ptr(0),
+	}); fsm.CodeOf(err) != fsm.Invalid {
 		t.Errorf("a renewal limit of 0 percent: %v", err)
 	}
 }

@@ -28,7 +28,7 @@ func TestRemovingTheOnlyConnectionNeedsForce(t *testing.T) {
 		t.Errorf("the server is still reached through the removed node %s", via)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v1", From: "h1", To: "m1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", From: "h1", To: "m1"})
 	checkInvariants(l)
 }
 

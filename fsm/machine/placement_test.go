@@ -20,7 +20,7 @@ func TestImpact(t *testing.T) {
 	}
 
 	i := impact("s1")
-	if !slices.Equal(i.Only, []string{"r1"}) ||
+	if !slices.Equal(i.OnlyCopies, []string{"r1"}) ||
 		!slices.Equal(i.Clients, []string{"c1"}) ||
 		!slices.Equal(i.Waiting, []string{"c1"}) ||
 		len(i.Stranded) != 0 {
@@ -28,9 +28,13 @@ func TestImpact(t *testing.T) {
 	}
 
 	i = impact("b1")
-	if !slices.Equal(i.Backups, []string{"live"}) || len(i.Waiting) != 0 || len(i.Only) != 0 || len(i.Stranded) != 0 {
+	if !slices.Equal(i.Backups, []string{"live"}) ||
+		len(i.Waiting) != 0 ||
+		len(i.OnlyCopies) != 0 ||
+		len(i.Stranded) != 0 {
 		t.Errorf("of a backup manager: %+v", i)
 	}
+
 	i = impact("b2") // only b2 may run the task of c2
 	if !slices.Equal(i.Stranded, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
 		t.Errorf("of the only one that may: %+v", i)
@@ -74,7 +78,7 @@ func TestImpactOfOwnAgent(t *testing.T) {
 func TestResponsibleServers(t *testing.T) {
 	l := machine.TwoServerEnv(t)
 	responsible := func(client string) (ids []string) {
-		for _, s := range placement.Responsible(l.View(), client) {
+		for _, s := range placement.ResponsibleServers(l.View(), client) {
 			ids = append(ids, s.ID)
 		}
 		return ids

@@ -48,7 +48,7 @@ func TestTakeOverAndAdopt(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerUser,

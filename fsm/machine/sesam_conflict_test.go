@@ -26,12 +26,12 @@ func conflictEnv(t *testing.T) *testEnv {
 		Fingerprint: finger,
 	})
 
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v2", To: "m1"})
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v2", Release: "5.1"},
 		&sesamcmd.ObserveObjects{
-			Server: "v2",
-			Kind:   fsm.ServerUser,
-			Whole:  true,
+			Server:   "v2",
+			Kind:     fsm.ServerUser,
+			Complete: true,
 			Objects: []fsm.Observed{
 				{Name: "Administrator", Facts: fsm.Facts{Enabled: false}},
 				{
@@ -81,48 +81,48 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	}{
 		"no such kind": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: "client", Name: "web", Take: "cluster"},
+			cmd:  sesamcmd.ResolveConflict{Kind: "client", Name: "web", Winner: "cluster"},
 			want: fsm.Invalid,
 		},
 		"no conflict": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "cluster"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "cluster"},
 			want: fsm.NotFound,
 		},
 		"none such": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Take: "cluster"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "nobody", Winner: "cluster"},
 			want: fsm.NotFound,
 		},
 		"an unknown origin": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "sesam-9"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "sesam-9"},
 			want: fsm.Invalid,
 		},
 		"no side of it": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "sesam-2"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "sesam-2"},
 			want: fsm.Invalid,
 		},
 		"nothing taken": {"user:adm", sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op"}, fsm.Invalid},
 		"seen otherwise": {
 			by: "user:adm",
 			cmd: sesamcmd.ResolveConflict{
-				Kind:  fsm.ServerUser,
-				Name:  "op",
-				Take:  "v1",
-				Index: 1,
+				Kind:   fsm.ServerUser,
+				Name:   "op",
+				Winner: "v1",
+				Index:  1,
 			},
 			want: fsm.Precondition,
 		},
 		"no right": {
 			by:   "user:op",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: "v1"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: "v1"},
 			want: fsm.Denied,
 		},
 		"an unknown group": {
 			by:   "user:adm",
-			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Take: "v1"},
+			cmd:  sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "local", Winner: "v1"},
 			want: fsm.Conflict,
 		},
 	} {
@@ -132,12 +132,12 @@ func TestConflictsBetweenOrigins(t *testing.T) {
 	}
 
 	l.mustApply("user:adm", &sesamcmd.ResolveConflict{
-		Kind:  fsm.ServerUser,
-		Name:  "local",
-		Take:  "sesam-2",
-		Index: c.Index,
+		Kind:   fsm.ServerUser,
+		Name:   "local",
+		Winner: "sesam-2",
+		Index:  c.Index,
 	},
-		&sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Take: access.OriginCluster})
+		&sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "op", Winner: access.OriginCluster})
 
 	u, ok := l.view().Users.Find("local")
 	if !ok ||
@@ -179,13 +179,13 @@ func TestConflictsRespectRanks(t *testing.T) {
 	})
 
 	for _, name := range []string{"adm", "local"} {
-		_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Take: "v2"})
+		_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: name, Winner: "v2"})
 		if fsm.CodeOf(err) != fsm.Denied {
 			t.Errorf("%s rises: %v", name, err)
 		}
 	}
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	l.mustApply(
 		"user:root",
 		&accesscmd.UpdateUser{ID: "u-root2", Enabled: ptr(false)},
@@ -198,7 +198,7 @@ func TestConflictsRespectRanks(t *testing.T) {
 		Objects: []fsm.Observed{{Name: "adm", Facts: fsm.Facts{}}},
 	})
 
-	_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Take: "v2"})
+	_, err := l.try("user:adm", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "adm", Winner: "v2"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("the last superuser was disabled: %v", err)
 	}
@@ -227,7 +227,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	})
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	there := func(kind fsm.RemoteKind, gone string, objects ...fsm.Observed) {
 		o := &sesamcmd.ObserveObjects{Server: "v1", Kind: kind, Objects: objects}
 		if gone != "" {
@@ -260,7 +260,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	})
 
 	note := func() {
-		l.mustApply("plan:sync", &sesamcmd.NoteDrift{
+		l.mustApply("plan:sync", &sesamcmd.RecordDrift{
 			ID:       "v1",
 			Revision: sesamsync.Revision(l.view().Tables),
 			Drift:    sesamsync.Differences(l.view(), l.server()),
@@ -271,12 +271,12 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	if got := l.conflicts(); len(got) != 7 {
 		t.Fatalf("%q", got)
 	}
-	_, err := l.try("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Take: "v1"})
+	_, err := l.try("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "ru", Winner: "v1"})
 	if fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("a user was removed because one server lacks them: %v", err)
 	}
 
-	late := &sesamcmd.NoteDrift{
+	late := &sesamcmd.RecordDrift{
 		ID:       "v1",
 		Revision: sesamsync.Revision(l.view().Tables),
 		Drift:    sesamsync.Differences(l.view(), l.server()),
@@ -284,7 +284,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 	}
 
 	// repair this one
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Take: access.OriginCluster})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "bu", Winner: access.OriginCluster})
 	if _, err := l.try("plan:sync", late); fsm.CodeOf(err) != fsm.Conflict {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
@@ -299,10 +299,10 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		fsm.ServerACL:        "clients/web",
 		fsm.ServerCredential: "ldap",
 	} {
-		l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Take: "sesam-1"})
+		l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: kind, Name: name, Winner: "sesam-1"})
 	}
 
-	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Take: "sesam-1"})
+	l.mustApply("user:root", &sesamcmd.ResolveConflict{Kind: fsm.ServerUser, Name: "fresh", Winner: "sesam-1"})
 	op, _ := l.view().Users.Find("op")
 	fresh, known := l.view().Users.Find("fresh")
 	acl, _ := l.view().ACLs.Get("clients/c1")

@@ -191,7 +191,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	}
 
 	l.sync("s5")
-	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerCredential,
@@ -206,7 +206,7 @@ func TestSecretsAreSentOnce(t *testing.T) {
 	}
 
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Standalone)})
-	if len(l.server().Secrets) > 0 {
+	if len(l.server().SecretVersions) > 0 {
 		t.Error("the secrets of a standalone server are still recorded")
 	}
 
@@ -236,7 +236,7 @@ func TestExternalGroupsAreTakenOver(t *testing.T) {
 	}
 
 	l.sync("s1")
-	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	l.mustApply("node:m1", &sesamcmd.ObserveObjects{
 		Server: "v1",
 		Kind:   fsm.ServerExternal,

@@ -44,7 +44,7 @@ func twoServerEnv(t testing.TB) *testEnv {
 	},
 		&sesamcmd.UpdateServer{ID: "v1", PassThrough: ptr(true)})
 
-	l.mustApply("plan:sync", &sesamcmd.CarryServer{ID: "v2", To: "m1"})
+	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v2", To: "m1"})
 	l.mustApply("node:m1", &gridcmd.ReportNode{ID: "m1", Addresses: grid.Addresses{API: "m1:7443", Sesam: "m1:7447"}})
 	return l
 }
@@ -171,7 +171,7 @@ func TestClosedEntrances(t *testing.T) {
 	l := twoServerEnv(t)
 	closed := func() map[int]string {
 		n, _ := l.view().Nodes.Get("m1")
-		return n.Closed
+		return n.FailedEntrances
 	}
 
 	l.mustApply("node:m1", &sesamcmd.ReportEntrances{

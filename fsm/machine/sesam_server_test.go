@@ -141,7 +141,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 		t.Fatalf("left: %v", left)
 	}
 
-	l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+	l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 	for _, stale := range []fsm.Command{
 		&sesamcmd.CreateSync{
 			ID:       "s9",
@@ -149,7 +149,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 			Revision: 0,
 			Steps:    []fsm.Step{{Do: fsm.RemoveStep, Kind: fsm.ServerUser, Name: "op"}},
 		},
-		&sesamcmd.NoteDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
+		&sesamcmd.RecordDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	} {
 		_, err := l.try("plan:sync", stale)
 		if fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.Reached > 0 {

@@ -98,7 +98,7 @@ func TestStepsLeadToTheWantedState(t *testing.T) {
 				t.Fatalf("seed %d: the cached steps are %v, the real ones %v", seed, got, want)
 			}
 
-			l.mustApply("plan:sync", &sesamcmd.SettleServer{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
+			l.mustApply("plan:sync", &sesamcmd.MarkInSync{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)})
 		}
 
 		checkInvariants(l)

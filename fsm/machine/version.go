@@ -8,15 +8,15 @@ import (
 	"bcm/fsm/table"
 )
 
-// Permits returns an error when a command, one of its fields or one of its values is newer than
-// the active version.
-func Permits(v *fsm.View, cmd fsm.Command) error {
+// CheckVersion returns an error when a command, one of its fields or one of its values is newer
+// than the active version.
+func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 	if a, ok := cmd.(*CreateApproval); ok { // what it puts on hold must be permitted as well
 		held, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 		if err != nil {
 			return errcode.InvalidField("kind", "%v", err)
 		}
-		return Permits(v, held)
+		return CheckVersion(v, held)
 	}
 
 	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
@@ -38,10 +38,10 @@ func Permits(v *fsm.View, cmd fsm.Command) error {
 		needed)
 }
 
-// Reduce clears the fields of a command that are newer than the active version. Nodes may
+// ClearNewerFields clears the fields of a command that are newer than the active version. Nodes may
 // run a newer program than the managers, and their reports are stored without the fields
 // that the state does not have yet.
-func Reduce(v *fsm.View, cmd fsm.Command) { versionedFields.ClearNewer(cmd, v.Version()) }
+func ClearNewerFields(v *fsm.View, cmd fsm.Command) { versionedFields.ClearNewer(cmd, v.Version()) }
 
 // DecodeReport decodes the command of an entry that a node sent. The node's program may be
 // newer than this one, so unknown fields are ignored.

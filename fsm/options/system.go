@@ -21,7 +21,7 @@ var dataFolders = []string{"/dev/shm", "/run/media"}
 // none.
 func SystemFolder(dir string) string {
 	dir = path.Clean(dir)
-	if !path.IsAbs(dir) || Within(dir, dataFolders) {
+	if !path.IsAbs(dir) || IsWithinAny(dir, dataFolders) {
 		return ""
 	}
 
@@ -34,7 +34,7 @@ func SystemFolder(dir string) string {
 	return ""
 }
 
-// Within reports whether a clean path is one of the folders, or lies in one.
-func Within(dir string, folders []string) bool {
+// IsWithinAny reports whether a clean path is one of the folders, or lies in one.
+func IsWithinAny(dir string, folders []string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return isWithin(dir, path.Clean(folder)) })
 }

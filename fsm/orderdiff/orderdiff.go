@@ -61,7 +61,7 @@ func markChangedNodes(old, v *fsm.View, nodes map[string]bool) (storageChanged, 
 		id := cmp.Or(after, before).ID
 		nodes[id] = true
 		if s, ok := v.Servers.Get(id); ok {
-			nodes[s.Carrier] = true
+			nodes[s.Monitor] = true
 		}
 
 		storageChanged = storageChanged || eitherHas(before, after, grid.RoleStorage)
@@ -91,7 +91,7 @@ func markMonitors(old, v *fsm.View, nodes map[string]bool) bool {
 	return everyChange(old.Servers, v.Servers, func(before, after *sesamstate.SesamServer) bool {
 		for _, s := range []*sesamstate.SesamServer{before, after} {
 			if s != nil {
-				nodes[s.Carrier] = true
+				nodes[s.Monitor] = true
 			}
 		}
 

@@ -16,7 +16,7 @@ func agentVerdict(client *catalog.Client, n *grid.Node) Verdict {
 		v.Detail = n.WhyUnready(grid.RoleClient)
 	case n.ID == client.Node:
 		v.Role = grid.RoleClient
-		v.As = AsPreferred
+		v.Duty = AsPreferred
 		v.Reason = ReasonChosen
 		v.Detail = "it is the client's own agent"
 	case !n.Has(grid.RoleBackupManager):

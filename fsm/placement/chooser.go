@@ -91,9 +91,9 @@ func weightOf(n *grid.Node, role string) float64 {
 	return float64(uint64(1) << max(0, bits.Len64(uint64(max(0, n.Capacity.Free)>>30))-1))
 }
 
-// Next returns when the choice may change because a grace period ends, zero when none is
+// NextChange returns when the choice may change because a grace period ends, zero when none is
 // running.
-func (c *Chooser) Next() (next time.Time) {
+func (c *Chooser) NextChange() (next time.Time) {
 	for _, f := range []candidates{c.managers, c.storages} {
 		for _, one := range f.all {
 			if !one.ready && one.graceEnd > c.now && (next.IsZero() || one.graceEnd.Time().Before(next)) {
@@ -160,7 +160,7 @@ func (c *Chooser) Managers(client *catalog.Client) []string {
 // Storages chooses the storages of a repository, the primary first.
 func (c *Chooser) Storages(r *catalog.Repository) []string {
 	w := requirementsOf(c.v, r.ID)
-	if r.Filled && len(r.Storages) > 0 {
+	if r.HasData && len(r.Storages) > 0 {
 		if s := c.replicas(r, w); s.storages != nil {
 			return s.storages
 		}

@@ -7,9 +7,9 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// Emptied reports whether the primary storage of a repository has deleted its copy after a move
-// that the state does not know, because it was restored from before the move.
-func Emptied(v *fsm.View, r *catalog.Repository) bool {
+// IsPrimaryEmptied reports whether the primary storage of a repository has deleted its copy after a
+// move that the state does not know, because it was restored from before the move.
+func IsPrimaryEmptied(v *fsm.View, r *catalog.Repository) bool {
 	epoch := v.Epoch()
 
 	return epoch > 0 && len(r.Storages) > 0 && v.UsageOf(r.ID, r.Storages[0]).PurgedBeforeRestore(epoch)
@@ -20,7 +20,7 @@ func Emptied(v *fsm.View, r *catalog.Repository) bool {
 func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 	var largest int64
 	for u := range v.Usages.By("repository", r.ID) {
-		if u.Reported > v.ReplacedAtIndex() && u.Bytes > largest {
+		if u.ReportIndex > v.ReplacedAtIndex() && u.Bytes > largest {
 			storage, largest = u.Storage, u.Bytes
 		}
 	}

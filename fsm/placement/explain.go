@@ -12,7 +12,7 @@ import (
 type Verdict struct {
 	Node   string // id
 	Role   string // in which it could serve the client
-	As     string // what it does for the client; "" when it was not chosen
+	Duty   string // what it does for the client; "" when it was not chosen
 	Reason string // one of the reasons
 	Detail string // the reason as a text for people
 }
@@ -51,7 +51,7 @@ func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
 	w := requirementsOf(c.v, client.Repository)
 	if ok {
 		storages = c.Storages(r)
-		if r.Filled {
+		if r.HasData {
 			s = c.replicas(r, w)
 		}
 	}
@@ -77,7 +77,7 @@ func (c *Chooser) verdict(n *grid.Node, role string, w *requirements, chosen []s
 	v := Verdict{Node: n.ID, Role: role}
 	index := slices.Index(chosen, n.ID)
 	if index >= 0 {
-		v.As = DutyAt(role, index)
+		v.Duty = DutyAt(role, index)
 		v.Reason = ReasonChosen
 		v.Detail = "it has one of the highest scores"
 		switch {

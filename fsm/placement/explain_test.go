@@ -145,9 +145,9 @@ func verdicts(l *lab, client string) map[string]string {
 
 	all := make(map[string]string)
 	for _, v := range placement.New(l.state.Now(), l.now).Explain(c) {
-		all[v.Node+" "+v.Role] = strings.TrimSpace(v.As + " " + v.Reason)
+		all[v.Node+" "+v.Role] = strings.TrimSpace(v.Duty + " " + v.Reason)
 		if v.Detail == "" ||
-			(v.As != "") != (v.Reason == placement.ReasonChosen || v.Reason == placement.ReasonLeaving) {
+			(v.Duty != "") != (v.Reason == placement.ReasonChosen || v.Reason == placement.ReasonLeaving) {
 			l.t.Errorf("verdict %+v", v)
 		}
 	}

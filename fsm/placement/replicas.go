@@ -22,7 +22,7 @@ type replicas struct {
 // that stay are complete. The primary is dropped only after a complete copy has replaced
 // it.
 func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
-	if Emptied(c.v, r) {
+	if IsPrimaryEmptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
 			return c.replicasAfterLostMove(r, storage)
 		}
@@ -82,7 +82,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 // Replacement returns the storage that should replace the primary of a repository, because the
 // primary cannot stay and this one has all data; "" when there is none.
 func (c *Chooser) Replacement(r *catalog.Repository) string {
-	if !r.Filled || len(r.Storages) < 2 {
+	if !r.HasData || len(r.Storages) < 2 {
 		return ""
 	}
 
@@ -103,7 +103,7 @@ func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 
 	c := New(v, v.At.Time())
 	for r := range v.Repositories.By("storage", n.ID) {
-		if r.Filled && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
+		if r.HasData && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
 			return fmt.Sprintf(
 				"no other storage will do for its data: add one, "+
 					"or keep this one with bcm node mode %s active; "+

@@ -19,13 +19,13 @@ func (l *lab) enrol(id, client string) {
 	l.t.Helper()
 	roles := []string{grid.RoleClient}
 	l.do("user:op", &tokencmd.CreateToken{
-		ID:     id,
-		Kind:   access.JoinToken,
-		Hash:   []byte(id),
-		Roles:  roles,
-		Uses:   1,
-		TTL:    time.Hour,
-		Enrols: &catalog.Enrolment{Client: client},
+		ID:        id,
+		Kind:      access.JoinToken,
+		Hash:      []byte(id),
+		Roles:     roles,
+		Uses:      1,
+		TTL:       time.Hour,
+		Enrolment: &catalog.Enrolment{Client: client},
 	})
 
 	l.do("system:join", &gridcmd.JoinNode{

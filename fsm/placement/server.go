@@ -6,10 +6,10 @@ import (
 	"bcm/fsm/sesamsync"
 )
 
-// Responsible returns the SEP sesam servers that are responsible for a client and accept
+// ResponsibleServers returns the SEP sesam servers that are responsible for a client and accept
 // connections of their own clients. The client is given by its name or id. It is the server
 // that the client is assigned to, or else every server that knows a client of that name.
-func Responsible(v *fsm.View, client string) []*sesamstate.SesamServer {
+func ResponsibleServers(v *fsm.View, client string) []*sesamstate.SesamServer {
 	name := client
 	if c, ok := v.Clients.Find(client); ok {
 		name = c.Name

@@ -35,7 +35,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	}
 
 	storage := a.Storages[0]
-	if w := unavailability(v, storage, DataOf(v, b)); w.Text != "" {
+	if w := unavailability(v, storage, DescribeData(v, b)); w.Text != "" {
 		return w
 	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
@@ -59,7 +59,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 
 	var only []string
 	if t, ok := v.Tasks.Get(b.Task); ok {
-		if why := RemovedNodes(v, t); why != "" {
+		if why := WhyNoNodeLeft(v, t); why != "" {
 			return waitf("%s; choose another node: bcm task update %q --node NAME", why, t.Name)
 		}
 		only = t.Nodes
@@ -75,9 +75,9 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	return w
 }
 
-// RemovedNodes returns why a task can't run if all nodes that may run it were removed, otherwise
+// WhyNoNodeLeft returns why a task can't run if all nodes that may run it were removed, otherwise
 // "".
-func RemovedNodes(v *fsm.View, t *catalog.Task) string {
+func WhyNoNodeLeft(v *fsm.View, t *catalog.Task) string {
 	if len(t.Nodes) == 0 || slices.ContainsFunc(t.Nodes, v.Nodes.Has) {
 		return ""
 	}
@@ -101,7 +101,7 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	if !ok || j.Server != "" {
 		return retryWait(&j.Run)
 	}
-	if j.Kind.Maintains() && v.Jobs.Count("lease", r.ID) > 0 {
+	if j.Kind.NeedsLease() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
 	}
 
@@ -115,17 +115,17 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 
 	what := "repository " + r.Name
 	if b, ok := v.Backups.Get(j.Backup); ok {
-		what = DataOf(v, b)
+		what = DescribeData(v, b)
 	}
-	if w := Unreadable(v, what, from); w.Text != "" {
+	if w := WhyUnreadable(v, what, from); w.Text != "" {
 		return w
 	}
 
 	w := Wait{}
-	if j.Wish == "" {
+	if j.RequestedNode == "" {
 		w = backupManagerWait(v, func(*grid.Node) bool { return true })
-	} else if w = unavailability(v, j.Wish, ""); w.Text == "" {
-		n, ok := v.Nodes.Get(j.Wish)
+	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
+		n, ok := v.Nodes.Get(j.RequestedNode)
 		if ok && isBusy(v, n) {
 			w = Wait{Text: n.Name + " is busy with other work", Node: n.ID}
 		}
@@ -138,17 +138,17 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	return w
 }
 
-// DataOf returns a phrase such as "the data of web-1", for [WhyUnreadable].
-func DataOf(v *fsm.View, b *catalog.Backup) string {
+// DescribeData returns a phrase such as "the data of web-1", for [WhyUnreadable].
+func DescribeData(v *fsm.View, b *catalog.Backup) string {
 	if c, ok := v.Clients.Get(b.Client); ok {
 		return "the data of " + c.Name
 	}
 	return "the data of this backup"
 }
 
-// Unreadable returns why data can't be read on any of these storages, or the zero value if one of
-// them is available. what names the data.
-func Unreadable(v *fsm.View, what string, storages []string) Wait {
+// WhyUnreadable returns why data can't be read on any of these storages, or the zero value if one
+// of them is available. what names the data.
+func WhyUnreadable(v *fsm.View, what string, storages []string) Wait {
 	var names []string
 	var last Wait
 	for _, id := range storages {

@@ -125,8 +125,8 @@ func SameDrift(a, b []Step) bool {
 	return slices.EqualFunc(a, b, func(a, b Step) bool { return a.Wish == b.Wish && slices.Equal(a.Fields, b.Fields) })
 }
 
-// Wishes returns the sorted hashes that identify the steps; see [Step.Identify].
-func Wishes(steps []Step) (all []uint64) {
+// StepHashes returns the sorted hashes that identify the steps; see [Step.Identify].
+func StepHashes(steps []Step) (all []uint64) {
 	for i := range steps {
 		all = append(all, steps[i].Wish)
 	}
@@ -142,6 +142,6 @@ func ContainsHash(wishes []uint64, wanted uint64) bool {
 
 // Without returns the steps that are not among others.
 func Without(steps, others []Step) []Step {
-	wishes := Wishes(others)
+	wishes := StepHashes(others)
 	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return ContainsHash(wishes, s.Wish) })
 }

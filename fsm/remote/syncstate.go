@@ -38,7 +38,7 @@ func (s *SyncState) Compared(revision uint64) bool {
 // Rejected returns the steps that are still to be done although an order has tried them.
 // The server refused them, or it reported success but did not apply the change.
 func Rejected(steps, tried []Step) []Step {
-	wishes := Wishes(tried)
+	wishes := StepHashes(tried)
 	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return !ContainsHash(wishes, s.Wish) })
 }
 

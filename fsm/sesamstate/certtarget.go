@@ -18,12 +18,12 @@ func (t CertificateTarget) InstallerRole() string {
 	return grid.RoleSesam
 }
 
-// Pair returns the state of the target's certificate.
-func (t CertificateTarget) Pair() grid.PairState {
+// KeyPair returns the state of the target's certificate.
+func (t CertificateTarget) KeyPair() grid.KeyPairState {
 	if t.Server == nil {
-		return t.Node.Pair
+		return t.Node.KeyPair
 	}
-	return t.Server.Pair
+	return t.Server.KeyPair
 }
 
 // Via returns the node that installs the target's certificates, "" when there is none.

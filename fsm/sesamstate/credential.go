@@ -44,5 +44,5 @@ func (c *Credential) WantedOn(s *SesamServer) bool {
 
 // SecretPending reports whether a server that should have the credential lacks its newest secret.
 func (c *Credential) SecretPending(s *SesamServer) bool {
-	return s.Mode == Managed && c.WantedOn(s) && len(c.Sealed) > 0 && s.Secrets[c.ID] != c.Version
+	return s.Mode == Managed && c.WantedOn(s) && len(c.Sealed) > 0 && s.SecretVersions[c.ID] != c.Version
 }

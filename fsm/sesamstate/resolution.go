@@ -14,7 +14,7 @@ type Resolution struct {
 	table.Meta                   // ID is made of kind and name
 	Kind       remote.ObjectKind `cbor:"kind"`
 	Name       string            `cbor:"name"`
-	Take       string            `cbor:"take"` // id of the server that was right, or [access.OriginCluster]
+	Winner     string            `cbor:"take"` // id of the server that was right, or [access.OriginCluster]
 	Sum        []byte            `cbor:"sum"`  // hash of the object as standalone servers had it then
 }
 

@@ -37,7 +37,7 @@ type SesamServer struct {
 	LoginIndex  uint64      `cbor:"said,omitempty"`
 	Fingerprint string      `cbor:"fingerprint"`       // SHA-256 of the trusted certificate, in hexadecimal
 	Via         string      `cbor:"via,omitempty"`     // id of the node that connects to it; "" means any manager
-	Carrier     string      `cbor:"carrier,omitempty"` // id of the node that monitors it now
+	Monitor     string      `cbor:"carrier,omitempty"` // id of the node that monitors it now
 	Mode        ClusterMode `cbor:"mode"`              // who controls it
 	Policy      DriftPolicy `cbor:"policy"`            // what happens to drift
 	PassThrough bool        `cbor:"passthrough"`       // its own clients may connect through the cluster
@@ -45,16 +45,16 @@ type SesamServer struct {
 	SNI       string            `cbor:"sni,omitempty"`
 	Entrances []remote.Entrance `cbor:"entrances,omitempty"`
 
-	Accounts []GroupAccount   `cbor:"accounts,omitempty"` // by group
-	Error    string           `cbor:"error,omitempty"`    // why it could not be read the last time
-	Sync     remote.SyncState `cbor:"sync"`               // of a managed server
-	Pair     grid.PairState   `cbor:"pair,omitzero"`      // the state of its HTTPS certificate
+	Accounts []GroupAccount    `cbor:"accounts,omitempty"` // by group
+	Error    string            `cbor:"error,omitempty"`    // why it could not be read the last time
+	Sync     remote.SyncState  `cbor:"sync"`               // of a managed server
+	KeyPair  grid.KeyPairState `cbor:"pair,omitzero"`      // the state of its HTTPS certificate
 
 	// Lacks has the capabilities that the server does not have, with the reasons.
 	Lacks map[string]string `cbor:"lacks,omitempty"`
 
-	// Secrets has, by credential, the version of the secret that the server has.
-	Secrets map[string]uint64 `cbor:"secrets,omitempty"`
+	// SecretVersions has, by credential, the version of the secret that the server has.
+	SecretVersions map[string]uint64 `cbor:"secrets,omitempty"`
 }
 
 // SesamServerSchema describes the table and its indexes.
@@ -62,7 +62,7 @@ var SesamServerSchema = table.Define(table.Schema[SesamServer]{
 	Name: "servers",
 	Meta: func(s *SesamServer) *table.Meta { return &s.Meta },
 	Indexes: []table.Index[SesamServer]{
-		table.ByText("carrier", func(s *SesamServer) *string { return &s.Carrier }, nil),
+		table.ByText("carrier", func(s *SesamServer) *string { return &s.Monitor }, nil),
 		table.ByText("mode", func(s *SesamServer) *string { return (*string)(&s.Mode) }, nil),
 	},
 })
@@ -71,7 +71,7 @@ var SesamServerSchema = table.Define(table.Schema[SesamServer]{
 func (*SesamServer) NewTable() table.Any { return table.New(SesamServerSchema) }
 
 // Reachable reports whether the server could be read the last time.
-func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Carrier != "" }
+func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Monitor != "" }
 
 // Capabilities of servers; [SesamServer.Lacks] has the missing ones.
 const (

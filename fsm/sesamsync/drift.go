@@ -20,7 +20,7 @@ func ClusterChanges(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) 
 		return steps
 	}
 
-	noted := remote.Wishes(s.Sync.Drift)
+	noted := remote.StepHashes(s.Sync.Drift)
 	for i := range steps {
 		if !remote.ContainsHash(noted, steps[i].Wish) && !changedOnServer(t, s, &steps[i]) {
 			changed = append(changed, steps[i])

@@ -50,9 +50,9 @@ func AccountOf(t *fsm.Tables, s *sesamstate.SesamServer, who access.Access) (ses
 	refused := who.NeedClusterAccount(t.NodeName(s.ID))
 	if refused == nil {
 		return sesamstate.GroupAccount{
-			Account:  s.Account,
-			Password: s.Password,
-			Said:     s.LoginIndex,
+			Account:       s.Account,
+			Password:      s.Password,
+			PasswordIndex: s.LoginIndex,
 		}, nil
 	}
 

@@ -5,8 +5,8 @@ import (
 	"bcm/fsm/sesamstate"
 )
 
-// ConnectsServers reports whether a server is reached only through the node.
-func ConnectsServers(v *fsm.View, node string) bool { return len(ReachedThrough(v.Tables, node)) > 0 }
+// IsGateway reports whether a server is reached only through the node.
+func IsGateway(v *fsm.View, node string) bool { return len(ReachedThrough(v.Tables, node)) > 0 }
 
 // ReachedThrough returns the servers that are reached only through the node.
 func ReachedThrough(t *fsm.Tables, node string) (all []*sesamstate.SesamServer) {

@@ -180,7 +180,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 func addSecret(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) {
 	c, ok := t.Credentials.Get(step.User)
 	if ok && step.Kind == fsm.ServerCredential && len(c.Sealed) > 0 &&
-		(step.Do == fsm.CreateStep || s.Secrets[c.ID] != c.Version) {
+		(step.Do == fsm.CreateStep || s.SecretVersions[c.ID] != c.Version) {
 		step.Sealed, step.Version = c.Sealed, c.Version
 		step.Fields = append(step.Fields, "secret")
 	}

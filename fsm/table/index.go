@@ -111,9 +111,9 @@ func ByLabel[T any](label func(*T) *string) Index[T] {
 				)
 			},
 			sort: func(rows []*T) []*T {
-				return sortStable(rows, func(row *T) string { return Folded(*label(row)) })
+				return sortStable(rows, func(row *T) string { return SortKey(*label(row)) })
 			},
-			key: func(row *T) string { return Folded(*label(row)) },
+			key: func(row *T) string { return SortKey(*label(row)) },
 			row: func(row *T) *T { return row },
 			id:  func(row *T) string { return meta(row).ID },
 			pivot: func(key, id string) *T {
@@ -127,8 +127,8 @@ func ByLabel[T any](label func(*T) *string) Index[T] {
 	}}
 }
 
-// Folded returns the key of a name in [SortedIndex].
-func Folded(name string) string { return strings.ToLower(name) + "\x00" + name }
+// SortKey returns the key of a name in [SortedIndex].
+func SortKey(name string) string { return strings.ToLower(name) + "\x00" + name }
 
 // ByEach is an index in which a row may have several keys.
 func ByEach[T any](name string, keys func(row *T, emit func(key string))) Index[T] {

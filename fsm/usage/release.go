@@ -36,11 +36,13 @@ func (c *Copy) Released(epoch uint64) bool {
 	return c.Release.Index != 0 && c.Release.Epoch == epoch
 }
 
-// Counting reports whether the storage has begun the countdown for the current release.
-func (c *Copy) Counting() bool { return c.Release.Index != 0 && c.Countdown.Release == c.Release }
+// CountdownStarted reports whether the storage has begun the countdown for the current release.
+func (c *Copy) CountdownStarted() bool {
+	return c.Release.Index != 0 && c.Countdown.Release == c.Release
+}
 
 // Due reports whether the storage has kept the released copy for long enough.
-func (c *Copy) Due() bool { return c.Counting() && c.Countdown.Due }
+func (c *Copy) Due() bool { return c.CountdownStarted() && c.Countdown.Due }
 
 // WhyKept returns why only a user may release the copy, "" if there is no reason.
 func (c *Copy) WhyKept(epoch uint64) Reason {

@@ -41,9 +41,9 @@ func (r Report) Empty() bool { return r.Blobs == 0 && r.Deleted == 0 && r.Lost =
 // Copy is what the cluster knows about the space of one repository on one storage.
 type Copy struct {
 	Report
-	Storage  string `cbor:"storage"`
-	Reported uint64 `cbor:"reported,omitempty"` // index of the last report; 0 before the first
-	Trend    Trend  `cbor:"trend,omitzero"`
+	Storage     string `cbor:"storage"`
+	ReportIndex uint64 `cbor:"reported,omitempty"` // index of the last report; 0 before the first
+	Trend       Trend  `cbor:"trend,omitzero"`
 
 	Entered    run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
 	Old        bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
@@ -54,7 +54,7 @@ type Copy struct {
 // Record stores a report that was applied at an index and a time. old says that the state has the
 // repository on other storages.
 func (c *Copy) Record(r Report, old bool, index uint64, at table.Time) {
-	c.Report, c.Reported = r, index
+	c.Report, c.ReportIndex = r, index
 	c.Trend.add(Sample{At: at, Used: r.Used()})
 
 	if old && !c.Old {

@@ -28,15 +28,15 @@ func Describe(all, pending []string, reason string) string {
 	return allExcept + without + ": " + reason
 }
 
-// Is reports whether an error text describes a partial delivery.
-func Is(text string) bool {
+// IsPartial reports whether an error text describes a partial delivery.
+func IsPartial(text string) bool {
 	return strings.HasPrefix(text, allExcept) || strings.HasPrefix(text, onlyTo)
 }
 
 // Pending parses the error text of a delivery. It returns the addresses that still need the e-mail,
 // and why they did not get it.
 func Pending(all []string, text string) (pending []string, reason string) {
-	if !Is(text) {
+	if !IsPartial(text) {
 		return all, text
 	}
 

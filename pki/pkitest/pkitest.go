@@ -32,7 +32,7 @@ func Holder(t testing.TB, ca *pki.CA, now time.Time, kind pki.Kind, id string, r
 		Kind:    kind,
 		ID:      id,
 		Roles:   roles,
-	}, nil, now, pki.ManagerLife)
+	}, nil, now, pki.ManagerLifetime)
 	if err != nil {
 		t.Fatal(err)
 	}

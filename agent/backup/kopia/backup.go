@@ -234,7 +234,7 @@ func (b *backupRun) readSource(
 	o := source.Options{
 		Previous:        previous,
 		Full:            b.opt.Full,
-		RecheckPercent:  b.opt.Recheck,
+		RecheckPercent:  b.opt.RecheckPercent,
 		CtimeResolution: b.engine.opt.ctimeResolution,
 		Meter:           b.meter,
 		Warn:            b.warnings.Add,
@@ -280,7 +280,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	for _, root := range previous {
 		sum := root.DirSummary
 		if sum != nil && sum.IncompleteReason == "" {
-			b.meter.Total(sum.TotalFileCount, sum.TotalFileSize)
+			b.meter.SetTotal(sum.TotalFileCount, sum.TotalFileSize)
 			return func() {}
 		}
 	}
@@ -294,7 +294,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	counting.Go(func() {
 		defer panics.Recover(b.op.Fail)
 		if files, bytes, err := source.Size(ctx, b.source); err == nil { // the backup itself reports errors
-			b.meter.Total(files, bytes)
+			b.meter.SetTotal(files, bytes)
 		}
 	})
 

@@ -132,7 +132,7 @@ func TestErrorOfLocalDisk(t *testing.T) {
 			if !errors.Is(err, backup.ErrDisk) || errors.Is(err, backup.ErrCorrupt) {
 				t.Errorf("%s: %v", what, err)
 			}
-			text := backup.OnNode(err, "backup-1").Error()
+			text := backup.WithNodeName(err, "backup-1").Error()
 			if !strings.HasPrefix(text, "node backup-1: can't write to its own disk") ||
 				!strings.Contains(text, "/var/lib/bcm/cache/x") {
 				t.Errorf("%s says %q", what, text)
@@ -140,7 +140,7 @@ func TestErrorOfLocalDisk(t *testing.T) {
 		}
 	}
 
-	if err := backup.OnNode(backup.ErrCorrupt, "backup-1"); err != backup.ErrCorrupt {
+	if err := backup.WithNodeName(backup.ErrCorrupt, "backup-1"); err != backup.ErrCorrupt {
 		t.Errorf("an error of the repository names the node: %v", err)
 	}
 }
@@ -191,7 +191,7 @@ func (fullStorage) GetBlob(context.Context, kopiablob.ID, int64, int64, kopiablo
 
 // Only a limited number of repositories stays open, and unused ones are closed.
 func TestUnusedRepositoriesAreClosed(t *testing.T) {
-	w := newRepository(t, Options{MaxOpen: 2, Idle: 300 * time.Millisecond})
+	w := newRepository(t, Options{MaxOpen: 2, IdleTimeout: 300 * time.Millisecond})
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"f": "data"})
 	snap := w.backup(dir)

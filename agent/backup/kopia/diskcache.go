@@ -159,7 +159,7 @@ func (e *Engine) sweepCaches() {
 	e.background.Go(func() {
 		defer panics.Recover(e.logPanic)
 
-		if err := e.removeUnused(e.opt.Caches, time.Now().Add(-unusedCacheRetention)); err != nil {
+		if err := e.removeUnused(e.opt.CacheDir, time.Now().Add(-unusedCacheRetention)); err != nil {
 			e.opt.Log.Warn("can't remove unused repository caches", "error", err)
 		}
 	})

@@ -200,7 +200,7 @@ func TestUnchangedFilesAreReadOnRequest(t *testing.T) {
 	}{
 		"none":       {backup.BackupOptions{}, 0},
 		"all, asked": {backup.BackupOptions{Full: true}, 20},
-		"all, share": {backup.BackupOptions{Recheck: 100}, 20},
+		"all, share": {backup.BackupOptions{RecheckPercent: 100}, 20},
 	} {
 		c.opt.Client, c.opt.Task = "c1", "t1"
 		snap, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, c.opt, nil)

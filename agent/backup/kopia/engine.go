@@ -27,12 +27,12 @@ type Options struct {
 	CheckpointInterval time.Duration // interval at which a running backup is saved; default 5 minutes, at most 45
 	CancelGrace        time.Duration // how long a cancelled backup may take to save its state; default 8 seconds
 	MaxOpen            int           // number of repositories kept open; default 16
-	Idle               time.Duration // how long an unused repository is kept open; default 10 minutes
-	Pieces             int           // MiB of packs kept in memory per open repository; default 32
+	IdleTimeout        time.Duration // how long an unused repository is kept open; default 10 minutes
+	PackCacheMiB       int           // MiB of packs kept in memory per open repository; default 32
 	// maximum size of each repository's data cache on disk; the caches for directories and indexes
 	// may each be four times as large; default 256 MiB
 	CacheBytes int64
-	Caches     string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
+	CacheDir   string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
 
 	Storage blob.Options // timeouts and retries of the storage client
 
@@ -54,11 +54,11 @@ func (o Options) withDefaults() Options {
 	if o.MaxOpen <= 0 {
 		o.MaxOpen = 16
 	}
-	if o.Idle <= 0 {
-		o.Idle = 10 * time.Minute
+	if o.IdleTimeout <= 0 {
+		o.IdleTimeout = 10 * time.Minute
 	}
-	if o.Pieces <= 0 {
-		o.Pieces = 32
+	if o.PackCacheMiB <= 0 {
+		o.PackCacheMiB = 32
 	}
 	if o.CacheBytes <= 0 {
 		o.CacheBytes = 256 << 20
@@ -101,7 +101,7 @@ func New(opt Options) *Engine {
 		derivationSlot: make(chan struct{}, 1),
 		usedCacheDirs:  map[string]bool{},
 	}
-	if opt.Caches != "" {
+	if opt.CacheDir != "" {
 		e.sweepCaches()
 	}
 
@@ -136,7 +136,7 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	op, inner, end := provider.Start(ctx, r, 0)
 	defer end()
 
-	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.Pieces)
+	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.PackCacheMiB)
 	if err != nil {
 		return err
 	}

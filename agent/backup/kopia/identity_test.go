@@ -129,7 +129,7 @@ func TestRandomTreesOnSeveralDisks(t *testing.T) {
 			exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
 			for range 3 {
 				source := backup.Source{Paths: []string{f.root}}
-				snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{Recheck: 50}, nil)
+				snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{RecheckPercent: 50}, nil)
 				if err != nil || snap.WarningCount > 0 {
 					t.Fatalf("got %v, %v; want a complete backup", err, snap.Warnings)
 				}

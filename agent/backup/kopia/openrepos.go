@@ -146,7 +146,7 @@ func (e *Engine) longestUnused() *handle {
 
 // openRepository opens the repository of a handle.
 func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, mode mode) error {
-	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.Pieces)
+	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.PackCacheMiB)
 	if err != nil {
 		return err
 	}
@@ -325,7 +325,7 @@ func (e *Engine) evictSurplus() (evicted []*handle) {
 // lock.
 func (e *Engine) startIdleTimer() {
 	if e.idleTimer == nil && e.longestUnused() != nil {
-		e.idleTimer = time.AfterFunc(e.opt.Idle, e.closeIdle)
+		e.idleTimer = time.AfterFunc(e.opt.IdleTimeout, e.closeIdle)
 	}
 }
 
@@ -336,7 +336,7 @@ func (e *Engine) closeIdle() {
 	e.idleTimer = nil
 	var evicted []*handle
 	for key, h := range e.open {
-		if h.users == 0 && time.Since(h.lastUsed) >= e.opt.Idle {
+		if h.users == 0 && time.Since(h.lastUsed) >= e.opt.IdleTimeout {
 			delete(e.open, key)
 			evicted = append(evicted, h)
 		}

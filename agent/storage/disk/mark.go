@@ -17,9 +17,9 @@ import (
 // mark is later than all before, and is on disk before it is reported. If a directory has an older
 // mark than was reported, it was restored from an older image or is another directory.
 type Mark struct {
-	Found time.Time // read when the store was opened; zero if there was none
-	Began time.Time // written when the store was opened
-	Last  time.Time // written after the latest upload at the time of the call to Mark
+	BeforeOpen time.Time // read when the store was opened; zero if there was none
+	AtOpen     time.Time // written when the store was opened
+	Latest     time.Time // written after the latest upload at the time of the call to Mark
 }
 
 // markState holds the current mark of a store.
@@ -46,25 +46,25 @@ func (s *Store) loadMark() error {
 	}
 
 	if found > 0 {
-		s.markState.mark.Found = time.Unix(0, found)
-		s.markState.mark.Last = s.markState.mark.Found
+		s.markState.mark.BeforeOpen = time.Unix(0, found)
+		s.markState.mark.Latest = s.markState.mark.BeforeOpen
 	}
 
-	s.markState.mark.Began, err = s.nextMark()
+	s.markState.mark.AtOpen, err = s.nextMark()
 	return err
 }
 
 // nextMark writes a new mark. The caller holds s.marks.mu, except at start.
 func (s *Store) nextMark() (time.Time, error) {
 	next := s.now()
-	if last := s.markState.mark.Last; !next.After(last) {
+	if last := s.markState.mark.Latest; !next.After(last) {
 		next = last.Add(1)
 	}
 	if err := agent.WriteFile(s.markPath(), fmt.Appendf(nil, "%d\n", next.UnixNano()), 0o600); err != nil {
 		return time.Time{}, fmt.Errorf("storage: %w", err)
 	}
 
-	s.markState.mark.Last = next
+	s.markState.mark.Latest = next
 	return next, nil
 }
 

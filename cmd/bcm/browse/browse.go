@@ -32,12 +32,12 @@ type Files struct {
 // be asked to read any repository, and needs its memory for other work.
 func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files {
 	engine := kopia.New(kopia.Options{
-		Log:        log,
-		MaxOpen:    4,
-		Idle:       2 * time.Minute,
-		Pieces:     8,
-		CacheBytes: 16 << 20,
-		Caches:     cache,
+		Log:          log,
+		MaxOpen:      4,
+		IdleTimeout:  2 * time.Minute,
+		PackCacheMiB: 8,
+		CacheBytes:   16 << 20,
+		CacheDir:     cache,
 	})
 
 	return Files{
@@ -294,7 +294,7 @@ func typeOf(e backup.Entry) string {
 // apiError converts an engine's error for the API, and names this manager if its own disk is
 // the cause.
 func (f Files) apiError(err error, name string) error {
-	return browseError(backup.OnNode(err, f.managerName), name)
+	return browseError(backup.WithNodeName(err, f.managerName), name)
 }
 
 // browseError converts an engine's error for the API.

@@ -149,7 +149,7 @@ func newAPIHarness(t *testing.T) (*clitest.Harness, *singleManager) {
 		Certificate: grid.Certificate{
 			Meta:     fsm.Meta{ID: "c1"},
 			Node:     "m1",
-			NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLife)),
+			NotAfter: fsm.At(clitest.Clock.Add(pki.ManagerLifetime)),
 		},
 	})
 

@@ -27,7 +27,7 @@ func InitialAdminPassword(file string) (password string, generated bool, err err
 		return "", false, err
 	}
 
-	if err := pki.CheckPolicy(password, datadir.Admin); err != nil {
+	if err := pki.CheckPasswordPolicy(password, datadir.Admin); err != nil {
 		return "", false, usage.Errorf("the first administrator's password in %s: %v", file, err)
 	}
 

@@ -37,7 +37,7 @@ func CreateCluster(dir string, id *agent.Identity, self grid.NewNode, hosts []st
 		return err
 	}
 
-	csr, err := id.Request()
+	csr, err := id.SigningRequest()
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func CreateCluster(dir string, id *agent.Identity, self grid.NewNode, hosts []st
 		Kind:    pki.Manager,
 		ID:      id.ID(),
 		Roles:   self.Roles,
-	}, hosts, now, pki.ManagerLife)
+	}, hosts, now, pki.ManagerLifetime)
 	if err != nil {
 		return err
 	}

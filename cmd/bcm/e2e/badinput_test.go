@@ -201,7 +201,7 @@ func newMemberDir(t *testing.T, kind pki.Kind) (dir string, ca *pki.CA) {
 	check(t, err)
 	ca, err = pki.NewCA("c1", time.Now())
 	check(t, err)
-	csr, err := id.Request()
+	csr, err := id.SigningRequest()
 	check(t, err)
 
 	cert, err := ca.Sign(csr, pki.Identity{

@@ -227,7 +227,7 @@ func endCertificate(t *testing.T, manager, dir string) {
 	check(t, err)
 	id, err := datadir.Identity(dir)
 	check(t, err)
-	csr, err := id.Request()
+	csr, err := id.SigningRequest()
 	check(t, err)
 	cert, err := ca.Sign(csr, id.Holder.Identity(), nil, time.Now(), time.Second)
 	check(t, err)

@@ -204,7 +204,7 @@ func (s rebuildSource) write(
 		return out, err
 	}
 
-	csr, err := id.Request()
+	csr, err := id.SigningRequest()
 	if err != nil {
 		return out, err
 	}
@@ -217,7 +217,7 @@ func (s rebuildSource) write(
 		Roles:   []string{grid.RoleManager},
 	}
 
-	cert, err := ca.Sign(csr, self, at.CertificateHosts(old.Name), now, pki.ManagerLife)
+	cert, err := ca.Sign(csr, self, at.CertificateHosts(old.Name), now, pki.ManagerLifetime)
 	if err != nil {
 		return out, err
 	}

@@ -118,7 +118,7 @@ func withResetRemedy(err error, dir string) error {
 		return err
 	case errors.Is(failed.Cause, rpc.ErrUnknownCall):
 		return fmt.Errorf("the manager in %s still runs an older version; restart it, and try again", dir)
-	case failed.Unknown:
+	case failed.OutcomeUnknown:
 		return fmt.Errorf("the manager in %s did not answer, so the password may have changed; try again: %w", dir, err)
 	}
 

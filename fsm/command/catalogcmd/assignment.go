@@ -67,7 +67,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 		n.Storages = c.Storages
 		fsm.Put(tx, tx.Repositories, &n)
 
-		if r.Filled {
+		if r.HasData {
 			recordMove(tx, r, n.Storages)
 		}
 
@@ -88,7 +88,7 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 	if len(table.SortedSet(to)) != len(to) {
 		return errcode.InvalidField("storages", "%v contains a storage twice", to)
 	}
-	if !r.Filled || len(r.Storages) == 0 {
+	if !r.HasData || len(r.Storages) == 0 {
 		return nil
 	}
 	if len(to) > 0 && to[0] == r.Storages[0] {

@@ -124,7 +124,7 @@ func (c *CreateBackup) fromTask(tx *fsm.Tx, b *catalog.Backup) error {
 
 		s, ok := tx.Schedules.Get(t.Schedule)
 		if ok && s.Window > 0 {
-			b.Until = c.Slot.Add(s.Window)
+			b.StartDeadline = c.Slot.Add(s.Window)
 		}
 
 		n := *t
@@ -250,8 +250,8 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 // markHasData records that a repository has data, or may have some soon.
 func markHasData(tx *fsm.Tx, id string) {
 	r, ok := tx.Repositories.Get(id)
-	if ok && !r.Filled {
-		ChangeRepository(tx, id, func(r *catalog.Repository) { r.Filled = true })
+	if ok && !r.HasData {
+		ChangeRepository(tx, id, func(r *catalog.Repository) { r.HasData = true })
 	}
 }
 
@@ -306,7 +306,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		tx.Detail = string(b.Status)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
-			b.Retry(t.Retry, b.Until, tx.At)
+			b.Retry(t.Retry, b.StartDeadline, tx.At)
 		}
 
 		StoreWarnings(tx, b.ID, c.Outcome.Warnings)

@@ -47,12 +47,12 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	tx.SetObject("clients", c.ID, c.Name)
-	if c.Share != "" {
-		r, ok := tx.Repositories.Find(c.Share)
+	if c.SharedRepository != "" {
+		r, ok := tx.Repositories.Find(c.SharedRepository)
 		if !ok {
-			return "", errcode.InvalidField("repository", "no repository %q", c.Share)
+			return "", errcode.InvalidField("repository", "no repository %q", c.SharedRepository)
 		}
-		if err := tx.CheckAccess(tx.GuardsWithin(r.ID)...); err != nil {
+		if err := tx.CheckAccess(tx.GuardsOfAllData(r.ID)...); err != nil {
 			return "", err
 		}
 
@@ -181,7 +181,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	tx.DropACL(audit.Object{Noun: catalog.ClientSchema.Name, ID: row.ID})
 	fsm.Drop(tx, tx.Assignments, row.ID)
 	r, ok := tx.Repositories.Get(row.Repository)
-	if ok && !r.Filled && tx.Clients.Count("repository", r.ID) == 0 {
+	if ok && !r.HasData && tx.Clients.Count("repository", r.ID) == 0 {
 		fsm.Drop(tx, tx.Repositories, r.ID) // it never had data
 		tx.DropACL(audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.ID})
 	}
@@ -197,7 +197,7 @@ func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	r, ok := tx.Repositories.Get(row.Repository)
-	if ok && r.Filled {
+	if ok && r.HasData {
 		return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
 	}
 

@@ -47,7 +47,7 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 
 	for _, report := range c.Reports {
 		r, ok := tx.Repositories.Get(report.Repository)
-		if !ok || !r.Filled {
+		if !ok || !r.HasData {
 			continue // the state may be older than the data
 		}
 

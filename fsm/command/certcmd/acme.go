@@ -29,14 +29,15 @@ func ACMERetryDelay(failures int) time.Duration {
 // always replaced; other fields stay when they are not set. A change of the authority resets
 // all state. A change of the domains keeps only the account.
 type RecordACME struct {
-	Directory   string            `cbor:"directory"`
-	Domains     []string          `cbor:"domains"`
-	Begun       bool              `cbor:"begun,omitempty"`
-	Account     []byte            `cbor:"account,omitempty"`
-	Tokens      map[string]string `cbor:"tokens,omitempty"`
-	Certificate *grid.Certificate `cbor:"certificate,omitempty"`
-	Error       string            `cbor:"error,omitempty"`      // why there is no certificate
-	NotBefore   fsm.Time          `cbor:"not_before,omitempty"` // with an error: the authority must not be asked before
+	Directory      string            `cbor:"directory"`
+	Domains        []string          `cbor:"domains"`
+	RequestStarted bool              `cbor:"begun,omitempty"`
+	Account        []byte            `cbor:"account,omitempty"`
+	Tokens         map[string]string `cbor:"tokens,omitempty"`
+	Certificate    *grid.Certificate `cbor:"certificate,omitempty"`
+	Error          string            `cbor:"error,omitempty"` // why there is no certificate
+	// with an error: the authority must not be asked before
+	NotBefore fsm.Time `cbor:"not_before,omitempty"`
 }
 
 // Apply implements [fsm.Command].
@@ -64,7 +65,7 @@ func (c *RecordACME) Apply(tx *fsm.Tx) (string, error) {
 
 	a.Tokens = maps.Clone(c.Tokens)
 	switch cert := c.Certificate; {
-	case c.Begun:
+	case c.RequestStarted:
 		a.RetryAt = tx.At.Add(ACMEMinDelay) // in case the end of the request is never reported
 		tx.Detail = "asked"
 	case cert != nil:

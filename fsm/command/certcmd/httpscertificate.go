@@ -44,7 +44,7 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	installed, wave := target.Pair().Certificate, target.InstallerRole()
+	installed, wave := target.KeyPair().Certificate, target.InstallerRole()
 	switch why := target.WhyUncertifiable(); {
 	case why != "":
 		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
@@ -108,7 +108,7 @@ func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	pair := target.Pair()
+	pair := target.KeyPair()
 	if pair.Certificate != c.Renews {
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q",
 			target.Description(), pair.Certificate, c.Renews)
@@ -144,15 +144,15 @@ func DropKeyPairs(tx *fsm.Tx, node, keep string) {
 }
 
 // SetKeyPairState stores the state of a target's HTTPS certificate.
-func SetKeyPairState(tx *fsm.Tx, target sesamstate.CertificateTarget, p grid.PairState) {
+func SetKeyPairState(tx *fsm.Tx, target sesamstate.CertificateTarget, p grid.KeyPairState) {
 	if target.Server == nil {
 		n := *target.Node
-		n.Pair = p
+		n.KeyPair = p
 		fsm.Put(tx, tx.Nodes, &n)
 		return
 	}
 
 	s := *target.Server
-	s.Pair = p
+	s.KeyPair = p
 	fsm.Put(tx, tx.Servers, &s)
 }

@@ -116,8 +116,8 @@ func setMemberObject(tx *fsm.Tx, id string) {
 // RefuseLogins records the refused logins of one minute in a single entry, so that nobody
 // can fill the log by trying passwords.
 type RefuseLogins struct {
-	Tries []audit.RefusedTries `cbor:"tries"`
-	More  int                  `cbor:"more,omitempty"` // refused logins that are not in Tries
+	Tries []audit.RefusedLogins `cbor:"tries"`
+	More  int                   `cbor:"more,omitempty"` // refused logins that are not in Tries
 }
 
 // MaxRefusedTries bounds the rows of one entry.
@@ -140,7 +140,8 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 			onlyUser = ""
 		}
 
-		details = append(details, fmt.Sprintf("%s from %s: %d wrong, %d put off", name, t.From, t.Wrong, t.Limited))
+		details = append(details, fmt.Sprintf("%s from %s: %d wrong, %d put off",
+			name, t.From, t.WrongPasswords, t.RateLimited))
 	}
 
 	if c.More > 0 {

@@ -24,14 +24,14 @@ func (c *RotateGossip) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.GossipSetting, nil
 }
 
-// TurnGossip takes the next step of a key rotation, after all managers have taken the
+// AdvanceGossipRotation takes the next step of a key rotation, after all managers have taken the
 // last one.
-type TurnGossip struct {
+type AdvanceGossipRotation struct {
 	From uint64 `cbor:"from"` // the version that the managers use
 }
 
 // Apply implements [fsm.Command].
-func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
+func (c *AdvanceGossipRotation) Apply(tx *fsm.Tx) (string, error) {
 	r := tx.GossipRing()
 	if !r.Changing() || r.Version != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "the gossip keys are at version %d, not %d", r.Version, c.From)
@@ -41,13 +41,13 @@ func (c *TurnGossip) Apply(tx *fsm.Tx) (string, error) {
 	return fsm.GossipSetting, nil
 }
 
-// HoldGossip reports that a manager uses the keys of a version.
-type HoldGossip struct {
+// ReportGossipVersion reports that a manager uses the keys of a version.
+type ReportGossipVersion struct {
 	Version uint64 `cbor:"version"`
 }
 
 // Apply implements [fsm.Command].
-func (c *HoldGossip) Apply(tx *fsm.Tx) (string, error) {
+func (c *ReportGossipVersion) Apply(tx *fsm.Tx) (string, error) {
 	r := tx.GossipRing()
 	n, ok := tx.Nodes.Get(tx.AuthorNode())
 	if !ok || !n.Has(grid.RoleManager) || r.Version != c.Version {

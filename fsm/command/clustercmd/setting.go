@@ -20,8 +20,8 @@ var settingCommands = []fsm.CommandKind{
 	fsm.DefineCommand[RecordRehearsal]("recovery.rehearse", 2, "", "system"),
 	fsm.DefineCommand[SaveRecoveryKit]("recovery.kit", 2, access.ClusterWrite, ""),
 	fsm.DefineCommand[RotateGossip]("gossip.rotate", 1, access.ClusterWrite, "node"),
-	fsm.DefineCommand[TurnGossip]("gossip.turn", 1, "", "plan"),
-	fsm.DefineCommand[HoldGossip]("gossip.hold", 1, "", "node"),
+	fsm.DefineCommand[AdvanceGossipRotation]("gossip.turn", 1, "", "plan"),
+	fsm.DefineCommand[ReportGossipVersion]("gossip.hold", 1, "", "node"),
 }
 
 // PutSetting sets the value of a setting.
@@ -55,10 +55,11 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 
 // ChangeSettings changes the settings that it names.
 type ChangeSettings struct {
-	Upkeep   fsm.MaintenanceChange `cbor:"upkeep,omitzero"`
-	Approval fsm.Opt[bool]         `cbor:"approval,omitempty"` // whether a second user must grant destructive changes
+	Maintenance fsm.MaintenanceChange `cbor:"upkeep,omitzero"`
+	// whether a second user must grant destructive changes
+	Approval fsm.Opt[bool] `cbor:"approval,omitempty"`
 	// percent of the servers or managers whose certificates are renewed at a time
-	Renew fsm.Opt[int] `cbor:"renew,omitempty"`
+	RenewalPercent fsm.Opt[int] `cbor:"renew,omitempty"`
 
 	// how long the audit trail keeps the actions of users
 	Audit fsm.Opt[time.Duration] `cbor:"audit,omitempty" since:"2"`
@@ -67,8 +68,8 @@ type ChangeSettings struct {
 // Apply implements [fsm.Command].
 func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 	m := tx.Maintenance()
-	if c.Upkeep != (fsm.MaintenanceChange{}) {
-		if err := c.Upkeep.Apply(&m); err != nil {
+	if c.Maintenance != (fsm.MaintenanceChange{}) {
+		if err := c.Maintenance.Apply(&m); err != nil {
 			return "", err
 		}
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.MaintenanceSetting}, Value: table.MustEncode(m)})
@@ -85,14 +86,14 @@ func (c *ChangeSettings) Apply(tx *fsm.Tx) (string, error) {
 		})
 	}
 
-	if c.Renew != nil {
-		if *c.Renew < 1 || *c.Renew > 100 {
+	if c.RenewalPercent != nil {
+		if *c.RenewalPercent < 1 || *c.RenewalPercent > 100 {
 			return "", errcode.InvalidField("renewal.percent", "must lie between 1 and 100")
 		}
 
 		fsm.Put(tx, tx.Settings, &fsm.Setting{
 			Meta:  fsm.Meta{ID: fsm.RenewalSetting},
-			Value: table.MustEncode(fsm.RenewalRule{Percent: *c.Renew}),
+			Value: table.MustEncode(fsm.RenewalRule{Percent: *c.RenewalPercent}),
 		})
 	}
 

@@ -69,8 +69,8 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if t.Enrols != nil {
-		if err := RemoveFormerAgent(tx, t.Enrols, c.Node.ID); err != nil {
+	if t.Enrolment != nil {
+		if err := RemoveFormerAgent(tx, t.Enrolment, c.Node.ID); err != nil {
 			return "", err
 		}
 	}
@@ -80,8 +80,8 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if t.Enrols != nil {
-		if err := ApplyEnrolment(tx, t.Enrols, c.Node.ID); err != nil {
+	if t.Enrolment != nil {
+		if err := ApplyEnrolment(tx, t.Enrolment, c.Node.ID); err != nil {
 			return "", err
 		}
 	}

@@ -86,7 +86,7 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	for r := range tx.Repositories.By("storage", n.ID) {
-		if r.Filled {
+		if r.HasData {
 			return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
 		}
 	}
@@ -151,7 +151,7 @@ const maxNamedRepositories = 5
 
 // checkOnlyCopies returns an error when a node has the only complete copy of a repository.
 func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
-	only := t.OnlyCopies(n)
+	only := t.RepositoriesOnlyOn(n)
 	if len(only) == 0 {
 		return nil
 	}

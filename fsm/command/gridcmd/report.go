@@ -68,7 +68,7 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 	tx.Detail = "its data was put back as of " + until.String()
 	for _, r := range slices.Collect(tx.Repositories.By("storage", n.ID)) {
-		if !r.Filled {
+		if !r.HasData {
 			continue
 		}
 
@@ -84,7 +84,7 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 
 			dataUntil := until
 			if best != nil {
-				replica.Heal, dataUntil = best.Storage, max(until, best.AsOf)
+				replica.RefillFrom, dataUntil = best.Storage, max(until, best.AsOf)
 			}
 
 			if dataUntil < replica.ChangedAt {

@@ -28,10 +28,10 @@ func (certifyHandler) record(tx *fsm.Tx, j *catalog.Job, _ *fsm.Outcome) {
 		return // it has been removed since
 	}
 
-	cert, pair := *stored, target.Pair()
+	cert, pair := *stored, target.KeyPair()
 	cert.Sealed = nil
 	if j.Status == fsm.Succeeded || j.Status == fsm.Warning {
-		pair = grid.PairState{Certificate: cert.ID}
+		pair = grid.KeyPairState{Certificate: cert.ID}
 		cert.InstalledAt = tx.At
 		if target.Server != nil {
 			n, s := *target.Node, *target.Server

@@ -19,7 +19,7 @@ func (copyHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 }
 
 func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
-	if j.Storage == "" || j.Storage == j.Wish {
+	if j.Storage == "" || j.Storage == j.RequestedNode {
 		return errcode.InvalidField("storage", "name another storage from which to copy")
 	}
 
@@ -35,7 +35,7 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	}
 	if j.Trim != catalog.TrimNone && j.Repair {
 		return errcode.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
-			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.Wish))
+			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.RequestedNode))
 	}
 
 	return nil
@@ -48,14 +48,14 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		}
 
 		c.AsOf = j.AssignedAt
-		c.Differ = o.Copy.Differ
+		c.DifferingBlobs = o.Copy.Differ
 		c.Extra = o.Copy.Extra
 		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) {
-			u.RecordComparison(c.Differ + c.Extra)
+			u.RecordComparison(c.DifferingBlobs + c.Extra)
 		})
 
-		if c.Heal == j.Storage {
-			c.Heal = ""
+		if c.RefillFrom == j.Storage {
+			c.RefillFrom = ""
 		}
 		if j.Trim != catalog.TrimNone {
 			c.TrimmedAt = j.AssignedAt
@@ -69,7 +69,7 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 // of it.
 func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *catalog.Job) (*catalog.Repository, error) {
 	r, _ := tx.Repositories.Get(j.Repository)
-	if !slices.Contains(r.Storages, j.Wish) {
+	if !slices.Contains(r.Storages, j.RequestedNode) {
 		return nil, errcode.InvalidField("node", "storage %s has no data of repository %s", c.Node, r.Name)
 	}
 	return r, nil
@@ -79,8 +79,8 @@ func (c *CreateJob) repositoryOf(tx *fsm.Tx, j *catalog.Job) (*catalog.Repositor
 // success, and returns false when the job has to be tried again nevertheless.
 func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded func(c *catalog.RepositoryCopy) bool) {
 	r, ok := tx.Repositories.Get(j.Repository)
-	if ok && slices.Contains(r.Storages, j.Wish) {
-		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Wish, func(c *catalog.RepositoryCopy) {
+	if ok && slices.Contains(r.Storages, j.RequestedNode) {
+		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.RequestedNode, func(c *catalog.RepositoryCopy) {
 			c.TriedAt, c.Error = tx.At, ""
 			if report != nil {
 				c.Blobs = report.Blobs

@@ -153,7 +153,7 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 	if !ok {
 		return errcode.Missing("repository", c.Repository)
 	}
-	if !r.Filled {
+	if !r.HasData {
 		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Name, c.Kind)
 	}
 
@@ -174,7 +174,7 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
 			return err
 		}
 
-		j.Wish = n.ID
+		j.RequestedNode = n.ID
 	} else if rule.NeedsNode {
 		return errcode.InvalidField("node", "name the %s that should run the %s", rule.Role, c.Kind)
 	}

@@ -40,7 +40,7 @@ type AssignJob struct {
 // Apply refuses a maintenance job while another one holds the repository's lease.
 func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
-		if j.Kind.Maintains() {
+		if j.Kind.NeedsLease() {
 			for other := range tx.Jobs.By("lease", j.Repository) {
 				return fsm.Errorf(fsm.Conflict, "%s %s maintains the repository at this time", other.Kind, other.ID)
 			}

@@ -35,7 +35,7 @@ func (restoreHandler) prepare(tx *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 		return err
 	}
 
-	n, ok := tx.Nodes.Get(j.Wish)
+	n, ok := tx.Nodes.Get(j.RequestedNode)
 	if ok && j.Restore.Exact && n.Understands < options.ExactSince {
 		return fsm.Errorf(fsm.Conflict, "node %s runs version %s, which has no exact restores; update it first",
 			n.Name, n.Version)

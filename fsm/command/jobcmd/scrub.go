@@ -51,16 +51,16 @@ func (scrubHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 // have them, and that a later verification has shown which backups are damaged. Storages
 // with copies give up lost blobs by themselves when the primary does not miss them.
 func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
-	if j.Wish != r.Storages[0] {
+	if j.RequestedNode != r.Storages[0] {
 		return errcode.InvalidField("give_up",
 			"%s is a copy and gives up lost data by itself; name the primary storage, %s",
-			tx.NodeName(j.Wish), tx.NodeName(r.Storages[0]))
+			tx.NodeName(j.RequestedNode), tx.NodeName(r.Storages[0]))
 	}
 
-	primary, ok := tx.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, j.Wish))
+	primary, ok := tx.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, j.RequestedNode))
 	if !ok || primary.Lost == 0 {
 		return fsm.Errorf(fsm.Conflict, "%s has no known losses in repository %s; a scrub finds out",
-			tx.NodeName(j.Wish), r.Name)
+			tx.NodeName(j.RequestedNode), r.Name)
 	}
 
 	for _, id := range r.Storages[1:] {

@@ -39,11 +39,11 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		switch {
 		case len(step.Sealed) == 0:
 		case step.Kind == fsm.ServerCredential:
-			s.Secrets = maps.Clone(s.Secrets)
-			if s.Secrets == nil {
-				s.Secrets = make(map[string]uint64)
+			s.SecretVersions = maps.Clone(s.SecretVersions)
+			if s.SecretVersions == nil {
+				s.SecretVersions = make(map[string]uint64)
 			}
-			s.Secrets[step.User] = step.Version
+			s.SecretVersions[step.User] = step.Version
 		default:
 			recordPasswordDelivery(tx, step.User, s.ID, step.Sealed)
 		}
@@ -52,7 +52,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
 		if len(s.Sync.Owed) > 0 {
-			remaining := remote.Wishes(steps)
+			remaining := remote.StepHashes(steps)
 			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
 				return !remote.ContainsHash(remaining, wish)
 			})

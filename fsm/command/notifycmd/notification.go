@@ -60,11 +60,11 @@ func queueNotification(tx *fsm.Tx, n *alerting.NewNotification) error {
 	case alerting.AlertNotification:
 		for _, alert := range n.Alerts {
 			a := knownAlert(tx, alert.ID)
-			if slices.Contains(a.Told, r.ID) {
+			if slices.Contains(a.QueuedFor, r.ID) {
 				return fsm.Errorf(fsm.Conflict, "receiver %s was told about %s already", r.Name, alert.ID)
 			}
 
-			a.Told = addID(a.Told, r.ID)
+			a.QueuedFor = addID(a.QueuedFor, r.ID)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
 	case alerting.ReportNotification:
@@ -116,8 +116,8 @@ func endAlerts(tx *fsm.Tx, ids []string) {
 func forgetReceiver(tx *fsm.Tx, old *alerting.KnownAlert, receiver string) {
 	a := *old
 	isReceiver := func(id string) bool { return id == receiver }
-	a.Told = slices.DeleteFunc(slices.Clone(a.Told), isReceiver)
-	a.Got = slices.DeleteFunc(slices.Clone(a.Got), isReceiver)
+	a.QueuedFor = slices.DeleteFunc(slices.Clone(a.QueuedFor), isReceiver)
+	a.DeliveredTo = slices.DeleteFunc(slices.Clone(a.DeliveredTo), isReceiver)
 	fsm.Put(tx, tx.KnownAlerts, &a)
 }
 
@@ -172,7 +172,7 @@ func (c *RecordNotification) Apply(tx *fsm.Tx) (string, error) {
 	if n.Status == alerting.NotificationDelivered && n.Type == alerting.AlertNotification {
 		for _, alert := range tx.UnresolvedAlerts(&n) {
 			a := knownAlert(tx, alert.ID)
-			a.Got = addID(a.Got, n.Receiver)
+			a.DeliveredTo = addID(a.DeliveredTo, n.Receiver)
 			fsm.Put(tx, tx.KnownAlerts, &a)
 		}
 	}

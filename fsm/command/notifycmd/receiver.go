@@ -58,7 +58,7 @@ func (c *PutReceiver) Apply(tx *fsm.Tx) (string, error) {
 
 	row.Rule = c.Rule
 	if len(c.Sealed) > 0 {
-		row.Sealed, row.Place = c.Sealed, c.Place
+		row.Sealed, row.RedactedURL = c.Sealed, c.Place
 	}
 	if len(c.Key) > 0 {
 		row.Key = c.Key
@@ -100,7 +100,7 @@ func (c *RemoveReceiver) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, a := range slices.Collect(tx.KnownAlerts.All()) {
-		if slices.Contains(a.Told, c.ID) {
+		if slices.Contains(a.QueuedFor, c.ID) {
 			forgetReceiver(tx, a, c.ID)
 		}
 	}

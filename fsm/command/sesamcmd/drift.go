@@ -17,8 +17,8 @@ import (
 	"bcm/fsm/table"
 )
 
-// NoteDrift records the differences of a server that are left to a person.
-type NoteDrift struct {
+// RecordDrift records the differences of a server that are left to a person.
+type RecordDrift struct {
 	ID       string     `cbor:"id"`
 	Revision uint64     `cbor:"revision"`       // the revision that the server has, apart from the drift
 	Drift    []fsm.Step `cbor:"drift"`          // see [remote.Drift]
@@ -27,7 +27,7 @@ type NoteDrift struct {
 }
 
 // Apply implements [fsm.Command].
-func (c *NoteDrift) Apply(tx *fsm.Tx) (string, error) {
+func (c *RecordDrift) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
 		return "", err
@@ -238,7 +238,7 @@ func (c *AdoptDrift) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	left := remote.Without(sesamsync.Compare(tx.Tables, s), owed)
-	recordDrift(tx, s, left, remote.Wishes(owed))
+	recordDrift(tx, s, left, remote.StepHashes(owed))
 	tx.Detail = fmt.Sprintf("%d users and groups are as on the server now", len(tx.ExtraAuditRows))
 	if len(left) > 0 {
 		tx.Detail += "; to be decided: " + remote.Summary(left)

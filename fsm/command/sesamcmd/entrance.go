@@ -134,9 +134,9 @@ func (c *ReportEntrances) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	n := *old
-	n.Closed = maps.Clone(c.Closed)
-	for port, why := range n.Closed {
-		n.Closed[port] = check.Truncate(why, run.MaxMessage)
+	n.FailedEntrances = maps.Clone(c.Closed)
+	for port, why := range n.FailedEntrances {
+		n.FailedEntrances[port] = check.Truncate(why, run.MaxMessage)
 	}
 
 	fsm.Put(tx, tx.Nodes, &n)

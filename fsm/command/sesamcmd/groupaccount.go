@@ -26,7 +26,7 @@ func setAccounts(tx *fsm.Tx, s *sesamstate.SesamServer, all []sesamstate.GroupAc
 			return errcode.InvalidField("accounts", "no group %q", a.Group)
 		}
 
-		a.Group, a.Said = g.ID, tx.Index
+		a.Group, a.PasswordIndex = g.ID, tx.Index
 		if a.Account == "" || len(a.Account) > 255 || a.Account == s.Account {
 			return errcode.InvalidField("accounts",
 				"group %s needs an account of its own, with at most 255 bytes: not %q",

@@ -21,11 +21,11 @@ var remoteObjectCommands = []fsm.CommandKind{
 // ObserveObjects reports which objects of one kind have changed on a server. It comes from
 // the node that monitors the server.
 type ObserveObjects struct {
-	Server  string         `cbor:"server"`
-	Kind    fsm.RemoteKind `cbor:"kind"`
-	Whole   bool           `cbor:"whole,omitempty"` // Objects and Keep list all objects of the kind
-	Objects []fsm.Observed `cbor:"objects,omitempty"`
-	Gone    []string       `cbor:"gone,omitempty"` // names
+	Server   string         `cbor:"server"`
+	Kind     fsm.RemoteKind `cbor:"kind"`
+	Complete bool           `cbor:"whole,omitempty"` // Objects and Keep list all objects of the kind
+	Objects  []fsm.Observed `cbor:"objects,omitempty"`
+	Gone     []string       `cbor:"gone,omitempty"` // names
 	// names of objects that follow in later reports, when one report cannot hold all
 	Keep []string `cbor:"keep,omitempty"`
 }
@@ -61,7 +61,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Drop(tx, tx.RemoteObjects, sesamstate.RemoteObjectID(s.ID, c.Kind, name))
 	}
 
-	if c.Whole {
+	if c.Complete {
 		for _, name := range c.Keep {
 			present[sesamstate.RemoteObjectID(s.ID, c.Kind, name)] = true
 		}

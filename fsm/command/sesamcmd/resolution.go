@@ -23,10 +23,10 @@ var resolutionCommands = []fsm.CommandKind{
 // ResolveConflict resolves a conflict. It changes the object in the cluster to what one
 // origin has, and all managed servers follow.
 type ResolveConflict struct {
-	Kind  fsm.RemoteKind `cbor:"kind"`
-	Name  string         `cbor:"name"`
-	Take  string         `cbor:"take"`            // id or name of a server, or [access.OriginCluster]
-	Index uint64         `cbor:"index,omitempty"` // of the conflict as the user saw it; 0 accepts any
+	Kind   fsm.RemoteKind `cbor:"kind"`
+	Name   string         `cbor:"name"`
+	Winner string         `cbor:"take"`            // id or name of a server, or [access.OriginCluster]
+	Index  uint64         `cbor:"index,omitempty"` // of the conflict as the user saw it; 0 accepts any
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -51,7 +51,7 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 			c.Kind, c.Name, conflict.Index, c.Index)
 	}
 
-	origin := c.Take
+	origin := c.Winner
 	n, ok := tx.Nodes.Find(origin)
 	if ok && origin != access.OriginCluster {
 		origin = n.ID
@@ -60,7 +60,7 @@ func (c *ResolveConflict) Apply(tx *fsm.Tx) (string, error) {
 	i := slices.IndexFunc(conflict.Sides, func(s sesamstate.Side) bool { return s.Origin == origin })
 	if i < 0 {
 		return "", errcode.InvalidField("take", "%q is not a side of the conflict about %s %q; choose one of %s",
-			c.Take, c.Kind, c.Name, strings.Join(originNames(tx.Tables, conflict), ", "))
+			c.Winner, c.Kind, c.Name, strings.Join(originNames(tx.Tables, conflict), ", "))
 	}
 
 	_, _, tx.Object = sesamsync.WantedObject(tx.Tables, c.Kind, c.Name)
@@ -130,11 +130,11 @@ func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, origin string) {
 	}
 
 	fsm.Put(tx, tx.Resolutions, &sesamstate.Resolution{
-		Meta: fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)},
-		Kind: c.Kind,
-		Name: c.Name,
-		Take: origin,
-		Sum:  c.Checksum(),
+		Meta:   fsm.Meta{ID: sesamstate.ResolutionID(c.Kind, c.Name)},
+		Kind:   c.Kind,
+		Name:   c.Name,
+		Winner: origin,
+		Sum:    c.Checksum(),
 	})
 }
 

@@ -17,10 +17,10 @@ import (
 var sesamServerCommands = []fsm.CommandKind{
 	fsm.DefineCommand[AddServer]("server.add", 1, access.NodesWrite, ""),
 	fsm.DefineCommand[UpdateServer]("server.update", 1, access.NodesWrite, ""),
-	fsm.DefineCommand[CarryServer]("server.carry", 1, "", "plan"),
+	fsm.DefineCommand[AssignMonitor]("server.carry", 1, "", "plan"),
 	fsm.DefineCommand[ObserveServer]("server.observe", 1, "", "node"),
-	fsm.DefineCommand[SettleServer]("server.settle", 1, "", "plan"),
-	fsm.DefineCommand[NoteDrift]("server.drift", 1, "", "plan"),
+	fsm.DefineCommand[MarkInSync]("server.settle", 1, "", "plan"),
+	fsm.DefineCommand[RecordDrift]("server.drift", 1, "", "plan"),
 	fsm.DefineCommand[AdoptDrift]("server.adopt", 1, "", "plan"),
 	fsm.DefineCommand[CreateSync]("server.sync", 1, "", "plan"),
 	fsm.DefineCommand[CreateLaunch]("server.launch", 1, access.BackupsRun, ""),
@@ -156,25 +156,25 @@ func FindServer(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamServer, err
 	return n, s, nil
 }
 
-// CarryServer assigns a server to the node that monitors it.
-type CarryServer struct {
+// AssignMonitor assigns a server to the node that monitors it.
+type AssignMonitor struct {
 	ID   string `cbor:"id"`
 	From string `cbor:"from,omitempty"`
 	To   string `cbor:"to,omitempty"` // "" when there is none
 }
 
 // Apply implements [fsm.Command].
-func (c *CarryServer) Apply(tx *fsm.Tx) (string, error) {
+func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
 		return "", err
 	}
-	if old.Carrier != c.From {
-		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Name, old.Carrier, c.From)
+	if old.Monitor != c.From {
+		return "", fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", node.Name, old.Monitor, c.From)
 	}
 
 	s := *old
-	s.Carrier = c.To
+	s.Monitor = c.To
 	if c.To == "" {
 		s.Error = "no node that could reach it is online"
 		setServerStatus(tx, node, grid.Offline, s.Error)
@@ -250,8 +250,8 @@ func findMonitoredServer(tx *fsm.Tx, id string) (*grid.Node, *sesamstate.SesamSe
 	if err != nil {
 		return nil, nil, err
 	}
-	if by := tx.AuthorNode(); by != s.Carrier {
-		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Name, s.Carrier, by)
+	if by := tx.AuthorNode(); by != s.Monitor {
+		return nil, nil, fsm.Errorf(fsm.Conflict, "server %s is monitored by node %q, not %q", n.Name, s.Monitor, by)
 	}
 
 	return n, s, nil

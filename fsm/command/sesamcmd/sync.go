@@ -101,14 +101,14 @@ func markAllManaged(tx *fsm.Tx, s *sesamstate.SesamServer) {
 	}
 }
 
-// SettleServer records that a server has everything that the cluster wants.
-type SettleServer struct {
+// MarkInSync records that a server has everything that the cluster wants.
+type MarkInSync struct {
 	ID       string `cbor:"id"`
 	Revision uint64 `cbor:"revision"`
 }
 
 // Apply compares the server again, and refuses when it differs.
-func (c *SettleServer) Apply(tx *fsm.Tx) (string, error) {
+func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 	node, old, err := FindServer(tx, c.ID)
 	if err != nil {
 		return "", err

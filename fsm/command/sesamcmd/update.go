@@ -91,7 +91,7 @@ func (c *UpdateServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if s.Address != old.Address {
-		s.Secrets = nil // the new address may lead to another server
+		s.SecretVersions = nil // the new address may lead to another server
 	}
 
 	fsm.Put(tx, tx.Servers, &s)
@@ -143,7 +143,7 @@ func (c *UpdateServer) describe(tx *fsm.Tx, old, s *sesamstate.SesamServer) stri
 	}
 
 	for _, a := range s.Accounts {
-		if a.Said == tx.Index {
+		if a.PasswordIndex == tx.Index {
 			all = append(all, "password of "+a.Account)
 		}
 	}
@@ -202,7 +202,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 		return errcode.InvalidField("take_over", "is only possible for a managed server, and this one is standalone")
 	}
 	if s.Mode != old.Mode {
-		s.Sync, s.Secrets = fsm.SyncState{}, nil
+		s.Sync, s.SecretVersions = fsm.SyncState{}, nil
 	}
 
 	if s.Mode == sesamstate.Standalone {
@@ -245,16 +245,16 @@ func trustCertificate(tx *fsm.Tx, n *grid.Node, s *sesamstate.SesamServer) error
 			n.Name, j.ID)
 	}
 
-	s.Pair, n.NotAfter = grid.PairState{}, 0
+	s.KeyPair, n.NotAfter = grid.KeyPairState{}, 0
 	for _, stored := range slices.Collect(tx.Certificates.By("node", s.ID)) {
 		if stored.Kind == grid.HTTPSCertificate && stored.Fingerprint == s.Fingerprint {
 			cert := *stored
 			cert.InstalledAt, cert.Error = tx.At, ""
 			fsm.Put(tx, tx.Certificates, &cert)
-			s.Pair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
+			s.KeyPair.Certificate, n.NotAfter = cert.ID, cert.NotAfter
 		}
 	}
 
-	certcmd.DropKeyPairs(tx, s.ID, s.Pair.Certificate)
+	certcmd.DropKeyPairs(tx, s.ID, s.KeyPair.Certificate)
 	return nil
 }

@@ -10,6 +10,6 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[CreateToken]("token.create", 1, access.TokensWrite, "system"),
 	fsm.DefineCommand[RevokeToken]("token.revoke", 1, access.TokensWrite, "system"),
 	fsm.DefineCommand[CreateSession]("session.create", 1, "", "system"),
-	fsm.DefineCommand[SeeSession]("session.see", 1, "", "system").WithoutAudit(),
+	fsm.DefineCommand[TouchSession]("session.see", 1, "", "system").WithoutAudit(),
 	fsm.DefineCommand[EndSession]("session.end", 1, access.Self, "system"),
 }

@@ -53,13 +53,13 @@ func (c *CreateSession) Apply(tx *fsm.Tx) (string, error) {
 	return c.ID, nil
 }
 
-// SeeSession records that a session is in use, at most once in [access.SessionTouchInterval].
-type SeeSession struct {
+// TouchSession records that a session is in use, at most once in [access.SessionTouchInterval].
+type TouchSession struct {
 	ID string `cbor:"id"`
 }
 
 // Apply implements [fsm.Command].
-func (c *SeeSession) Apply(tx *fsm.Tx) (string, error) {
+func (c *TouchSession) Apply(tx *fsm.Tx) (string, error) {
 	t, ok := tx.Tokens.Get(c.ID)
 	if !ok || t.Kind != access.Session {
 		return "", errcode.Missing("session", c.ID)

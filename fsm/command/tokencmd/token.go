@@ -14,9 +14,9 @@ import (
 	"bcm/fsm/table"
 )
 
-// Bearer finds the token with that hash and the user for whom it acts. It returns an error
+// Authenticate finds the token with that hash and the user for whom it acts. It returns an error
 // when the token has expired or was revoked, or the user is disabled.
-func Bearer(v *fsm.View, hash []byte, now fsm.Time) (*access.Token, *access.User, error) {
+func Authenticate(v *fsm.View, hash []byte, now fsm.Time) (*access.Token, *access.User, error) {
 	for t := range v.Tokens.By("hash", string(hash)) {
 		u, ok := v.Users.Get(t.User)
 		switch {
@@ -45,15 +45,15 @@ type CreateToken struct {
 	TTL   time.Duration    `cbor:"ttl"` // 0 means that an API token never expires
 
 	// needed for the role backup-client, and only for that
-	Enrols *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"`
+	Enrolment *catalog.Enrolment `cbor:"enrols,omitempty" since:"5"`
 }
 
 // NewName returns the name of the client that the token creates, "" when it creates none.
 func (c *CreateToken) NewName() string {
-	if c.Enrols == nil || c.Enrols.New == nil {
+	if c.Enrolment == nil || c.Enrolment.New == nil {
 		return ""
 	}
-	return c.Enrols.New.Name
+	return c.Enrolment.New.Name
 }
 
 // Apply also drops a few tokens that expired long ago.
@@ -88,7 +88,7 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 		t.User = ""
 		t.Roles = table.SortedSet(c.Roles)
 		t.Uses = c.Uses
-		t.Enrols = c.Enrols
+		t.Enrolment = c.Enrolment
 	case access.APIToken:
 		if err := c.bindUser(tx, t); err != nil {
 			return "", err
@@ -137,14 +137,14 @@ func (c *CreateToken) checkJoin(tx *fsm.Tx) error {
 	}
 
 	switch enrols := slices.Contains(c.Roles, grid.RoleClient); {
-	case enrols != (c.Enrols != nil):
+	case enrols != (c.Enrolment != nil):
 		return errcode.InvalidField("roles",
 			"a %s joins as the agent of one client; enrol that client instead: bcm client enroll NAME",
 			grid.RoleClient)
 	case enrols && c.Uses != 1:
 		return errcode.InvalidField("uses", "must be 1, because a client has one agent")
 	case enrols:
-		return checkEnrolment(tx, c.Enrols)
+		return checkEnrolment(tx, c.Enrolment)
 	}
 
 	return nil
