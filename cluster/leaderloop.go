@@ -42,7 +42,7 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	defer end()
 
 	work.Go(func() { n.cancelAtTermEnd(term, number, end) })
-	if err := n.raft.Barrier(n.cfg.Timeout).Error(); err != nil {
+	if err := n.await(n.raft.Barrier(n.cfg.Timeout)); err != nil {
 		n.log.Info("leadership lost before the term began", "term", number, "reason", err)
 		return
 	}

@@ -101,7 +101,7 @@ func (n *Node) compactLog(ctx context.Context) {
 			continue
 		}
 
-		err := n.raft.Snapshot().Error()
+		err := n.await(n.raft.Snapshot())
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) && !errors.Is(err, raft.ErrRaftShutdown) {
 			n.log.Warn("cannot take a snapshot to compact the log; trying again later", "error", err)
 			_ = backoff.Sleep(ctx, n.cfg.SnapshotInterval)

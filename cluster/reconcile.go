@@ -80,11 +80,11 @@ func (n *Node) executeChange(term context.Context, c *members.Change) error {
 	id, addr := raft.ServerID(c.ID), raft.ServerAddress(c.ID)
 	switch c.Action {
 	case members.Remove:
-		return n.raft.RemoveServer(id, 0, changeTimeout).Error()
+		return n.await(n.raft.RemoveServer(id, 0, changeTimeout))
 	case members.AddNonvoter:
-		return n.raft.AddNonvoter(id, addr, 0, changeTimeout).Error()
+		return n.await(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
 	case members.AddVoter:
-		return n.raft.AddVoter(id, addr, 0, changeTimeout).Error()
+		return n.await(n.raft.AddVoter(id, addr, 0, changeTimeout))
 	default: // this leader was removed, or cannot write any more
 		return n.transfer(term, "")
 	}

@@ -81,7 +81,7 @@ func (n *Node) removeDead(id string) error {
 	if alive || id == n.cfg.ID {
 		return fsm.Errorf(fsm.Conflict, "member %s is alive; stop it first, or remove its node from the grid", id)
 	}
-	if err := n.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error(); err != nil {
+	if err := n.await(n.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout)); err != nil {
 		return applyError(err)
 	}
 

@@ -4,8 +4,24 @@ import (
 	"context"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"bcm/fsm"
 )
+
+// await returns the result of a call to raft. Raft never answers calls that are still in one of
+// its queues when it shuts down, so the wait ends with the shutdown.
+func (n *Node) await(call raft.Future) error {
+	answer := make(chan error, 1)
+	go func() { answer <- call.Error() }()
+
+	select {
+	case err := <-answer:
+		return err
+	case <-n.stopped:
+		return raft.ErrRaftShutdown
+	}
+}
 
 // waitUntil returns when wake fires, the time until has come, or ctx ends. A zero time sets no
 // deadline.
