@@ -1,4 +1,5 @@
 import { type Query, QueryClient } from '@tanstack/react-query'
+import { repeatLateRequests } from './lateResponses'
 import { type Change, live, type Topic } from './live'
 import { merge } from './patch'
 import { asProblem } from './problem'
@@ -59,7 +60,9 @@ export function bindLive(client: QueryClient): () => void {
     void client.invalidateQueries({ queryKey: ['alerts'] })
     if (topic === 'clients') void client.invalidateQueries({ queryKey: ['protection'] }) // it counts them too
   }, minRefreshInterval)
+  const lateRequests = repeatLateRequests(client)
   const offChanges = live.onChanges((batch) => {
+    lateRequests.onChanges(batch)
     for (const change of batch) {
       if (change.topic === 'cluster' && change.kind === 'changed') client.setQueryData(keys.cluster, change.object)
       else applyChange(client, change)
@@ -78,6 +81,7 @@ export function bindLive(client: QueryClient): () => void {
   return () => {
     offChanges()
     offResync()
+    lateRequests.stop()
   }
 }
 
