@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -101,7 +103,7 @@ the other until it has found --limit files, and says which ones it hasn't search
 		},
 	}
 
-	s.flags(cmd, "print only paths")
+	s.flags(cmd, "print only the paths within the backups")
 	cmd.Flags().IntVar(&limit, "limit", command.DefaultLimit, "maximum number of matches")
 	return cmd
 }
@@ -162,16 +164,19 @@ func foundColumns(a *command.App) []format.Column[client.FoundFile] {
 			Cell:       func(f client.FoundFile) string { return format.NonZero(f.Unchanged, format.Count) },
 			AlignRight: true,
 		},
-		{
-			Title: "path",
-			Cell: func(f client.FoundFile) string {
-				if f.Type == "directory" {
-					return f.Path + "/"
-				}
-				return f.Path
-			},
-		},
+		{Title: "path", Cell: pathOnClient},
 	}
+}
+
+// pathOnClient returns where a file was when it was backed up. The output of a command has only
+// its path in the backup.
+func pathOnClient(f client.FoundFile) string {
+	path := cmp.Or(format.Value(f.OriginalPath), f.Path)
+	if f.Type == "directory" {
+		return strings.TrimSuffix(path, "/") + "/"
+	}
+
+	return path
 }
 
 func backupHistory(a *command.App) *cobra.Command {

@@ -42,7 +42,19 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// The clitest.Result notes that there may be more matches.
+func TestFindShowsPathsOnTheClient(t *testing.T) {
+	row := strings.Replace(foundRow, `"type"`, `"original_path":"/srv/etc/hosts","type"`, 1)
+	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200, `{"items":[`+row+`],"total":1}`)
+
+	if got := w.Run("backup", "find", "hosts", "--client", "web-1").Out; !strings.Contains(got, " /srv/etc/hosts\n") {
+		t.Errorf("got\n%s\nwant the path /srv/etc/hosts", got)
+	}
+	if got := w.Run("backup", "find", "hosts", "--client", "web-1", "-q").Out; got != "/etc/hosts\n" {
+		t.Errorf("-q printed %q, want the path within the backup", got)
+	}
+}
+
+// The output notes that there may be more matches.
 func TestFindReportsPartialResults(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/clients/web-1/files", 200,
 		`{"items":[`+foundRow+`],"total":300,"next":"x","backups":42,"searched":7,"partial":true}`)

@@ -122,13 +122,14 @@ func clientMatchColumns(a *command.App) []format.Column[client.ClientFile] {
 			AlignRight: c.AlignRight,
 			Cell: func(f client.ClientFile) string {
 				return c.Cell(client.FoundFile{
-					Backup:     f.Backup,
-					ModifiedAt: f.ModifiedAt,
-					Path:       f.Path,
-					Size:       f.Size,
-					StartedAt:  f.StartedAt,
-					Type:       f.Type,
-					Unchanged:  f.Unchanged,
+					Backup:       f.Backup,
+					ModifiedAt:   f.ModifiedAt,
+					Path:         f.Path,
+					OriginalPath: f.OriginalPath,
+					Size:         f.Size,
+					StartedAt:    f.StartedAt,
+					Type:         f.Type,
+					Unchanged:    f.Unchanged,
 				})
 			},
 		})

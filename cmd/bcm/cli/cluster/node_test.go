@@ -67,7 +67,7 @@ func TestDrainWaits(t *testing.T) {
 	}
 }
 
-// The clitest.Result says why data can't move to another storage.
+// The output says why data can't move to another storage.
 func TestDrainReportsReason(t *testing.T) {
 	const stuck = `{"mode":"draining","running":0,"reason":"no other storage will do"}`
 	w := clitest.New(t).On("POST /v1/nodes/n1/drain", 200, stuck).On("GET /v1/nodes/n1", 200, stuck).

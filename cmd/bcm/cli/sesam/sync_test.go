@@ -7,7 +7,7 @@ import (
 	"bcm/cmd/bcm/cli/clitest"
 )
 
-// Conflicting versions are shown side by side, and the clitest.Result says if a server doesn't
+// Conflicting versions are shown side by side, and the output says if a server doesn't
 // report who changed an object.
 func TestSyncConflicts(t *testing.T) {
 	const answer = `{"total":1,"items":[{"kind":"user","name":"ada","fields":["enabled","exists"],"index":7,
