@@ -111,6 +111,9 @@ type Progress struct {
 	// Estimated remaining time, as a duration; empty if unknown
 	ETA string `json:"eta" example:"12s"`
 
+	// Estimated remaining time in seconds; absent if unknown
+	ETASeconds int64 `json:"eta_seconds,omitempty"`
+
 	// Current item, for example a file
 	Item string `json:"item"`
 }
@@ -129,6 +132,7 @@ func ShowProgress(p fsm.Progress) *Progress {
 		Item:       p.Item,
 	}
 	if p.ETA > 0 {
+		out.ETASeconds = p.ETA
 		out.ETA = (time.Duration(p.ETA) * time.Second).String()
 	}
 

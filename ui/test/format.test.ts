@@ -140,7 +140,7 @@ describe('progress', () => {
     total_files: 2,
     total_bytes: 1000,
     rate: 1,
-    eta: '18m4s',
+    eta_seconds: 1084,
   } as never
 
   it('shows the share and the remaining time', () => {
@@ -149,12 +149,12 @@ describe('progress', () => {
   })
 
   it('reaches 100 % only at the end', () => {
-    expect(progressText({ ...(progress as object), bytes: 1000, eta: '' } as never)).toBe('99 %')
+    expect(progressText({ ...(progress as object), bytes: 1000, eta_seconds: undefined } as never)).toBe('99 %')
     expect(fraction({ ...(progress as object), bytes: 5000 } as never)).toBe(1)
   })
 
   it('shows the size if the total is unknown', () => {
-    const unknown = { ...(progress as object), total_bytes: 0, total_files: 0, eta: '' } as never
+    const unknown = { ...(progress as object), total_bytes: 0, total_files: 0, eta_seconds: undefined } as never
     expect(fraction(unknown)).toBeUndefined()
     expect(progressText(unknown)).toBe('620 B')
     expect(progressText(undefined)).toBe('')

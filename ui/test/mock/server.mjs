@@ -276,6 +276,7 @@ function runBackup(body) {
       total_bytes: total,
       rate: 80e6,
       eta: `${Math.ceil((total - done) / 80e6)}s`,
+      eta_seconds: Math.ceil((total - done) / 80e6),
     }
     if (done < total) return send('progress', { id: row.id, progress: row.progress })
     clearInterval(timer)

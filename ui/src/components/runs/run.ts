@@ -1,5 +1,4 @@
 import type { Backup, Progress } from '../../api/types'
-import { parseDuration } from '../../text/durations'
 import { bytes, dateTime, duration, span } from '../../text/format'
 
 /** Whether a run is waiting or in progress. */
@@ -41,10 +40,10 @@ export function fraction(progress: Progress | null | undefined): number | undefi
 /** Describes the progress as far as it is known: "62 %, 18 min left". */
 export function progressText(progress: Progress | null | undefined): string {
   const done = fraction(progress)
-  const left = parseDuration(progress?.eta)
+  const left = (progress?.eta_seconds ?? 0) * 1000
   const parts = []
   if (done !== undefined) parts.push(`${Math.min(99, Math.floor(done * 100))} %`)
-  if (left !== undefined && left > 0) parts.push(`${span(left)} left`)
+  if (left > 0) parts.push(`${span(left)} left`)
   if (parts.length === 0 && progress) parts.push(progress.bytes > 0 ? bytes(progress.bytes) : progress.phase)
   return parts.join(', ')
 }

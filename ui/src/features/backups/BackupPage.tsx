@@ -27,7 +27,6 @@ import {
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { Progress } from '../../components/status/Meter'
-import { parseDuration } from '../../text/durations'
 import { bytes, capitalise, count, dateTime, duration } from '../../text/format'
 import { Anomaly } from './Anomaly'
 import { Checks } from './Checks'
@@ -167,7 +166,7 @@ function Actions({ backup }: { backup: Backup }) {
 function Running({ backup }: { backup: Backup }) {
   const now = useNow()
   const { progress } = backup
-  const left = parseDuration(progress?.eta)
+  const left = (progress?.eta_seconds ?? 0) * 1000
   if (backup.status !== 'running')
     return (
       <p className="cell-muted">
