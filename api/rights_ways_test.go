@@ -62,7 +62,7 @@ func (m *matrix) furnish(t *testing.T) {
 
 	m.setServers(t, sesamServers{Servers: new(apitest.Servers)})
 	m.AddSesam(t, m.key, "v9", "sesam-9", func(http.ResponseWriter, *http.Request) {})
-	m.api.Contents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
+	m.api.RecoveryKitContents = func(*fsm.View) (kit.Contents, error) { return kit.Contents{}, nil }
 
 	m.addManagers(t)
 	m.Must(t, "node:m1", &gridcmd.ReportNode{

@@ -26,7 +26,7 @@ func upgraded(t *testing.T) *testEnv {
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: next})
 	}
 
-	w.api.Contents = func(v *fsm.View) (kit.Contents, error) {
+	w.api.RecoveryKitContents = func(v *fsm.View) (kit.Contents, error) {
 		return kit.Contents{
 			Cluster:   "grid",
 			CreatedAt: w.Clock(),

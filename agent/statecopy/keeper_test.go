@@ -199,7 +199,7 @@ func TestRehearsal(t *testing.T) {
 	before := s.Rehearsal.Storage
 
 	s = w.step()
-	if s.Rehearsal.Error != "it is broken" || s.Trying.Failures != 1 || s.Rehearsal.Storage == before {
+	if s.Rehearsal.Error != "it is broken" || s.Rehearsing.Failures != 1 || s.Rehearsal.Storage == before {
 		t.Errorf("with a broken copy on the other storage: %+v", s)
 	}
 	if _, err := os.Stat(dirs[0]); !errors.Is(err, os.ErrNotExist) {
@@ -221,8 +221,8 @@ func TestRehearsalFindsWrongKey(t *testing.T) {
 	}
 
 	w.storages[0].Kill()
-	if s := w.step(); !strings.Contains(s.Trying.Error, "no storage returned the copy") {
-		t.Errorf("%+v", s.Trying)
+	if s := w.step(); !strings.Contains(s.Rehearsing.Error, "no storage returned the copy") {
+		t.Errorf("%+v", s.Rehearsing)
 	}
 }
 

@@ -101,7 +101,7 @@ func GroupNoun() rest.Noun[access.Group, Group] {
 		Table:       groupTable,
 		Meta:        groupMeta,
 		Show:        showGroup,
-		Foreign:     foreign.All(fsm.ServerGroup, foreign.Group),
+		RemoteRows:  foreign.All(fsm.ServerGroup, foreign.Group),
 		DefaultSort: "-rank,name",
 		Filters: []listing.Filter[access.Group]{
 			listing.Bool("predefined", "Only predefined or only custom groups", func(g *access.Group) bool {

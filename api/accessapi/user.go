@@ -137,7 +137,7 @@ func UserNoun() rest.Noun[access.User, User] {
 		Table:       userTable,
 		Meta:        userMeta,
 		Show:        showUser,
-		Foreign:     foreign.All(fsm.ServerUser, foreign.User),
+		RemoteRows:  foreign.All(fsm.ServerUser, foreign.User),
 		DefaultSort: "name",
 		Filters: []listing.Filter[access.User]{
 			listing.Bool("enabled", "Only enabled or only disabled users", func(u *access.User) bool {

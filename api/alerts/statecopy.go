@@ -44,14 +44,14 @@ func StateCopies(s fsm.StateCopies, now time.Time) []Alert {
 		})
 	}
 
-	if s.Trying.Failures > 0 {
+	if s.Rehearsing.Failures > 0 {
 		a.add(problem{
 			severity: critical,
 			kind:     "rehearsal_failed",
 			impact:   AtRisk,
 			since:    s.Rehearsal.At,
 			harm:     "A recovery after the loss of all managers may fail",
-			cause:    withReason("The last rehearsal of a recovery failed", s.Trying.Error),
+			cause:    withReason("The last rehearsal of a recovery failed", s.Rehearsing.Error),
 			nextStep: "Fix the cause, then rehearse it again",
 			command:  "bcm operator state-copies rehearse",
 			action:   stateCopiesAction("Rehearse recovery", "rehearse"),

@@ -160,7 +160,7 @@ func BackupNoun() rest.Noun[catalog.Backup, Backup] {
 		Meta:        backupMeta,
 		Show:        showBackup,
 		DefaultSort: "-created_at",
-		Foreign:     foreign.Backups,
+		RemoteRows:  foreign.Backups,
 		Filters: []listing.Filter[catalog.Backup]{
 			{
 				Name:          "status",

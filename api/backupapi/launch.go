@@ -8,7 +8,7 @@ import (
 	"bcm/pki"
 )
 
-// Launch runs a task on its server.
+// Launch creates a job that starts a task on a SEP sesam server.
 func Launch(c *rest.Call, server, task, level string) (*catalog.Job, error) {
 	cmd := &sesamcmd.CreateLaunch{
 		ID:     pki.NewID(),

@@ -98,7 +98,7 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 		Show:        showRepository,
 		Redact:      redactRepository,
 		DefaultSort: "name",
-		Foreign:     foreign.All(fsm.ServerDatastore, foreign.Repository),
+		RemoteRows:  foreign.All(fsm.ServerDatastore, foreign.Repository),
 		Filters: []listing.Filter[catalog.Repository]{
 			rest.ByOrigin(repositoryMeta),
 			rest.ByNode("storage", func(r *catalog.Repository, key string) bool {

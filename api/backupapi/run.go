@@ -131,6 +131,7 @@ func ShowProgress(p fsm.Progress) *Progress {
 		Rate:       p.Rate,
 		Item:       p.Item,
 	}
+
 	if p.ETA > 0 {
 		out.ETASeconds = p.ETA
 		out.ETA = (time.Duration(p.ETA) * time.Second).String()

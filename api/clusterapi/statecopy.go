@@ -176,7 +176,7 @@ func showStateCopies(v *fsm.View, now time.Time) StateCopies {
 		RehearsedAt:     model.TimeOrNil(s.Rehearsed),
 		CopyError:       s.Copying.Error,
 		CopyWanted:      s.Copying.Wanted && s.Copying.Failures == 0,
-		RehearsalWanted: s.Trying.Wanted && s.Trying.Failures == 0,
+		RehearsalWanted: s.Rehearsing.Wanted && s.Rehearsing.Failures == 0,
 	}
 
 	if c := s.Copy; c.Name != "" {
@@ -274,7 +274,7 @@ func changeStateCopies(c *rest.Call, in *StateCopiesChange) (StateCopies, error)
 // saveRecoveryKit returns everything that a recovery needs, encrypted. It first records the
 // download in the audit trail.
 func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error, error) {
-	if c.Contents == nil {
+	if c.RecoveryKitContents == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "this manager can't create recovery kits; ask another manager")
 	}
 
@@ -288,7 +288,7 @@ func saveRecoveryKit(c *rest.Call, in *RecoveryKitInput) (func(io.Writer) error,
 		return nil, err
 	}
 
-	contents, err := c.Contents(v)
+	contents, err := c.RecoveryKitContents(v)
 	if err != nil {
 		return nil, err
 	}

@@ -34,9 +34,9 @@ type Listing[T any] struct {
 	// to the keys that match q. For example, it maps "client" to the ids of the clients whose name
 	// contains q.
 	RelatedKeys func(v *fsm.View, q string) map[string]map[string]bool
-	// Foreign returns rows that are not in the table, such as objects of SEP sesam servers;
+	// RemoteRows returns rows that are not in the table, such as objects of SEP sesam servers;
 	// may be nil.
-	Foreign func(v *fsm.View) iter.Seq[*T]
+	RemoteRows func(v *fsm.View) iter.Seq[*T]
 }
 
 // Param describes a query parameter.
@@ -109,8 +109,8 @@ func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Conditio
 		}
 	}
 
-	if l.Foreign != nil {
-		q.foreign = slices.Collect(l.Foreign(v))
+	if l.RemoteRows != nil {
+		q.foreign = slices.Collect(l.RemoteRows(v))
 	}
 	if q.searchText != "" && l.MatchRelated != nil {
 		q.matchesRelated = l.MatchRelated(v, q.searchText)

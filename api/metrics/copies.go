@@ -103,7 +103,7 @@ func (s *stateCollector) collectStateCopies(put emitFunc, v *fsm.View) {
 		put("bcm_rehearsal_timestamp_seconds", "When a rehearsal of a recovery last succeeded.", seconds(c.Rehearsed))
 	}
 
-	put("bcm_rehearsal_failures", "Consecutive failures to rehearse a recovery.", float64(c.Trying.Failures))
+	put("bcm_rehearsal_failures", "Consecutive failures to rehearse a recovery.", float64(c.Rehearsing.Failures))
 	if at, ok := c.RehearsalLateAt(); ok {
 		put("bcm_rehearsal_overdue_timestamp_seconds",
 			"When the next rehearsal of a recovery becomes overdue.", seconds(at))

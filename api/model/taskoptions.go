@@ -2,8 +2,8 @@ package model
 
 import "bcm/fsm"
 
-// Conduct has the options of a task's backups.
-type Conduct struct {
+// TaskOptions has the options of a task's backups.
+type TaskOptions struct {
 	Labels map[string]string `json:"labels"`
 
 	// Priority in the queue, from -100 to 100; higher values start first
@@ -62,8 +62,8 @@ type Bandwidth struct {
 }
 
 // ShowTaskOptions returns the options of a task's backups.
-func ShowTaskOptions(c *fsm.TaskOptions) Conduct {
-	out := Conduct{
+func ShowTaskOptions(c *fsm.TaskOptions) TaskOptions {
+	out := TaskOptions{
 		Labels:         Labels(c.Labels),
 		Priority:       c.Priority,
 		MaxRuntime:     FormatDuration(c.MaxRuntime),

@@ -31,15 +31,15 @@ import (
 
 // Config is what the API needs from the manager.
 type Config struct {
-	Cluster  backend.Cluster
-	Key      pki.Key         // the cluster key; it opens and seals the secrets in the state
-	Files    backend.Files   // reads stored backups; if nil, such requests get an error
-	Servers  backend.Servers // connects to SEP sesam servers; if nil, such requests get an error
-	Managers Managers        // connects to other managers; if nil, clients are redirected to them
-	Notify   Notify          // sends a message to a receiver; nil means [notify.Send]
-	Contents Contents        // of recovery kits; if nil, this manager can't write any
-	ACME     bool            // an external authority signs the managers' HTTPS certificates
-	Console  http.Handler    // serves all paths outside the API; if nil, they return 404
+	Cluster             backend.Cluster
+	Key                 pki.Key         // the cluster key; it opens and seals the secrets in the state
+	Files               backend.Files   // reads stored backups; if nil, such requests get an error
+	Servers             backend.Servers // connects to SEP sesam servers; if nil, such requests get an error
+	Managers            Managers        // connects to other managers; if nil, clients are redirected to them
+	Notify              Notify          // sends a message to a receiver; nil means [notify.Send]
+	RecoveryKitContents Contents        // of recovery kits; if nil, this manager can't write any
+	ACME                bool            // an external authority signs the managers' HTTPS certificates
+	Console             http.Handler    // serves all paths outside the API; if nil, they return 404
 	// reverse proxies that may name the client and the public address; nil for none
 	Proxies          *reverseproxy.Trust
 	LateRenewalLimit time.Duration    // how long after its expiry a node may renew its certificate; 0 means no limit

@@ -43,7 +43,7 @@ type Noun[T, D any] struct {
 	DefaultSort  string
 	MatchRelated func(v *fsm.View, q string) func(row *T) bool
 	RelatedKeys  func(v *fsm.View, q string) map[string]map[string]bool
-	Foreign      func(v *fsm.View) iter.Seq[*T]
+	RemoteRows   func(v *fsm.View) iter.Seq[*T]
 
 	// Show converts a row to its JSON type.
 	Show func(a *API, v *fsm.View, row *T) D
@@ -85,7 +85,7 @@ func (n Noun[T, D]) bindList(a *API, r Route) {
 		DefaultSort:  n.DefaultSort,
 		MatchRelated: n.MatchRelated,
 		RelatedKeys:  n.RelatedKeys,
-		Foreign:      n.Foreign,
+		RemoteRows:   n.RemoteRows,
 	}
 
 	for _, p := range rows.Params() {

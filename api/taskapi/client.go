@@ -115,7 +115,7 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 		Meta:        clientMeta,
 		Show:        showClient,
 		DefaultSort: "name",
-		Foreign:     foreign.All(fsm.ServerClient, foreign.Client),
+		RemoteRows:  foreign.All(fsm.ServerClient, foreign.Client),
 		Filters: []listing.Filter[catalog.Client]{
 			{
 				Name:    "repository",

@@ -57,7 +57,7 @@ func clientFolder(c *rest.Call) (model.Folder, error) {
 		return model.Folder{}, err
 	}
 
-	for _, id := range placement.New(c.View, c.Now()).Managers(client) {
+	for _, id := range placement.New(c.View, c.Now()).BackupManagers(client) {
 		n, ok := c.View.Nodes.Get(id)
 		if ok && n.Up() {
 			return listFolder(c, n)

@@ -10,8 +10,8 @@ import (
 	"bcm/fsm"
 )
 
-// ConductInput sets or changes the options of a task's backups.
-type ConductInput struct {
+// TaskOptionsInput sets or changes the options of a task's backups.
+type TaskOptionsInput struct {
 	Labels *map[string]string `json:"labels,omitempty"`
 
 	// Priority in the queue, from -100 to 100; higher values start first
@@ -44,7 +44,7 @@ type ConductInput struct {
 }
 
 // optionsChange returns the change of a task's options.
-func (in *ConductInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChange, err error) {
+func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChange, err error) {
 	out.User = in.CommandUser
 	if out.Secrets, err = backupapi.SealSecrets(c, in.Secrets); err != nil {
 		return out, err
@@ -88,7 +88,7 @@ func (in *ConductInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChange, 
 }
 
 // options returns the options of a new task.
-func (in *ConductInput) options(c *rest.Call) (out fsm.TaskOptions, err error) {
+func (in *TaskOptionsInput) options(c *rest.Call) (out fsm.TaskOptions, err error) {
 	change, err := in.optionsChange(c)
 	if err == nil {
 		change.Apply(&out)

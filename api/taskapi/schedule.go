@@ -187,7 +187,7 @@ func ScheduleNoun() rest.Noun[catalog.Schedule, Schedule] {
 		Table:       scheduleTable,
 		Meta:        scheduleMeta,
 		Show:        showSchedule,
-		Foreign:     foreign.All(fsm.ServerSchedule, foreign.Schedule),
+		RemoteRows:  foreign.All(fsm.ServerSchedule, foreign.Schedule),
 		Redact:      redactSchedule,
 		DefaultSort: "name",
 		Filters: []listing.Filter[catalog.Schedule]{

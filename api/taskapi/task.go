@@ -39,7 +39,7 @@ type Task struct {
 	// Names of the backup managers that may run the task; empty means any
 	Nodes []string `json:"nodes"`
 
-	model.Conduct
+	model.TaskOptions
 	rest.Origin
 }
 
@@ -59,7 +59,7 @@ type TaskInput struct {
 	Enabled *bool `json:"enabled,omitempty"`
 
 	Nodes []string `json:"nodes,omitempty"`
-	ConductInput
+	TaskOptionsInput
 }
 
 // TaskChange changes a task. Omitted fields stay the same.
@@ -74,7 +74,7 @@ type TaskChange struct {
 
 	Enabled *bool     `json:"enabled,omitempty"`
 	Nodes   *[]string `json:"nodes,omitempty"`
-	ConductInput
+	TaskOptionsInput
 }
 
 func taskTable(v *fsm.View) fsm.Table[catalog.Task] { return v.Tasks }
@@ -83,16 +83,16 @@ func taskID(t *catalog.Task) string                 { return t.ID }
 
 func showTask(_ *rest.API, v *fsm.View, t *catalog.Task) Task {
 	task := Task{
-		Meta:      rest.MetaOf(&t.Meta),
-		Name:      t.Name,
-		Client:    naming.Client(v, t.Client),
-		Source:    model.Source(t.Source),
-		Level:     string(t.Level),
-		Retention: model.Retention(t.Retention),
-		Enabled:   t.Enabled,
-		Nodes:     naming.TaskNodes(v, t),
-		Conduct:   model.ShowTaskOptions(&t.TaskOptions),
-		Origin:    rest.OriginOf(v, t.ID),
+		Meta:        rest.MetaOf(&t.Meta),
+		Name:        t.Name,
+		Client:      naming.Client(v, t.Client),
+		Source:      model.Source(t.Source),
+		Level:       string(t.Level),
+		Retention:   model.Retention(t.Retention),
+		Enabled:     t.Enabled,
+		Nodes:       naming.TaskNodes(v, t),
+		TaskOptions: model.ShowTaskOptions(&t.TaskOptions),
+		Origin:      rest.OriginOf(v, t.ID),
 	}
 	if t.Schedule != "" {
 		task.Schedule = rest.NullIfEmpty(naming.Schedule(v, t.Schedule))
@@ -113,7 +113,7 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 		Meta:        taskMeta,
 		Show:        showTask,
 		DefaultSort: "name",
-		Foreign:     foreign.All(fsm.ServerTask, foreign.Task),
+		RemoteRows:  foreign.All(fsm.ServerTask, foreign.Task),
 		Filters: []listing.Filter[catalog.Task]{
 			rest.ByOrigin(taskMeta),
 			listing.Bool("enabled", "Only enabled or only disabled tasks", func(t *catalog.Task) bool {

@@ -62,7 +62,7 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		}
 	}
 
-	managers := a.chooser.Managers(c)
+	managers := a.chooser.BackupManagers(c)
 	storages := a.chooser.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
 		return nil

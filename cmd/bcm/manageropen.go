@@ -119,19 +119,19 @@ func (m *manager) openAPI(name string) error {
 	cache := filepath.Join(m.cfg.DataDir, "cache")
 
 	m.api, err = api.New(rest.Config{
-		Cluster:          apiCluster{m.node},
-		Key:              m.clusterKey,
-		Files:            browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
-		Servers:          sesamServers{m.forwarder, m.tunnels},
-		Managers:         func(id string) http.RoundTripper { return managers.Client(id).Transport },
-		Contents:         m.kitContents,
-		LateRenewalLimit: m.cfg.LateRenewal,
-		ACME:             m.cfg.HTTPS.ACME.Enabled(),
-		Console:          ui.Handler(),
-		Proxies:          proxies,
-		Name:             name,
-		Version:          version,
-		Log:              m.log,
+		Cluster:             apiCluster{m.node},
+		Key:                 m.clusterKey,
+		Files:               browse.New(name, m.identity.Holder, cache, m.log.Named("files")),
+		Servers:             sesamServers{m.forwarder, m.tunnels},
+		Managers:            func(id string) http.RoundTripper { return managers.Client(id).Transport },
+		RecoveryKitContents: m.kitContents,
+		LateRenewalLimit:    m.cfg.LateRenewal,
+		ACME:                m.cfg.HTTPS.ACME.Enabled(),
+		Console:             ui.Handler(),
+		Proxies:             proxies,
+		Name:                name,
+		Version:             version,
+		Log:                 m.log,
 	})
 
 	return err

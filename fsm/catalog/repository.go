@@ -11,7 +11,7 @@ type Repository struct {
 	Quota      int64  `cbor:"quota,omitempty"` // bytes on each storage; 0 means no limit
 	// ids of the nodes that keep the data: the primary, which is written to, then those with copies
 	Storages []string `cbor:"storages,omitempty"`
-	HasData  bool     `cbor:"filled,omitempty"` // a backup has begun to write into it, so its primary storage stays
+	HasData  bool     `cbor:"filled,omitempty"` // a backup has written to it, so a better score doesn't move it
 
 	ForgottenAt table.Time `cbor:"forgotten_at,omitempty"` // when a snapshot was last removed
 	PrunedAt    table.Time `cbor:"pruned_at,omitempty"`    // when unused data was last removed

@@ -20,7 +20,7 @@ var UsageSchema = table.Define(table.Schema[Usage]{
 		table.ByText("repository", func(u *Usage) *string { return &u.Repository }, nil),
 		table.ByText("storage", func(u *Usage) *string { return &u.Storage }, nil),
 		table.ByText("old", func(u *Usage) *string { return &u.Storage }, func(u *Usage) bool { return u.Old }),
-		table.ByText("due", func(u *Usage) *string { return &u.Storage }, (*Usage).Due),
+		table.ByText("due", func(u *Usage) *string { return &u.Storage }, (*Usage).DueForDeletion),
 	},
 	Intern: func(u *Usage, p *table.Interner) { p.Text(&u.Repository, &u.Storage) },
 })

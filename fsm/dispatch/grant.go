@@ -83,7 +83,7 @@ func ReadsFrom(v *fsm.View, j *catalog.Job, storage string) bool {
 func Releases(v *fsm.View, storage string) (all []usage.Release) {
 	for u := range v.Usages.By("old", storage) {
 		if u.Released(v.Epoch()) {
-			ready := u.Due() && v.WhyOldCopiesNeeded(u.Repository) == ""
+			ready := u.DueForDeletion() && v.WhyOldCopiesNeeded(u.Repository) == ""
 			all = append(all, usage.Release{
 				Repository: u.Repository,
 				Fence:      u.Release,

@@ -53,7 +53,7 @@ var jobOrderFillers = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *f
 func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Trim = j.Trim
 	o.Repair = j.Repair
-	o.Doubted = v.UsageOf(j.Repository, j.RequestedNode).Doubted()
+	o.Doubted = v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
 }
 
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }

@@ -82,7 +82,7 @@ func TestStateCopies(t *testing.T) {
 	l.mustApply("system:state", &clustercmd.RecordRehearsal{Recipient: "k1", Rehearsal: fsm.StateRehearsal{Copy: "c1"}})
 	s = l.view().StateCopies()
 	at, _ = s.RehearsalDueAt()
-	if at != l.now.Add(7*setting.Day) || s.Trying != (setting.Attempts{}) {
+	if at != l.now.Add(7*setting.Day) || s.Rehearsing != (setting.Attempts{}) {
 		t.Errorf("after a success the next rehearsal is due at %v", at)
 	}
 

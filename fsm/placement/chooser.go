@@ -61,7 +61,7 @@ type candidate struct {
 	graceEnd fsm.Time // a node that is not ready keeps its clients until then
 }
 
-func (c *Chooser) candidates(role string) (f candidates) {
+func (c *Chooser) candidates(role string) (pool candidates) {
 	for n := range c.v.Nodes.By("role", role) {
 		one := candidate{
 			node:   n,
@@ -73,13 +73,13 @@ func (c *Chooser) candidates(role string) (f candidates) {
 		}
 
 		if one.ready || one.graceEnd > c.now {
-			f.all = append(f.all, one)
-			f.hashes = append(f.hashes, hashOf(n.ID))
-			f.maxWeight = max(f.maxWeight, one.weight)
+			pool.all = append(pool.all, one)
+			pool.hashes = append(pool.hashes, hashOf(n.ID))
+			pool.maxWeight = max(pool.maxWeight, one.weight)
 		}
 	}
 
-	return f
+	return pool
 }
 
 // weightOf returns the relative share of work that a node should get: its slots, or its
@@ -94,8 +94,8 @@ func weightOf(n *grid.Node, role string) float64 {
 // NextChange returns when the choice may change because a grace period ends, zero when none is
 // running.
 func (c *Chooser) NextChange() (next time.Time) {
-	for _, f := range []candidates{c.managers, c.storages} {
-		for _, one := range f.all {
+	for _, pool := range []candidates{c.managers, c.storages} {
+		for _, one := range pool.all {
 			if !one.ready && one.graceEnd > c.now && (next.IsZero() || one.graceEnd.Time().Before(next)) {
 				next = one.graceEnd.Time()
 			}
@@ -116,8 +116,8 @@ func (c *Chooser) NextChange() (next time.Time) {
 // their repositories. While it is the same, so are the choices for unchanged clients.
 func (c *Chooser) Fingerprint() uint64 {
 	h := fnv.New64a()
-	for _, f := range []candidates{c.managers, c.storages} {
-		for _, one := range f.all {
+	for _, pool := range []candidates{c.managers, c.storages} {
+		for _, one := range pool.all {
 			fmt.Fprintln(h, one.node.ID, one.weight, one.ready)
 		}
 		h.Write([]byte{0})
@@ -133,9 +133,9 @@ func (c *Chooser) Fingerprint() uint64 {
 	return h.Sum64()
 }
 
-// Managers chooses the backup managers of a client, the preferred one first. A client with an
+// BackupManagers chooses the backup managers of a client, the preferred one first. A client with an
 // agent of its own has only that one.
-func (c *Chooser) Managers(client *catalog.Client) []string {
+func (c *Chooser) BackupManagers(client *catalog.Client) []string {
 	if client.Node != "" {
 		n, ok := c.v.Nodes.Get(client.Node)
 		if ok && n.Mode != grid.Draining {
@@ -149,36 +149,36 @@ func (c *Chooser) Managers(client *catalog.Client) []string {
 		current = a.Managers
 	}
 
-	w := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
-	if won := c.managers.pick(client.ID, current, w, managersPerClient, nil); len(won) > 0 {
+	req := requirements{constraints: []*fsm.Constraint{&client.Placement.Managers}}
+	if won := c.managers.pick(client.ID, current, req, managersPerClient, nil); len(won) > 0 {
 		return won
 	}
 
-	return c.remainingNodes(current, w)
+	return c.remainingNodes(current, req)
 }
 
 // Storages chooses the storages of a repository, the primary first.
 func (c *Chooser) Storages(r *catalog.Repository) []string {
-	w := requirementsOf(c.v, r.ID)
+	req := requirementsOf(c.v, r.ID)
 	if r.HasData && len(r.Storages) > 0 {
-		if s := c.replicas(r, w); s.storages != nil {
+		if s := c.replicas(r, req); s.storages != nil {
 			return s.storages
 		}
 	}
 
-	if won := c.storages.pick(r.ID, r.Storages, w, w.copies, nil); len(won) > 0 {
+	if won := c.storages.pick(r.ID, r.Storages, req, req.copies, nil); len(won) > 0 {
 		return won
 	}
 
-	return c.remainingNodes(r.Storages, w)
+	return c.remainingNodes(r.Storages, req)
 }
 
 // remainingNodes returns the current nodes that stay when no other node can be chosen: those that
 // neither drain nor violate the requirements.
-func (c *Chooser) remainingNodes(current []string, w requirements) (keep []string) {
+func (c *Chooser) remainingNodes(current []string, req requirements) (keep []string) {
 	for _, id := range current {
 		n, ok := c.v.Nodes.Get(id)
-		if ok && n.Mode != grid.Draining && w.whyUnmet(n) == "" {
+		if ok && n.Mode != grid.Draining && req.whyUnmet(n) == "" {
 			keep = append(keep, id)
 		}
 	}
@@ -188,7 +188,7 @@ func (c *Chooser) remainingNodes(current []string, w requirements) (keep []strin
 
 // requirements are what the nodes of a client or a repository must fulfil.
 type requirements struct {
-	copies      int
+	copies      int // 0 when backup managers are chosen, for which failure domains do not count
 	spread      string
 	constraints []*fsm.Constraint
 }
@@ -196,21 +196,21 @@ type requirements struct {
 // requirementsOf combines what the clients of a repository require of its storages. The
 // greatest number of copies counts.
 func requirementsOf(v *fsm.View, repository string) requirements {
-	w := requirements{copies: 1}
+	req := requirements{copies: 1}
 	for c := range v.Clients.By("repository", repository) {
-		w.copies = max(w.copies, c.WantedCopies())
-		if w.spread == "" {
-			w.spread = c.Placement.Spread
+		req.copies = max(req.copies, c.WantedCopies())
+		if req.spread == "" {
+			req.spread = c.Placement.Spread
 		}
-		w.constraints = append(w.constraints, &c.Placement.Storages)
+		req.constraints = append(req.constraints, &c.Placement.Storages)
 	}
 
-	return w
+	return req
 }
 
 // whyUnmet returns why a node does not meet the requirements, "" when it does.
-func (w *requirements) whyUnmet(n *grid.Node) string {
-	for _, c := range w.constraints {
+func (req *requirements) whyUnmet(n *grid.Node) string {
+	for _, c := range req.constraints {
 		if why := n.WhyUnfit(c); why != "" {
 			return why
 		}
@@ -220,8 +220,8 @@ func (w *requirements) whyUnmet(n *grid.Node) string {
 }
 
 // domain returns the failure domain of a node. Copies in one domain are lost together.
-func (w *requirements) domain(n *grid.Node) string {
-	if key, ok := strings.CutPrefix(w.spread, fsm.SpreadLabel); ok {
+func (req *requirements) domain(n *grid.Node) string {
+	if key, ok := strings.CutPrefix(req.spread, fsm.SpreadLabel); ok {
 		return n.Labels[key]
 	}
 	return n.Site
@@ -229,9 +229,9 @@ func (w *requirements) domain(n *grid.Node) string {
 
 // sameDomain returns the chosen node that shares a failure domain with n, nil when there is
 // none.
-func (w *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node {
+func (req *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node {
 	for _, other := range chosen {
-		if w.domain(other) == w.domain(n) {
+		if req.domain(other) == req.domain(n) {
 			return other
 		}
 	}
@@ -242,15 +242,21 @@ func (w *requirements) sameDomain(chosen []*grid.Node, n *grid.Node) *grid.Node 
 // pick chooses at most n nodes for key, in addition to those already chosen. Two copies
 // never share a failure domain that the requirements name; without a named one, they avoid
 // it where possible.
-func (f *candidates) pick(key string, current []string, w requirements, n int, chosen []*grid.Node) (won []string) {
+func (pool *candidates) pick(
+	key string,
+	current []string,
+	req requirements,
+	n int,
+	chosen []*grid.Node,
+) (won []string) {
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
-		best := f.best(k, func(c *candidate) bool {
-			return f.eligible(c, current, &w, taken) && (w.copies == 0 || w.sameDomain(taken, c.node) == nil)
+		best := pool.best(k, func(c *candidate) bool {
+			return pool.eligible(c, current, &req, taken) && (req.copies == 0 || req.sameDomain(taken, c.node) == nil)
 		})
-		if best == nil && w.copies > 0 && w.spread == "" {
-			best = f.best(k, func(c *candidate) bool { return f.eligible(c, current, &w, taken) })
+		if best == nil && req.copies > 0 && req.spread == "" {
+			best = pool.best(k, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
 		}
 		if best == nil {
 			break
@@ -262,31 +268,31 @@ func (f *candidates) pick(key string, current []string, w requirements, n int, c
 	return won
 }
 
-func (f *candidates) eligible(c *candidate, current []string, w *requirements, taken []*grid.Node) bool {
+func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*grid.Node) bool {
 	return (c.ready || slices.Contains(current, c.node.ID)) &&
 		!slices.Contains(taken, c.node) &&
-		w.whyUnmet(c.node) == ""
+		req.whyUnmet(c.node) == ""
 }
 
 // best returns the node with the highest score for k among those that accept allows. It
 // skips most nodes early, when their hash is too low to win even with the greatest weight.
-func (f *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.Node) {
+func (pool *candidates) best(k uint64, accept func(*candidate) bool) (best *grid.Node) {
 	var floor uint64
 	var bestScore float64
-	for i, hash := range f.hashes {
+	for i, hash := range pool.hashes {
 		draw := mix(k ^ hash)
 		if draw < floor {
 			continue
 		}
 
-		c := &f.all[i]
+		c := &pool.all[i]
 		score := c.weight / -math.Log((float64(draw>>11)+0.5)/(1<<53))
 		if score <= bestScore || !accept(c) {
 			continue
 		}
 
 		best, bestScore = c.node, score
-		floor = uint64(math.Exp(-f.maxWeight/bestScore) * (1 - 1e-9) * (1 << 63) * 2)
+		floor = uint64(math.Exp(-pool.maxWeight/bestScore) * (1 - 1e-9) * (1 << 63) * 2)
 	}
 
 	return best

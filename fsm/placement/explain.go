@@ -43,7 +43,7 @@ const (
 // Explain returns for each node, by id and for both roles, why it is chosen for a client
 // now, or is not. It uses the same checks as the choice itself.
 func (c *Chooser) Explain(client *catalog.Client) (all []Verdict) {
-	managers := c.Managers(client)
+	managers := c.BackupManagers(client)
 	var storages []string
 	var s replicas
 	r, ok := c.v.Repositories.Get(client.Repository)

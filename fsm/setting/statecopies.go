@@ -23,11 +23,11 @@ type StateCopies struct {
 	KeepDaily     int           `cbor:"keep_daily"`     // for how many days the newest copy of the day is kept
 	RehearseEvery time.Duration `cbor:"rehearse_every"` // 0 means never
 
-	Copy      StateCopy      `cbor:"copy"`      // the newest
-	Copying   Attempts       `cbor:"copying"`   // attempts to make the next copy
-	Rehearsal StateRehearsal `cbor:"rehearsal"` // the last one that was carried out
-	Rehearsed Time           `cbor:"rehearsed"` // when a rehearsal last succeeded with this key
-	Trying    Attempts       `cbor:"trying"`    // attempts to carry out the next rehearsal
+	Copy       StateCopy      `cbor:"copy"`      // the newest
+	Copying    Attempts       `cbor:"copying"`   // attempts to make the next copy
+	Rehearsal  StateRehearsal `cbor:"rehearsal"` // the last one that was carried out
+	Rehearsed  Time           `cbor:"rehearsed"` // when a rehearsal last succeeded with this key
+	Rehearsing Attempts       `cbor:"trying"`    // attempts to carry out the next rehearsal
 }
 
 // StateKey encrypts copies of the state.
@@ -101,13 +101,13 @@ func (s *StateCopies) CopyDueAt() (Time, bool) {
 // should.
 func (s *StateCopies) RehearsalDueAt() (Time, bool) {
 	switch {
-	case s.Key == nil || s.Copy.At < s.Key.Since || s.RehearseEvery == 0 && !s.Trying.Wanted:
+	case s.Key == nil || s.Copy.At < s.Key.Since || s.RehearseEvery == 0 && !s.Rehearsing.Wanted:
 		return 0, false
-	case s.Trying.Wanted || s.Rehearsed == 0:
-		return s.Trying.RetryAt, true
+	case s.Rehearsing.Wanted || s.Rehearsed == 0:
+		return s.Rehearsing.RetryAt, true
 	}
 
-	return max(s.Rehearsed.Add(s.RehearseEvery), s.Trying.RetryAt), true
+	return max(s.Rehearsed.Add(s.RehearseEvery), s.Rehearsing.RetryAt), true
 }
 
 // CopyLateAt returns when the newest copy becomes too old; false when no copies are

@@ -17,7 +17,7 @@ const (
 	NeedsApproval Reason = "approval"   // approvals were required at the time of the move
 )
 
-// Release tells a storage that an old copy is no longer needed.
+// Release permits a storage to delete an old copy. Other types refer to it by its fence.
 type Release struct {
 	Repository string    `cbor:"repository"`
 	Fence      run.Fence `cbor:"fence"`            // identifies the release
@@ -41,8 +41,8 @@ func (c *Copy) CountdownStarted() bool {
 	return c.Release.Index != 0 && c.Countdown.Release == c.Release
 }
 
-// Due reports whether the storage has kept the released copy for long enough.
-func (c *Copy) Due() bool { return c.CountdownStarted() && c.Countdown.Due }
+// DueForDeletion reports whether the storage has kept the released copy for long enough.
+func (c *Copy) DueForDeletion() bool { return c.CountdownStarted() && c.Countdown.Due }
 
 // WhyKept returns why only a user may release the copy, "" if there is no reason.
 func (c *Copy) WhyKept(epoch uint64) Reason {
@@ -53,9 +53,9 @@ func (c *Copy) WhyKept(epoch uint64) Reason {
 	return c.KeepReason
 }
 
-// Leave records that the repository has left the storage. It releases the copy, unless there is a
+// MarkOld records that the repository has left the storage. It releases the copy, unless there is a
 // reason to keep it.
-func (c *Copy) Leave(now run.Fence, needsApproval bool) {
+func (c *Copy) MarkOld(now run.Fence, needsApproval bool) {
 	c.Old = true
 
 	switch {
@@ -67,9 +67,9 @@ func (c *Copy) Leave(now run.Fence, needsApproval bool) {
 	}
 }
 
-// Enter records that the repository is on the storage, perhaps again. A reason to keep the copy
-// stays until the copy is compared with the primary storage.
-func (c *Copy) Enter(now run.Fence) {
+// MarkCurrent records that the repository is on the storage, perhaps again. A reason to keep the
+// copy stays until the copy is compared with the primary storage.
+func (c *Copy) MarkCurrent(now run.Fence) {
 	c.CancelRelease(c.WhyKept(now.Epoch))
 	c.Entered = now
 	c.Old = false
@@ -97,8 +97,9 @@ func (c *Copy) RecordComparison(unique int64) {
 	}
 }
 
-// Doubted reports whether the repository may have been created anew since the copy was written.
-func (c *Copy) Doubted() bool { return c.KeepReason != "" && c.KeepReason != Differs }
+// MayBeFromOlderRepository reports whether the repository may have been created anew since the copy
+// was written.
+func (c *Copy) MayBeFromOlderRepository() bool { return c.KeepReason != "" && c.KeepReason != Differs }
 
 // PurgedBeforeRestore reports whether the storage has deleted a copy that a restored state still
 // counts on.

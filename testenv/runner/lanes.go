@@ -11,9 +11,9 @@ import (
 // processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
 var processTests = []string{"./cmd/bcm/e2e", "./cmd/bcmbench/chaos", "./deploy"}
 
-// concurrent are the packages that the default run also tests with the race detector. Many
+// defaultRacePackages are the packages that the default run also tests with the race detector. Many
 // goroutines share their data, and they need few libraries, which must be compiled a second time.
-var concurrent = []string{
+var defaultRacePackages = []string{
 	"./agent",
 	"./agent/backup",
 	"./agent/storage/...",
@@ -28,9 +28,9 @@ var concurrent = []string{
 	"./cluster/transport",
 }
 
-// withGoroutines are the packages that "make test-all" tests with the race detector. It would
+// allRacePackages are the packages that "make test-all" tests with the race detector. It would
 // find nothing in the others, which only drive processes or read files.
-var withGoroutines = []string{
+var allRacePackages = []string{
 	"./agent/...",
 	"./api/...",
 	"./cluster/...",
@@ -52,10 +52,10 @@ func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		return [][]suite{{all, withRaceDetector(withGoroutines...), gridWithRaceDetector()}, consoleSuites()}
+		return [][]suite{{all, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, consoleSuites()}
 	}
 
-	return [][]suite{{all, withRaceDetector(concurrent...)}, consoleSuites()}
+	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, consoleSuites()}
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.

@@ -54,7 +54,7 @@ func (s *Store) loadMark() error {
 	return err
 }
 
-// nextMark writes a new mark. The caller holds s.marks.mu, except at start.
+// nextMark writes a new mark. The caller holds s.markState.mu, except at start.
 func (s *Store) nextMark() (time.Time, error) {
 	next := s.now()
 	if last := s.markState.mark.Latest; !next.After(last) {

@@ -68,7 +68,7 @@ func (c *Call) Find(d *table.Schema) (any, error) {
 // Get returns one row. If it doesn't exist or the user may not see it, the response is null.
 func (c *Call) Get(d *table.Schema, key string) (any, error) {
 	return c.View(func(t *table.Tx) (any, error) {
-		r, err := t.ByKey(d, key)
+		r, err := t.ResolveClientKey(d, key)
 		if err != nil || r == nil || !c.User.CanSee(t, d, r) {
 			return nil, err
 		}
@@ -79,7 +79,7 @@ func (c *Call) Get(d *table.Schema, key string) (any, error) {
 // RowFromPath returns the row whose key is the first parameter of the path, and an error if there
 // is none.
 func (c *Call) RowFromPath(t *table.Tx, d *table.Schema) (table.Row, error) {
-	r, err := t.ByKey(d, c.Params[0])
+	r, err := t.ResolveClientKey(d, c.Params[0])
 	if err == nil && r == nil {
 		err = apierror.NotFound(d.Name, c.Params[0])
 	}
@@ -149,7 +149,7 @@ func (c *Call) Remove(d *table.Schema) (any, error) {
 // RemoveKey deletes the row with a key, and returns the key.
 func (c *Call) RemoveKey(d *table.Schema, key string) (any, error) {
 	return c.remove(d, func(t *table.Tx) (table.Row, error) {
-		r, err := t.ByKey(d, key)
+		r, err := t.ResolveClientKey(d, key)
 		if err == nil && r == nil {
 			err = apierror.NotFound(d.Name, key)
 		}

@@ -165,9 +165,9 @@ func keyOf(d *Schema, r Row) string {
 // Get returns the row with a key, nil if there is none.
 func (t *Tx) Get(table, key string) Row { return t.db.tables[table].rows[key].row }
 
-// ByKey returns the row with a key that a client has sent, nil if there is none. A number may
-// have leading zeros and blanks, and a name may stand for an id.
-func (t *Tx) ByKey(d *Schema, key string) (Row, error) {
+// ResolveClientKey returns the row with a key that a client has sent, nil if there is none. A
+// number may have leading zeros and blanks, and a name may stand for an id.
+func (t *Tx) ResolveClientKey(d *Schema, key string) (Row, error) {
 	if d.Key != "id" {
 		return t.byName(d.Name, key)
 	}

@@ -20,9 +20,9 @@ func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 	for _, id := range slices.Concat(r.Storages, to) {
 		switch {
 		case !slices.Contains(to, id):
-			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.Leave(now, tx.ApprovalRule().Required) })
+			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.MarkOld(now, tx.ApprovalRule().Required) })
 		case !slices.Contains(r.Storages, id):
-			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.Enter(now) })
+			ChangeUsage(tx, r.ID, id, func(u *usage.Copy) { u.MarkCurrent(now) })
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 	if c.Off {
 		s.Key = nil
 		s.Copying = setting.Attempts{}
-		s.Trying = setting.Attempts{}
+		s.Rehearsing = setting.Attempts{}
 		s.Rehearsed = 0
 		tx.Detail = "no more copies"
 	}
@@ -45,7 +45,7 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		key.Since = tx.At
 		s.Key = &key
 		s.Copying = setting.Attempts{}
-		s.Trying = setting.Attempts{}
+		s.Rehearsing = setting.Attempts{}
 		s.Rehearsed = 0
 		tx.Detail = "a new passphrase"
 	}
@@ -65,7 +65,7 @@ func (c *ChangeStateCopies) Apply(tx *fsm.Tx) (string, error) {
 		s.Copying = setting.Attempts{Wanted: true}
 	}
 	if c.Rehearse {
-		s.Trying = setting.Attempts{Wanted: true}
+		s.Rehearsing = setting.Attempts{Wanted: true}
 	}
 
 	putStateCopies(tx, &s)
@@ -120,10 +120,10 @@ func (c *RecordRehearsal) Apply(tx *fsm.Tx) (string, error) {
 	s.Rehearsal.At = tx.At
 	s.Rehearsal.Error = check.Truncate(c.Rehearsal.Error, run.MaxMessage)
 	if c.Rehearsal.Error == "" {
-		s.Rehearsed, s.Trying = tx.At, setting.Attempts{}
+		s.Rehearsed, s.Rehearsing = tx.At, setting.Attempts{}
 		tx.Detail = "a manager can be recovered from copy " + c.Rehearsal.Copy
 	} else {
-		s.Trying.Fail(tx.At, c.Rehearsal.Error, 10*time.Minute, 12*time.Hour)
+		s.Rehearsing.Fail(tx.At, c.Rehearsal.Error, 10*time.Minute, 12*time.Hour)
 		tx.Detail = "failed: " + s.Rehearsal.Error
 	}
 

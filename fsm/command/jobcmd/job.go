@@ -78,8 +78,8 @@ type FinishJob struct {
 // Apply lets the handler of the job's kind record the result. A repeated report has no effect.
 func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 	return changeJob(tx, c.ID, func(j *catalog.Job) error {
-		again, err := catalogcmd.FinishRun(tx, &j.Run, c.Attempt, &c.Outcome)
-		if again || err != nil {
+		alreadyFinished, err := catalogcmd.FinishRun(tx, &j.Run, c.Attempt, &c.Outcome)
+		if alreadyFinished || err != nil {
 			return err
 		}
 
@@ -132,13 +132,13 @@ func (c *CancelJob) Apply(tx *fsm.Tx) (string, error) {
 			return fsm.Errorf(fsm.Conflict, "%s", why)
 		}
 
-		again := CreateJob{
+		create := CreateJob{
 			Kind:       j.Kind,
 			Backup:     j.Backup,
 			Repository: j.Repository,
 			Snapshot:   j.Snapshot,
 		}
-		if err := again.checkRight(tx); err != nil {
+		if err := create.checkRight(tx); err != nil {
 			return err
 		}
 		if err := fsm.CheckUnchanged(&j.Meta, c.IfIndex); err != nil {

@@ -52,10 +52,10 @@ func (o *LocalOwners) MapXattr(name string, value []byte) []byte {
 	return value
 }
 
-// WithoutACL returns the permissions for a file whose access control list can't be restored. In
-// the mode of a file with a list, the group bits are those of the mask; they may allow more
-// than the file's group had. And a list may give somebody fewer rights than all others have.
-func WithoutACL(mode uint32, list []byte) uint32 {
+// ModeWithoutPOSIXACL returns the permissions for a file whose access control list can't be
+// restored. In the mode of a file with a list, the group bits are those of the mask; they may allow
+// more than the file's group had. And a list may give somebody fewer rights than all others have.
+func ModeWithoutPOSIXACL(mode uint32, list []byte) uint32 {
 	group, mask := uint32(0), uint32(7)
 	users, named := uint32(7), []uint32(nil)
 	for at := 4; at+8 <= len(list); at += 8 {
@@ -85,7 +85,7 @@ func WithoutACL(mode uint32, list []byte) uint32 {
 // lists of the file do together. It is for copies that have no lists.
 func (a *Attributes) ModeWithoutACLs(mode uint32) uint32 {
 	if list, ok := a.Xattrs[AccessACL]; ok {
-		mode &= WithoutACL(mode, list)
+		mode &= ModeWithoutPOSIXACL(mode, list)
 	}
 
 	for _, name := range NFS4ACLs {

@@ -106,7 +106,7 @@ func (t *Target) setAttributes(f *File, calls attributeCalls, inherits bool) err
 		return t.setModeAndNFS4(f, calls, mode, sameGroup)
 	}
 
-	err = t.chmod(f, calls, attributes.WithoutACL(mode, list)&mode)
+	err = t.chmod(f, calls, attributes.ModeWithoutPOSIXACL(mode, list)&mode)
 	if err != nil || !sameGroup {
 		t.omissions.Add("access lists", f.Path)
 		return err

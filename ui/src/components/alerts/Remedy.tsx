@@ -29,7 +29,7 @@ export function Remedy({ action, about, ...rest }: { action: AlertAction; about:
 
     setBusy(true)
     try {
-      const send = api.request as unknown as Send // the server names the request
+      const send = api.request as unknown as Send // the server supplies method and path, so they have no type
       await unwrap(
         send(action.method.toLowerCase(), action.path, {
           body: action.body,
