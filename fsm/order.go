@@ -97,7 +97,7 @@ type Order struct {
 	Files      int               `cbor:"files,omitempty"`  // of a drill
 	Trim       Trim              `cbor:"trim,omitempty"`
 	Repair     bool              `cbor:"repair,omitempty"`
-	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.Doubted]
+	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.MayBeFromOlderRepository]
 	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`

@@ -2580,8 +2580,11 @@ type Progress struct {
 	// Eta Estimated remaining time, as a duration; empty if unknown
 	//
 	// Examples: 12s
-	Eta   string `json:"eta"`
-	Files int64  `json:"files"`
+	Eta string `json:"eta"`
+
+	// EtaSeconds Estimated remaining time in seconds; absent if unknown
+	EtaSeconds *int64 `json:"eta_seconds,omitempty"`
+	Files      int64  `json:"files"`
 
 	// Item Current item, for example a file
 	Item  string `json:"item"`

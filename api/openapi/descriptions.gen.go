@@ -366,6 +366,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Progress.ETA": "Estimated remaining time, as a duration; empty if unknown",
 
+	"bcm/api/backupapi.Progress.ETASeconds": "Estimated remaining time in seconds; absent if unknown",
+
 	"bcm/api/backupapi.Progress.Item": "Current item, for example a file",
 
 	"bcm/api/backupapi.Progress.Rate": "Bytes per second",
@@ -796,22 +798,6 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Change.Paths": "The first paths, relative to the target",
 
-	"bcm/api/model.Conduct.CommandTimeout": "Timeout of each of the commands pre and post",
-
-	"bcm/api/model.Conduct.CommandUser": "User that runs the commands; empty means the user of the agent",
-
-	"bcm/api/model.Conduct.MaxAge": "Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule",
-
-	"bcm/api/model.Conduct.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
-
-	"bcm/api/model.Conduct.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
-
-	"bcm/api/model.Conduct.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
-
-	"bcm/api/model.Conduct.Priority": "Priority in the queue, from -100 to 100; higher values start first",
-
-	"bcm/api/model.Conduct.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
-
 	"bcm/api/model.Constraint.Labels": "Labels that a node must have",
 
 	"bcm/api/model.Constraint.Sites": "Allowed sites; empty for any",
@@ -915,6 +901,22 @@ var descriptions = map[string]string{
 	"bcm/api/model.Source.Paths": "Absolute paths",
 
 	"bcm/api/model.Source.Shell": "Run the command as a script in bash, or in sh if there is no bash. The backup fails if any part of a pipeline fails",
+
+	"bcm/api/model.TaskOptions.CommandTimeout": "Timeout of each of the commands pre and post",
+
+	"bcm/api/model.TaskOptions.CommandUser": "User that runs the commands; empty means the user of the agent",
+
+	"bcm/api/model.TaskOptions.MaxAge": "Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule",
+
+	"bcm/api/model.TaskOptions.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
+
+	"bcm/api/model.TaskOptions.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
+
+	"bcm/api/model.TaskOptions.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
+
+	"bcm/api/model.TaskOptions.Priority": "Priority in the queue, from -100 to 100; higher values start first",
+
+	"bcm/api/model.TaskOptions.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
 
 	"bcm/api/naming.Object.Kind": "Plural noun as in API paths, such as users",
 
@@ -1298,20 +1300,6 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ClientInput.Repository": "Id or name of a repository to share; anyone who can read one of its clients can read all",
 
-	"bcm/api/taskapi.ConductInput.Bandwidth": "Bandwidth limits; if several apply at the same time, the lowest one counts",
-
-	"bcm/api/taskapi.ConductInput.CommandTimeout": "Timeout of each of the commands pre and post; 10m by default",
-
-	"bcm/api/taskapi.ConductInput.MaxAge": "Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule",
-
-	"bcm/api/taskapi.ConductInput.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
-
-	"bcm/api/taskapi.ConductInput.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
-
-	"bcm/api/taskapi.ConductInput.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
-
-	"bcm/api/taskapi.ConductInput.Priority": "Priority in the queue, from -100 to 100; higher values start first",
-
 	"bcm/api/taskapi.ExplainInput.Client": "Id or name of the client",
 
 	"bcm/api/taskapi.KeptBackup.Backup": "Id of the backup",
@@ -1413,6 +1401,20 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.TaskInput.Enabled": "true by default",
 
 	"bcm/api/taskapi.TaskInput.Level": "full, incremental (default), differential or copy",
+
+	"bcm/api/taskapi.TaskOptionsInput.Bandwidth": "Bandwidth limits; if several apply at the same time, the lowest one counts",
+
+	"bcm/api/taskapi.TaskOptionsInput.CommandTimeout": "Timeout of each of the commands pre and post; 10m by default",
+
+	"bcm/api/taskapi.TaskOptionsInput.MaxAge": "Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule",
+
+	"bcm/api/taskapi.TaskOptionsInput.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
+
+	"bcm/api/taskapi.TaskOptionsInput.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
+
+	"bcm/api/taskapi.TaskOptionsInput.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
+
+	"bcm/api/taskapi.TaskOptionsInput.Priority": "Priority in the queue, from -100 to 100; higher values start first",
 
 	"bcm/api/taskapi.Verdict.As": "Role for the client, such as preferred or copy; empty if not chosen",
 

@@ -5078,6 +5078,11 @@ export interface components {
              * @example 12s
              */
             eta: string;
+            /**
+             * Format: int64
+             * @description Estimated remaining time in seconds; absent if unknown
+             */
+            eta_seconds?: number;
             /** Format: int64 */
             files: number;
             /** @description Current item, for example a file */

@@ -24,7 +24,7 @@ const (
 // acePermissions maps the bits of an entry's mask to those of a mode: read, write and execute.
 var acePermissions = map[uint32]uint32{0x1: 4, 0x2: 2, 0x20: 1}
 
-// withoutNFS4ACL is like [WithoutACL] for a list of NFS version 4. If it can't read the list, only
+// withoutNFS4ACL is like [ModeWithoutPOSIXACL] for a list of NFS version 4. If it can't read the list, only
 // the owner keeps rights.
 func withoutNFS4ACL(mode uint32, name string, list []byte) uint32 {
 	private := mode &^ 0o077
