@@ -4,12 +4,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"bcm/api/notificationapi"
 	"bcm/fsm/alerting"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
+	"bcm/notify"
 	"bcm/notify/alerttype"
 )
 
@@ -58,6 +61,30 @@ func TestRestartOfManagerRaisesNoAlert(t *testing.T) {
 	missed(true)
 	w.want(t, 200, "PATCH", "/v1/nodes/m1", `{"mode":"maintenance"}`)
 	missed(false)
+}
+
+// A manager that is back needs a moment to become healthy. That is still part of its reboot.
+func TestManagerThatCatchesUpCountsAsRebooting(t *testing.T) {
+	w, _ := newNotifyEnv(t)
+	w.three(0)
+	w.status.Members[1].Healthy = true
+	w.status.Members[2].Healthy = true
+	w.Must(t, "node:m1", &gridcmd.LeaveNode{ID: "m1"})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Left, To: grid.Offline})
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "m1", From: grid.Offline, To: grid.Online})
+
+	for _, wantOutage := range []bool{true, false} {
+		alerts, err := notificationapi.CurrentAlerts(w.api, w.view())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		i := slices.IndexFunc(alerts, func(a notify.Alert) bool { return a.Kind == "no_failure_tolerance" })
+		if i < 0 || alerts[i].Outage != wantOutage {
+			t.Errorf("got %+v, want no_failure_tolerance with Outage %v", alerts, wantOutage)
+		}
+		w.Tick(2 * time.Minute)
+	}
 }
 
 // A storage that waits for its first copy can't stand in for the one with the data.

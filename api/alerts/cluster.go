@@ -90,19 +90,35 @@ func (a *collector) checkCluster() {
 	}
 }
 
-// firstOutage returns since when a voter has been offline, or 0 if none is.
+// firstOutage returns since when a voter has been away, or 0 if none is.
 func (a *collector) firstOutage(members []backend.Member) (first fsm.Time) {
 	for _, m := range members {
-		n, ok := a.View.Nodes.Get(m.ID)
-		if !ok || !m.Voter || n.Status != grid.Offline {
-			continue
-		}
-		if first == 0 || n.LastSeen < first {
-			first = n.LastSeen
+		since := a.awaySince(m)
+		if since != 0 && (first == 0 || since < first) {
+			first = since
 		}
 	}
 
 	return first
+}
+
+// catchUpTime is how long a manager may take to become healthy after it has come back.
+const catchUpTime = time.Minute
+
+// awaySince returns since when a voter has been offline or catching up, or 0 if it is neither.
+// Catching up is the end of a reboot, about which nobody should be told.
+func (a *collector) awaySince(m backend.Member) fsm.Time {
+	n, ok := a.View.Nodes.Get(m.ID)
+	switch {
+	case !ok || !m.Voter:
+		return 0
+	case n.Status == grid.Offline:
+		return n.LastSeen
+	case !m.Healthy && a.Now.Sub(n.UpdatedAt.Time()) < catchUpTime:
+		return n.UpdatedAt
+	}
+
+	return 0
 }
 
 func whyNoTolerance(voters, failed []string) string {
