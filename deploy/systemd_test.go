@@ -188,7 +188,7 @@ systemctl stop bcm-manager
 systemctl restart --no-block bcm-agent
 until [ "$(systemctl is-active bcm-agent)" = activating ]; do sleep 0.1; done
 apt-get install --reinstall -y ./bcm_*.deb >upgrade.log 2>&1 && grep -c bcm-agent.service upgrade.log ||
-	{ tail -n 5 upgrade.log; journalctl -u bcm-agent -n 10; exit 1; }
+	{ cat upgrade.log; journalctl -n 20; exit 1; }
 systemctl start bcm-manager
 systemctl restart bcm-agent
 stat -c %U /var/lib/bcm-agent/storage/blobs`,
