@@ -42,7 +42,7 @@ do :; done`
 // bootedHost is a host with a real systemd.
 type bootedHost struct {
 	host
-	notes *net.UnixConn // notifications of systemd-nspawn
+	boots <-chan string // gets the pid of systemd whenever the host has started
 }
 
 // newBootedHost starts a host with systemd. It skips the test if this machine doesn't allow it.
@@ -88,7 +88,7 @@ func newBootedHost(t *testing.T) *bootedHost {
 			`find /sys/fs/cgroup -depth -type d -path "*/$1*" -exec rmdir {} +`, "sh", machine).Run()
 	})
 
-	h := &bootedHost{host{t: t, name: "host-1"}, notes}
+	h := &bootedHost{host{t: t, name: "host-1"}, watchBoots(notes)}
 	if err := h.booted(); err != nil {
 		stop()
 		<-ended
@@ -100,24 +100,46 @@ func newBootedHost(t *testing.T) *bootedHost {
 
 var leader = regexp.MustCompile(`X_NSPAWN_LEADER_PID=(\d+)`)
 
+// watchBoots reads the notifications of systemd-nspawn until the socket is closed. It must go on
+// between boots: systemd blocks when nobody reads them.
+func watchBoots(notes *net.UnixConn) <-chan string {
+	boots := make(chan string, 2) // the start and the reboot
+
+	go func() {
+		defer close(boots)
+
+		pid := ""
+		for buffer := make([]byte, 4096); ; {
+			n, err := notes.Read(buffer)
+			if err != nil {
+				return
+			}
+
+			note := string(buffer[:n])
+			if match := leader.FindStringSubmatch(note); match != nil {
+				pid = match[1]
+			}
+			if pid != "" && strings.Contains(note, "READY=1") {
+				boots <- pid
+				pid = ""
+			}
+		}
+	}()
+
+	return boots
+}
+
 // booted waits until the host has started, for the first time or again.
 func (h *bootedHost) booted() error {
-	h.pid = ""
-	if err := h.notes.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
-		return err
-	}
-
-	for buffer := make([]byte, 4096); ; {
-		n, err := h.notes.Read(buffer)
-		if err != nil {
-			return errors.Join(errors.New("it is not ready"), err)
+	select {
+	case pid, ok := <-h.boots:
+		if !ok {
+			return errors.New("systemd-nspawn has ended")
 		}
-		if found := leader.FindSubmatch(buffer[:n]); found != nil {
-			h.pid = string(found[1])
-		}
-		if h.pid != "" && strings.Contains(string(buffer[:n]), "READY=1") {
-			return nil
-		}
+		h.pid = pid
+		return nil
+	case <-time.After(time.Minute):
+		return errors.New("the host has not started within a minute")
 	}
 }
 
