@@ -242,17 +242,17 @@ func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 // certificates then shows the node's own.
 const MemberServerName = "member.bcm.internal"
 
-// HTTPSConfig returns the configuration of the port for people and joining nodes: TLS 1.2 or
+// HTTPSTLS returns the configuration of the port for people and joining nodes: TLS 1.2 or
 // newer, no client certificate, HTTP/2 or HTTP/1.1. It sends the bundle after the certificate,
-// which [PinnedTLS] needs. selectCert selects the certificate for the requested server name, except
-// for [MemberServerName]. If selectCert is nil or returns nil, the node's own certificate is used.
-func (h *Holder) HTTPSConfig(selectCert func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
+// which [PinnedTLS] needs. other selects the certificate for the requested server name, except
+// for [MemberServerName]. If other is nil or returns nil, the node's own certificate is used.
+func (h *Holder) HTTPSTLS(other func(*tls.ClientHelloInfo) *tls.Certificate) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if selectCert != nil && hello.ServerName != MemberServerName {
-				if cert := selectCert(hello); cert != nil {
+			if other != nil && hello.ServerName != MemberServerName {
+				if cert := other(hello); cert != nil {
 					return cert, nil
 				}
 			}

@@ -234,7 +234,7 @@ func TestRenewalNeedsNoRestart(t *testing.T) {
 	client := holderOf(t, ca, Agent, "n2")
 	serverTLS := server.ServerTLS(alpn)
 	clientTLS := client.ClientTLS(alpn, "")
-	https := server.HTTPSConfig(nil)
+	https := server.HTTPSTLS(nil)
 
 	renew(t, client, ca, client.Identity(), time.Now().Add(-2*AgentLifetime))
 	if atServer, _ := connect(t, serverTLS, clientTLS); !errors.Is(atServer.err, ErrPeer) {
@@ -351,14 +351,14 @@ func TestHTTPS(t *testing.T) {
 		"another host": {&tls.Config{RootCAs: roots, ServerName: "other.example"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, atClient := connect(t, server.HTTPSConfig(nil), c.client); (atClient.err == nil) != c.ok {
+			if _, atClient := connect(t, server.HTTPSTLS(nil), c.client); (atClient.err == nil) != c.ok {
 				t.Errorf("client: %v", atClient.err)
 			}
 		})
 	}
 
 	var none Holder
-	atServer, _ := connect(t, none.HTTPSConfig(nil), PinnedTLS(ca.Pin(), nil))
+	atServer, _ := connect(t, none.HTTPSTLS(nil), PinnedTLS(ca.Pin(), nil))
 	if !errors.Is(atServer.err, ErrNoIdentity) {
 		t.Errorf("HTTPS without a certificate: %v", atServer.err)
 	}
@@ -373,7 +373,7 @@ func TestHTTPProtocols(t *testing.T) {
 		server, client *tls.Config
 		want           string
 	}{
-		"people and joining nodes": {server.HTTPSConfig(nil), PinnedTLS(ca.Pin(), nil), "HTTP/2.0"},
+		"people and joining nodes": {server.HTTPSTLS(nil), PinnedTLS(ca.Pin(), nil), "HTTP/2.0"},
 		"between nodes":            {server.ServerTLS("http/1.1"), client.ClientTLS("http/1.1", "n1"), "HTTP/1.1"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -34,7 +34,7 @@ func TestPinned(t *testing.T) {
 			var got []byte
 			_, atClient := connect(
 				t,
-				server.HTTPSConfig(nil),
+				server.HTTPSTLS(nil),
 				PinnedTLS(must[string](t)(Pin(bundle)), func(b []byte) { got = b }),
 			)
 			if atClient.err != nil || string(got) != string(bundle) {

@@ -70,7 +70,7 @@ func newPort(t *testing.T) *port {
 	s := &http.Server{
 		ErrorLog:          quiet,
 		ReadHeaderTimeout: time.Minute,
-		TLSConfig: p.holder.HTTPSConfig(func(hello *tls.ClientHelloInfo) *tls.Certificate {
+		TLSConfig: p.holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 			if hello.ServerName == "hang.example" {
 				<-p.hang
 			}

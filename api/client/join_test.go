@@ -48,7 +48,7 @@ func (g *testGrid) joinServer(
 
 	s := &http.Server{
 		Handler:   mux,
-		TLSConfig: g.identity(t, kind, "m1").HTTPSConfig(nil),
+		TLSConfig: g.identity(t, kind, "m1").HTTPSTLS(nil),
 		ErrorLog:  hclog.NewNullLogger().StandardLogger(&hclog.StandardLoggerOptions{}),
 	}
 

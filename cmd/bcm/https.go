@@ -113,7 +113,7 @@ func (m *manager) withSigning(p plan.Func) cluster.Plan {
 
 // tlsConfig returns the TLS configuration of the HTTPS port.
 func (m *manager) tlsConfig() *tls.Config {
-	c := m.identity.Holder.HTTPSConfig(func(hello *tls.ClientHelloInfo) *tls.Certificate {
+	c := m.identity.Holder.HTTPSTLS(func(hello *tls.ClientHelloInfo) *tls.Certificate {
 		if m.https.acme != nil {
 			if answer := m.https.acme.ChallengeCertificate(hello); answer != nil {
 				return answer
