@@ -122,9 +122,9 @@ func (s *Source) Narrows(old *Source) bool {
 	return otherExcludes || dropsMounts || dropsSnapshots || !slices.Equal(s.Command, old.Command)
 }
 
-// OldAgentProblem says what an agent that understands the given version of the stored formats does
+// Misread says what an agent that understands the given version of the stored formats does
 // wrong with the source, "" if nothing. harmful is set if restores are affected.
-func (s *Source) OldAgentProblem(understands int) (mistake string, harmful bool) {
+func (s *Source) Misread(understands int) (mistake string, harmful bool) {
 	if understands >= SourceOptionsSince {
 		return "", false
 	}

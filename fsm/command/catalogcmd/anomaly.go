@@ -53,7 +53,7 @@ func warnOfOldAgent(tx *fsm.Tx, b *catalog.Backup, o *fsm.Outcome) {
 		return
 	}
 
-	if mistake, harmful := sourceOf(tx.Tables, b).OldAgentProblem(n.Understands); mistake != "" {
+	if mistake, harmful := sourceOf(tx.Tables, b).Misread(n.Understands); mistake != "" {
 		o.AddRemark(fmt.Sprintf("node %s runs version %s, which %s; update it", n.Name, n.Version, mistake), harmful)
 	}
 }
