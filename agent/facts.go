@@ -42,7 +42,7 @@ func (a *Agent) reportFacts(ctx context.Context) error {
 		}
 
 		if backoff.Sleep(ctx, jitter(factsEvery)) != nil {
-			return nil
+			return nil //nolint:nilerr // the agent stops, which is no failure
 		}
 	}
 }

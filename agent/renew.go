@@ -39,7 +39,7 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 		left := time.Until(at)
 		if left > 0 && i.CheckUsable(time.Now()) == nil {
 			if backoff.Sleep(ctx, min(left, renewMaxSleep)) != nil {
-				return nil
+				return nil //nolint:nilerr // the agent stops, which is no failure
 			}
 			continue
 		}
@@ -62,7 +62,7 @@ func (i *Identity) RunRenewal(ctx context.Context, renewer Renewer, renewed func
 
 		log.Warn("certificate not renewed", "not_after", i.Holder.Certificate().NotAfter.UTC(), "error", err)
 		if backoff.Sleep(ctx, jitter(wait)) != nil {
-			return nil
+			return nil //nolint:nilerr // the agent stops, which is no failure
 		}
 
 		limit := maxRenewPause

@@ -169,7 +169,8 @@ func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 }
 
 const (
-	MaxPartSize    = 8 << 20 // size of the largest parts of files
+	// MaxPartSize is the size of the largest parts of files.
+	MaxPartSize    = 8 << 20
 	bufferOverhead = 1 << 10 // what encrypting adds, and [bytes.MinRead]
 )
 
