@@ -133,7 +133,8 @@ const offset = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'shortOffset' })
 export function exactTime(at: string | null | undefined): string {
   const ms = at ? Date.parse(at) : Number.NaN
   if (Number.isNaN(ms)) return '–'
-  return `${timestampFormat.format(ms)} (${offset.formatToParts(ms).find(({ type }) => type === 'timeZoneName')!.value})`
+  const zoneName = offset.formatToParts(ms).find(({ type }) => type === 'timeZoneName')!.value
+  return `${timestampFormat.format(ms)} (${zoneName})`
 }
 
 /** Formats the time of day: "00:37:44". */

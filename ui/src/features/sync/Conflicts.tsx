@@ -75,7 +75,8 @@ function ConflictDetails({ conflict, acceptsClicks }: { conflict: Conflict; acce
       )
       await queries.invalidateQueries({ queryKey: keys.all('sync') })
       notifySuccess(
-        `Conflict resolved: ${kindLabel(kind)} ${name} uses the version of ${take === 'cluster' ? 'the cluster' : take}.`,
+        `Conflict resolved: ${kindLabel(kind)} ${name} uses the version of ` +
+          `${take === 'cluster' ? 'the cluster' : take}.`,
       )
     })
   const columns = sides.map((side) => fieldsAtOrigin(kind, side.facts))
