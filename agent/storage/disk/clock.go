@@ -47,24 +47,39 @@ type clock struct {
 // since 1970.
 type period struct{ from, to int64 }
 
-// newClock returns the clock of the store in dir.
-func newClock(dir string, hostNow func() time.Time, elapsed func() time.Duration, log hclog.Logger) *clock {
-	return &clock{
-		hostNow: hostNow,
-		elapsed: elapsed,
-		path:    filepath.Join(dir, "clock"),
-		log:     log,
-		began:   hostNow().Round(0).Add(-elapsed()),
-	}
+// hostClock is the source of a store's time.
+type hostClock struct {
+	began   time.Time            // what now returned when elapsed was 0
+	now     func() time.Time     // may be changed at any time
+	elapsed func() time.Duration // independent of changes to the clock
 }
 
-// hostClock returns the host's clock and a monotonic one, or a test's replacement for both.
-func hostClock(now func() time.Time) (hostNow func() time.Time, elapsed func() time.Duration) {
+// newHostClock returns the host's clock, or one that follows a test's replacement for it.
+//
+// Both clocks start from one reading. With two, a busy host would shift all times of the store by
+// the pause between them.
+func newHostClock(now func() time.Time) hostClock {
 	if now == nil {
 		now = time.Now // its values include a monotonic reading until they are rounded
 	}
 	start := now()
-	return now, func() time.Duration { return now().Sub(start) }
+
+	return hostClock{
+		began:   start.Round(0),
+		now:     now,
+		elapsed: func() time.Duration { return now().Sub(start) },
+	}
+}
+
+// newClock returns the clock of the store in dir.
+func newClock(dir string, host hostClock, log hclog.Logger) *clock {
+	return &clock{
+		hostNow: host.now,
+		elapsed: host.elapsed,
+		path:    filepath.Join(dir, "clock"),
+		log:     log,
+		began:   host.began,
+	}
 }
 
 // open compares the host's clock with the last recorded time, or with that of the newest blob

@@ -22,12 +22,13 @@ type host struct {
 func (h *host) start() {
 	h.t.Helper()
 	h.up = h.truth
-	h.clock = newClock(
-		h.dir,
-		func() time.Time { return h.truth.Add(h.off) },
-		func() time.Duration { return h.truth.Sub(h.up) },
-		hclog.NewNullLogger(),
-	)
+	source := hostClock{
+		began:   h.truth.Add(h.off),
+		now:     func() time.Time { return h.truth.Add(h.off) },
+		elapsed: func() time.Duration { return h.truth.Sub(h.up) },
+	}
+
+	h.clock = newClock(h.dir, source, hclog.NewNullLogger())
 	if err := h.clock.open(time.Time{}); err != nil {
 		h.t.Fatal(err)
 	}
@@ -134,5 +135,23 @@ func TestStorageIsOffAtNight(t *testing.T) {
 		if age := h.clock.age(h.clock.now(), last); age != 0 {
 			t.Errorf("day %d: the last blob is %v old after the start", days, age)
 		}
+	}
+}
+
+// A busy host pauses a process between any two readings of its clock.
+func TestClockIgnoresPausesAtItsStart(t *testing.T) {
+	const pause = 50 * time.Millisecond
+	hostTime := time.Unix(1_800_000_000, 0)
+	step := pause
+	read := func() time.Time {
+		hostTime = hostTime.Add(step)
+		return hostTime
+	}
+
+	c := newClock(t.TempDir(), newHostClock(read), hclog.NewNullLogger())
+
+	step = 0
+	if got := c.now(); !got.Equal(hostTime) {
+		t.Errorf("the store's time is %v, want that of the host: %v", got, hostTime)
 	}
 }

@@ -104,8 +104,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 		namespaces: map[string]*namespace{},
 	}
 
-	hostNow, passed := hostClock(opt.Clock)
-	s.clock = newClock(dir, hostNow, passed, log)
+	s.clock = newClock(dir, newHostClock(opt.Clock), log)
 	s.now = s.clock.now
 	var err error
 	if s.lock, err = agent.LockDir(dir); err != nil {
