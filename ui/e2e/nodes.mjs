@@ -83,8 +83,8 @@ export async function nodes(report, window, grid) {
       await page.getByRole('radio', { name: mode }).check()
       await page.getByRole('button', { name: 'Set mode' }).click()
       await until(`the row shows ${mode}`, async () => (await window.row(first.name).innerText()).includes(mode))
+      await openDialogs(1) // the upper dialog has closed
     }
-    await openDialogs(1) // the upper dialog has closed
     await page.keyboard.press('Escape')
     await openDialogs(0)
     expect(!page.url().includes('node='), page.url())

@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'react'
+import { useLayoutEffect, useRef } from 'react'
 
 interface Closable {
   close: () => void
@@ -19,7 +19,9 @@ function onKey(event: KeyboardEvent) {
 export function useEscape(open: boolean, close: () => void) {
   const latest = useRef(close)
   latest.current = close
-  useEffect(() => {
+
+  // An ordinary effect runs some time after the screen has changed. Until then, Esc would reach a closed dialog.
+  useLayoutEffect(() => {
     if (!open) return
     const entry = { close: () => latest.current() }
     if (closables.push(entry) === 1) window.addEventListener('keydown', onKey, { capture: true })
