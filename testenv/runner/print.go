@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"bcm/testenv"
 )
 
 // printLine prints a line after the time since the start. The caller holds the lock.
@@ -63,9 +65,12 @@ func (r *report) printSummary() {
 
 	for _, id := range r.failures {
 		fmt.Fprintln(r.out, "failed:", id)
+		for _, line := range r.causes[id] {
+			fmt.Fprintln(r.out, "    "+shorten(line))
+		}
 	}
 
-	if r.long > 0 {
+	if r.long > 0 && !testenv.All() { // the race detector leaves them out, too
 		fmt.Fprintln(r.out, "Long tests left for make test-all:", r.long)
 	}
 

@@ -11,6 +11,10 @@ import (
 	"bcm/testenv"
 )
 
+// causeLines is how many lines of a failure the summary repeats, for CI systems that keep only the
+// end of the output.
+const causeLines = 4
+
 // testID names a test, or a package if name is empty.
 type testID struct{ pkg, name string }
 
@@ -49,6 +53,7 @@ type report struct {
 	output   map[testID][]string // of tests, packages and builds that have not ended
 	finished []timing
 	failures []testID
+	causes   map[testID][]string // the first lines of each failure
 	skips    []string
 	passed   int
 	failed   int
@@ -62,6 +67,7 @@ func newReport(out, log io.Writer) *report {
 		began:   time.Now(),
 		running: make(map[testID]time.Time),
 		output:  make(map[testID][]string),
+		causes:  make(map[testID][]string),
 	}
 }
 
@@ -144,8 +150,11 @@ func (r *report) fail(id testID, lines []string) {
 	r.failures = append(r.failures, id)
 	fmt.Fprintf(r.log, "FAIL %s\n%s\n\n", id, strings.Join(lines, "\n"))
 
+	shown := excerpt(lines)
+	r.causes[id] = shown[:min(len(shown), causeLines)]
+
 	r.printLine("FAIL  %s", id)
-	for _, line := range excerpt(lines) {
+	for _, line := range shown {
 		fmt.Fprintln(r.out, "    "+shorten(line))
 	}
 }
