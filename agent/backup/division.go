@@ -1,0 +1,74 @@
+package backup
+
+import (
+	"context"
+	"errors"
+)
+
+// Limits of the parts of one attempt. Parts are rows of the cluster's state, so they must be few
+// and small.
+const (
+	// MaxParts includes the parts that repeat others.
+	MaxParts = 512
+	// MaxPartData is the greatest size in bytes of [Part.Spec] and of [PartResult.Data].
+	MaxPartData = 16 << 10
+)
+
+// PhaseParts is the phase of a run that waits for its parts. In this phase, the managers add the
+// progress of the parts to that of the run. In later phases, the run counts the parts itself.
+const PhaseParts = "parts"
+
+// ErrOtherFiles is the error of a reader that doesn't see the same source or target as the node
+// that divided the run. The part goes to another reader, and this one gets no more parts of the run.
+var ErrOtherFiles = errors.New("this node does not see the same files")
+
+// Division lets a backup, a restore or a verification share its work with other nodes, the readers.
+// The run's own node is one of them.
+type Division struct {
+	// Readers is how many nodes may work on the run at once. It is at least 2.
+	Readers int
+	// Auto leaves it to the engine whether the run is large enough to be divided.
+	Auto bool
+	// Parts passes the work to the readers.
+	Parts Parts
+	// Explain is told in one sentence why the run is divided, or why it isn't.
+	Explain func(reason string)
+}
+
+// Parts are the parts of one attempt of a run. The cluster gives each to the next free reader, in
+// the order of their numbers, and to another one if that reader is lost. Parts end with the attempt.
+type Parts interface {
+	// Add adds parts. Their numbers start at 1 and are not used twice.
+	Add(ctx context.Context, parts ...Part) error
+	// Stop asks for a part to end early and to keep what it has done.
+	Stop(ctx context.Context, number int) error
+	// Next waits until another part has ended. It returns each part once, and only after its reader
+	// has stopped or was given up.
+	Next(ctx context.Context) (PartResult, error)
+}
+
+// Part is a share of the work of a run.
+type Part struct {
+	Number       int
+	Name         string // for people, such as "projects/2024"
+	Files, Bytes int64  // estimated; 0 if unknown
+
+	// Spec tells the reader's engine which files belong to the part. It only narrows the run: the
+	// source, the target and all options come from the cluster.
+	Spec []byte
+
+	Reason string // why the part repeats the work of an earlier one, if it does
+	NotOn  string // ID of a node that must not get the part
+}
+
+// PartResult is how a part has ended.
+type PartResult struct {
+	Number  int
+	Node    string // ID of the reader of the last attempt; empty if there was none
+	Failure string // why the part is not complete; empty if it is
+
+	Files, Bytes       int64
+	NewFiles, NewBytes int64 // of a backup
+
+	Data []byte // from the reader's engine to that of the run, at most [MaxPartData] bytes
+}
