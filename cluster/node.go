@@ -51,8 +51,8 @@ type Node struct {
 	addressBook   *transport.AddressBook
 	calls         *callClients
 	leader        *leadership.Tracker
-	proposals     *batching.Queue // for the log, while this node leads
-	forwards      *batching.Queue // for the leader, while this node follows
+	proposals     *batching.Queue // entries for the log, while this node leads
+	forwards      *batching.Queue // entries for the leader, while this node follows
 	readRounds    *readindex.Rounds
 	verifications *readindex.Verifications
 	followers     *readindex.Followers
@@ -135,13 +135,13 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 // open initialises the parts that hold resources.
 func (n *Node) open() (err error) {
 	n.store, err = raftstore.Open(raftstore.Config{
-		Dir:     n.cfg.DataDir,
-		Cluster: n.cfg.Cluster,
-		ID:      n.cfg.ID,
-		Log:     n.cfg.LogStore,
-		Reserve: n.cfg.DiskReserve,
-		Free:    n.cfg.MeasureSpace,
-		Fault:   n.cfg.InjectFault,
+		Dir:          n.cfg.DataDir,
+		Cluster:      n.cfg.Cluster,
+		ID:           n.cfg.ID,
+		Log:          n.cfg.LogStore,
+		Reserve:      n.cfg.DiskReserve,
+		MeasureSpace: n.cfg.MeasureSpace,
+		InjectFault:  n.cfg.InjectFault,
 	}, n.log)
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	var last <-chan struct{}
 	var v *fsm.View
 	var o fsm.Orders
-	var version uint64 // without the requests of managers
+	var version uint64 // of the orders in the state, without the requests of managers
 	for timedOut := false; ; {
 		// Get both channels before reading the state, so that no change is missed.
 		requestsChanged := n.heartbeats.RequestsChanged()

@@ -107,8 +107,8 @@ const (
 	leaveHandOverTimeout = 2 * time.Second // the part of leaveTimeout for handing over the leadership
 )
 
-// leave hands over the leadership and tells the others that this member leaves, if that is
-// possible within a short time. It only saves them from having to notice it themselves.
+// leave hands over the leadership and tells the others that this member leaves, if that is possible
+// within a short time. Without the message, the others would notice its absence a little later.
 func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()

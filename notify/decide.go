@@ -27,7 +27,7 @@ type Alert struct {
 // leader begins with an empty one, which only delays notifications.
 type alertTracker struct {
 	timing               Timing
-	began                time.Time // of the first update
+	began                time.Time // time of the first update
 	firstSeen, goneSince map[string]time.Time
 	lastDue              map[string]time.Time // when each queued notification was last due
 }
@@ -107,7 +107,7 @@ func (w *alertTracker) dueNotifications(v *fsm.View, now time.Time) map[string][
 
 	for one := range v.Notifications.By("status", string(alerting.NotificationQueued)) {
 		tried[one.ID] = cmp.Or(w.lastDue[one.ID], now)
-		overdue := now.Sub(tried[one.ID]) >= w.timing.RetryWithin
+		overdue := now.Sub(tried[one.ID]) >= w.timing.MaxRetryPause
 
 		if overdue || one.RetryAt <= fsm.At(now) {
 			due[one.Receiver] = append(due[one.Receiver], one)
@@ -144,7 +144,7 @@ func (n *Notifier) planNotifications(
 		unsent := unsentAlerts(v, r, stable, now)
 		unsent = unsent[:countFitting(unsent)]
 		if len(unsent) > 0 && n.mayNotify(v, r, unsent, now) {
-			all = append(all, queueOne(alerting.NewNotification{
+			all = append(all, queueCommand(alerting.NewNotification{
 				ID:       newID(),
 				Receiver: r.ID,
 				Type:     alerting.AlertNotification,
@@ -156,8 +156,8 @@ func (n *Notifier) planNotifications(
 	return all
 }
 
-// queueOne returns the change that queues a notification.
-func queueOne(n alerting.NewNotification) *notifycmd.QueueNotifications {
+// queueCommand returns the change that queues a notification.
+func queueCommand(n alerting.NewNotification) *notifycmd.QueueNotifications {
 	return &notifycmd.QueueNotifications{Items: []alerting.NewNotification{n}}
 }
 

@@ -63,7 +63,7 @@ func (d *dispatcher) start(term context.Context, v *fsm.View, r *alerting.Receiv
 
 		delete(d.busy, r.ID)
 		if e, ok := errors.AsType[*refusalError](err); ok {
-			d.paused[r.ID] = pause{time.Now().Add(min(e.retryAfter, d.cfg.Timing.RetryWithin)), r.UpdatedAt}
+			d.paused[r.ID] = pause{time.Now().Add(min(e.retryAfter, d.cfg.Timing.MaxRetryPause)), r.UpdatedAt}
 		}
 	})
 }
@@ -81,7 +81,7 @@ func (d *dispatcher) deliver(
 	ctx, cancel := withGrace(term, sendTimeout)
 	defer cancel()
 
-	t, unreadable := TargetOf(v, r, d.cfg.Open)
+	t, unreadable := TargetOf(v, r, d.cfg.Unseal)
 	all := t.recipients()
 
 	for _, n := range queue {

@@ -100,7 +100,7 @@ func (n *Notifier) notifyDirectly(
 	a Alert,
 	solved <-chan struct{},
 ) {
-	t, err := TargetOf(v, r, n.cfg.Open)
+	t, err := TargetOf(v, r, n.cfg.Unseal)
 	if err != nil {
 		n.cfg.Log.Warn("notification not delivered", "receiver", r.Name, "error", err)
 		return
@@ -152,7 +152,7 @@ func (n *Notifier) sendWithRetries(
 	all := pending.To
 
 	pause := leaderlessRetryPause
-	retries := backoff.New(2*leaderlessRetryPause, n.cfg.Timing.RetryWithin)
+	retries := backoff.New(2*leaderlessRetryPause, n.cfg.Timing.MaxRetryPause)
 
 	for {
 		if inActiveHours(&r.Rule, time.Now()) {

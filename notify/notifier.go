@@ -21,13 +21,16 @@ type Cluster interface {
 	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 }
 
+// UnsealFunc decrypts a secret of the state, given the context for which it was sealed.
+type UnsealFunc = func(sealed []byte, sealContext string) (string, error)
+
 // Config contains the dependencies of a [Notifier]. All fields are required.
 type Config struct {
 	Cluster Cluster
 	Alerts  func(v *fsm.View) ([]Alert, error) // the current alerts, the most severe first
 	// Protection returns how well the clients are protected, for the daily report.
 	Protection func(v *fsm.View) (Protection, error)
-	Open       func(sealed []byte, place string) (string, error)
+	Unseal     UnsealFunc
 	NewID      func() string
 	Send       func(ctx context.Context, t Target, m Message) error // usually [Send]
 	Timing     Timing
@@ -141,7 +144,7 @@ func (n *Notifier) dueReports(v *fsm.View, alerts []Alert, now time.Time) ([]*no
 			return nil, fmt.Errorf("daily report: %w", err)
 		}
 
-		changes = append(changes, queueOne(alerting.NewNotification{
+		changes = append(changes, queueCommand(alerting.NewNotification{
 			ID:       n.cfg.NewID(),
 			Receiver: r.ID,
 			Type:     alerting.ReportNotification,
@@ -162,12 +165,8 @@ func isBeingDelivered(v *fsm.View, alert string, busy map[string]bool) bool {
 	})
 }
 
-// TargetOf returns where the messages of a receiver go. unseal decrypts a secret of the state.
-func TargetOf(
-	v *fsm.View,
-	r *alerting.Receiver,
-	unseal func(sealed []byte, place string) (string, error),
-) (t Target, err error) {
+// TargetOf returns where the messages of a receiver go.
+func TargetOf(v *fsm.View, r *alerting.Receiver, unseal UnsealFunc) (t Target, err error) {
 	t = Target{Type: r.Type, To: r.To}
 	if r.Type == receiver.Email {
 		t.Mail, err = MailServerOf(v, unseal)
@@ -185,10 +184,10 @@ func TargetOf(
 }
 
 // MailServerOf returns the mail server with its password.
-func MailServerOf(v *fsm.View, open func(sealed []byte, place string) (string, error)) (s MailServer, err error) {
+func MailServerOf(v *fsm.View, unseal UnsealFunc) (s MailServer, err error) {
 	s.MailServer, _ = v.MailServer()
 	if len(s.Sealed) > 0 {
-		s.Password, err = open(s.Sealed, alerting.MailServerSetting)
+		s.Password, err = unseal(s.Sealed, alerting.MailServerSetting)
 	}
 	return s, err
 }

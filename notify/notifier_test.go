@@ -93,7 +93,7 @@ func (g *grid) notifier() *Notifier {
 		Protection: func(*fsm.View) (Protection, error) {
 			return Protection{Clients: 3, Problems: []string{"web-1: No task backs it up."}}, nil
 		},
-		Open: func([]byte, string) (string, error) { return "", nil },
+		Unseal: func([]byte, string) (string, error) { return "", nil },
 		Send: func(_ context.Context, t Target, m Message) error {
 			if g.send != nil {
 				return g.send(t, m)
@@ -216,10 +216,10 @@ func TestConfiguredTiming(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGrid(t)
 		g.timing = Timing{
-			Delay:       2 * time.Second,
-			Interval:    10 * time.Second,
-			CheckEvery:  100 * time.Millisecond,
-			RetryWithin: 5 * time.Second,
+			Delay:         2 * time.Second,
+			Interval:      10 * time.Second,
+			CheckEvery:    100 * time.Millisecond,
+			MaxRetryPause: 5 * time.Second,
 		}
 
 		g.receiver("ops", always)

@@ -12,7 +12,7 @@ import (
 	"bcm/notify/alerttype"
 )
 
-// Protection says how well the clients are protected.
+// Protection summarises how well the clients are protected.
 type Protection struct {
 	Clients  int
 	Problems []string // a line for each client that needs attention, worst first
@@ -43,7 +43,7 @@ func dailyReport(v *fsm.View, clients Protection, alerts []Alert, now time.Time)
 		kind, _ := alerttype.Named(a.Kind)
 		switch {
 		case a.Severity == receiver.Notice:
-		case kind.Section == alerttype.Clients: // the protection of the clients covers it
+		case kind.Section == alerttype.Clients: // the section on the protection of the clients covers this alert
 		case kind.Section == alerttype.Space:
 			full = append(full, a.Text)
 		default:

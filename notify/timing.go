@@ -13,18 +13,18 @@ type Timing struct {
 	// CheckEvery is the time between two checks of the alerts; it must be positive. A new leader
 	// waits as long before its first one, so that the last leader can record what it has delivered.
 	CheckEvery time.Duration
-	// RetryWithin is the longest time between two attempts to deliver a notification. It caps the
+	// MaxRetryPause is the longest time between two attempts to deliver a notification. It caps the
 	// backoff that is stored with the notification.
-	RetryWithin time.Duration
+	MaxRetryPause time.Duration
 }
 
 // DefaultTiming returns pauses that suppress brief problems and prevent floods of messages.
 func DefaultTiming() Timing {
 	return Timing{
-		Delay:       30 * time.Second,
-		Interval:    5 * time.Minute,
-		CheckEvery:  10 * time.Second,
-		RetryWithin: time.Hour,
+		Delay:         30 * time.Second,
+		Interval:      5 * time.Minute,
+		CheckEvery:    10 * time.Second,
+		MaxRetryPause: time.Hour,
 	}
 }
 

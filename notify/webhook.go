@@ -145,7 +145,7 @@ func sendSmaller(ctx context.Context, url, key string, m Message, refusal error)
 // refusalError is the answer of a webhook or chat service that did not accept a message.
 type refusalError struct {
 	text       string
-	retryAfter time.Duration // the pause that it asks for
+	retryAfter time.Duration // the pause that the server asks for
 }
 
 // Error returns the answer, and what to do about it.

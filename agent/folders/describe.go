@@ -19,7 +19,7 @@ const maxLinkTargetBytes = 1024
 func describe(dir *os.File, name string) (e fsm.FolderEntry) {
 	raw, err := dir.SyscallConn()
 	if err == nil {
-		err = raw.Control(func(fd uintptr) { e = describeAt(int(fd), name) }) // Close waits for this
+		err = raw.Control(func(fd uintptr) { e = describeAt(int(fd), name) }) // dir.Close waits for this call
 	}
 	if err != nil {
 		e.Type, e.Problem = folder.Other, reasonOf(err)
@@ -82,7 +82,7 @@ func isGridData(dir int, name string) bool {
 	})
 }
 
-// reasonOf returns an error without the path.
+// reasonOf returns the text of an error without the path.
 func reasonOf(err error) string {
 	errno, ok := errors.AsType[unix.Errno](err)
 	switch {

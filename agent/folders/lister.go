@@ -15,9 +15,9 @@ import (
 
 // Limits of a listing.
 const (
-	maxEntries = 1000    // that are listed
-	maxNames   = 250_000 // that are read; a larger folder counts as one of this size
-	maxCalls   = 16      // file system calls at once, including those that hang
+	maxEntries = 1000    // entries that are listed
+	maxNames   = 250_000 // names that are read; a larger folder counts as one of this size
+	maxCalls   = 16      // concurrent file system calls, including those that hang
 
 	folderTimeout = 3 * time.Second
 	entryTimeout  = 300 * time.Millisecond
@@ -63,7 +63,7 @@ func (l *Lister) List(ctx context.Context, path string) fsm.FolderListing {
 	for _, name := range found.names {
 		e, listed := l.describeEntry(ctx, found.dir, name)
 		if ctx.Err() != nil {
-			break // the total says that there are more
+			break // the listing's total shows that there are more entries
 		}
 
 		if listed {
@@ -80,7 +80,7 @@ func failedListing(reason string) fsm.FolderListing {
 	return fsm.FolderListing{Self: fsm.FolderEntry{Problem: reason}}
 }
 
-// describeEntry describes an entry of a directory. It returns false if there is none any more.
+// describeEntry describes an entry of a directory. It returns false if the entry was deleted.
 func (l *Lister) describeEntry(ctx context.Context, dir *os.File, name os.DirEntry) (fsm.FolderEntry, bool) {
 	ctx, cancel := context.WithTimeout(ctx, entryTimeout)
 	defer cancel()

@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openedPath is what was found at a path. If it is a readable folder, dir is open, and names are
-// the entries to list.
+// openedPath is the result of opening a path. If the path is a readable folder, dir is open, and
+// names are the entries to list.
 type openedPath struct {
 	fsm.FolderListing
 	dir   *os.File
@@ -96,8 +96,8 @@ func openParent(resolved string) (*os.File, error) {
 	return dir, nil
 }
 
-func openAt(in int, name string, flags int) (*os.File, error) {
-	fd, err := unix.Openat(in, name, unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
+func openAt(dir int, name string, flags int) (*os.File, error) {
+	fd, err := unix.Openat(dir, name, unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (o *openedPath) read(parent *os.File, name string) error {
 	return nil
 }
 
-// foldersFirstRank puts folders first.
+// foldersFirstRank returns a sort key that puts folders before other entries.
 func foldersFirstRank(e os.DirEntry) int {
 	if e.IsDir() {
 		return 0

@@ -32,8 +32,8 @@ type Cluster interface {
 
 // Challenge types, by which an authority checks that a domain leads to the managers.
 const (
-	TLSALPN01 = "tls-alpn-01" // it connects to the HTTPS port, as port 443 of the domain
-	HTTP01    = "http-01"     // it sends a request to port 80 of the domain
+	TLSALPN01 = "tls-alpn-01" // the authority connects to the HTTPS port, as port 443 of the domain
+	HTTP01    = "http-01"     // the authority sends a request to port 80 of the domain
 )
 
 // ACMEProtocol is the ALPN protocol of [TLSALPN01] connections.
@@ -62,7 +62,7 @@ type Authority struct {
 }
 
 const (
-	attemptTimeout  = 5 * time.Minute  // for one attempt
+	attemptTimeout  = 5 * time.Minute  // for one attempt to get a certificate
 	requestTimeout  = 30 * time.Second // for one request
 	maxRetries      = 2                // retries of a request that failed on the authority's side
 	retryPause      = time.Second

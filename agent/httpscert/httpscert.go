@@ -161,7 +161,7 @@ func (f *Selector) save(next *keyPair) error {
 	old, err := os.ReadFile(f.path(currentFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-	case err == nil && string(old) == string(next.pem): // it remains from an interrupted attempt
+	case err == nil && string(old) == string(next.pem): // the certificate remains from an interrupted attempt
 	case err != nil:
 		return err
 	default:

@@ -29,7 +29,7 @@ type Subject struct {
 // may be slow.
 const stepTimeout = 60 * time.Second
 
-// Run tests the contract. Each part gets a new subject.
+// Run tests the contract. Each subtest gets a new subject.
 func Run(t *testing.T, subject func(t *testing.T) Subject) {
 	for name, part := range map[string]func(*testing.T, Subject){
 		"name":                       testName,
@@ -151,7 +151,7 @@ func testEndedBefore(t *testing.T, s Subject) {
 	}
 }
 
-// A role stops soon after its context ends, and can carry out the next order.
+// testEndedInTheMiddle checks that a role stops soon after its context ends, and can carry out the next order.
 func testEndedInTheMiddle(t *testing.T, s Subject) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	o := s.LongOrder(t, "roletest-1")
@@ -201,8 +201,8 @@ func testUnknownKind(t *testing.T, s Subject) {
 	}
 }
 
-// An incomplete order must cause an error, not a panic: newer managers may send orders in a
-// form that this version doesn't know.
+// testIncompleteOrder checks that an incomplete order causes an error, not a panic: newer managers
+// may send orders in a form that this version doesn't know.
 func testIncompleteOrder(t *testing.T, s Subject) {
 	for _, kind := range []fsm.OrderKind{fsm.BackupOrder, fsm.RestoreOrder, fsm.VerifyOrder, fsm.ForgetOrder} {
 		out, _, err := runOrder(t.Context(), t, s.Role, fsm.Order{

@@ -27,7 +27,7 @@ var aclKinds = []struct {
 // subjectKinds maps the types of subjects on access lists to kinds.
 var subjectKinds = map[string]fsm.RemoteKind{"GROUP": fsm.ServerGroup, "USER": fsm.ServerUser}
 
-// usesDaoSuffix is the suffix of origins in the alternative spelling.
+// daoSuffix ends the origin, or kind of object, of an access list on some servers: TaskGroupsDao.
 const daoSuffix = "Dao"
 
 // fullPermission is the permission for everything. The meaning of the other letters isn't known.
@@ -87,7 +87,7 @@ func readAccessLists(ctx context.Context, c *rest.Client, s *serverState) ([]fsm
 	return all, nil
 }
 
-// nounOf converts an origin in either spelling to a noun: TaskGroupsDao becomes task-groups.
+// nounOf converts the origin of an access list to the cluster's noun: TaskGroupsDao becomes task-groups.
 func nounOf(origin string) string {
 	origin = strings.TrimSuffix(origin, daoSuffix)
 	var b strings.Builder
@@ -124,9 +124,9 @@ func indexByID(s *serverState, k fsm.RemoteKind) namesByID {
 	return names
 }
 
-// indexByACLKey maps everything by which an access list may refer to an object to its name. Tasks
-// and schedules have an id besides their name, and it isn't known which of them the lists use. If
-// an id equals another object's name, the id wins.
+// indexByACLKey returns the names of objects by each key that an access list may use for them.
+// Tasks and schedules have an id besides their name, and it isn't known which of them the lists
+// use. If an id equals another object's name, the id wins.
 func indexByACLKey(s *serverState, k fsm.RemoteKind) namesByID {
 	names := indexByID(s, k)
 	for i := range s.objects[k] {
@@ -210,7 +210,7 @@ func (n *nameIndex) aclTarget(list string) (object, origin string, err error) {
 func (n *nameIndex) aclValue(s *fsm.Step) (string, error) {
 	var old []map[string]any
 	if json.Unmarshal([]byte(n.aclValues[s.Name]), &old) != nil {
-		old = nil // unreadable, so nothing of it can be kept
+		old = nil // the old value is unreadable, so none of its entries can be kept
 	}
 
 	entries := []map[string]any{}

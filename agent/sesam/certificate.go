@@ -69,7 +69,7 @@ func (r *Role) installCertificate(ctx context.Context, o fsm.Order, progress fun
 		return fsm.Outcome{}, errors.New("the order names no certificate to install")
 	}
 
-	r.installing.Lock() // there is only one directory
+	r.installing.Lock() // all installations write to the same directory
 	defer r.installing.Unlock()
 
 	r.mu.Lock()
@@ -82,7 +82,7 @@ func (r *Role) installCertificate(ctx context.Context, o fsm.Order, progress fun
 		return fsm.Outcome{}, err
 	}
 
-	if err := r.cfg.Host.finishBackup(); err != nil { // the new certificate is in use all the same
+	if err := r.cfg.Host.finishBackup(); err != nil { // the new certificate is in use despite the error
 		return fsm.Outcome{
 			Status:   fsm.Warning,
 			Warnings: []string{"the previous certificate could not be backed up:  " + err.Error()},
@@ -142,8 +142,7 @@ func (h *Host) write(name string, data []byte) error {
 	return h.chownToServer(path)
 }
 
-// chownToServer changes the owner of a file to that of the directory "ini", as which the server
-// runs.
+// chownToServer changes the owner of a file to the server's user, who owns the directory "ini".
 func (h *Host) chownToServer(path string) error {
 	info, err := os.Stat(h.IniDir)
 	if err != nil {
@@ -184,8 +183,8 @@ func (h *Host) backUpFiles() error {
 	return os.Rename(dir, h.path(rollbackDir))
 }
 
-// copyTo copies the current files to a directory beside them, owned by the server's user, as
-// which a later agent may run.
+// copyTo copies the certificate and its key to a directory beside them. The server's user owns the
+// copies, because a later agent may run as that user.
 func (h *Host) copyTo(dir string) error {
 	for _, name := range []string{certFile, keyFile} {
 		data, err := os.ReadFile(h.path(name))

@@ -7,8 +7,8 @@ import (
 	"bcm/fsm"
 )
 
-// readCredentials reads the credentials for directories (LDAP, Active Directory). Those for storage
-// aren't managed by the cluster. Secrets are never read.
+// readCredentials reads the credentials for directories (LDAP, Active Directory). Credentials for
+// storage aren't managed by the cluster. Secrets are never read.
 func readCredentials(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Observed, error) {
 	return observeList(ctx, c, "credentials", nil, func(o rest.Object) fsm.Observed {
 		d := fsm.Directory{

@@ -40,7 +40,7 @@ func readExternalGroups(ctx context.Context, c *rest.Client, _ *serverState) ([]
 // setGroups maps an external group to exactly the groups of the step.
 func setGroups(ctx context.Context, c *rest.Client, s *fsm.Step, id string) error {
 	groups := append([]string{}, s.Facts.Groups...)
-	// this nested form is known to work
+	// Servers are known to accept the groups as a list inside a list.
 	_, err := c.Post(ctx, rest.PathV2+"externalgroups/"+id+"/groups", [][]string{groups})
 	return err
 }

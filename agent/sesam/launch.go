@@ -140,7 +140,7 @@ func awaitBackup(
 		case err != nil && time.Since(lastAnswer) > followTimeout:
 			return nil, fmt.Errorf("lost track of the backup: %w", err)
 		case err == nil:
-			lastAnswer, pause = time.Now(), max(pause, pauseAfter(requestedAt))
+			lastAnswer, pause = time.Now(), max(pause, resultsPause(requestedAt))
 
 			result := backup.find(results)
 			if result == nil && time.Since(begun) > appearTimeout {

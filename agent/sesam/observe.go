@@ -15,7 +15,7 @@ import (
 // serverState is the result of reading a server's state.
 type serverState struct {
 	release             string
-	zone                string // time zone of its times; "" if unknown
+	zone                string // the server's time zone; "" if unknown
 	missingCapabilities map[string]string
 	objects             map[fsm.RemoteKind][]fsm.Observed
 }

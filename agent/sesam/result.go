@@ -18,9 +18,9 @@ const (
 	maxPause    = 10 * time.Minute
 )
 
-// pauseAfter returns how long to wait before reading results again, given when the last read
+// resultsPause returns how long to wait before reading results again, given when the last read
 // started.
-func pauseAfter(begun time.Time) time.Duration {
+func resultsPause(begun time.Time) time.Duration {
 	return min(pauseFactor*time.Since(begun), maxPause)
 }
 
@@ -51,7 +51,7 @@ func readResults(ctx context.Context, c *rest.Client, _ *serverState) ([]fsm.Obs
 	if err != nil {
 		return nil, err
 	}
-	if pause := pauseAfter(begun); pause > readInterval {
+	if pause := resultsPause(begun); pause > readInterval {
 		c.ReadResultsAfter = time.Now().Add(pause)
 	}
 

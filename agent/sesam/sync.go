@@ -23,7 +23,7 @@ const parallelSteps = 6
 
 // applySteps carries out steps in order, independent ones in parallel. If a step fails, the
 // others are still tried, unless the server no longer responds. applySteps returns an error for
-// each step (nil if it was carried out, [errUntried] if it wasn't tried), and whether the server
+// each step (nil if it was carried out, [errNotTried] if it wasn't tried), and whether the server
 // responded to the end.
 func applySteps(
 	ctx context.Context,
@@ -45,8 +45,8 @@ func applySteps(
 				defer panics.Recover(func(err error) { errs[i] = err })
 
 				if unusable.Load() || ctx.Err() != nil {
-					errs[i] = errUntried
-					return errUntried
+					errs[i] = errNotTried
+					return errNotTried
 				}
 
 				begin(&steps[i])
@@ -80,7 +80,7 @@ func isResponding(ctx context.Context, c *rest.Client) bool {
 	return !isUnusable(err)
 }
 
-var errUntried = errors.New("not tried")
+var errNotTried = errors.New("not tried")
 
 // outcomeOf returns the outcome of an order from the errors of its steps.
 func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, error) {
@@ -93,7 +93,7 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 		}
 
 		out.Undone = append(out.Undone, int32(i))
-		if s := &steps[i]; !errors.Is(err, errUntried) {
+		if s := &steps[i]; !errors.Is(err, errNotTried) {
 			failed = append(failed, fmt.Errorf("%s %s %s: %w", s.Do, s.Kind, s.Name, err))
 			out.Warnings = append(out.Warnings, failed[len(failed)-1].Error())
 		}

@@ -18,8 +18,8 @@ import (
 // Intervals of a watch.
 const (
 	readInterval = 5 * time.Second
-	minRetry     = 2 * time.Second  // after the first failure; doubled after each further one
-	maxRetry     = 15 * time.Second // maximum after failures, so that a server is soon noticed when it is back
+	minRetry     = 2 * time.Second  // pause after the first failure; doubled after each further one
+	maxRetry     = 15 * time.Second // longest pause, so that a server that is back is noticed soon
 )
 
 // watch monitors one server.

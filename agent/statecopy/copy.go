@@ -97,8 +97,8 @@ func (k *Keeper) openKey(s fsm.StateCopies) (*kit.Key, error) {
 	return kit.Lock{Recipient: s.Key.Recipient, Identity: s.Key.Identity}.WithSecret(string(secret))
 }
 
-// send stores a copy on copiesWanted storages. It returns those that have it, and an error if
-// they are too few.
+// send stores a copy on copiesWanted storages. It returns the storages that have the copy, and an
+// error if they are too few.
 func (k *Keeper) send(
 	ctx context.Context,
 	v *fsm.View,
@@ -156,7 +156,7 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 // rankStorages orders storages by how suitable they are for a copy. Those with enough free space
 // come first, then those on a site without a copy, then those that have the last copy.
 func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
-	const nearlyFull = 20 // 1/20 free
+	const nearlyFull = 20 // a storage is nearly full with less than 1/20 of its space free
 	rest := slices.Clone(nodes)
 	ranked := make([]*grid.Node, 0, len(nodes))
 	sites := make(map[string]bool)
@@ -244,7 +244,7 @@ func creationTime(name string) (time.Time, bool) {
 }
 
 // expiredCopies returns the names of copies that a storage may delete. current reports whether the
-// storage has the newest copy. If not, it deletes all of them in time.
+// storage has the newest copy. A storage without it eventually deletes all its copies.
 func expiredCopies(names []string, s fsm.StateCopies, current bool, now time.Time) (old []string) {
 	slices.Sort(names)
 	slices.Reverse(names)

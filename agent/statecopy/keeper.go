@@ -30,7 +30,7 @@ type Config struct {
 	Peers   *agent.Peers // connects to the storages
 	// Dir is for temporary files. Only the keeper uses it, and New deletes it.
 	Dir string
-	// Contents returns the contents of a copy besides the state, without the proof.
+	// Contents returns the contents of a copy except the state and [kit.Contents.Proof].
 	Contents func(v *fsm.View) (kit.Contents, error)
 	// Recover recovers a manager in dir from the kit in a file and checks that its state is the
 	// one named in the kit.

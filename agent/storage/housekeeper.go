@@ -38,7 +38,7 @@ type Housekeeper struct {
 	failedAt   map[string]time.Time // of purges, by namespace
 }
 
-// releases are the released copies of a standing order.
+// releases lists the copies that the cluster allows the storage to delete.
 type releases struct {
 	epoch uint64
 	items []usage.Release
@@ -165,7 +165,7 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 	}
 
 	changed := h.store.Reports(func(r usage.Report) bool { return r != h.reported[r.Repository] })
-	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.urgent) {
+	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.isUrgent) {
 		return nil
 	}
 
@@ -183,8 +183,8 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 	return nil
 }
 
-// urgent reports whether more than the size of a repository has changed.
-func (h *Housekeeper) urgent(now usage.Report) bool {
+// isUrgent reports whether a repository's report has changed in anything but its size.
+func (h *Housekeeper) isUrgent(now usage.Report) bool {
 	reported := h.reported[now.Repository]
 
 	return reported.Empty() != now.Empty() ||

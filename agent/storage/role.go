@@ -34,7 +34,7 @@ type RoleConfig struct {
 	SourceTimeout time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
 	Log           hclog.Logger
 
-	Housekeeper *Housekeeper // of Store; without one, old copies stay
+	Housekeeper *Housekeeper // deletes released copies from Store; if nil, they stay
 }
 
 // Role implements the role backup-storage. Its standing order sets the grants, by which a
@@ -149,7 +149,7 @@ func (r *Role) doCopy(
 
 	ns := o.Repository.Namespace
 	if h := r.cfg.Housekeeper; h != nil {
-		// The repository may have moved back. Blobs that the copy finds here must stay.
+		// The repository may have moved back to this storage, so its existing blobs must not be purged.
 		if err := h.store.Retain(ns); err != nil {
 			return fsm.CopyReport{}, err
 		}

@@ -38,7 +38,7 @@ type Server struct {
 
 // Traffic counts the requests and bytes of a [Server] since its start.
 type Traffic struct {
-	Requests, Refused, Failed atomic.Int64 // all; answered with 4xx or 507; answered with another 5xx
+	Requests, Refused, Failed atomic.Int64 // Refused: status 4xx or 507; Failed: any other 5xx
 	In, Out                   atomic.Int64 // bytes of blobs
 }
 

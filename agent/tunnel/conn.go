@@ -15,7 +15,7 @@ import (
 type conn struct {
 	*yamux.Stream
 	traffic *traffic
-	release func() // called once
+	release func() // ends this stream's use of the tunnel; called once
 }
 
 var _ net.Conn = (*conn)(nil)

@@ -75,9 +75,9 @@ type lookupResult struct {
 	at time.Time
 }
 
-func newPeerAddresses(now func() *fsm.View) *peerAddresses {
+func newPeerAddresses(currentView func() *fsm.View) *peerAddresses {
 	return &peerAddresses{
-		currentView:   now,
+		currentView:   currentView,
 		memberAddress: func(string) string { return "" },
 		lookup:        net.DefaultResolver.LookupIP,
 		cache:         make(map[string]lookupResult),

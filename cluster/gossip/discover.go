@@ -56,7 +56,7 @@ func discover(
 	c.TCPTimeout = 3 * time.Second
 	c.Logger = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	c.LogOutput = nil
-	metas := newNodeMetas(func() {})
+	metas := newMetadataStore(func() {})
 	c.Events = metas
 
 	ring, err := memberlist.Create(c)
@@ -71,7 +71,7 @@ func discover(
 func joinUntilFound(
 	ctx context.Context,
 	ring *memberlist.Memberlist,
-	metas *nodeMetas,
+	metas *metadataStore,
 	address func(Metadata) string,
 	seeds []string,
 	log hclog.Logger,
@@ -98,7 +98,7 @@ func joinUntilFound(
 }
 
 // managersIn returns one address of each manager that publishes one.
-func managersIn(metas *nodeMetas, address func(Metadata) string) []string {
+func managersIn(metas *metadataStore, address func(Metadata) string) []string {
 	var found []string
 	for _, m := range metas.list() {
 		a := address(m)

@@ -39,7 +39,7 @@ func (m Metadata) encode() ([]byte, error) {
 	return data, nil
 }
 
-func decodeMeta(data []byte) (Metadata, error) {
+func decodeMetadata(data []byte) (Metadata, error) {
 	if len(data) > maxMetadataBytes {
 		return Metadata{}, fmt.Errorf("metadata of %d bytes is too long", len(data))
 	}
@@ -61,36 +61,36 @@ func decodeMeta(data []byte) (Metadata, error) {
 	return m, nil
 }
 
-// nodeMetas stores what the nodes of a ring publish. memberlist keeps changing its own node
+// metadataStore stores what the nodes of a ring publish. memberlist keeps changing its own node
 // objects, which may only be read during its callbacks.
-type nodeMetas struct {
+type metadataStore struct {
 	onChange func() // called after each change; must not block
 
 	mu     sync.Mutex
 	byName map[string]Metadata // by node name
 }
 
-func newNodeMetas(changed func()) *nodeMetas {
-	return &nodeMetas{onChange: changed, byName: make(map[string]Metadata)}
+func newMetadataStore(changed func()) *metadataStore {
+	return &metadataStore{onChange: changed, byName: make(map[string]Metadata)}
 }
 
 // get returns what a node publishes, or an empty value if there is no such node.
-func (m *nodeMetas) get(name string) Metadata {
+func (m *metadataStore) get(name string) Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.byName[name]
 }
 
 // list returns what all nodes publish, in no particular order.
-func (m *nodeMetas) list() []Metadata {
+func (m *metadataStore) list() []Metadata {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Collect(maps.Values(m.byName))
 }
 
 // NotifyJoin implements [memberlist.EventDelegate].
-func (m *nodeMetas) NotifyJoin(n *memberlist.Node) {
-	meta, err := decodeMeta(n.Meta)
+func (m *metadataStore) NotifyJoin(n *memberlist.Node) {
+	meta, err := decodeMetadata(n.Meta)
 	if err != nil {
 		meta = Metadata{} // members keep nodes with invalid metadata out of their ring
 	}
@@ -102,10 +102,10 @@ func (m *nodeMetas) NotifyJoin(n *memberlist.Node) {
 }
 
 // NotifyUpdate implements [memberlist.EventDelegate].
-func (m *nodeMetas) NotifyUpdate(n *memberlist.Node) { m.NotifyJoin(n) }
+func (m *metadataStore) NotifyUpdate(n *memberlist.Node) { m.NotifyJoin(n) }
 
 // NotifyLeave implements [memberlist.EventDelegate].
-func (m *nodeMetas) NotifyLeave(n *memberlist.Node) {
+func (m *metadataStore) NotifyLeave(n *memberlist.Node) {
 	m.mu.Lock()
 	delete(m.byName, n.Name)
 	m.mu.Unlock()

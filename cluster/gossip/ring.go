@@ -39,7 +39,7 @@ type Ring struct {
 	ring     *memberlist.Memberlist
 	keys     *memberlist.Keyring
 	delegate *delegate
-	metas    *nodeMetas
+	metas    *metadataStore
 	seeds    []string
 	log      hclog.Logger
 }
@@ -79,7 +79,7 @@ func New(cfg Config, m Metadata, log hclog.Logger) (*Ring, error) {
 	g := &Ring{
 		delegate: own,
 		keys:     keys,
-		metas:    newNodeMetas(cfg.OnChange),
+		metas:    newMetadataStore(cfg.OnChange),
 		seeds:    cfg.Seeds,
 		log:      log,
 	}
@@ -197,7 +197,7 @@ func (g *Ring) Close() error { return g.ring.Shutdown() }
 // checkAdmission returns an error if a node may not be in the ring. While the state is empty, as in
 // a member that is still joining, the key is the only requirement.
 func (d *delegate) checkAdmission(id string, data []byte) error {
-	m, err := decodeMeta(data)
+	m, err := decodeMetadata(data)
 	if err != nil {
 		return fmt.Errorf("node %s: %w", id, err)
 	}

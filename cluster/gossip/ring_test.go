@@ -217,7 +217,7 @@ func TestMetaIsSmall(t *testing.T) {
 	if _, err := (Metadata{Member: string(long) + ":1", API: string(long) + ":2"}).encode(); err == nil {
 		t.Error("metadata on which memberlist would panic was created")
 	}
-	if _, err := decodeMeta(make([]byte, maxMetadataBytes+1)); err == nil {
+	if _, err := decodeMetadata(make([]byte, maxMetadataBytes+1)); err == nil {
 		t.Error("metadata that is too long was accepted")
 	}
 
@@ -243,7 +243,7 @@ func FuzzMeta(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte{0xa1, 0x61, 'm', 0xf5})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m, err := decodeMeta(data)
+		m, err := decodeMetadata(data)
 		if err != nil {
 			return
 		}
@@ -252,7 +252,7 @@ func FuzzMeta(f *testing.F) {
 			t.Fatalf("%+v was decoded but cannot be encoded: %v", m, err)
 		}
 
-		back, err := decodeMeta(again)
+		back, err := decodeMetadata(again)
 		if err != nil || back != m {
 			t.Fatalf("%+v became %+v, %v", m, back, err)
 		}

@@ -61,7 +61,7 @@ func (s *State) wasDiverged(id string) bool {
 // comparisons stores the results of comparing the states of other managers with this one's.
 type comparisons struct {
 	mu        sync.Mutex
-	byManager map[string]comparison // by manager
+	byManager map[string]comparison
 }
 
 // comparison is the result of the last comparison with another manager.

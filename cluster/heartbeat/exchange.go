@@ -24,7 +24,7 @@ const (
 type Message struct {
 	Applied  uint64 `cbor:"applied"`
 	Digest   string `cbor:"digest,omitempty"` // of the state at Applied
-	DiskFull bool   `cbor:"full,omitempty"`   // its disk has no room
+	DiskFull bool   `cbor:"full,omitempty"`   // the sender's disk has no room
 	// Programs before format version 2 refuse a heartbeat with this field.
 	Disk     *raftstore.DiskState `cbor:"disk,omitempty"`
 	Contacts []Contact            `cbor:"seen,omitempty"`

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	keepProgressFor = time.Minute      // after its last update
+	keepProgressFor = time.Minute      // after the progress was last updated
 	keepContactsFor = 10 * time.Minute // after the last contact
 	aliveFor        = 1500 * time.Millisecond
-	longSilence     = grid.ClientPollTimeout + 5*time.Second // after this, a node may have been marked offline
+	longSilence     = grid.ClientPollTimeout + 5*time.Second // long enough for a node to be marked offline
 )
 
 // Config connects a [State] to its manager.
@@ -58,7 +58,7 @@ type State struct {
 type Peer struct {
 	ReceivedAt  time.Time
 	Applied     uint64 // index of its state
-	DiskFull    bool   // its disk has no room for changes
+	DiskFull    bool   // the manager's disk has no room for changes
 	Disk        raftstore.DiskState
 	Unreachable bool // a call to it has failed since that heartbeat
 	Diverged    bool // its state differs from the one here at the same index

@@ -18,7 +18,7 @@ type Repeats struct {
 
 type repetition struct {
 	writtenAt, lastSeenAt time.Time
-	omitted               int // occurrences since it was written
+	omitted               int // occurrences since the message was last written
 }
 
 // NewRepeats returns a Repeats for a period.

@@ -28,11 +28,11 @@ type Watcher struct {
 	waiting  map[string]chan struct{} // by node; closed when its orders may differ from those in examined
 }
 
-// NewWatcher returns a watcher of the state. now returns the current view.
-func NewWatcher(now func() *fsm.View) *Watcher {
+// NewWatcher returns a watcher of the state that currentView returns.
+func NewWatcher(currentView func() *fsm.View) *Watcher {
 	return &Watcher{
-		currentView: now,
-		examined:    now(),
+		currentView: currentView,
+		examined:    currentView(),
 		waiting:     make(map[string]chan struct{}),
 	}
 }

@@ -15,11 +15,11 @@ import (
 func newConfig(t *testing.T) Config {
 	t.Helper()
 	cfg := Config{
-		Dir:     t.TempDir(),
-		Cluster: "c",
-		ID:      "m",
-		Log:     WAL,
-		Free:    MeasureSpace,
+		Dir:          t.TempDir(),
+		Cluster:      "c",
+		ID:           "m",
+		Log:          WAL,
+		MeasureSpace: MeasureSpace,
 	}
 	if err := Create(cfg.Dir, Metadata{Cluster: cfg.Cluster, ID: cfg.ID, Name: "m"}); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func entries(from, to uint64) []*raft.Log {
 func TestGuardFailsAfterFirstError(t *testing.T) {
 	cfg := newConfig(t)
 	var bad bool
-	cfg.Fault = func(string) error {
+	cfg.InjectFault = func(string) error {
 		if bad {
 			return syscall.EIO
 		}
@@ -92,9 +92,9 @@ func TestGuardFailsAfterFirstError(t *testing.T) {
 // Raft panics on some errors. The guard ends raft's goroutine instead.
 func TestGuardEndsRaftsGoroutine(t *testing.T) {
 	cfg := newConfig(t)
-	cfg.Fault = func(string) error { return syscall.EIO }
+	cfg.InjectFault = func(string) error { return syscall.EIO }
 	quiet := cfg
-	quiet.Fault = nil
+	quiet.InjectFault = nil
 
 	d, err := Open(quiet, hclog.NewNullLogger())
 	if err != nil {
@@ -102,7 +102,7 @@ func TestGuardEndsRaftsGoroutine(t *testing.T) {
 	}
 	defer d.Close()
 
-	d.injectFault = cfg.Fault
+	d.injectFault = cfg.InjectFault
 	d.running.Store(true)
 	ended := make(chan bool)
 	returned := false
@@ -122,7 +122,7 @@ func TestGuardEndsRaftsGoroutine(t *testing.T) {
 func TestGuardKeepsTheReserve(t *testing.T) {
 	cfg := newConfig(t)
 	cfg.Reserve = 1000
-	cfg.Free = func(string) (Space, error) { return Space{Free: 999}, nil }
+	cfg.MeasureSpace = func(string) (Space, error) { return Space{Free: 999}, nil }
 	d := openTestStore(t, cfg)
 	if err := d.StoreLogs(entries(1, 1)); fsm.CodeOf(err) != fsm.NoRoom {
 		t.Errorf("a command: %v", err)

@@ -11,10 +11,10 @@ import (
 // Intercept answers those messages from the leader that raft must not handle, and reports
 // whether it did.
 //
-//   - Entries that this member refuses. Raft would first delete the entries that these are to
+//   - Entries that this member refuses. Raft would first delete the entries that they would
 //     replace.
 //   - Snapshots that end with an entry of the log here, or are no newer than the newest
-//     snapshot here. Raft would delete the entries after them, and continue as if it still existed.
+//     snapshot here. Raft would delete the entries after them, and continue as if they still existed.
 func (s *Store) Intercept(rpc raft.RPC) bool {
 	switch sent := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:

@@ -39,12 +39,12 @@ func OpenSurvivor(dir string, log hclog.Logger) (*Survivor, error) {
 	}
 
 	store, err := Open(Config{
-		Dir:     dir,
-		Cluster: m.Cluster,
-		ID:      m.ID,
-		Log:     m.Log,
-		Reserve: DefaultReserve,
-		Free:    MeasureSpace,
+		Dir:          dir,
+		Cluster:      m.Cluster,
+		ID:           m.ID,
+		Log:          m.Log,
+		Reserve:      DefaultReserve,
+		MeasureSpace: MeasureSpace,
 	}, log)
 	if err != nil {
 		return nil, err

@@ -18,9 +18,9 @@ const (
 	spaceCheckBytes  = 4 << 20 // the free space is checked each time after writing so many bytes
 )
 
-// snapStore is a [raft.FileSnapshotStore] that refuses snapshots for which the disk has no room,
+// snapshotStore is a [raft.FileSnapshotStore] that refuses snapshots for which the disk has no room,
 // and deletes incomplete ones.
-type snapStore struct {
+type snapshotStore struct {
 	*raft.FileSnapshotStore
 	guard *guard
 	dir   string
@@ -34,8 +34,8 @@ type snapStore struct {
 
 // openSnapshots opens the snapshots in a data directory. It first deletes incomplete ones of an
 // earlier process.
-func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
-	s := &snapStore{
+func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapshotStore, error) {
+	s := &snapshotStore{
 		guard:   g,
 		dir:     filepath.Join(dir, snapshotDir),
 		writing: map[string]bool{},
@@ -64,7 +64,7 @@ func openSnapshots(dir string, g *guard, log hclog.Logger) (*snapStore, error) {
 
 // Create implements [raft.SnapshotStore]. Snapshots may use most of the reserve, since a new
 // snapshot lets raft delete old entries of the log.
-func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, at uint64,
+func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration, at uint64,
 	trans raft.Transport) (raft.SnapshotSink, error) {
 	var size int64 // an estimate: the size of the last one
 	all, err := s.List()
@@ -84,7 +84,7 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	}
 
 	s.writing[sink.ID()] = true
-	return &snapSink{
+	return &snapshotSink{
 		SnapshotSink: sink,
 		store:        s,
 		index:        index,
@@ -93,7 +93,7 @@ func (s *snapStore) Create(version raft.SnapshotVersion, index, term uint64, mem
 	}, nil
 }
 
-func (s *snapStore) checkSpace(bytes int64) error {
+func (s *snapshotStore) checkSpace(bytes int64) error {
 	if err := s.guard.checkSpaceFor(bytes, s.guard.reserve/snapshotReserveDivisor); err != nil {
 		return fmt.Errorf("no room for a snapshot of %d MiB: %w", bytes>>20, err)
 	}
@@ -101,7 +101,7 @@ func (s *snapStore) checkSpace(bytes int64) error {
 }
 
 // deleteIncomplete deletes incomplete snapshots that are not being written.
-func (s *snapStore) deleteIncomplete() error {
+func (s *snapshotStore) deleteIncomplete() error {
 	all, err := filepath.Glob(filepath.Join(s.dir, "*"+incompleteSuffix))
 	if err != nil {
 		return err
@@ -117,18 +117,18 @@ func (s *snapStore) deleteIncomplete() error {
 	return errors.Join(errs...)
 }
 
-// finish must be called when a snapshot is finished or cancelled. It deletes incomplete ones.
-func (s *snapStore) finish(id string) error {
+// finish deletes incomplete snapshots. Call it when a snapshot is completed or cancelled.
+func (s *snapshotStore) finish(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.writing, id)
 	return s.deleteIncomplete()
 }
 
-// snapSink is a snapshot that is being written.
-type snapSink struct {
+// snapshotSink is a snapshot that is being written.
+type snapshotSink struct {
 	raft.SnapshotSink
-	store          *snapStore
+	store          *snapshotStore
 	index          uint64
 	uncheckedBytes int   // since the free space was checked
 	size           int64 // total size
@@ -138,7 +138,7 @@ type snapSink struct {
 }
 
 // Write implements [io.Writer].
-func (s *snapSink) Write(b []byte) (int, error) {
+func (s *snapshotSink) Write(b []byte) (int, error) {
 	s.size += int64(len(b))
 	if s.uncheckedBytes += len(b); s.uncheckedBytes >= spaceCheckBytes {
 		s.uncheckedBytes = 0
@@ -152,7 +152,7 @@ func (s *snapSink) Write(b []byte) (int, error) {
 
 // Close implements [io.Closer]. It completes the snapshot. The state machine calls it, and raft
 // calls it again.
-func (s *snapSink) Close() error {
+func (s *snapshotSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if err == nil && !s.growthSubtracted {
 		s.growthSubtracted = true
@@ -166,7 +166,7 @@ func (s *snapSink) Close() error {
 
 // Cancel implements [raft.SnapshotSink]. The method of raft's own sink deletes nothing while the
 // disk is full.
-func (s *snapSink) Cancel() error {
+func (s *snapshotSink) Cancel() error {
 	return errors.Join(s.SnapshotSink.Cancel(), s.store.finish(s.ID()))
 }
 

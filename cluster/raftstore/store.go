@@ -46,10 +46,10 @@ type Config struct {
 	Log     string // [WAL] or [Bolt]
 	Reserve int64  // bytes to keep free; with less free space, changes are refused
 
-	Free func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
-	// Fault lets tests inject errors. If it is not nil, it is called before each access, and its
+	MeasureSpace func(dir string) (Space, error) // measures the file system; usually [MeasureSpace]
+	// InjectFault lets tests inject errors. If it is not nil, it is called before each access, and its
 	// error fails the access.
-	Fault func(op string) error
+	InjectFault func(op string) error
 }
 
 // Store contains the files that raft uses. It implements [raft.StableStore] for term and vote, and
@@ -57,7 +57,7 @@ type Config struct {
 type Store struct {
 	*guard
 	cache            *logCache
-	snaps            *snapStore
+	snaps            *snapshotStore
 	format           int    // of the directory, as last read; see [Store.RaiseFormat]
 	lastMissingIndex uint64 // see [lastGap]
 	closers          []io.Closer

@@ -206,7 +206,7 @@ func TestEntriesWithoutChecksum(t *testing.T) {
 func TestReplacingNeedsNoRoom(t *testing.T) {
 	eachStore(t, func(t *testing.T, cfg Config) {
 		space := Space{Free: 1 << 40}
-		cfg.Reserve, cfg.Free = 256<<20, func(string) (Space, error) { return space, nil }
+		cfg.Reserve, cfg.MeasureSpace = 256<<20, func(string) (Space, error) { return space, nil }
 		d := openTestStore(t, cfg)
 		measure := func(s Space) {
 			space = s
@@ -241,7 +241,7 @@ func TestReplacingNeedsNoRoom(t *testing.T) {
 func TestSnapshotsLeaveRoom(t *testing.T) {
 	cfg := newConfig(t)
 	free := int64(1 << 40)
-	cfg.Reserve, cfg.Free = 256<<20, func(string) (Space, error) { return Space{Free: free}, nil }
+	cfg.Reserve, cfg.MeasureSpace = 256<<20, func(string) (Space, error) { return Space{Free: free}, nil }
 	stale := filepath.Join(cfg.Dir, snapshotDir, "1-5-17000000"+incompleteSuffix)
 	if err := os.MkdirAll(stale, 0o700); err != nil {
 		t.Fatal(err)

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Followers combines concurrent requests for the term of a follower, so that a slow manager gets
-// only one at a time.
+// Followers combines concurrent requests for the raft term of a follower, so that a slow manager
+// gets only one at a time.
 type Followers struct {
 	fetchTerm func(id string) (term uint64, err error)
 

@@ -15,7 +15,7 @@ type Verifications struct {
 	mu     sync.Mutex
 	count  int
 	closed bool
-	idle   chan struct{} // closed when no calls are left after close
+	idle   chan struct{} // closed when no calls are left after Close
 }
 
 // NewVerifications returns a counter without calls.

@@ -37,7 +37,7 @@ func (r *FSM) ApplyBatch(records []*raft.Log) []any {
 		known++
 	}
 
-	answers := make([]any, known, len(records)) // nobody waits for these
+	answers := make([]any, known, len(records)) // nobody waits for the results of replayed entries
 	if known == len(records) {
 		return answers
 	}

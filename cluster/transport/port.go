@@ -61,8 +61,8 @@ type Port struct {
 	log             hclog.Logger
 	listeners       map[string]*protocolListener
 
-	// mu guards conns, handshakes, and the peer, cert and alpn of each connection. Sweep calls the
-	// functions of cfg while it holds the lock, so they must not call the port.
+	// mu guards conns, handshakes, and the peer, cert and alpn of each connection. CloseDisallowed
+	// calls the functions of cfg while it holds the lock, so they must not call the port.
 	mu         sync.Mutex
 	conns      map[*trackedConn]struct{}
 	handshakes map[string]int // handshakes in progress by address; "" counts all of them
@@ -105,7 +105,7 @@ func (p *Port) Serve() error {
 		if slices.Contains(hello.SupportedProtos, ALPNRenew) {
 			return renewal, nil
 		}
-		return nil, nil // the config above
+		return nil, nil // nil keeps the configuration above
 	}
 
 	retry := backoff.New(5*time.Millisecond, time.Second)

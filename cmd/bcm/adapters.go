@@ -119,7 +119,8 @@ func tunnelDialer(identity *pki.Holder) func(ctx context.Context, manager fsm.Pe
 // entranceRetryInterval is the time until the next attempt to open a port that could not be opened.
 const entranceRetryInterval = 10 * time.Second
 
-// entranceConfig configures how the proxy opens ports for servers: on the API's address.
+// entranceConfig configures the ports on which the proxy accepts the clients of SEP sesam servers.
+// They listen on the same host as the API.
 func (m *manager) entranceConfig() proxy.EntranceConfig {
 	host := endpoint.Host(m.endpoints.API.Listen)
 	return proxy.EntranceConfig{

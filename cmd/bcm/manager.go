@@ -166,7 +166,7 @@ func (m *manager) run(ctx context.Context) error {
 	select {
 	case <-serving.Done():
 	case err = <-raftDone:
-		raftDone <- nil // for the receive below
+		raftDone <- nil // the code below receives from raftDone again
 		if err == nil {
 			err = errors.New("the raft node stopped")
 		}
@@ -268,7 +268,7 @@ func (m *manager) finishStartup(ctx context.Context) error {
 		"gossip", m.endpoints.Gossip.Advertise)
 	service.Ready(m.log)
 
-	if err := m.saveCA(ctx); err != nil { // in this order, because both write the secrets file
+	if err := m.saveCA(ctx); err != nil { // before syncGossipKeys, which also writes the secrets file
 		return err
 	}
 

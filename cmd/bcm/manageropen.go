@@ -99,7 +99,7 @@ func (m *manager) clusterConfig(member raftstore.Metadata) cluster.Config {
 // and replace the standard plans of the same name.
 func (m *manager) leaderPlans(signing map[string]cluster.Plan) map[string]cluster.Plan {
 	plans := maps.Clone(signing)
-	for name, standard := range plan.AllWithMaxPause(m.cfg.RetryWithin) {
+	for name, standard := range plan.AllWithMaxPause(m.cfg.MaxRetryPause) {
 		if plans[name] == nil {
 			plans[name] = standard
 		}

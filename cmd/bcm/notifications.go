@@ -29,7 +29,7 @@ func (m *manager) newNotifier() *notify.Notifier {
 		Cluster:    lazyCluster{m},
 		Alerts:     func(v *fsm.View) ([]notify.Alert, error) { return notificationapi.CurrentAlerts(m.api, v) },
 		Protection: func(v *fsm.View) (notify.Protection, error) { return taskapi.Protection(m.api, v) },
-		Open:       func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
+		Unseal:     func(sealed []byte, place string) (string, error) { return m.api.Open(sealed, place) },
 		NewID:      pki.NewID,
 		Send:       notify.Send,
 		Log:        m.log.Named("notify"),

@@ -19,7 +19,7 @@ import (
 	"bcm/kit"
 )
 
-// kitContents returns the contents of a recovery kit, without the state and the proof.
+// kitContents returns the contents of a recovery kit, except the state and [kit.Contents.Proof].
 func (m *manager) kitContents(v *fsm.View) (kit.Contents, error) {
 	c := kit.Contents{
 		Cluster:   string(v.Setting(fsm.ClusterID)),

@@ -56,8 +56,8 @@ type part struct {
 	run  func(b *bench, ctx context.Context) error
 }
 
-// parts returns all parts, which run one after the other. The part restart leaves many objects
-// in the shared grid; parts with simulated nodes start their own grids.
+// parts returns all parts, which run one after the other. The part "restart" leaves many objects in
+// the shared grid; parts with simulated nodes start their own grids.
 func parts() []part {
 	return []part{
 		{"tables", (*bench).measureTables},

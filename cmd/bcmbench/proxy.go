@@ -24,7 +24,7 @@ import (
 	"bcm/pki"
 )
 
-// proxyTarget is a reverse proxy for the origin.
+// proxyTarget is a reverse proxy under test, in front of the benchmark's origin server.
 type proxyTarget struct {
 	name, host, prefix string
 	tlsConfig          *tls.Config

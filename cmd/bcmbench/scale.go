@@ -17,7 +17,7 @@ import (
 const (
 	scaleSpeed     = 1 << 20
 	scaleSize      = 40 << 20
-	backupsPerNode = 3 // backups per node
+	backupsPerNode = 3
 )
 
 // measureScale runs the same work per node on grids of growing size and compares the throughput

@@ -21,8 +21,8 @@ const syncTimeout = 5 * time.Minute
 // groupSize is the number of users per group in the test of a new server.
 const groupSize = 5
 
-// measureServers measures how fast changes of the cluster reach its servers, with a latency of
-// 20 ms, and checks that they all arrive despite faults.
+// measureServers measures how fast changes of the cluster reach its SEP sesam servers, with a
+// latency of 20 ms, and checks that they all arrive despite faults.
 func (b *bench) measureServers(ctx context.Context) (err error) {
 	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{Managers: 3, Servers: b.servers})
 	if err != nil {
@@ -68,7 +68,7 @@ type syncTest struct {
 	users map[string]string // expected users and their group
 }
 
-// manage makes the cluster manage servers and waits until they are synchronised.
+// manage makes the cluster manage SEP sesam servers and waits until they are synchronised.
 func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) error {
 	for _, server := range servers {
 		// a new server becomes known after a moment

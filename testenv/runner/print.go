@@ -70,7 +70,7 @@ func (r *report) printSummary() {
 		}
 	}
 
-	if r.long > 0 && !testenv.All() { // the race detector leaves them out, too
+	if r.long > 0 && !testenv.All() { // in make test-all, only suites with the race detector skip them
 		fmt.Fprintln(r.out, "Long tests left for make test-all:", r.long)
 	}
 

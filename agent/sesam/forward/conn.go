@@ -67,7 +67,7 @@ func (w *directConn) roundTrip(req *http.Request, timeout time.Duration) (*http.
 	if err != nil {
 		return nil, err
 	}
-	// some servers send this before they close an idle connection
+	// Some servers send this response before they close an idle connection.
 	if resp.StatusCode == http.StatusRequestTimeout && !w.idleSince.IsZero() {
 		return nil, fmt.Errorf("%w: it closed an idle connection", errNoResponse)
 	}
@@ -112,7 +112,7 @@ func (w *directConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write is called by the buffered writer, for a large header before all of it has been written.
+// Write is called by the buffered writer. A large header takes several calls.
 func (w *directConn) Write(p []byte) (int, error) {
 	n, err := w.Conn.Write(p)
 	if err != nil {

@@ -36,7 +36,7 @@ type poolKey struct {
 
 // Limits for forwarded requests.
 const (
-	responseTimeout = time.Minute // until the response starts
+	responseTimeout = time.Minute // longest wait for the start of a response
 	maxIdle         = 256         // idle connections per server
 	maxBuffered     = 1 << 20     // size of a request body that is buffered so that it can be repeated
 )

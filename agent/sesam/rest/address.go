@@ -8,7 +8,7 @@ import (
 	"bcm/fsm"
 )
 
-// HostPort returns the host and port of a server.
+// HostPort returns the address of a server as host:port.
 func HostPort(access fsm.ServerAccess) string { return strings.TrimPrefix(access.Address, "https://") }
 
 // SplitAddress returns the host and port of an address; the default port is 443.

@@ -22,7 +22,7 @@ import (
 const (
 	pathV1        = "/sep/api/"
 	PathV2        = "/sep/api/v2/"
-	PathExtension = "/bcm-ext/v1/" // of an optional add-on of the server
+	PathExtension = "/bcm-ext/v1/" // prefix of an optional add-on's API
 
 	SessionHeader = "X-SEP-Session"
 )

@@ -16,7 +16,7 @@ var (
 	ErrFingerprint = errors.New("the server presents another certificate than the trusted one")
 	// ErrLogin means that the server refuses the account's login.
 	ErrLogin = errors.New("the server refuses the account's login")
-	// ErrDenied means that the account has no permission for this.
+	// ErrDenied means that the account has no permission for the request.
 	ErrDenied = errors.New("the account has no permission for this on the server")
 	// ErrProtocol means that the response isn't that of a SEP sesam server.
 	ErrProtocol = errors.New("the response is not that of a SEP sesam server")

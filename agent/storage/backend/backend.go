@@ -8,9 +8,9 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// Backend stores blobs in namespaces. [storage.Server] and [storage.Role] need nothing else of it.
-// [disk.Store], which uses a directory, is the first implementation; storagetest.TestBackend tests
-// any.
+// Backend stores blobs in namespaces. [storage.Server] and [storage.Role] reach blobs only through
+// this interface. [disk.Store] implements it with a directory; storagetest.TestBackend tests any
+// implementation.
 //
 // A blob that Put has accepted is durable. It is visible as a whole or not at all, and never
 // changes, except for [Upload.Replace]. Errors wrap those of package blob. All methods are safe
@@ -30,8 +30,8 @@ type Backend interface {
 	Stored(ns string) NamespaceUsage
 	// Lost returns the sorted names of blobs that should exist but can't be read.
 	Lost(ns string) []string
-	// GiveUp makes the backend no longer expect the given lost blobs. It skips those whose files
-	// were restored, and returns how many it gave up.
+	// GiveUp accepts the loss of the named blobs, so that Lost no longer lists them. A blob whose
+	// file was restored is served again instead. GiveUp returns the number of blobs given up.
 	GiveUp(ctx context.Context, ns string, names []string, t Throttle) (int64, error)
 	// Scrub reads all blobs of a namespace and compares them with their checksums. Damaged and
 	// missing ones count as lost afterwards. An interrupted scrub continues where it stopped
@@ -58,7 +58,7 @@ type Upload struct {
 
 // ScrubReport is the result of a scrub so far.
 type ScrubReport struct {
-	Blobs    int64    `json:"blobs"` // read
+	Blobs    int64    `json:"blobs"` // blobs read so far
 	Bytes    int64    `json:"bytes"`
 	Damaged  int64    `json:"found"`   // damaged or missing blobs
 	Strays   int64    `json:"strays"`  // files that aren't blobs

@@ -11,8 +11,8 @@ type Purger interface {
 	// Stored returns the space that a namespace uses.
 	Stored(ns string) NamespaceUsage
 
-	// Reports returns the figures of the repositories that wanted selects. wanted must not call
-	// the backend.
+	// Reports returns the usage reports of the repositories that wanted selects. wanted must not
+	// call the backend.
 	Reports(wanted func(usage.Report) bool) []usage.Report
 
 	// StartCountdown records the release of a namespace, unless it is known already. A new blob

@@ -132,7 +132,7 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 		return 0, fmt.Errorf("read blob %s: %w: offset %d", name, ErrRange, offset)
 	}
 
-	if length == 0 { // a Range header can't express this
+	if length == 0 { // a Range header can't express an empty range
 		info, err := c.Stat(ctx, name)
 		if err == nil && offset > info.Size {
 			err = fmt.Errorf("read blob %s: %w: offset %d", name, ErrRange, offset)

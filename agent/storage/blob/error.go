@@ -14,9 +14,9 @@ var (
 	ErrExists = errors.New("blob exists")
 	// ErrRange means that the blob is shorter than the requested range.
 	ErrRange = errors.New("range outside of the blob")
-	// ErrForbidden means that this node has no right to do that. It is final.
+	// ErrForbidden means that this node has no right to make the request. Retrying doesn't help.
 	ErrForbidden = errors.New("storage refused: access denied")
-	// ErrNoRoom means that the namespace's quota or the storage's disk is full. It is final.
+	// ErrNoRoom means that the namespace's quota or the storage's disk is full. Retrying doesn't help.
 	ErrNoRoom = errors.New("storage refused: no space left")
 	// ErrQuota comes with ErrNoRoom if the limit is the quota.
 	ErrQuota = errors.New("the data does not fit into the quota of the repository; raise the quota")
@@ -27,7 +27,7 @@ var (
 	// ErrUnavailable means that the storage didn't serve the request within the client's time
 	// limit.
 	ErrUnavailable = errors.New("storage unavailable")
-	// ErrInvalid means that the storage doesn't accept the request. It is final.
+	// ErrInvalid means that the storage doesn't accept the request. Retrying doesn't help.
 	ErrInvalid = errors.New("storage refused: invalid request")
 )
 

@@ -16,7 +16,7 @@ func WithPacer(ctx context.Context, p Pacer) context.Context {
 	return context.WithValue(ctx, pacerKey{}, p)
 }
 
-// paced returns the content limited by the context's pacer, if there is one.
+// paced limits the read rate of content with the context's pacer, if there is one.
 func paced(ctx context.Context, content io.ReadCloser) io.ReadCloser {
 	if p, ok := ctx.Value(pacerKey{}).(Pacer); ok {
 		return &pacedReader{content, ctx, p}

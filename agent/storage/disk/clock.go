@@ -22,8 +22,8 @@ const (
 	// maxTrustedDowntime is how long a store may have been closed before its time is no longer
 	// trusted. An open store records the time every hour.
 	maxTrustedDowntime = 2 * sampleEvery
-	// maxPeriods is how many earlier periods are kept: those of a storage that was off every night
-	// for a year.
+	// maxPeriods is how many periods between jumps of the clock are kept: enough for a storage that
+	// is switched off every night for a year.
 	maxPeriods = 366
 )
 
@@ -39,8 +39,8 @@ type clock struct {
 	mu               sync.Mutex
 	began            time.Time // estimated time at which elapsed returned 0
 	lastJump         int64     // time of the last jump; 0 if there was none
-	latestBeforeJump int64     // latest time used before it
-	earlier          []period  // the periods before it, oldest first
+	latestBeforeJump int64     // latest time used before the last jump
+	earlier          []period  // the periods before the last jump, oldest first
 }
 
 // period is a time without a jump, by the clock as it was then. All times are in nanoseconds
@@ -49,8 +49,8 @@ type period struct{ from, to int64 }
 
 // hostClock is the source of a store's time.
 type hostClock struct {
-	began   time.Time            // what now returned when elapsed was 0
-	now     func() time.Time     // may be changed at any time
+	began   time.Time            // the host's time when elapsed was 0
+	now     func() time.Time     // the wall clock, which may jump at any time
 	elapsed func() time.Duration // independent of changes to the clock
 }
 
@@ -179,7 +179,7 @@ func (c *clock) age(now time.Time, at int64) time.Duration {
 
 	age := end - c.lastJump
 	for _, p := range slices.Backward(c.earlier) {
-		if at >= p.from { // it may be later than p.to, as a crashed process didn't record its end
+		if at >= p.from { // the time may be later than p.to, as a crashed process didn't record its end
 			return time.Duration(age + max(0, p.to-at))
 		}
 		age += p.to - p.from

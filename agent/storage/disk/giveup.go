@@ -42,7 +42,8 @@ func (s *Store) forgetLost(ns, name string) error {
 }
 
 // GiveUp implements [backend.Backend]. It first checks whether the files of the blobs were
-// restored. If too many can't be read, it stops like a scrub: they may be intact on a failing disk.
+// restored. After too many read errors it stops, as a scrub does: the disk may be failing while the
+// files are intact.
 func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend.Throttle) (n int64, err error) {
 	sc := &scrubRun{store: s, ns: ns, throttle: t}
 	for _, name := range names {
@@ -62,7 +63,7 @@ func (s *Store) GiveUp(ctx context.Context, ns string, names []string, t backend
 	return n, nil
 }
 
-// giveUp gives up a lost blob. It returns false if the blob is back.
+// giveUp accepts the loss of a blob. It returns false if the blob is stored again.
 func (s *Store) giveUp(ns, name string) (bool, error) {
 	lock := s.commitLock(ns, name)
 	lock.Lock()

@@ -13,26 +13,27 @@ import (
 	"bcm/agent"
 )
 
-// Mark is a high-water mark: a timestamp on disk that tells how recent a store's content is. Each
-// mark is later than all before, and is on disk before it is reported. If a directory has an older
-// mark than was reported, it was restored from an older image or is another directory.
+// Mark has the timestamps with which the cluster detects that a store has lost recent uploads. The
+// store keeps one timestamp, its high-water mark, in a file. The timestamp only increases, and is
+// written before the cluster is told. If the file has an older timestamp than the cluster knows,
+// the directory was restored from an older image or replaced.
 type Mark struct {
-	BeforeOpen time.Time // read when the store was opened; zero if there was none
-	AtOpen     time.Time // written when the store was opened
-	Latest     time.Time // written after the latest upload at the time of the call to Mark
+	BeforeOpen time.Time // found in the file when the store was opened; zero without a file
+	AtOpen     time.Time // written to the file when the store was opened
+	Latest     time.Time // now in the file; written after the uploads that [Store.Mark] has counted
 }
 
-// markState holds the current mark of a store.
+// markState holds a store's timestamps and decides when the next one is due.
 type markState struct {
 	mu            sync.Mutex
 	mark          Mark
-	uploadsAtMark uint64 // number of uploads at the last mark
-	needsAnother  bool   // another mark is needed: the last upload may have overlapped with this one
+	uploadsAtMark uint64 // number of uploads when the file was last written
+	needsAnother  bool   // an upload may have overlapped with that write, so another one is due
 }
 
 func (s *Store) markPath() string { return filepath.Join(s.dir, "mark") }
 
-// loadMark reads the directory's mark and writes the next one.
+// loadMark reads the timestamp in the mark file and replaces it with a later one.
 func (s *Store) loadMark() error {
 	data, err := os.ReadFile(s.markPath())
 	if ignoreMissing(err) != nil {
@@ -54,7 +55,8 @@ func (s *Store) loadMark() error {
 	return err
 }
 
-// nextMark writes a new mark. The caller holds s.markState.mu, except at start.
+// nextMark writes a later timestamp to the mark file and returns it. The caller holds
+// s.markState.mu, except at start.
 func (s *Store) nextMark() (time.Time, error) {
 	next := s.now()
 	if last := s.markState.mark.Latest; !next.After(last) {
@@ -68,8 +70,8 @@ func (s *Store) nextMark() (time.Time, error) {
 	return next, nil
 }
 
-// Mark returns the store's mark. It writes a new one if there were uploads since the last, and
-// once more on the next call.
+// Mark returns the store's timestamps. If blobs were uploaded since the previous call, it first
+// writes a later timestamp. The following call writes another, to cover overlapping uploads.
 func (s *Store) Mark() (Mark, error) {
 	s.markState.mu.Lock()
 	defer s.markState.mu.Unlock()
@@ -85,7 +87,7 @@ func (s *Store) Mark() (Mark, error) {
 	return s.markState.mark, err
 }
 
-// closeMark writes the final mark of the store.
+// closeMark writes a last timestamp to the mark file when the store is closed.
 func (s *Store) closeMark() error {
 	s.markState.mu.Lock()
 	defer s.markState.mu.Unlock()

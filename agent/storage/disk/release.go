@@ -21,7 +21,7 @@ var errNotDue = errors.New("the namespace is not due for deletion")
 type release struct {
 	Epoch  uint64 `json:"epoch"`
 	Index  uint64 `json:"index"`
-	At     int64  `json:"at"`     // when the store learnt of it
+	At     int64  `json:"at"`     // when the store learnt of the release
 	Newest int64  `json:"newest"` // when the youngest blob was stored
 }
 
@@ -68,7 +68,7 @@ func (s *Store) releaseOf(ns string) *release {
 
 // lockAllCommits takes all commit locks, so that no blob appears or disappears until the returned
 // function is called.
-func (s *Store) lockAllCommits() (thaw func()) {
+func (s *Store) lockAllCommits() (unlock func()) {
 	for i := range s.commitLocks {
 		s.commitLocks[i].Lock()
 	}
@@ -91,8 +91,8 @@ func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
 		return nil
 	}
 
-	thaw := s.lockAllCommits()
-	defer thaw()
+	unlock := s.lockAllCommits()
+	defer unlock()
 
 	r = &release{
 		Epoch: fence.Epoch,
@@ -190,15 +190,15 @@ func (s *Store) Purge(ns string) error {
 // detach takes all blobs of a namespace out of the store in one step. If a crash left some of them,
 // a repository that moves back could find indexes of data that is gone.
 func (s *Store) detach(ns string) error {
-	thaw := s.lockAllCommits()
-	defer thaw()
+	unlock := s.lockAllCommits()
+	defer unlock()
 
 	if !s.countdown(s.releaseOf(ns), s.now()).Due {
 		return errNotDue
 	}
 
-	// On a full disk, the ledger has no room for these lines until the blobs are gone. Then a
-	// restart counts them as lost, and the old copy shows up again for a user to release.
+	// On a full disk, the ledger has no room to record the deletions until the blobs are gone. Then
+	// a restart counts the blobs as lost, and the old copy shows up again for a user to release.
 	blobs, err := s.List(ns, "", time.Time{})
 	if err != nil {
 		return err

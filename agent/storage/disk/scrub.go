@@ -139,7 +139,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	f, err := os.Open(sc.store.path(sc.ns, name))
 	if err == nil {
 		why, err = sc.read(ctx, f)
-		defer func() { _ = f.Close() }() // only read
+		defer func() { _ = f.Close() }() // the file was only read
 	}
 
 	switch {

@@ -74,7 +74,7 @@ type namespace struct {
 	deletedBytes     int64                    // bytes of the deleted blobs that are still kept
 	reserved         int64                    // bytes of uploads in progress
 	damagedFiles     int                      // files that aren't complete blobs
-	release          *release                 // set once the cluster allows its deletion
+	release          *release                 // set once the cluster allows the deletion of the namespace
 	tombstone        fsm.Fence
 	lastQuotaRefusal usage.Refusal
 }

@@ -109,7 +109,7 @@ func (s *Store) loadSamples() error {
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // the file was only read
 
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		var point sample

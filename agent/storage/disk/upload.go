@@ -180,7 +180,8 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	if info, err := s.checkNameFree(o); err != nil {
 		return info, err
 	}
-	// Otherwise an early release would let a cluster delete new data without the waiting time.
+	// A new blob cancels the namespace's release. Otherwise an early release would let a cluster
+	// delete new data without the waiting time.
 	if err := s.dropRelease(o.Namespace); err != nil {
 		return blob.Info{}, err
 	}

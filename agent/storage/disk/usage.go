@@ -81,7 +81,7 @@ func (sp *namespace) usage(ns string) backend.NamespaceUsage {
 	}
 }
 
-// Reports returns the figures of the repositories that wanted selects. wanted must not call
+// Reports returns the usage reports of the repositories that wanted selects. wanted must not call
 // the store.
 func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 	now := s.now()

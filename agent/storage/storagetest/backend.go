@@ -24,13 +24,13 @@ type OpenBackend func(t *testing.T, clock func() time.Time) backend.Backend
 // TestBackend tests what [backend.Backend] promises.
 func TestBackend(t *testing.T, open OpenBackend) {
 	for name, test := range map[string]func(*backendEnv){
-		"blobs are stored whole or not at all": (*backendEnv).storesWhole,
-		"blobs never change":                   (*backendEnv).keepsContent,
-		"lists are sorted":                     (*backendEnv).sortsLists,
-		"young blobs can't be deleted":         (*backendEnv).keepsYoung,
-		"the past can be read":                 (*backendEnv).readsPast,
-		"quotas hold":                          (*backendEnv).enforcesQuota,
-		"a scrub finds nothing":                (*backendEnv).scrubFindsNothing,
+		"blobs are stored whole or not at all": (*backendEnv).testAtomicPut,
+		"blobs never change":                   (*backendEnv).testImmutableBlobs,
+		"lists are sorted":                     (*backendEnv).testSortedLists,
+		"young blobs can't be deleted":         (*backendEnv).testMinAge,
+		"the past can be read":                 (*backendEnv).testReadAsOf,
+		"quotas hold":                          (*backendEnv).testQuota,
+		"a scrub finds nothing":                (*backendEnv).testScrubOfIntactBlobs,
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &backendEnv{T: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
@@ -49,7 +49,7 @@ type backendEnv struct {
 
 const namespace = "r1"
 
-func offer(name, content string) (backend.Upload, io.Reader) {
+func newUpload(name, content string) (backend.Upload, io.Reader) {
 	return backend.Upload{
 		Namespace: namespace,
 		Name:      name,
@@ -60,7 +60,7 @@ func offer(name, content string) (backend.Upload, io.Reader) {
 
 func (b *backendEnv) put(name, content string) {
 	b.Helper()
-	if _, err := b.Put(offer(name, content)); err != nil {
+	if _, err := b.Put(newUpload(name, content)); err != nil {
 		b.Fatalf("put %s: %v", name, err)
 	}
 }
@@ -99,14 +99,14 @@ func (b *backendEnv) names(prefix string, asOf time.Time) (names []string) {
 	return names
 }
 
-func (b *backendEnv) storesWhole() {
+func (b *backendEnv) testAtomicPut() {
 	b.put("p1", "data")
 	b.put("p0", "")
 	if got := b.content("p1", time.Time{}); got != "data" {
 		b.Errorf("content %q", got)
 	}
 
-	o, _ := offer("p2", "data")
+	o, _ := newUpload("p2", "data")
 	if _, err := b.Put(o, bytes.NewReader([]byte("da"))); !errors.Is(err, io.ErrUnexpectedEOF) {
 		b.Errorf("a body that is too short: %v", err)
 	}
@@ -128,9 +128,9 @@ func (b *backendEnv) storesWhole() {
 	}
 }
 
-func (b *backendEnv) keepsContent() {
+func (b *backendEnv) testImmutableBlobs() {
 	b.put("p1", "first")
-	info, err := b.Put(offer("p1", "second"))
+	info, err := b.Put(newUpload("p1", "second"))
 	if !errors.Is(err, blob.ErrExists) || info.Sum != sha256.Sum256([]byte("first")) {
 		b.Errorf("storing it again: %v, %+v", err, info)
 	}
@@ -139,7 +139,7 @@ func (b *backendEnv) keepsContent() {
 	}
 
 	b.put("kopia.maintenance", "one")
-	o, body := offer("kopia.maintenance", "two")
+	o, body := newUpload("kopia.maintenance", "two")
 	o.Replace = true
 	_, err = b.Put(o, body)
 	if err != nil || b.content("kopia.maintenance", time.Time{}) != "two" {
@@ -147,7 +147,7 @@ func (b *backendEnv) keepsContent() {
 	}
 }
 
-func (b *backendEnv) sortsLists() {
+func (b *backendEnv) testSortedLists() {
 	for _, name := range []string{"q2", "p9", "p10", "q1"} {
 		b.put(name, name)
 	}
@@ -165,7 +165,7 @@ func (b *backendEnv) sortsLists() {
 	}
 }
 
-func (b *backendEnv) keepsYoung() {
+func (b *backendEnv) testMinAge() {
 	b.put("p1", "data")
 	b.put("s1", "session")
 	if err := b.Delete(namespace, "p1", false); !errors.Is(err, blob.ErrTooYoung) {
@@ -187,7 +187,7 @@ func (b *backendEnv) keepsYoung() {
 	}
 }
 
-func (b *backendEnv) readsPast() {
+func (b *backendEnv) testReadAsOf() {
 	b.put("p1", "old")
 	before := b.now.Add(time.Minute)
 	b.now = b.now.Add(2 * MinAge)
@@ -209,21 +209,21 @@ func (b *backendEnv) readsPast() {
 	}
 }
 
-func (b *backendEnv) enforcesQuota() {
-	o, body := offer("p1", "12345")
+func (b *backendEnv) testQuota() {
+	o, body := newUpload("p1", "12345")
 	o.Quota = 8
 	if _, err := b.Put(o, body); err != nil {
 		b.Fatal(err)
 	}
 
-	o, body = offer("p2", "12345")
+	o, body = newUpload("p2", "12345")
 	o.Quota = 8
 	if _, err := b.Put(o, body); !errors.Is(err, blob.ErrNoRoom) {
 		b.Errorf("beyond the quota: %v", err)
 	}
 }
 
-func (b *backendEnv) scrubFindsNothing() {
+func (b *backendEnv) testScrubOfIntactBlobs() {
 	b.put("p1", "data")
 	b.put("q1", "directory")
 	report, err := b.Scrub(context.Background(), namespace, "run", backend.Throttle{},

@@ -33,7 +33,7 @@ type Config struct {
 	LogJSON  bool   `yaml:"log_json"`
 
 	Join              []string `yaml:"join"`             // join tokens and addresses of managers, in any order
-	Seeds             []string `yaml:"seeds"`            // current addresses of managers, for when all have changed
+	Seeds             []string `yaml:"seeds"`            // current addresses of managers, needed if all have changed
 	BootstrapExpect   int      `yaml:"bootstrap_expect"` // number of managers planned for the new cluster
 	AdminPasswordFile string   `yaml:"admin_password_file"`
 
@@ -61,9 +61,9 @@ type Config struct {
 
 	Notifications Notifications `yaml:"notifications"`
 
-	Raft        Raft          `yaml:"raft"`
-	NodeTimeout time.Duration `yaml:"node_timeout"`
-	RetryWithin time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
+	Raft          Raft          `yaml:"raft"`
+	NodeTimeout   time.Duration `yaml:"node_timeout"`
+	MaxRetryPause time.Duration `yaml:"retry_within"` // longest pause after an interrupted run or a failed copy
 	// LateRenewal is how long after expiry a node may renew its certificate; 0 for no limit.
 	LateRenewal time.Duration `yaml:"late_renewal"`
 }
@@ -164,7 +164,7 @@ func Default() Config {
 			Reserve:     c.DiskReserve,
 		},
 		NodeTimeout:   c.NodeTimeout,
-		RetryWithin:   6 * time.Hour,
+		MaxRetryPause: 6 * time.Hour,
 		Notifications: Notifications(notify.DefaultTiming()),
 	}
 }

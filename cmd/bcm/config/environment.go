@@ -19,12 +19,12 @@ func (c *Config) readEnvironment(onKey func(key string)) error {
 		"notifications.check_every":  &c.Notifications.CheckEvery,
 		"notifications.delay":        &c.Notifications.Delay,
 		"notifications.interval":     &c.Notifications.Interval,
-		"notifications.retry_within": &c.Notifications.RetryWithin,
+		"notifications.retry_within": &c.Notifications.MaxRetryPause,
 		"raft.election":              &c.Raft.Election,
 		"raft.heartbeat":             &c.Raft.Heartbeat,
 		"raft.leader_lease":          &c.Raft.LeaderLease,
 		"raft.stable_for":            &c.Raft.StableFor,
-		"retry_within":               &c.RetryWithin,
+		"retry_within":               &c.MaxRetryPause,
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(fields)) {

@@ -8,10 +8,10 @@ import (
 
 // Notifications configures the timing of notifications. The leader's values apply.
 type Notifications struct {
-	Delay       time.Duration `yaml:"delay"`        // how long an alert must exist, or be gone, before a message
-	Interval    time.Duration `yaml:"interval"`     // between two messages about new alerts to one receiver
-	CheckEvery  time.Duration `yaml:"check_every"`  // between two checks of the alerts
-	RetryWithin time.Duration `yaml:"retry_within"` // longest pause after a failed delivery
+	Delay         time.Duration `yaml:"delay"`        // how long an alert must exist, or be gone, before a message
+	Interval      time.Duration `yaml:"interval"`     // between two messages about new alerts to one receiver
+	CheckEvery    time.Duration `yaml:"check_every"`  // between two checks of the alerts
+	MaxRetryPause time.Duration `yaml:"retry_within"` // longest pause after a failed delivery
 }
 
 // Limits of the pauses. Shorter ones keep the leader busy, longer ones hide problems.
@@ -26,7 +26,7 @@ func (n Notifications) validate() error {
 		checkRange("notifications.delay", n.Delay, 0, maxNotificationPause),
 		checkRange("notifications.interval", n.Interval, 0, maxNotificationPause),
 		checkRange("notifications.check_every", n.CheckEvery, minCheckEvery, maxCheckEvery),
-		checkRange("notifications.retry_within", n.RetryWithin, time.Second, time.Hour),
+		checkRange("notifications.retry_within", n.MaxRetryPause, time.Second, time.Hour),
 	)
 }
 

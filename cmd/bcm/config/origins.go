@@ -52,8 +52,8 @@ func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	return all, nil
 }
 
-// settingForFlag returns the setting that a flag changes. For other flags, the result is not a
-// setting.
+// settingForFlag returns the setting that a flag changes. For a flag without a setting, the result
+// matches no key.
 func settingForFlag(flag string) string {
 	switch flag {
 	case "label":

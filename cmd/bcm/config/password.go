@@ -63,7 +63,7 @@ func (c Config) WarnUnusedPassword(ctx context.Context, cluster Viewer, log hclo
 	}
 
 	if _, err := os.Stat(c.AdminPasswordFile); os.IsNotExist(err) {
-		return // deleted after the installation
+		return // the file was deleted after the installation
 	}
 
 	v := awaitUsers(ctx, cluster)

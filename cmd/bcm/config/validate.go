@@ -79,7 +79,7 @@ func (c *Config) validateServices() error {
 	if err := c.HTTPS.ACME.validate(); err != nil {
 		errs = append(errs, err)
 	}
-	if err := checkRange("retry_within", c.RetryWithin, 5*time.Second, 6*time.Hour); err != nil {
+	if err := checkRange("retry_within", c.MaxRetryPause, 5*time.Second, 6*time.Hour); err != nil {
 		errs = append(errs, err)
 	}
 	if err := c.Notifications.validate(); err != nil {

@@ -43,7 +43,7 @@ func decodeField(value *yaml.Node, to any) bool {
 	switch field := to.(type) {
 	case *time.Duration:
 		*field, err = usage.Duration(value.Value)
-	case *int64: // all of them are bytes
+	case *int64: // every setting of this type is a size in bytes
 		if value.Decode(field) != nil {
 			*field, err = usage.Size("", strings.TrimSuffix(value.Value, "/s"))
 		}

@@ -13,7 +13,7 @@ import (
 // journal writes to systemd's journal, which takes the priority of each line from its prefix.
 type journal struct {
 	io.Writer
-	priority int // of syslog
+	priority int // syslog priority
 }
 
 func (j journal) Write(text []byte) (int, error) {

@@ -33,8 +33,8 @@ type chaos struct {
 const (
 	tasksPerClient = 5
 	maxTasks       = 40
-	slotsPerTask   = 3  // at least, unless maxTasks is reached
-	slotsPerKill   = 10 // at most
+	slotsPerTask   = 3  // minimum, unless maxTasks is reached
+	slotsPerKill   = 10 // maximum
 	chaosSchedule  = "chaos"
 	chaosCron      = "@every 4s"
 	chaosRate      = 200_000         // bytes per second of a backup, so that kills hit running backups
@@ -50,8 +50,9 @@ type Options struct {
 	Slots int    // scheduled backups
 	Seed  uint64 // for the random kills
 
-	// Kills ends the kills early, when there were so many and one of each kind of member; 0 for
-	// no limit. On a busy machine, endless kills let hardly any backup finish.
+	// Kills is the number of kills after which no more members are killed, provided that each kind
+	// of member was killed once; 0 for no limit. On a busy machine, endless kills let hardly any
+	// backup finish.
 	Kills int
 }
 

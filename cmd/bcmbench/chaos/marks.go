@@ -12,7 +12,7 @@ import (
 	"bcm/fsm"
 )
 
-// chaosHook is the script that agents run before and after each backup of the part chaos.
+// chaosHook is the script that agents run before and after each backup of a chaos run.
 //
 //go:embed chaos.sh
 var chaosHook string

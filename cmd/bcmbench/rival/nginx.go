@@ -22,8 +22,8 @@ import (
 	"bcm/cmd/bcmbench/process"
 )
 
-// Nginx is a reverse proxy for the origin with persistent connections, configured for
-// performance.
+// Nginx is a reverse proxy for the benchmark's origin server, with persistent connections,
+// configured for performance.
 type Nginx struct {
 	Host      string
 	TLSConfig *tls.Config

@@ -13,7 +13,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// MaxBody is the maximum size of a request body. Assumption.
+// MaxBody is the maximum size of a request body. The real server's limit isn't known.
 const MaxBody = 8 << 20
 
 // ReadBody reads the body of a request, which must be UTF-8.

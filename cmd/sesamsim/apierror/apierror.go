@@ -129,7 +129,7 @@ func Duplicate(resource string, key any) error {
 	}
 }
 
-// InUse refuses the removal of an object that another one needs. Assumption.
+// InUse refuses the removal of an object that another one needs. Its key and status are assumptions.
 func InUse(resource string, key any, by string) error {
 	return &Error{
 		Status:  http.StatusConflict,

@@ -37,7 +37,7 @@ type Location struct {
 }
 
 // Start loads the first certificate. If it is unusable, Start logs that and uses a self-signed one,
-// so that the server runs and clients notice the change. Assumption.
+// so that the server runs and clients notice the change. Assumption: a real server does the same.
 func (p *Loader) Start() error {
 	c, err := p.find()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // The cluster mode isn't part of SEP sesam. It stands for an add-on on the customer's server
 // and is therefore outside of /sep/api.
 
-// settings are single values of the server.
+// settings returns the schema of the server's settings.
 func settings() *table.Schema {
 	return &table.Schema{
 		Name:   "settings",

@@ -51,7 +51,7 @@ type Schema struct {
 	Check func(t *Tx, before, r Row) error
 	// CheckPredefined validates a change of a predefined row; after is nil for a removal.
 	CheckPredefined func(before, after Row) error
-	// AfterCreate and Dropped update other tables after a creation or removal.
+	// AfterCreate and AfterRemove update other tables after a creation or removal.
 	AfterCreate func(t *Tx, r Row) error
 	AfterRemove func(t *Tx, r Row) error
 	// Show adds derived members to the response.

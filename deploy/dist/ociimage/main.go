@@ -63,7 +63,7 @@ func writeIndex(out, version string, programs []string) error {
 	}
 	return dir.AppendIndex(index, layout.WithAnnotations(map[string]string{
 		"org.opencontainers.image.ref.name": "latest",
-		"io.containerd.image.name":          "localhost/bcm:latest", // the name after it is loaded
+		"io.containerd.image.name":          "localhost/bcm:latest", // the image's name in containerd
 	}))
 }
 

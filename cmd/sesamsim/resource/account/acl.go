@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// acls are the access lists of objects. The object "-1" stands for all objects of an origin.
+// acls returns the schema of access lists. The object "-1" stands for all objects of an origin.
 // Only superusers may edit access lists.
 func acls() *table.Schema {
 	// Only the letter f is known, as the permission for everything.

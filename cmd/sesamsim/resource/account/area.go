@@ -15,7 +15,7 @@ type Users struct {
 	HasEndpoint      bool   // provide the calls for users
 }
 
-// Tables returns the tables of the area. Each comes before those that refer to it.
+// Tables returns the tables of this package. Each comes before the tables that refer to it.
 func Tables(u Users) []*table.Schema {
 	return []*table.Schema{
 		roles(), groups(), roleRelations(), u.schema(),
@@ -23,7 +23,7 @@ func Tables(u Users) []*table.Schema {
 	}
 }
 
-// Routes returns the endpoints of the area.
+// Routes returns the endpoints of this package.
 func Routes(db *table.DB, u Users, accounts *access.Accounts) []api.Route {
 	return slices.Concat(
 		api.StandardRoutes(db.Schema("acls"), access.Monitor, access.ManageAccess),

@@ -7,9 +7,9 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// credentials are what the server uses to access directories and stores. Secrets are accepted
-// but returned as null. If a client sends the null back, the secret is deleted, so that tests
-// detect such clients. Assumption.
+// credentials returns the schema of the credentials for directories and stores. Secrets are
+// accepted but returned as null. If a client sends the null back, the secret is deleted, so that
+// tests detect such clients. Assumption: a real server does the same.
 func credentials() *table.Schema {
 	return &table.Schema{
 		Name:   "credentials",

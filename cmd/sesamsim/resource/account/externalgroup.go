@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// externalGroups are directory groups that map to groups of the server.
+// externalGroups returns the schema of directory groups that map to groups of the server.
 func externalGroups() *table.Schema {
 	return &table.Schema{
 		Name:   "externalgroups",
@@ -47,7 +47,8 @@ func externalGroups() *table.Schema {
 	}
 }
 
-// externalGroupRelations are the mappings, which API version 1 shows as objects.
+// externalGroupRelations returns the schema of the mappings from external to own groups, which API
+// version 1 shows as objects.
 func externalGroupRelations() *table.Schema {
 	return &table.Schema{
 		Name:   "externalGroupRelations",

@@ -7,8 +7,8 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// groups contain users. The five groups 0 to 4 are predefined. Their roles are set at creation
-// and can't change.
+// groups returns the schema of user groups. The five groups 0 to 4 are predefined. Their roles are
+// set at creation and can't change.
 func groups() *table.Schema {
 	return &table.Schema{
 		Name:   "groups",

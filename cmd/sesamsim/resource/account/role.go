@@ -6,7 +6,8 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// roles are sets of permissions. The full list isn't documented; a profile can define it.
+// roles returns the schema of roles, which are sets of permissions. The full list isn't documented;
+// a profile can define it.
 func roles() *table.Schema {
 	return &table.Schema{
 		Name:   "roles",
@@ -17,8 +18,8 @@ func roles() *table.Schema {
 	}
 }
 
-// roleRelations assign roles to groups. They exist only in API version 1, where GET removes a
-// relation.
+// roleRelations returns the schema of the assignments of roles to groups. They exist only in API
+// version 1, where GET removes a relation.
 func roleRelations() *table.Schema {
 	return &table.Schema{
 		Name:   "roleRelations",

@@ -8,7 +8,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// Tables returns the tables of the area. Each comes before those that refer to it.
+// Tables returns the tables of this package. Each comes before the tables that refer to it.
 func Tables(results *Results) []*table.Schema {
 	return []*table.Schema{
 		locations(), clients(), schedules(), commands(), taskGroups(), tasks(),
@@ -16,7 +16,7 @@ func Tables(results *Results) []*table.Schema {
 	}
 }
 
-// Routes returns the endpoints of the area.
+// Routes returns the endpoints of this package.
 func Routes(db *table.DB, results *Results) []api.Route {
 	return slices.Concat(
 		api.StandardRoutes(db.Schema("clients"), access.View, access.Edit),

@@ -7,7 +7,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// clients are the machines that are backed up; 0 is the server itself.
+// clients returns the schema of the machines that are backed up; client 0 is the server itself.
 func clients() *table.Schema {
 	return &table.Schema{
 		Name:      "clients",

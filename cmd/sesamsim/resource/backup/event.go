@@ -17,7 +17,7 @@ func scheduleField() table.Field {
 	}
 }
 
-// backupEvents assign a schedule to a task or a group of tasks.
+// backupEvents returns the schema of the events that assign a schedule to a task or a group of tasks.
 func backupEvents() *table.Schema {
 	return &table.Schema{
 		Name: "backupevents",
@@ -92,8 +92,8 @@ func checkLevel(r table.Row) error {
 	return apierror.BadRequest("backupevents: fdiType has no value")
 }
 
-// commandEvents assign a schedule to a command. Answers have the command both as commandName and
-// as object.
+// commandEvents returns the schema of the events that assign a schedule to a command. Answers have
+// the command both as commandName and as object.
 func commandEvents() *table.Schema {
 	return &table.Schema{
 		Name: "commandevents",

@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// locations form a tree of places for clients; 0 is LOCAL.
+// locations returns the schema of the tree in which clients are arranged; location 0 is LOCAL.
 func locations() *table.Schema {
 	return &table.Schema{
 		Name:      "locations",

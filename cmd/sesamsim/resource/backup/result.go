@@ -335,7 +335,7 @@ func (s *Results) updateResult(c *api.Call, d *table.Schema) (any, error) {
 	return c.UpdateFrom(d, s.toAssumedNames(d.Unwrap(body)))
 }
 
-// migrationResults exist only in API version 1.
+// migrationResults returns the schema of the results of migrations, which exist only in API version 1.
 func migrationResults() *table.Schema {
 	return &table.Schema{
 		Name: "migrationResults",

@@ -4,7 +4,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// schedules define when tasks run. Times of day are in milliseconds.
+// schedules returns the schema of schedules, which define when tasks run. Times of day are in milliseconds.
 func schedules() *table.Schema {
 	fields := []table.Field{
 		{
@@ -72,7 +72,7 @@ func schedules() *table.Schema {
 	}
 }
 
-// commands are run by command events. A new server has none.
+// commands returns the schema of the commands that command events run. A new server has none.
 func commands() *table.Schema {
 	return &table.Schema{
 		Name: "commands",

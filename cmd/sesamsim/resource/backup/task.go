@@ -7,8 +7,8 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// tasks define what is backed up on a client. The client can be given as a name, an id or an
-// object, and is returned as an object.
+// tasks returns the schema of backup tasks, which define what is backed up on a client. The client
+// can be given as a name, an id or an object, and is returned as an object.
 func tasks() *table.Schema {
 	return &table.Schema{
 		Name:      "tasks",

@@ -9,9 +9,9 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// taskGroups are sets of tasks that run together. A task may name a group that nobody has
-// created; such an implied group lasts as long as it has tasks. Assumption: groups are changed
-// with the uniform calls.
+// taskGroups returns the schema of task groups, whose tasks run together. A task may name a group
+// that nobody has created; such an implied group lasts as long as it has tasks. Assumption: groups
+// are changed with the standard routes.
 func taskGroups() *table.Schema {
 	return &table.Schema{
 		Name:      "backupgroups",

@@ -8,12 +8,12 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// Tables returns the tables of the area. Each comes before those that refer to it.
+// Tables returns the tables of this package. Each comes before the tables that refer to it.
 func Tables() []*table.Schema {
 	return []*table.Schema{driveGroups(), drives(), dataStores(), mediaPools(), media()}
 }
 
-// Routes returns the endpoints of the area.
+// Routes returns the endpoints of this package.
 func Routes(db *table.DB) []api.Route {
 	return slices.Concat(
 		api.StandardRoutes(db.Schema("mediapools"), access.View, access.Edit),

@@ -10,7 +10,8 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// dataStores are disks for backups. Each one has a drive group ds-NAME with one drive.
+// dataStores returns the schema of data stores, which are disks for backups. Each one has a drive
+// group ds-NAME with one drive.
 func dataStores() *table.Schema {
 	return &table.Schema{
 		Name:      "datastores",

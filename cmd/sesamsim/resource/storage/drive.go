@@ -9,8 +9,8 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// driveGroups contain drives. The group of a data store can't be renamed, and is removed only
-// with the store.
+// driveGroups returns the schema of drive groups. The group of a data store can't be renamed, and
+// is removed only with the store.
 func driveGroups() *table.Schema {
 	return &table.Schema{
 		Name:   "drivegroups",
@@ -76,7 +76,7 @@ func driveGroupField(onRemove table.OnRemove) table.Field {
 	}
 }
 
-// drives write to media. Assumption: they are changed with the uniform calls.
+// drives returns the schema of drives. Assumption: they are changed with the standard routes.
 func drives() *table.Schema {
 	return &table.Schema{
 		Name:   "drives",

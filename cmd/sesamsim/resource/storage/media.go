@@ -9,7 +9,7 @@ import (
 	"bcm/cmd/sesamsim/table"
 )
 
-// mediaPools are sets of media that keep data for eol days.
+// mediaPools returns the schema of media pools. Their field eol is the retention in days.
 func mediaPools() *table.Schema {
 	return &table.Schema{
 		Name:      "mediapools",
@@ -40,7 +40,7 @@ func mediaPools() *table.Schema {
 	}
 }
 
-// media are tapes, or their equivalent in a data store.
+// media returns the schema of media: tapes, or their equivalent in a data store.
 func media() *table.Schema {
 	return &table.Schema{
 		Name:     "media",
