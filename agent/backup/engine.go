@@ -70,9 +70,20 @@ type Engine interface {
 	// restore continues where the last one stopped.
 	Restore(ctx context.Context, r Repo, id SnapshotID, path string, t Target, ev Events) (RestoreStats, error)
 
+	// RestorePart restores a part of a divided restore; the other arguments are those of the whole
+	// run. If this node doesn't see the same target as the run's own node, it writes nothing and
+	// returns [ErrOtherFiles]. Files that can't be restored are left to the run's own node.
+	RestorePart(
+		ctx context.Context, r Repo, id SnapshotID, path string, t Target, p Part, ev Events,
+	) (PartResult, error)
+
 	// Verify reads snapshots as a restore would, but always from the storage and never from a
 	// cache. It lists damage in the report and returns [ErrCorrupt].
 	Verify(ctx context.Context, r Repo, o VerifyOptions, ev Events) (VerifyReport, error)
+
+	// VerifyPart reads the data of a part of a divided verification; the options are those of the
+	// whole run. Damage is no error of the part: the run's own node confirms and reports it.
+	VerifyPart(ctx context.Context, r Repo, o VerifyOptions, p Part, ev Events) (PartResult, error)
 
 	// Forget deletes snapshots: those listed in ids and, unless keep is zero, those of each
 	// client and task that the retention doesn't keep. It returns the deleted ones. Snapshots
@@ -206,6 +217,8 @@ type VerifyOptions struct {
 	// Percent is the percentage of files whose data is read, chosen at random. For the others,
 	// Verify only checks that the storage has all their blobs.
 	Percent float64
+	// Division lets other nodes read a share of the data; nil doesn't.
+	Division *Division
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.
 	Warn func(Warning)
 }

@@ -31,6 +31,8 @@ type Target struct {
 	Confinement *Confinement
 	// DryRun reports what would change and writes nothing.
 	DryRun bool
+	// Division lets other nodes that see the target restore a share of the files; nil doesn't.
+	Division *Division
 	// Warn is called for each problem as it occurs, from any goroutine. It may be nil.
 	Warn func(Warning)
 }

@@ -10,6 +10,7 @@
 //   - filedata reads the data of files from packs
 //   - restore selects and downloads the files of a restore
 //   - target writes them to the disk
+//   - verify checks that snapshots can be restored
 //
 // All of them except attributes and target import the kopia library. Its version is pinned because
 // its API isn't stable.

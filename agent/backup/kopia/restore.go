@@ -2,6 +2,7 @@ package kopia
 
 import (
 	"context"
+	"errors"
 	"runtime"
 
 	"bcm/agent/backup"
@@ -58,6 +59,13 @@ func (e *Engine) restore(
 	})
 
 	return stats, err
+}
+
+// RestorePart restores a part of a divided restore.
+func (e *Engine) RestorePart(
+	context.Context, backup.Repo, backup.SnapshotID, string, backup.Target, backup.Part, backup.Events,
+) (backup.PartResult, error) {
+	return backup.PartResult{}, errors.ErrUnsupported
 }
 
 // workers returns how many files a restore or a verification reads at once.

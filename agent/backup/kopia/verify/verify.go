@@ -1,0 +1,336 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/filedata"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
+
+	"github.com/kopia/kopia/repo"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Request says what to verify.
+type Request struct {
+	Options backup.VerifyOptions
+	Workers int // number of files read at once
+	Meter   *backup.Meter
+}
+
+// Run verifies snapshots. If one is damaged, it returns the report and [backup.ErrCorrupt].
+func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.VerifyReport, error) {
+	snapshots, err := loadSnapshots(ctx, rep, req.Options.Snapshots)
+	if err != nil {
+		return backup.VerifyReport{}, err
+	}
+
+	if spans := divide(ctx, rep, req.Options, snapshots); len(spans) > 0 {
+		return runDivided(ctx, rep, req, snapshots, spans)
+	}
+
+	return newVerification(rep, req).verifyAll(ctx, snapshots, req.Options.Expected)
+}
+
+// verifyAll checks whole snapshots, and that the expected ones are among them.
+func (v *verification) verifyAll(
+	ctx context.Context,
+	snapshots []*snapshot.Manifest,
+	expected []backup.SnapshotID,
+) (report backup.VerifyReport, err error) {
+	if v.packs, err = kopiablob.ReadBlobMap(ctx, v.rep.BlobReader()); err != nil {
+		return report, err
+	}
+
+	roots := map[backup.SnapshotID]*tree.Entry{}
+	for _, m := range snapshots {
+		roots[backup.SnapshotID(m.ID)] = tree.Root(m)
+	}
+
+	v.meter.AddTotal(totalSize(snapshots))
+	gone := v.reportMissing(roots, expected)
+	err = v.run(ctx, func(ctx context.Context) {
+		for _, id := range slices.Sorted(maps.Keys(roots)) {
+			v.walk(ctx, verifyItem{entry: roots[id], path: string(id) + ":/"})
+		}
+	})
+
+	report = v.report(len(roots))
+	report.Damaged = append(v.damagedSnapshots(ctx, roots), gone...)
+
+	return report, err
+}
+
+// reportMissing reports and returns the expected snapshots that don't exist.
+func (v *verification) reportMissing(
+	roots map[backup.SnapshotID]*tree.Entry,
+	expected []backup.SnapshotID,
+) (gone []backup.SnapshotID) {
+	for _, id := range expected {
+		if roots[id] == nil {
+			v.meter.CountError()
+			v.problems.Add(string(id), "this snapshot is missing in the repository")
+			gone = append(gone, id)
+		}
+	}
+
+	return gone
+}
+
+// verification is a running verification.
+type verification struct {
+	rep     repo.DirectRepository
+	workers int
+	percent float64
+	packs   map[kopiablob.ID]kopiablob.Metadata // packs in the storage; nil in a part
+	meter   *backup.Meter
+	seen    map[object.ID]bool // used only by the goroutine that walks the directories
+	queue   chan verifyItem
+	content *filedata.Reader
+
+	knownDamage map[object.ID]error // found by the parts of a divided verification
+
+	checkedFiles, checkedBytes atomic.Int64
+	readFiles, readBytes       atomic.Int64
+	problems                   backup.WarningList
+
+	mu      sync.Mutex
+	damaged map[object.ID]error // damaged files and directories
+
+	intactDirs map[object.ID]bool // for each checked directory, whether everything in it is intact
+}
+
+// verifyItem is a file or directory to verify.
+type verifyItem struct {
+	entry *tree.Entry
+	path  string // for messages; it begins with the ID of the snapshot
+}
+
+func newVerification(rep repo.DirectRepository, req Request) *verification {
+	return &verification{
+		rep:        rep,
+		percent:    req.Options.Percent,
+		workers:    req.Workers,
+		meter:      req.Meter,
+		seen:       map[object.ID]bool{},
+		damaged:    map[object.ID]error{},
+		intactDirs: map[object.ID]bool{},
+		queue:      make(chan verifyItem, 256),
+		content:    filedata.NewReader(rep),
+		problems:   backup.WarningList{OnAdd: req.Options.Warn},
+	}
+}
+
+// run checks the files that walk queues. It returns an error if anything is damaged.
+func (v *verification) run(ctx context.Context, walk func(context.Context)) error {
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+
+	check := func(item verifyItem) {
+		defer panics.Recover(abort)
+		v.checkFile(ctx, item)
+	}
+
+	var all sync.WaitGroup
+	for range v.workers {
+		all.Go(func() {
+			for item := range v.queue {
+				if ctx.Err() == nil {
+					check(item)
+				}
+			}
+		})
+	}
+
+	walk(ctx)
+	close(v.queue)
+	all.Wait()
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if list, n := v.problems.All(); n > 0 {
+		return fmt.Errorf("%w: %d problems, the first: %s", backup.ErrCorrupt, n, list[0])
+	}
+
+	return nil
+}
+
+// walk queues the files in a directory and below. Directories and files shared by several
+// snapshots are checked once.
+func (v *verification) walk(ctx context.Context, item verifyItem) {
+	if ctx.Err() != nil {
+		return
+	}
+
+	if v.seen[item.entry.ObjectID] {
+		files, _, bytes := item.entry.TreeSize()
+		v.meter.AddDone(files, bytes)
+		return
+	}
+
+	v.seen[item.entry.ObjectID] = true
+	if item.entry.Type != snapshot.EntryTypeDirectory {
+		v.queue <- item
+		return
+	}
+
+	entries, err := tree.ReadDir(ctx, v.rep, item.entry)
+	if err := cmp.Or(err, v.knownDamage[item.entry.ObjectID]); err != nil {
+		v.recordDamage(ctx, item, err)
+		return
+	}
+
+	for _, entry := range entries {
+		if _, err := tree.DiskName(entry.Name); err != nil {
+			v.recordDamage(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
+			continue
+		}
+		v.walk(ctx, verifyItem{entry: entry, path: path.Join(item.path, entry.Name)})
+	}
+}
+
+// checkFile reads a random selection of files completely. For all others, it checks that the
+// storage has all their data.
+func (v *verification) checkFile(ctx context.Context, item verifyItem) {
+	v.meter.SetItem(item.path)
+	v.checkedFiles.Add(1)
+	v.checkedBytes.Add(item.entry.FileSize)
+
+	err := v.knownDamage[item.entry.ObjectID]
+	switch {
+	case err != nil:
+	case 100*rand.Float64() < v.percent:
+		err = v.read(ctx, item.entry)
+	case v.packs != nil:
+		err = v.checkPacks(ctx, item.entry.ObjectID)
+	}
+
+	if err != nil {
+		v.recordDamage(ctx, item, err)
+	}
+
+	files, _, bytes := item.entry.TreeSize()
+	v.meter.AddDone(files, bytes)
+}
+
+// checkPacks checks that all packs with data of an object exist and are long enough.
+func (v *verification) checkPacks(ctx context.Context, id object.ID) error {
+	contents, err := v.rep.VerifyObject(ctx, id)
+	if err != nil {
+		return err
+	}
+
+	for _, c := range contents {
+		info, err := v.rep.ContentInfo(ctx, c)
+		if err != nil {
+			return err
+		}
+
+		pack, ok := v.packs[info.PackBlobID]
+		if !ok {
+			return fmt.Errorf("%w: pack %s is missing", backup.ErrCorrupt, info.PackBlobID)
+		}
+		if need := int64(info.PackOffset) + int64(info.PackedLength); pack.Length < need {
+			return fmt.Errorf("%w: pack %s has %d bytes of %d", backup.ErrCorrupt, info.PackBlobID, pack.Length, need)
+		}
+	}
+
+	return nil
+}
+
+// read reads a whole object; kopia verifies the checksums.
+func (v *verification) read(ctx context.Context, e *tree.Entry) error {
+	defer v.content.Reserve(e.FileSize)()
+
+	r, err := v.content.Open(ctx, e.ObjectID)
+	if err != nil {
+		return err
+	}
+
+	n, err := io.Copy(io.Discard, r)
+	v.readFiles.Add(1)
+	v.readBytes.Add(n)
+
+	if err == nil && e.Type == snapshot.EntryTypeFile && n != e.FileSize {
+		err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, e.FileSize)
+	}
+
+	return errors.Join(err, r.Close())
+}
+
+// recordDamage records damage. It ignores errors caused by the end of the verification.
+func (v *verification) recordDamage(ctx context.Context, item verifyItem, err error) {
+	if ctx.Err() != nil || provider.OperationOf(ctx).Err() != nil {
+		return
+	}
+
+	v.meter.CountError()
+	v.problems.Add(item.path, provider.Reason(err))
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
+	v.damaged[item.entry.ObjectID] = err
+}
+
+// damagedSnapshots returns the snapshots that contain damage. Shared directories were only checked
+// in one snapshot, so it searches all snapshots again, but each directory only once.
+func (v *verification) damagedSnapshots(
+	ctx context.Context,
+	roots map[backup.SnapshotID]*tree.Entry,
+) (hit []backup.SnapshotID) {
+	if len(v.damaged) == 0 {
+		return nil
+	}
+
+	for id, root := range roots {
+		if v.containsDamage(ctx, root) {
+			hit = append(hit, id)
+		}
+	}
+
+	slices.Sort(hit)
+	return hit
+}
+
+// containsDamage reports whether a file, or anything in a directory, is damaged.
+func (v *verification) containsDamage(ctx context.Context, e *tree.Entry) bool {
+	damaged := v.damaged[e.ObjectID] != nil
+	if damaged || e.Type != snapshot.EntryTypeDirectory {
+		return damaged
+	}
+	if clean, known := v.intactDirs[e.ObjectID]; known {
+		return !clean
+	}
+
+	entries, err := tree.ReadDir(ctx, v.rep, e)
+	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.containsDamage(ctx, in) })
+	v.intactDirs[e.ObjectID] = !found
+
+	return found
+}
+
+func (v *verification) report(snapshots int) backup.VerifyReport {
+	r := backup.VerifyReport{
+		Snapshots: snapshots,
+		Files:     v.checkedFiles.Load(),
+		ReadFiles: v.readFiles.Load(),
+		ReadBytes: v.readBytes.Load(),
+	}
+
+	r.Problems, r.ProblemCount = v.problems.All()
+	return r
+}
