@@ -47,15 +47,15 @@ var allRacePackages = []string{
 	"./ui",
 }
 
-// lanes returns all suites. Those of one lane run one after the other.
+// lanes returns the long suites. Those of one lane run one after the other.
 func lanes() [][]suite {
 	all := goTest("Go tests", slices.Concat(processTests, []string{"./..."})...)
 
 	if testenv.All() {
-		return [][]suite{{all, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, consoleSuites()}
+		return [][]suite{{all, withRaceDetector(allRacePackages...), gridWithRaceDetector()}, {chromium()}}
 	}
 
-	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, consoleSuites()}
+	return [][]suite{{all, withRaceDetector(defaultRacePackages...)}, {chromium()}}
 }
 
 // goTest returns a suite of Go tests. "make check" runs go vet.
@@ -99,14 +99,19 @@ func gridWithRaceDetector() suite {
 	return s
 }
 
-func consoleSuites() []suite {
+// chromium returns the suite that drives the console of a real grid.
+func chromium() suite {
+	return suite{
+		name:    "console in Chromium",
+		dir:     "ui",
+		command: []string{"node", "e2e/run.mjs", "--json"},
+		needs:   []string{"npm", "chromium"},
+	}
+}
+
+// shortSuites returns the suites that run in the lane that ends first.
+func shortSuites() []suite {
 	return []suite{
-		{
-			name:    "console in Chromium",
-			dir:     "ui",
-			command: []string{"node", "e2e/run.mjs", "--json"},
-			needs:   []string{"npm", "chromium"},
-		},
 		{
 			name:    "unit tests of the console",
 			dir:     "ui",

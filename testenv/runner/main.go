@@ -37,18 +37,28 @@ func run() (passed bool, err error) {
 	defer log.Close()
 
 	report := newReport(os.Stdout, log)
-	runLanes(ctx, lanes(), report)
+	runLanes(ctx, lanes(), shortSuites(), report)
 	report.printSummary()
 
 	return report.failed == 0, nil
 }
 
-// runLanes runs the lanes side by side, and the suites of each one after the other.
-func runLanes(ctx context.Context, lanes [][]suite, report *report) {
+// runLanes runs the lanes side by side, and the suites of each one after the other. A lane
+// that has ended takes the short suites.
+func runLanes(ctx context.Context, lanes [][]suite, short []suite, report *report) {
+	waiting := make(chan suite, len(short))
+	for _, suite := range short {
+		waiting <- suite
+	}
+	close(waiting)
+
 	var running sync.WaitGroup
 	for _, lane := range lanes {
 		running.Go(func() {
 			for _, suite := range lane {
+				suite.run(ctx, report)
+			}
+			for suite := range waiting {
 				suite.run(ctx, report)
 			}
 		})
