@@ -242,12 +242,11 @@ func walk(ctx context.Context, rep repo.Repository, e *tree.Entry, rel string, v
 		return err
 	}
 
-	entries, err := tree.ReadDir(ctx, rep, e)
-	if err != nil {
-		return err
-	}
+	for child, err := range tree.Entries(ctx, rep, e) {
+		if err != nil {
+			return err
+		}
 
-	for _, child := range entries {
 		name, err := tree.DiskName(child.Name)
 		if err != nil {
 			return fmt.Errorf("%w: %q: %w", backup.ErrCorrupt, path.Join(rel, child.Name), err)

@@ -20,6 +20,9 @@ import (
 // maxCachedEntries limits how many entries a search keeps in memory.
 const maxCachedEntries = 200_000
 
+// entriesPerLimitCheck is how often a search checks its limits within one directory.
+const entriesPerLimitCheck = 10_000
+
 // Find searches snapshots for names.
 func (e *Engine) Find(ctx context.Context, r backup.Repo, q backup.Query) (backup.Findings, error) {
 	match, err := matcher(q.Name)
@@ -134,19 +137,22 @@ func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error
 		return b, nil
 	}
 
-	timedOut := !s.deadline.IsZero() && time.Now().After(s.deadline)
-	if s.cachedEntries > maxCachedEntries || timedOut {
-		s.partial = true
+	if s.stopAtLimit() {
 		return nil, nil
 	}
 
-	entries, err := tree.ReadDir(ctx, s.rep, dir)
-	if err != nil {
-		return nil, err
-	}
-
 	found := &branch{}
-	for _, e := range entries {
+	read := 0
+	for e, err := range tree.Entries(ctx, s.rep, dir) {
+		if err != nil {
+			return nil, err
+		}
+
+		read++
+		if read%entriesPerLimitCheck == 0 && s.stopAtLimit() {
+			break
+		}
+
 		if s.match(e.Name) {
 			found.matches = append(found.matches, e)
 			s.cachedEntries++
@@ -177,6 +183,18 @@ func (s *search) searchDir(ctx context.Context, dir *tree.Entry) (*branch, error
 	}
 
 	return found, nil
+}
+
+// stopAtLimit reports whether the search has used up its time or memory, and marks it as partial if
+// so.
+func (s *search) stopAtLimit() bool {
+	timedOut := !s.deadline.IsZero() && time.Now().After(s.deadline)
+	if s.cachedEntries <= maxCachedEntries && !timedOut {
+		return false
+	}
+
+	s.partial = true
+	return true
 }
 
 // addFindings adds the matches of a directory to the findings.
@@ -258,7 +276,7 @@ type pathSearch struct {
 	known map[lookup]*tree.Entry // nil if the path doesn't exist there
 
 	last    object.ID // the directory read last; the next lookup often starts with it
-	entries []*tree.Entry
+	listing *tree.Listing
 }
 
 // lookup is a directory and the rest of the path below it.
@@ -300,28 +318,29 @@ func (t *pathSearch) descend(ctx context.Context, dir *tree.Entry, rest string) 
 		return e, nil
 	}
 
-	entries, err := t.readDir(ctx, dir)
+	listing, err := t.open(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
 
 	name, rest, _ := strings.Cut(rest, "/")
-	var found *tree.Entry
-	if e := tree.ByName(entries, name); e != nil {
-		if found, err = t.descend(ctx, e, rest); err != nil {
-			return nil, err
-		}
+	found, err := listing.Lookup(name)
+	if found != nil {
+		found, err = t.descend(ctx, found, rest)
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	t.known[key] = found
 	return found, nil
 }
 
-// readDir returns the entries of a directory. It keeps those of the last one.
-func (t *pathSearch) readDir(ctx context.Context, dir *tree.Entry) (entries []*tree.Entry, err error) {
-	if t.entries == nil || t.last != dir.ObjectID {
+// open opens a directory. It keeps the last one open.
+func (t *pathSearch) open(ctx context.Context, dir *tree.Entry) (_ *tree.Listing, err error) {
+	if t.listing == nil || t.last != dir.ObjectID {
 		t.last = dir.ObjectID
-		t.entries, err = tree.ReadDir(ctx, t.rep, dir)
+		t.listing, err = tree.Open(ctx, t.rep, dir)
 	}
-	return t.entries, err
+	return t.listing, err
 }

@@ -2,31 +2,20 @@ package tree
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
-
-	"bcm/agent/backup/kopia/provider"
-
-	"github.com/kopia/kopia/repo"
 )
 
-// readDirectoryOnce reads a directory without repeating failed requests.
-func readDirectoryOnce(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
-	r, err := rep.OpenObject(ctx, dir.ObjectID)
-	if err != nil {
-		return nil, provider.ClassifyRead(err)
-	}
-
+// decodeSorted reads a whole directory and sorts its entries by name.
+func decodeSorted(r io.Reader) (*Directory, error) {
 	content, err := decode(r)
-	if err == nil && content.Stream != StreamType {
-		err = fmt.Errorf("%w: it has type %q", errNoDir, content.Stream)
+	if err != nil {
+		return nil, err
 	}
-	if err := errors.Join(err, r.Close()); err != nil {
-		return nil, fmt.Errorf("directory %s: %w", dir.Name, provider.ClassifyRead(err))
+	if content.Stream != StreamType {
+		return nil, fmt.Errorf("%w: it has type %q", errNoDir, content.Stream)
 	}
 
 	slices.SortFunc(content.Entries, func(a, b *Entry) int { return cmp.Compare(a.Name, b.Name) })

@@ -1,13 +1,11 @@
 package tree
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
@@ -74,12 +72,12 @@ func RootWithAttributes(ctx context.Context, rep repo.Repository, m *snapshot.Ma
 		return root, nil
 	}
 
-	dir, err := ReadDirectory(ctx, rep, root)
+	recorded, err := ReadRoot(ctx, rep, root)
 	if err != nil {
 		return nil, err
 	}
 
-	root.Attributes = dir.Root.Attributes
+	root.Attributes = recorded.Attributes
 	return root, nil
 }
 
@@ -94,28 +92,16 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 			return nil, fmt.Errorf("%w in the backup: %s", backup.ErrNotFound, path)
 		}
 
-		entries, err := ReadDir(ctx, rep, at)
-		if err != nil {
+		var err error
+		if at, err = Lookup(ctx, rep, at, part); err != nil {
 			return nil, err
 		}
-		if at = ByName(entries, part); at == nil {
+		if at == nil {
 			return nil, fmt.Errorf("%w in the backup: %s", backup.ErrNotFound, path)
 		}
 	}
 
 	return at, nil
-}
-
-// ByName returns the entry with a name from a sorted directory, or nil if there is none.
-func ByName(entries []*Entry, name string) *Entry {
-	i, found := slices.BinarySearchFunc(entries, name, func(e *Entry, name string) int {
-		return cmp.Compare(e.Name, name)
-	})
-	if !found {
-		return nil
-	}
-
-	return entries[i]
 }
 
 // ReadDir returns the entries of a directory, sorted by name.
@@ -127,12 +113,15 @@ func ReadDir(ctx context.Context, rep repo.Repository, dir *Entry) ([]*Entry, er
 	return content.Entries, nil
 }
 
-// ReadDirectory reads a directory. Its entries are sorted by name.
+// ReadDirectory reads a whole directory into memory. Its entries are sorted by name.
 func ReadDirectory(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
-	if dir.Type != snapshot.EntryTypeDirectory {
-		return nil, fmt.Errorf("%w: %s: %w", backup.ErrNotFound, dir.Name, errNoDir)
+	r, length, err := openDirectory(ctx, rep, dir)
+	if err != nil {
+		return nil, err
 	}
-	return provider.Retry(ctx, func() (*Directory, error) { return readDirectoryOnce(ctx, rep, dir) })
+
+	content, err := decodeSorted(io.NewSectionReader(r, 0, length))
+	return content, r.wrap(err)
 }
 
 // ReadLink returns the target of a symbolic link.
