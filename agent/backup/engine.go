@@ -136,6 +136,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	Fence   Fence
 	// Throttle limits the upload rate; nil doesn't.
 	Throttle *Throttle
+	// MaxReads is the most operations at once on the source by this node; 0 is automatic.
+	MaxReads int
 	// Full makes the backup read all files, including unchanged ones.
 	Full bool
 	// RecheckPercent is the percentage of unchanged files that are read anyway and compared with

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 
 	"bcm/agent/backup"
@@ -51,6 +50,7 @@ func (e *Engine) backup(
 	}
 	defer src.Close()
 
+	src.LimitReads(o.MaxReads, e.opt.Parallel)
 	op, inner, end := provider.Start(ctx, r, e.opt.CancelGrace)
 	defer end()
 
@@ -260,11 +260,7 @@ func (b *backupRun) readSource(
 		stream:   b.src.IsCommand,
 	}
 
-	u.ParallelUploads = b.engine.opt.Parallel
-	if u.ParallelUploads == 0 {
-		u.ParallelUploads = runtime.NumCPU()
-	}
-
+	u.ParallelUploads = b.src.Workers()
 	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.CheckpointInterval, b.opt.Attempt)
 	u.CheckpointLabels = manifests.Tags(b.opt)
 	u.EnableActions = false     // never run commands found in a source
@@ -293,7 +289,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 	var counting sync.WaitGroup
 	counting.Go(func() {
 		defer panics.Recover(b.op.Fail)
-		if files, bytes, err := source.Size(ctx, b.source); err == nil { // the backup itself reports errors
+		if files, bytes, err := b.src.Size(ctx, b.source); err == nil { // the backup itself reports errors
 			b.meter.SetTotal(files, bytes)
 		}
 	})

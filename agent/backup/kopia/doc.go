@@ -4,6 +4,7 @@
 //
 //   - provider connects kopia with the storage, which has the protocol of package blob
 //   - source reads what a backup contains
+//   - inflight decides how many operations may be in flight on a network file system
 //   - tree reads and writes the directories of snapshots
 //   - attributes contains the attributes of files that kopia doesn't store
 //   - manifests loads the manifests of snapshots, and finds paths of the client in them
@@ -12,7 +13,7 @@
 //   - target writes them to the disk
 //   - verify checks that snapshots can be restored
 //
-// All of them except attributes and target import the kopia library. Its version is pinned because
+// All of them except attributes, inflight and target import the kopia library. Its version is pinned because
 // its API isn't stable.
 //
 // # How kopia is used

@@ -22,7 +22,7 @@ import (
 type Options struct {
 	Log hclog.Logger
 
-	// files read or written at once; default: the number of CPUs, at least 8 for restores
+	// files read from local disks or written at once; default: the number of CPUs, at least 8 for restores
 	Parallel           int
 	CheckpointInterval time.Duration // interval at which a running backup is saved; default 5 minutes, at most 45
 	CancelGrace        time.Duration // how long a cancelled backup may take to save its state; default 8 seconds

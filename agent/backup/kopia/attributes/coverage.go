@@ -36,3 +36,12 @@ func IsMount(dir int, name string) bool {
 
 	return unix.Fstat(dir, &parent) == nil && entry.Dev != parent.Dev
 }
+
+// IsMountRoot reports whether an open directory is the top of a mount. It doesn't ask the server of
+// a network file system.
+func IsMountRoot(dir int) bool {
+	var x unix.Statx_t
+	err := unix.Statx(dir, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, 0, &x)
+
+	return err == nil && x.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

@@ -31,7 +31,7 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 		return nil, fmt.Errorf("%w: a shell takes one script", backup.ErrSource)
 	}
 
-	now, r := time.Now(), &reader{}
+	now, r := time.Now(), &reader{limits: newReadLimits(0, 0, false)}
 	stream := &streamNode{
 		node: node{
 			name:     tree.StoredName(s.Name),

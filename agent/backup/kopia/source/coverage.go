@@ -48,7 +48,10 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 
 // recordMount records a directory if it is a mount point.
 func (s *reader) recordMount(d *dirNode) {
-	if d.parent == nil || !attributes.IsMount(int(d.fd.Fd()), d.diskName) {
+	if d.parent == nil {
+		return
+	}
+	if d.stat.Dev == d.parent.stat.Dev && !attributes.IsMountRoot(int(d.opened.Fd())) {
 		return
 	}
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,6 +56,8 @@ type diskNode struct {
 	fd       *os.File // the parent directory, open until all of it is done
 	diskName string   // name in that directory
 	stat     unix.Stat_t
+	remote   bool    // it is on a network, cluster or FUSE file system
+	ticket   tickets // from which it holds a ticket while kopia works on it
 }
 
 // snapshotPath returns the path in the snapshot.
@@ -81,8 +84,11 @@ func (n *diskNode) applyStat(st *unix.Stat_t) {
 
 // openFD opens the file without following links. Otherwise users with write access to a
 // directory could replace a file with a link to another user's file.
-func (n *diskNode) openFD(flags int) (int, error) {
-	fd, err := unix.Openat(int(n.fd.Fd()), n.diskName, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
+func (n *diskNode) openFD(flags int) (fd int, err error) {
+	n.lane().timed(func() {
+		fd, err = unix.Openat(int(n.fd.Fd()), n.diskName, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC|flags, 0)
+	})
+
 	if err != nil {
 		return -1, &os.PathError{
 			Op:   "open",
@@ -96,6 +102,20 @@ func (n *diskNode) openFD(flags int) (int, error) {
 
 // entryAt returns the entry for a file of any type on disk.
 func (s *reader) entryAt(in *dirNode, fd *os.File, diskName, name string) (fs.Entry, error) {
+	n := s.nodeAt(in, fd, diskName, name)
+	n.lane().enter()
+	defer n.lane().leave()
+
+	var st unix.Stat_t
+	if err := unix.Fstatat(int(fd.Fd()), diskName, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+		return nil, n.statError(err)
+	}
+
+	return s.newEntry(n, &st), nil
+}
+
+// nodeAt returns the node for a name, still without its properties.
+func (s *reader) nodeAt(in *dirNode, fd *os.File, diskName, name string) diskNode {
 	n := diskNode{
 		source:   s,
 		parent:   in,
@@ -104,35 +124,45 @@ func (s *reader) entryAt(in *dirNode, fd *os.File, diskName, name string) (fs.En
 		node:     node{name: tree.StoredName(name)},
 	}
 
-	var st unix.Stat_t
-	if err := unix.Fstatat(int(fd.Fd()), diskName, &st, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-		return nil, &os.PathError{
-			Op:   "stat",
-			Path: n.snapshotPath(),
-			Err:  err,
-		}
+	if in != nil {
+		n.remote = in.remote
+	} else {
+		n.remote = slices.ContainsFunc(s.source.sourcePaths, func(t sourcePath) bool { return t.fd == fd && t.remote })
 	}
 
-	n.applyStat(&st)
+	return n
+}
+
+func (n *diskNode) statError(err error) error {
+	return &os.PathError{
+		Op:   "stat",
+		Path: n.snapshotPath(),
+		Err:  err,
+	}
+}
+
+// newEntry returns the entry for a node with the given state.
+func (s *reader) newEntry(n diskNode, st *unix.Stat_t) fs.Entry {
+	n.applyStat(st)
 	if s.writer != nil {
-		s.recordListed(inodeOf(&st))
+		s.recordListed(inodeOf(st))
 	}
 
 	switch st.Mode & unix.S_IFMT {
 	case unix.S_IFDIR:
 		d := &dirNode{diskNode: n, rel: n.snapshotPath()}
-		if in != nil {
-			d.sourcePath, d.relToSource = in.sourcePath, path.Join(in.relToSource, diskName)
+		if in := n.parent; in != nil {
+			d.sourcePath, d.relToSource = in.sourcePath, path.Join(in.relToSource, n.diskName)
 		}
 		d.publish()
-		return d, nil
+		return d
 	case unix.S_IFLNK:
-		return &linkNode{n}, nil
+		return &linkNode{n}
 	case unix.S_IFREG:
-		return &fileNode{n}, nil
+		return &fileNode{n}
 	default:
 		n.size = 0
-		return &specialNode{n}, nil
+		return &specialNode{n}
 	}
 }
 
@@ -149,6 +179,8 @@ type dirNode struct {
 	sourcePath         *sourcePath // the source path that it belongs to
 	relToSource        string      // relative to it
 	onlyForNestedPaths bool        // it is left out, except for the source paths below it
+
+	largeTicket tickets // see waitIfLarge
 }
 
 // origin returns the path on this host that the directory stands for.
@@ -174,24 +206,19 @@ func (d *dirNode) Child(context.Context, string) (fs.Entry, error) { return nil,
 
 // Iterate opens the directory. If its content is excluded, it appears empty.
 func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
-	fd, err := d.openFD(unix.O_DIRECTORY)
-	if err != nil {
-		if d.source.writer != nil {
-			d.source.recordVanished(inodeOf(&d.stat))
-		}
-		return nil, err
-	}
-
 	found := inodeOf(&d.stat)
-	d.opened = os.NewFile(uintptr(fd), d.diskName)
-	if err := d.source.enterDir(ctx, d); err != nil {
+	if err := d.open(); err != nil {
 		return nil, err
 	}
 
-	names, err := d.opened.Readdirnames(readdirBatch)
-	if err != nil && !errors.Is(err, io.EOF) {
+	more := d.readNames
+	names, err := more()
+	if errors.Is(err, io.EOF) {
+		more = nil
+	} else if err != nil {
 		return nil, err
 	}
+
 	if d.source.skipContent(d, names) {
 		return fs.StaticIterator(nil, nil), nil
 	}
@@ -199,9 +226,32 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	if d.source.writer != nil {
 		d.source.recordOpened(found, inodeOf(&d.stat))
 		d.source.recordDir(d)
+		if err := d.waitIfLarge(ctx, names); err != nil {
+			return nil, err
+		}
+
+		d.source.loadPrevious(ctx, d)
 	}
 
-	return &dirIterator{dir: d, names: names}, nil
+	return d.admit(newDirIterator(d, names, more)), nil
+}
+
+// open opens the directory and records its attributes.
+func (d *dirNode) open() error {
+	lane := d.lane() // a mount point may belong to another one afterwards
+	lane.enter()
+	defer lane.leave()
+
+	fd, err := d.openFD(unix.O_DIRECTORY)
+	if err != nil {
+		if d.source.writer != nil {
+			d.source.recordVanished(inodeOf(&d.stat))
+		}
+		return err
+	}
+
+	d.opened = os.NewFile(uintptr(fd), d.diskName)
+	return d.source.enterDir(d)
 }
 
 // Close closes the directory after everything in it was read.
@@ -211,48 +261,11 @@ func (d *dirNode) Close() {
 		if d.opened != nil {
 			_ = d.opened.Close() // it was only read from
 		}
+
+		d.largeTicket.giveBack()
+		d.ticket.giveBack()
 	})
 }
-
-type dirIterator struct {
-	dir   *dirNode
-	names []string
-}
-
-// Next returns the next entry, or nil at the end.
-func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
-	for {
-		if err := ctx.Err(); err != nil {
-			return nil, context.Cause(ctx)
-		}
-
-		if len(it.names) == 0 {
-			var err error
-			it.names, err = it.dir.opened.Readdirnames(readdirBatch)
-			if errors.Is(err, io.EOF) {
-				return nil, nil // how kopia expects the end
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-
-		name := it.names[0]
-		it.names = it.names[1:]
-		e, err := it.dir.source.entryAt(it.dir, it.dir.opened, name, name)
-		if errors.Is(err, os.ErrNotExist) {
-			continue // deleted in the meantime
-		}
-		if err != nil {
-			e = newUnreadableNode(name, err)
-		}
-		if !it.dir.source.excluded(it.dir, name, e) {
-			return e, nil
-		}
-	}
-}
-
-func (it *dirIterator) Close() {}
 
 // fileNode is a regular file. kopia calls DirEntryOrNil to get its finished directory entry.
 type fileNode struct{ diskNode }
@@ -292,6 +305,9 @@ type linkNode struct{ diskNode }
 
 // Readlink returns the target of the link and records its attributes.
 func (l *linkNode) Readlink(context.Context) (string, error) {
+	l.lane().enter()
+	defer l.lane().leave()
+
 	buf := make([]byte, max(l.stat.Size+1, 256))
 	for {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.diskName, buf)

@@ -80,6 +80,10 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 // whyLeftOut returns the reason to leave out the content of an open directory, or "".
 func (s *reader) whyLeftOut(d *dirNode, names []string) skipReason {
 	fd := int(d.opened.Fd())
+	if d.stat.Dev != d.parent.stat.Dev || d.stat.Ino == placeholderInode { // only then it asks the file system
+		d.lane().enter()
+		defer d.lane().leave()
+	}
 
 	switch {
 	case folders.IsOwnData(func(name string) bool { return slices.Contains(names, name) }):

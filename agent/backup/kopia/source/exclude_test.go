@@ -121,10 +121,15 @@ func (c *countdown) Err() error {
 
 func TestCountingCanEndAtAnyMoment(t *testing.T) {
 	source := backup.Source{Paths: []string{smallTree(t)}}
+	src, err := openPaths(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
 
 	for steps := 0; ; steps++ {
 		ctx, cancel := context.WithCancel(t.Context())
-		files, _, err := Size(&countdown{ctx, cancel, steps}, source)
+		files, _, err := src.Size(&countdown{ctx, cancel, steps}, source)
 		cancel()
 
 		if errors.Is(err, context.Canceled) {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"bcm/agent/backup/kopia/tree"
@@ -78,16 +79,28 @@ func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	entered := map[inodeID]bool{}
 	var changed []string
 	dirMoved := false // a directory was moved or replaced
-	for _, seen := range s.seenDirs {
+	var mu sync.Mutex
+	s.limits.forEach(len(s.seenDirs), func(i int) {
+		if ctx.Err() != nil {
+			return
+		}
+
+		seen := s.seenDirs[i]
 		fd, inside := s.locateOnDisk(seen.rel)
 		var st unix.Stat_t
-		if fd < 0 || unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) != nil || inodeOf(&st) != seen.inode {
+		exists := fd >= 0 && unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) == nil
+
+		mu.Lock()
+		defer mu.Unlock()
+
+		if !exists || inodeOf(&st) != seen.inode {
 			dirMoved = true
 		} else if st.Ctim != seen.changed {
 			changed = append(changed, seen.rel)
 		}
-	}
+	})
 
+	slices.Sort(changed)
 	if dirMoved {
 		for _, seen := range s.seenDirs {
 			entered[seen.inode] = true
@@ -159,9 +172,8 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 
 	for ctx.Err() == nil {
 		names, err := f.Readdirnames(readdirBatch)
-		for _, name := range names {
-			var st unix.Statx_t
-			if unix.Statx(fd, name, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &st) != nil {
+		for i, st := range s.statAll(fd, names) {
+			if st.Mask == 0 {
 				continue
 			}
 
@@ -169,7 +181,7 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 			if s.isUnread(&st) {
 				return true
 			}
-			if wasEntered && s.hasUnread(ctx, fd, name, entered) {
+			if wasEntered && s.hasUnread(ctx, fd, names[i], entered) {
 				return true
 			}
 		}
@@ -180,6 +192,16 @@ func (s *reader) hasUnread(ctx context.Context, in int, inside string, entered m
 	}
 
 	return false
+}
+
+// statAll returns the states of names in an open directory. A state is empty if it can't be read.
+func (s *reader) statAll(dir int, names []string) []unix.Statx_t {
+	states := make([]unix.Statx_t, len(names))
+	s.limits.forEach(len(names), func(i int) {
+		_ = unix.Statx(dir, names[i], unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS|unix.STATX_BTIME, &states[i])
+	})
+
+	return states
 }
 
 // isUnread reports whether a file existed elsewhere when the backup began and wasn't read there.

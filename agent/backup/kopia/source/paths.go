@@ -11,6 +11,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 
@@ -25,6 +26,7 @@ type sourcePath struct {
 	path     string   // the path that is read, which may be in a file system snapshot
 	origin   string   // the path under which the backup shows the files
 	nested   []string // other paths of the source that are read as part of it, relative to it
+	remote   bool     // it is on a network, cluster or FUSE file system
 }
 
 // includes reports whether a relative path is a path of the source itself.
@@ -46,6 +48,7 @@ func openPaths(s backup.Source) (*Source, error) {
 		source:           src,
 		oneFileSystem:    s.OneFileSystem,
 		excludeSnapshots: s.ExcludeSnapshots,
+		limits:           newReadLimits(0, 0, false),
 		skipped:          map[skipReason][]string{},
 	}
 
@@ -144,7 +147,12 @@ func resolveLinks(path string) string {
 // root describes the path for the excludes.
 func (t *sourcePath) root() exclude.Root {
 	root := exclude.Root{Path: t.origin}
-	for _, alias := range []string{filepath.Clean(t.path), resolveLinks(t.path), resolveLinks(t.origin)} {
+	aliases := []string{filepath.Clean(t.path), resolveLinks(t.path)}
+	if t.origin != aliases[0] {
+		aliases = append(aliases, resolveLinks(t.origin))
+	}
+
+	for _, alias := range aliases {
 		if !slices.Contains(root.AllPaths(), alias) {
 			root.Aliases = append(root.Aliases, alias)
 		}
@@ -207,6 +215,7 @@ func (s *Source) open(t sourcePath) error {
 	}
 
 	t.fd, t.diskName = fd, diskName
+	t.remote = inflight.IsRemote(int(fd.Fd()))
 	s.sourcePaths = append(s.sourcePaths, t)
 	return nil
 }

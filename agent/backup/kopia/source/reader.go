@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 
@@ -26,6 +27,7 @@ type reader struct {
 	source           *Source
 	oneFileSystem    bool
 	excludeSnapshots bool
+	limits           *readLimits
 
 	writer        repo.RepositoryWriter
 	dirWriter     *tree.Writer              // writes the directories
@@ -70,7 +72,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 }
 
 // enterDir prepares for reading a directory that was just opened.
-func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
+func (s *reader) enterDir(d *dirNode) error {
 	var st unix.Stat_t
 	if err := unix.Fstat(int(d.opened.Fd()), &st); err != nil {
 		return err
@@ -78,6 +80,10 @@ func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
 
 	d.applyStat(&st) // if something is mounted here, these are its properties
 	d.publish()
+	if d.parent != nil && st.Dev != d.parent.stat.Dev {
+		d.remote = inflight.IsRemote(int(d.opened.Fd()))
+	}
+
 	if s.writer == nil {
 		return nil // only the size of the source is estimated
 	}
@@ -95,14 +101,21 @@ func (s *reader) enterDir(ctx context.Context, d *dirNode) error {
 		s.root = a
 		s.mu.Unlock()
 		s.owners.Add(d.owner.UserID, d.owner.GroupID, a.Xattrs)
-		d.previous = s.previousRoots
 	} else {
 		s.recordAttributes(&d.diskNode, a)
-		d.previous = s.readPreviousDirs(ctx, s.previousEntries(&d.diskNode))
 	}
 
 	d.record = s.dirWriter.AttributesOf(d.rel)
 	return nil
+}
+
+// loadPrevious loads the entries that a directory has in earlier snapshots.
+func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
+	if d.rel == "." {
+		d.previous = s.previousRoots
+	} else {
+		d.previous = s.readPreviousDirs(ctx, s.previousEntries(&d.diskNode))
+	}
 }
 
 // leaveDir drops the data about a directory after it was stored.
@@ -127,7 +140,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	if previous != nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
 		s.Meter.AddUnchanged(f.size)
-		s.recordAttributes(&f.diskNode, previous.Attributes)
+		s.recordFile(f, previous.Attributes)
 		return dirEntry(&f.node, previous.ObjectID, previous.FileSize), nil
 	}
 
@@ -139,13 +152,23 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	}
 
 	s.Meter.AddDone(1, 0)
-	s.recordAttributes(&f.diskNode, a)
+	s.recordFile(f, a)
 	if previous != nil && previous.ObjectID != e.ObjectID && previous.Attributes.ChangeTime == a.ChangeTime {
 		s.Warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
 
 	return e, nil
+}
+
+// recordFile records the attributes of a regular file.
+func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
+	if f.stat.Nlink > 1 { // the key of a hard link needs another lookup
+		f.lane().enter()
+		defer f.lane().leave()
+	}
+
+	s.recordAttributes(&f.diskNode, a)
 }
 
 // shouldRecheck reports whether to read an unchanged file anyway.
@@ -184,6 +207,9 @@ func (f *fileNode) unchanged(e *tree.Entry) bool {
 
 // storeSpecial stores a pipe, socket or device.
 func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
+	n.lane().enter()
+	defer n.lane().leave()
+
 	a := s.attributesByName(&n.diskNode)
 	a.SpecialType = n.stat.Mode & unix.S_IFMT
 	if a.SpecialType == unix.S_IFBLK || a.SpecialType == unix.S_IFCHR {

@@ -40,6 +40,19 @@ func fileOptions() object.WriterOptions {
 // store reads a file and stores it in the repository. If the file changes in the meantime,
 // store reads it again. If it changes every time, store adds a warning.
 func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, attributes.Attributes, error) {
+	free, err := s.limits.reserveMemory(ctx, f.size)
+	if err != nil {
+		return nil, attributes.Attributes{}, err
+	}
+	defer free()
+
+	f.lane().enter()
+	defer f.lane().leave()
+
+	if s.Stopping() { // many files may have waited for their turn
+		return nil, attributes.Attributes{}, backup.ErrCanceled
+	}
+
 	for readsLeft := maxReads(f.size); ; readsLeft-- {
 		id, size, a, stable, err := s.storeOnce(ctx, f)
 		if err != nil {
@@ -157,6 +170,10 @@ func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (obj
 		age := time.Since(time.Unix(st.Ctim.Unix()))
 		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), age))
 	}
+	if s.limits.hasRemote && st.Size < writerMemory {
+		return s.storeSmall(ctx, fd, st.Size)
+	}
+
 	return s.storeRange(ctx, fd, -1)
 }
 
@@ -187,6 +204,12 @@ func storeData(ctx context.Context, w repo.RepositoryWriter, data []byte) (objec
 
 // copy copies the next length bytes of an open file, or all if length is negative.
 func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) (int64, error) {
+	return s.copyExpecting(ctx, out, fd, length, -1)
+}
+
+// copyExpecting is like copy for a file that probably ends after size bytes. A read that ends there
+// although it had room for more counts as the end of the file, which saves a round trip.
+func (s *reader) copyExpecting(ctx context.Context, out io.Writer, fd int, length, size int64) (int64, error) {
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
 
@@ -221,6 +244,9 @@ func (s *reader) copy(ctx context.Context, out io.Writer, fd int, length int64) 
 		s.Meter.AddDone(0, int64(n))
 		done += int64(n)
 		s.TestHook()
+		if done == size && n < len(piece) {
+			break
+		}
 	}
 
 	return done, nil

@@ -152,14 +152,20 @@ func newVirtualRoot(entries []fs.Entry) *virtualDir {
 	return f
 }
 
-// Size counts the files of a source without reading them.
-func Size(ctx context.Context, s backup.Source) (files, bytes int64, err error) {
-	src, err := openPaths(s)
+// Size counts the files of the source without reading them. It may run during the backup, with which
+// it shares the limit of operations. given is the argument of [Open].
+func (s *Source) Size(ctx context.Context, given backup.Source) (files, bytes int64, err error) {
+	limits := s.reader.limits
+	limits.remote.enter()
+	src, err := openPaths(given)
+	limits.remote.leave()
+
 	if err != nil {
 		return 0, 0, err
 	}
 	defer src.Close()
 
+	src.reader.limits = limits
 	root, err := src.root()
 	if err != nil {
 		return 0, 0, err

@@ -1,0 +1,227 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"bcm/agent/backup/kopia/provider"
+
+	"github.com/kopia/kopia/fs"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// maxLookupAge is how long the result of a lookup ahead is used. A directory can wait for hours
+	// while its subdirectories are read.
+	maxLookupAge = 30 * time.Second
+	// countAhead is how many names the count of a source looks up at once. It leaves most of the
+	// limit to the backup.
+	countAhead = 8
+)
+
+// dirIterator returns the entries of a directory in the order of their names in the listing. On a
+// remote file system, it lists and looks up names ahead. That has no effect until Next returns them.
+type dirIterator struct {
+	dir   *dirNode
+	names []string                 // listed, but not yet returned
+	more  func() ([]string, error) // returns further names, or io.EOF; nil after that
+
+	ahead   []*lookup // for the first of the names
+	listing chan nameBatch
+	running sync.WaitGroup
+	closed  atomic.Bool
+}
+
+// lookup is the state of a name, asked for ahead of its use.
+type lookup struct {
+	done  chan struct{}
+	stat  unix.Stat_t
+	err   error
+	ended time.Time
+}
+
+type nameBatch struct {
+	names []string
+	err   error
+}
+
+// newDirIterator returns an iterator over names of an open directory, and over those that more
+// returns. more may be nil. The iterator must be closed before the directory.
+func newDirIterator(d *dirNode, names []string, more func() ([]string, error)) *dirIterator {
+	return &dirIterator{dir: d, names: names, more: more}
+}
+
+// Next returns the next entry, or nil at the end.
+func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
+	d := it.dir
+	for {
+		if err := ctx.Err(); err != nil {
+			return nil, context.Cause(ctx)
+		}
+		if err := it.list(ctx); err != nil {
+			return nil, err
+		}
+		if len(it.names) == 0 {
+			return nil, nil // how kopia expects the end
+		}
+
+		var st unix.Stat_t
+		name := it.names[0]
+		err := it.statFirst(&st)
+		it.names = it.names[1:]
+		if errors.Is(err, os.ErrNotExist) {
+			continue // deleted in the meantime
+		}
+
+		var e fs.Entry
+		if n := d.source.nodeAt(d, d.opened, name, name); err == nil {
+			e = d.source.newEntry(n, &st)
+		} else {
+			e = newUnreadableNode(name, n.statError(err))
+		}
+
+		if !d.source.excluded(d, name, e) {
+			return e, nil
+		}
+	}
+}
+
+// Close waits for the operations that still use the directory.
+func (it *dirIterator) Close() {
+	it.closed.Store(true)
+	it.running.Wait()
+}
+
+// list adds names until there are enough to look up, or no more.
+func (it *dirIterator) list(ctx context.Context) error {
+	ahead := it.dir.lane().ahead
+	for it.more != nil {
+		if ahead > 0 && it.listing == nil && len(it.names) <= ahead+readdirBatch {
+			it.listAhead(ctx)
+		}
+
+		arrived := len(it.listing) > 0
+		if len(it.names) > 0 && !arrived {
+			return nil
+		}
+
+		var batch nameBatch
+		if it.listing == nil {
+			batch.names, batch.err = it.more()
+		} else {
+			batch, it.listing = <-it.listing, nil
+		}
+
+		it.names = append(it.names, batch.names...)
+		if errors.Is(batch.err, io.EOF) {
+			it.more = nil
+		} else if batch.err != nil {
+			return batch.err
+		}
+	}
+
+	return nil
+}
+
+// listAhead starts to read the next batch of names.
+func (it *dirIterator) listAhead(ctx context.Context) {
+	listing := make(chan nameBatch, 1)
+	it.listing = listing
+
+	it.running.Go(func() {
+		var batch nameBatch
+		defer func() { listing <- batch }()
+		defer provider.Recover(ctx, &batch.err)
+
+		batch.names, batch.err = it.more()
+	})
+}
+
+// statFirst returns the state of the first name.
+func (it *dirIterator) statFirst(st *unix.Stat_t) error {
+	lane := it.dir.lane()
+	if lane.ahead == 0 {
+		lane.enter()
+		defer lane.leave()
+
+		return unix.Fstatat(int(it.dir.opened.Fd()), it.names[0], st, unix.AT_SYMLINK_NOFOLLOW)
+	}
+
+	it.lookAhead()
+	<-it.ahead[0].done
+	if time.Since(it.ahead[0].ended) > maxLookupAge {
+		it.ahead = nil
+		it.lookAhead()
+		<-it.ahead[0].done
+	}
+
+	first := it.ahead[0]
+	it.ahead = it.ahead[1:]
+	*st = first.stat
+
+	return first.err
+}
+
+// lookAhead starts the lookup of the first name, and further ones unless the source has enough.
+func (it *dirIterator) lookAhead() {
+	lane := it.dir.lane()
+	window := lane.ahead
+	if it.dir.source.writer == nil {
+		window = min(window, countAhead)
+	}
+
+	for len(it.ahead) < min(window, len(it.names)) {
+		if len(it.ahead) > 0 && int(lane.lookups.Load()) >= lane.ahead {
+			return
+		}
+
+		name, l := it.names[len(it.ahead)], &lookup{done: make(chan struct{})}
+		it.ahead = append(it.ahead, l)
+		lane.lookups.Add(1)
+
+		it.running.Go(func() {
+			lane.enter()
+			if !it.closed.Load() {
+				lane.timed(func() { l.err = it.dir.statRemote(name, &l.stat) })
+			}
+			lane.leave()
+
+			lane.lookups.Add(-1)
+			l.ended = time.Now()
+			close(l.done)
+		})
+	}
+}
+
+// statRemote returns the state of a name in the directory. Without an earlier snapshot, the cached
+// state of a directory or a small file is enough, because they are opened and asked again.
+func (d *dirNode) statRemote(name string, st *unix.Stat_t) error {
+	fd := int(d.opened.Fd())
+	if len(d.source.Previous) == 0 {
+		err := unix.Fstatat(fd, name, st, unix.AT_SYMLINK_NOFOLLOW|unix.AT_STATX_DONT_SYNC)
+		smallFile := st.Mode&unix.S_IFMT == unix.S_IFREG && st.Size < writerMemory
+		if err == nil && (smallFile || st.Mode&unix.S_IFMT == unix.S_IFDIR) {
+			return nil
+		}
+	}
+
+	return unix.Fstatat(fd, name, st, unix.AT_SYMLINK_NOFOLLOW)
+}
+
+// readNames returns the next batch of names of the open directory. The last batch comes with io.EOF.
+func (d *dirNode) readNames() ([]string, error) {
+	d.lane().enter()
+	defer d.lane().leave()
+
+	names, err := d.opened.Readdirnames(readdirBatch)
+	if err == nil && len(names) < readdirBatch {
+		err = io.EOF // saves asking the file system again
+	}
+
+	return names, err
+}

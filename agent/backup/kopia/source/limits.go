@@ -1,0 +1,172 @@
+package source
+
+import (
+	"cmp"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"bcm/agent/backup/kopia/inflight"
+
+	"golang.org/x/sync/semaphore"
+)
+
+// A local source is read by one of kopia's workers for each CPU. A remote source spends its time
+// waiting for the server. So kopia gets many workers for it, and the limits here decide how many of
+// them may use the source, the memory and the repository.
+
+const (
+	// writerMemory is about the most memory that the object writer of a file holds.
+	writerMemory = 16 << 20
+	// minWriters is how many large files are read at once, unless there are more CPUs.
+	minWriters = 8
+	// workersPerOperation allows for the files that wait for their turn, and for the directories
+	// that wait for their entries.
+	workersPerOperation = 6
+)
+
+// readLimits are the limits for reading one source.
+type readLimits struct {
+	workers       int  // of kopia
+	hasRemote     bool // a part of the source may be remote
+	local, remote lane
+
+	memory *semaphore.Weighted // bytes in object writers
+	writes tickets             // for passing data of small files to the repository
+
+	mu        sync.Mutex
+	largeDirs map[int]tickets // by depth
+}
+
+// lane has the limits for the local or the remote parts of a source.
+type lane struct {
+	limiter     *inflight.Limiter // the same in both lanes; nil if operations aren't limited
+	files, dirs tickets           // for entries that kopia works on; nil if its workers are the limit
+	ahead       int               // most lookups ahead of kopia; 0 in the local lane
+	lookups     atomic.Int32      // unfinished lookups ahead
+}
+
+// LimitReads sets how much of the source is read at once. maxReads is the most operations at once,
+// and parallel the number of files that are read at once from local disks. Both are automatic if
+// they are 0. Call it before the source is read.
+func (s *Source) LimitReads(maxReads, parallel int) {
+	s.reader.limits = newReadLimits(maxReads, parallel, s.mayBeRemote())
+}
+
+// Workers returns how many workers kopia needs for the source.
+func (s *Source) Workers() int { return s.reader.limits.workers }
+
+func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
+	parallel = cmp.Or(parallel, runtime.NumCPU())
+	limiter := inflight.NewLimiter(maxReads)
+	ceiling := limiter.Ceiling()
+
+	l := &readLimits{
+		workers:   parallel,
+		hasRemote: hasRemote,
+		memory:    semaphore.NewWeighted(int64(max(parallel, minWriters)) * writerMemory),
+		writes:    make(tickets, max(parallel, minWriters/2)),
+		largeDirs: map[int]tickets{},
+	}
+
+	l.remote.limiter = limiter
+	l.remote.files, l.remote.dirs = make(tickets, 2*ceiling), make(tickets, ceiling)
+	l.remote.ahead = 2 * ceiling
+
+	if maxReads > 0 {
+		l.local.limiter = limiter
+	}
+
+	if hasRemote {
+		l.workers += workersPerOperation * ceiling
+		l.local.files, l.local.dirs = make(tickets, parallel), make(tickets, parallel)
+	}
+
+	return l
+}
+
+// mayBeRemote reports whether a path of the source is remote, or has a remote mount below it that
+// isn't left out.
+func (s *Source) mayBeRemote() bool {
+	if slices.ContainsFunc(s.sourcePaths, func(t sourcePath) bool { return t.remote }) {
+		return true
+	}
+
+	mounts := inflight.RemoteMounts()
+	for _, t := range s.sourcePaths {
+		prefix := strings.TrimSuffix(resolveLinks(t.path), "/") + "/"
+		for _, mount := range mounts {
+			rel, below := strings.CutPrefix(mount, prefix)
+			if below && (!s.reader.oneFileSystem || t.includes(rel) || t.includesBelow(rel)) {
+				return true
+			}
+		}
+	}
+
+	return false
+}
+
+// lane returns the limits for a node.
+func (n *diskNode) lane() *lane {
+	if n.remote {
+		return &n.source.limits.remote
+	}
+	return &n.source.limits.local
+}
+
+// enter waits until the caller may use the source, for one operation after the other. The caller
+// must call leave before it enters again or waits for a ticket.
+func (l *lane) enter() {
+	if l.limiter != nil {
+		l.limiter.Acquire()
+	}
+}
+
+func (l *lane) leave() {
+	if l.limiter != nil {
+		l.limiter.Release()
+	}
+}
+
+// timed calls an operation, and adapts the limit to its latency if the lane is remote.
+func (l *lane) timed(operation func()) {
+	if l.ahead == 0 {
+		operation()
+		return
+	}
+
+	began := time.Now()
+	operation()
+	l.limiter.Observe(time.Since(began))
+}
+
+// forEach calls lookUp for 0 to n-1. If the source may be remote, it does so in parallel, within the
+// limit of operations.
+func (l *readLimits) forEach(n int, lookUp func(i int)) {
+	if !l.hasRemote {
+		for i := range n {
+			l.local.enter()
+			lookUp(i)
+			l.local.leave()
+		}
+
+		return
+	}
+
+	var next atomic.Int64
+	var running sync.WaitGroup
+	for range min(n, l.remote.limiter.Ceiling()) {
+		running.Go(func() {
+			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
+				l.remote.enter()
+				lookUp(i)
+				l.remote.leave()
+			}
+		})
+	}
+
+	running.Wait()
+}
