@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"bcm/cluster/heartbeat"
@@ -9,6 +10,8 @@ import (
 	"bcm/cluster/rpc"
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/division"
+	"bcm/fsm/readers"
 )
 
 // Orders returns the current orders of a node as soon as their version differs from after, and at
@@ -64,11 +67,30 @@ func (n *Node) Seen(node string) { n.heartbeats.Seen(node) }
 // attempt before the latest known one are ignored.
 func (n *Node) SetProgress(all []fsm.Progress) { n.heartbeats.SetProgress(all) }
 
-// Progress returns the progress of a run, if its node has reported it within the last minute.
-func (n *Node) Progress(run string) (fsm.Progress, bool) { return n.heartbeats.Progress(run) }
+// Progress returns the progress of a run, if its node has reported it within the last minute. That
+// of a divided run includes its parts.
+func (n *Node) Progress(run string) (fsm.Progress, bool) {
+	return readers.Progress(n.state.Now(), run, n.heartbeats.Progress)
+}
 
 // Progresses returns the known progress of all runs, in no order.
-func (n *Node) Progresses() []fsm.Progress { return n.heartbeats.AllProgress() }
+func (n *Node) Progresses() []fsm.Progress {
+	v := n.state.Now()
+	all := slices.DeleteFunc(n.heartbeats.AllProgress(), func(p fsm.Progress) bool {
+		d, divided := v.Divisions.Get(p.Run)
+		isReader := division.RunOf(p.Run) != p.Run
+
+		return isReader || divided && d.Open
+	})
+
+	for _, d := range v.Divisions.Walk("open", false, nil) {
+		if p, ok := readers.Progress(v, d.ID, n.heartbeats.Progress); ok {
+			all = append(all, p)
+		}
+	}
+
+	return all
+}
 
 // ProgressChanged returns a channel that is closed at the next change of any progress.
 func (n *Node) ProgressChanged() <-chan struct{} { return n.heartbeats.ProgressChanged() }

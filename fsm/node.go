@@ -5,6 +5,7 @@ import (
 
 	"bcm/fsm/audit"
 	"bcm/fsm/catalog"
+	"bcm/fsm/division"
 	"bcm/fsm/grid"
 )
 
@@ -38,7 +39,8 @@ func (t *Tables) RepositoriesOnlyOn(n *grid.Node) (only []*catalog.Repository) {
 // data.
 func (t *Tables) Drained(n *grid.Node) bool {
 	return n.Mode == grid.Draining && t.Backups.Count("active", n.ID) == 0 && t.Jobs.Count("active", n.ID) == 0 &&
-		t.Assignments.Count("node", n.ID) == 0 && t.Repositories.Count("storage", n.ID) == 0
+		t.Divisions.Count("reader", n.ID) == 0 && t.Assignments.Count("node", n.ID) == 0 &&
+		t.Repositories.Count("storage", n.ID) == 0
 }
 
 // ReportingNode finds a node by its id, and returns an error when the command comes from
@@ -57,8 +59,13 @@ func (tx *Tx) ReportingNode(id string) (*grid.Node, error) {
 	return n, nil
 }
 
-// IsAssignedTo reports whether a backup or a job was assigned to a node last.
+// IsAssignedTo reports whether a backup, a job or an order for parts was assigned to a node last.
 func (v *View) IsAssignedTo(node, id string) bool {
+	d, ok := v.Divisions.Get(division.RunOf(id))
+	if ok && d.ReaderID(node) == id {
+		return d.Reader(node) != nil
+	}
+
 	b, j := v.BackupRun(id), v.JobRun(id)
 	return (b != nil && b.Node == node) || (j != nil && j.Node == node)
 }

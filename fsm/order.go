@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm/catalog"
+	"bcm/fsm/division"
 	"bcm/fsm/grant"
 	"bcm/fsm/grid"
 	"bcm/fsm/order"
@@ -68,6 +69,7 @@ const (
 // The kinds of orders that belong to no job.
 const (
 	BackupOrder OrderKind = "backup"
+	PartsOrder  OrderKind = "parts" // work on parts of a divided run
 	StoreOrder  OrderKind = "store" // serve blobs to the nodes with a grant; never ends
 	WatchOrder  OrderKind = "watch" // monitor Servers; never ends
 )
@@ -112,6 +114,9 @@ type Order struct {
 	Pair       *KeyPair          `cbor:"pair,omitempty"` // of a certify
 	// of a watch: managers that want a tunnel; added by the manager that sends the order
 	Tunnels []Peer `cbor:"tunnels,omitempty"`
+
+	Division *division.Coordination `cbor:"division,omitempty"` // of a run that its node may divide
+	Reading  *division.Reading      `cbor:"reading,omitempty"`  // of an order for parts
 }
 
 // KeyPair is a certificate with its private key, for the host that serves it.

@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/alerting"
 	"bcm/fsm/audit"
 	"bcm/fsm/catalog"
+	"bcm/fsm/division"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
@@ -51,6 +52,8 @@ type Tables struct {
 	KnownAlerts      Table[alerting.KnownAlert]
 	Usages           Table[catalog.Usage]
 	Tombstones       Table[audit.Tombstone]
+	Divisions        Table[division.Division]
+	Parts            Table[division.Part]
 }
 
 // rowType is implemented by a pointer to each type of row.

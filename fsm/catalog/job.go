@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bcm/fsm/options"
 	"bcm/fsm/result"
 	"bcm/fsm/run"
 	"bcm/fsm/table"
@@ -24,6 +25,8 @@ type Job struct {
 	RequestedNode string       `cbor:"wish,omitempty"` // id of the node that must run it; "" means any
 	AssignedAt    table.Time   `cbor:"assigned_at,omitempty"`
 	Stats         result.Stats `cbor:"stats"`
+	// of a restore or a verification: how many nodes may work on it at once
+	Readers options.Readers `cbor:"readers,omitempty" since:"7"`
 
 	// Each payload has the fields of one kind of job. The encoding of a job doesn't show which
 	// payload a field belongs to.

@@ -16,6 +16,9 @@ type Repository struct {
 	ForgottenAt table.Time `cbor:"forgotten_at,omitempty"` // when a snapshot was last removed
 	PrunedAt    table.Time `cbor:"pruned_at,omitempty"`    // when unused data was last removed
 	VerifiedAt  table.Time `cbor:"verified_at,omitempty"`  // when all of it was last verified without damage
+
+	// DividedAt is later than PrunedAt if a divided backup has stored a part since then.
+	DividedAt table.Time `cbor:"divided_at,omitempty" since:"7"`
 }
 
 // RepositorySchema describes the table and its indexes.

@@ -42,11 +42,13 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 
 	for b := range v.Backups.By("writing", storage.ID) {
 		given.Add(b.Node, b.Repository, b.Fence, fsm.MayRead, fsm.MayWrite)
+		grantReaders(given, v, b.ID, storage.ID, b.Repository, fsm.MayRead, fsm.MayWrite)
 	}
 
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		if ReadsFrom(v, j, storage.ID) {
 			given.Add(j.Node, j.Repository, j.Fence, catalog.JobRules[j.Kind].Permissions...)
+			grantReaders(given, v, j.ID, storage.ID, j.Repository, fsm.MayRead)
 		}
 	}
 

@@ -34,6 +34,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		o.Repository.Sealed = nil // a storage never holds a key
 	}
 
+	addDivision(v, &o)
 	return o
 }
 

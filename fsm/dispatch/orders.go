@@ -38,6 +38,10 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		o.Items = append(o.Items, JobOrder(v, j))
 	}
 
+	for d := range v.Divisions.By("reader", node) {
+		o.Items = append(o.Items, ReaderOrder(v, d, d.Reader(node)))
+	}
+
 	for i := range o.Items {
 		o.Items[i].Role = n.EffectiveRole(o.Items[i].Role)
 	}
@@ -132,5 +136,6 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		o.Client = c.Name
 	}
 
+	addDivision(v, &o)
 	return o
 }

@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/notifycmd"
+	"bcm/fsm/command/partcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/command/tokencmd"
 )
@@ -26,6 +27,7 @@ var kinds = slices.Concat(
 	gridcmd.Kinds,
 	jobcmd.Kinds,
 	notifycmd.Kinds,
+	partcmd.Kinds,
 	sesamcmd.Kinds,
 	tokencmd.Kinds,
 	approvalCommands,

@@ -6,6 +6,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/partcmd"
 )
 
 // NewReport is [NewEntry] for nodes, whose program may be newer than those of the managers.
@@ -56,6 +57,8 @@ func IsReported(v *fsm.View, node string, cmd fsm.Command) bool {
 		return ends(&c.Outcome) && has(v.BackupRun(c.ID), c.Attempt, c.Outcome.Status)
 	case *catalogcmd.ReportCleanup:
 		return c.IsRoutine(v)
+	case *partcmd.EndReader:
+		return c.IsOver(v)
 	case *jobcmd.StartJob:
 		return has(v.JobRun(c.ID), c.Attempt, fsm.Running)
 	case *jobcmd.FinishJob:

@@ -26,6 +26,11 @@ type TaskOptions struct {
 
 	// MaxAge is how old the newest good backup may become; 0 derives it from the schedule.
 	MaxAge time.Duration `cbor:"max_age,omitempty" since:"5"`
+
+	// Readers is how many backup managers may read the source at once.
+	Readers Readers `cbor:"readers,omitempty" since:"7"`
+	// MaxReads limits the simultaneous operations on the source, for all readers together; 0 is automatic.
+	MaxReads int `cbor:"max_reads,omitempty" since:"7"`
 }
 
 // TaskOptionsChange has the fields of a [TaskOptions] that should change.
@@ -42,6 +47,9 @@ type TaskOptionsChange struct {
 	// secrets that are not named stay; one without a value is removed
 	Secrets []Secret       `cbor:"secrets,omitempty" since:"2"`
 	MaxAge  *time.Duration `cbor:"max_age,omitempty" since:"5"`
+
+	Readers  *Readers `cbor:"readers,omitempty" since:"7"`
+	MaxReads *int     `cbor:"max_reads,omitempty" since:"7"`
 }
 
 // Apply changes the options in to.
@@ -55,6 +63,8 @@ func (c *TaskOptionsChange) Apply(to *TaskOptions) {
 	setIfGiven(&to.Post, c.Post)
 	setIfGiven(&to.HookLimit, c.HookLimit)
 	setIfGiven(&to.MaxAge, c.MaxAge)
+	setIfGiven(&to.Readers, c.Readers)
+	setIfGiven(&to.MaxReads, c.MaxReads)
 	setIfGiven(&to.Commands.User, c.User)
 
 	if len(c.Secrets) > 0 {
@@ -150,6 +160,12 @@ func (c *TaskOptions) Check() error {
 			MaxSpan)
 	case len(c.Bandwidth) > calendar.MaxRules:
 		return errcode.InvalidField("bandwidth", "takes at most %d limits", calendar.MaxRules)
+	case c.MaxReads < 0 || c.MaxReads > MaxReads:
+		return errcode.InvalidField("max_reads", "must lie between 1 and %d, or be 0 for automatic", MaxReads)
+	}
+
+	if err := c.Readers.Check(); err != nil {
+		return err
 	}
 
 	if c.Retry.Attempts > 1 && c.Retry.Pause == 0 {

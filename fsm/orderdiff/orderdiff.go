@@ -7,6 +7,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/division"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
 )
@@ -20,6 +21,8 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		for _, j := range view.Jobs.Walk("active", false, nil) {
 			nodes[j.Node] = true // the orders of jobs depend on many other rows
 		}
+
+		markDivisions(view, nodes)
 	}
 
 	if v.Epoch() != old.Epoch() {
@@ -47,6 +50,16 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	}
 
 	return nodes, false
+}
+
+// markDivisions adds the coordinators and readers of divided runs, whose orders depend on many rows.
+func markDivisions(v *fsm.View, nodes map[string]bool) {
+	for _, d := range v.Divisions.Walk("open", false, nil) {
+		nodes[d.Node] = true
+		for _, r := range d.ActiveReaders() {
+			nodes[r.Node] = true
+		}
+	}
 }
 
 // markChangedNodes adds the changed nodes, and the monitors of changed servers, to nodes. It
@@ -137,6 +150,7 @@ func sameGrants(old, v *fsm.View, storage *grid.Node) bool {
 
 	return sameWriters(old, v, storage) &&
 		sameReaders(old, v, storage) &&
+		sameDivisions(old, v, storage) &&
 		sameRepositories(old, v, storage) &&
 		everyChange(old.RepositoryCopies, v.RepositoryCopies, sameCopies) &&
 		everyChange(old.Settings, v.Settings, otherSetting)
@@ -165,6 +179,22 @@ func sameReaders(old, v *fsm.View, storage *grid.Node) bool {
 		reassigned := before != nil && after != nil && before.Fence != after.Fence
 
 		return reads(old, before) == reads(v, after) && !reassigned
+	})
+}
+
+// sameDivisions reports whether the same readers of divided runs use a storage in both views.
+func sameDivisions(old, v *fsm.View, storage *grid.Node) bool {
+	readers := func(d *division.Division) []*division.Reader {
+		if d == nil || d.Storage != storage.ID {
+			return nil
+		}
+		return d.ActiveReaders()
+	}
+
+	sameOrder := func(a, b *division.Reader) bool { return a.Node == b.Node && a.Fence == b.Fence }
+
+	return everyChange(old.Divisions, v.Divisions, func(before, after *division.Division) bool {
+		return slices.EqualFunc(readers(before), readers(after), sameOrder)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"bcm/fsm/audit"
 	"bcm/fsm/catalog"
 	"bcm/fsm/check"
+	"bcm/fsm/command/partcmd"
 	"bcm/fsm/errcode"
 	"bcm/fsm/run"
 )
@@ -200,6 +201,8 @@ func changeBackup(tx *fsm.Tx, id string, change func(b *catalog.Backup) error) (
 	}
 
 	fsm.Put(tx, tx.Backups, &b)
+	partcmd.CloseIfEnded(tx, id, &b.Run)
+
 	return id, nil
 }
 
@@ -242,6 +245,8 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		markHasData(tx, b.Repository)
+		partcmd.OpenBackup(tx, b)
+
 		tx.Detail = fmt.Sprintf("attempt %d on node %s", b.Attempt, tx.NodeName(c.Node))
 		return nil
 	})

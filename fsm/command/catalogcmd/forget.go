@@ -127,12 +127,14 @@ func dropOldRuns(tx *fsm.Tx) {
 
 	for _, id := range backups {
 		fsm.Drop(tx, tx.Backups, id)
+		fsm.Drop(tx, tx.Divisions, id)
 		fsm.Drop(tx, tx.Warnings, id)
 		fsm.Drop(tx, tx.WarningLists, id)
 	}
 
 	for _, id := range jobs {
 		fsm.Drop(tx, tx.Jobs, id)
+		fsm.Drop(tx, tx.Divisions, id)
 		fsm.Drop(tx, tx.Warnings, id)
 		fsm.Drop(tx, tx.WarningLists, id)
 	}

@@ -9,6 +9,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
+	"bcm/fsm/options"
 )
 
 // CreateJob queues a job about a backup, or about a whole repository.
@@ -27,6 +28,8 @@ type CreateJob struct {
 	Files      int             `cbor:"files,omitempty"`    // of a drill; 0 means as in the settings
 	Snapshot   string          `cbor:"snapshot,omitempty"` // of a restore from a repository instead of a backup
 	AsOf       fsm.Time        `cbor:"as_of,omitempty"`
+
+	Readers options.Readers `cbor:"readers,omitempty" since:"7"` // of a restore or a verification
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -48,6 +51,9 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 	if err := c.checkRight(tx); err != nil {
 		return "", err
 	}
+	if err := c.checkReaders(); err != nil {
+		return "", err
+	}
 
 	j := &catalog.Job{
 		Meta:     fsm.Meta{ID: c.ID},
@@ -55,6 +61,7 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 		Kind:     c.Kind,
 		By:       tx.By,
 		Snapshot: c.Snapshot,
+		Readers:  c.Readers,
 	}
 	if err := c.setSubject(tx, j); err != nil {
 		return "", err
@@ -92,6 +99,16 @@ func (c *CreateJob) checkKind() error {
 	}
 
 	return nil
+}
+
+// checkReaders returns an error for a number of readers that the job can't have.
+func (c *CreateJob) checkReaders() error {
+	divisible := c.Kind == catalog.RestoreJob || c.Kind == catalog.VerifyJob
+	if c.Readers.Limit() > 1 && !divisible {
+		return errcode.InvalidField("readers", "only restores and verifications can be divided, not a %s", c.Kind)
+	}
+
+	return c.Readers.Check()
 }
 
 // checkRight returns an error when the author lacks the right for the kind of job.

@@ -4,6 +4,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/partcmd"
 	"bcm/fsm/errcode"
 )
 
@@ -26,6 +27,8 @@ func changeJob(tx *fsm.Tx, id string, change func(j *catalog.Job) error) (string
 	}
 
 	fsm.Put(tx, tx.Jobs, &j)
+	partcmd.CloseIfEnded(tx, id, &j.Run)
+
 	return id, nil
 }
 
@@ -53,7 +56,12 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		j.AssignedAt = tx.At
-		return catalogcmd.AssignRun(tx, &j.Run, c.From, c.Attempt, c.Node)
+		if err := catalogcmd.AssignRun(tx, &j.Run, c.From, c.Attempt, c.Node); err != nil {
+			return err
+		}
+
+		partcmd.OpenJob(tx, j)
+		return nil
 	})
 }
 

@@ -1,0 +1,179 @@
+package partcmd
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/division"
+	"bcm/fsm/errcode"
+)
+
+// ReaderOrder identifies a reader's order.
+type ReaderOrder struct {
+	ID      string `cbor:"id"` // see [division.Division.ReaderID]
+	Attempt int32  `cbor:"attempt"`
+}
+
+// find returns the reader that has the order, nil if the order has ended.
+func (o *ReaderOrder) find(d *division.Division) *division.Reader {
+	for _, r := range d.ActiveReaders() {
+		if d.ReaderID(r.Node) == o.ID && r.Attempt == o.Attempt {
+			return r
+		}
+	}
+
+	return nil
+}
+
+// IsOver reports whether a view shows that the order has ended. A view that is older than the order
+// doesn't.
+func (o *ReaderOrder) IsOver(v *fsm.View) bool {
+	d, ok := v.Divisions.Get(division.RunOf(o.ID))
+	if !ok {
+		return false
+	}
+
+	return slices.ContainsFunc(d.Readers, func(r division.Reader) bool {
+		return d.ReaderID(r.Node) == o.ID && r.Attempt == o.Attempt && !r.Active
+	})
+}
+
+// change begins a change if the order is current. Nodes may only report about their own orders.
+func (o *ReaderOrder) change(tx *fsm.Tx) (*change, *division.Reader, error) {
+	if d := changeOpen(tx, division.RunOf(o.ID)); d != nil {
+		r, by := o.find(d.Division), tx.AuthorNode()
+		if r != nil && (by == "" || by == r.Node) {
+			return d, r, nil
+		}
+	}
+
+	return nil, nil, fsm.Errorf(fsm.Conflict, "the node no longer works on parts of run %s", division.RunOf(o.ID))
+}
+
+// StartReader reports that a node has begun its order to work on parts.
+type StartReader struct {
+	ReaderOrder `cbor:"order"`
+}
+
+// Apply implements [fsm.Command].
+func (c *StartReader) Apply(tx *fsm.Tx) (string, error) {
+	d, r, err := c.change(tx)
+	if err != nil {
+		return "", err
+	}
+
+	r.Started = true
+	return d.commit()
+}
+
+// EndReader ends a reader's order. Its parts go to other readers.
+type EndReader struct {
+	ReaderOrder `cbor:"order"`
+	// Fault says why the reader can't go on. Without one, only an idle reader ends.
+	Fault string `cbor:"fault,omitempty"`
+}
+
+// Apply has no effect if the order has ended already.
+func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
+	d, r, _ := c.change(tx)
+	if r == nil || c.Fault == "" && len(r.Held) > 0 {
+		return division.RunOf(c.ID), nil
+	}
+
+	if c.Fault == "" {
+		d.dismiss(r)
+		return d.commit()
+	}
+
+	fault := shorten(c.Fault)
+	if len(r.Held) > 0 {
+		d.failPart(d.part(r.Held[0]), division.Result{End: division.Failed, Failure: fault})
+		r.Held = r.Held[1:]
+	}
+
+	d.dismiss(r)
+	r.Lost = true
+	r.Reason = fault
+	d.blame(r, fault)
+
+	return d.commit()
+}
+
+// FinishPart reports how a reader's work on a part has ended.
+type FinishPart struct {
+	ReaderOrder `cbor:"order"`
+	Number      int             `cbor:"number"`
+	Try         int32           `cbor:"try"`
+	Result      division.Result `cbor:"result"`
+}
+
+// Apply has no effect if the reader no longer holds the part, as when it repeats the report.
+func (c *FinishPart) Apply(tx *fsm.Tx) (string, error) {
+	d, r, err := c.change(tx)
+	if err != nil {
+		return "", err
+	}
+
+	p := d.part(c.Number)
+	if !slices.Contains(r.Held, c.Number) || p.Try != c.Try {
+		return d.ID, nil
+	}
+	if len(c.Result.Data) > division.MaxData {
+		return "", errcode.InvalidField("result", "has more than %d bytes of data", division.MaxData)
+	}
+
+	result := c.Result
+	result.Failure = ""
+	if result.End != division.Complete {
+		result.Failure = reasonOf(c.Result.Failure)
+	}
+
+	r.Started = true
+	d.release(r, p.Number)
+
+	switch result.End {
+	case division.Complete, division.Stopped:
+		d.credit(r, p, result)
+		d.endPart(p, result)
+	case division.Hopeless:
+		d.endPart(p, result)
+	case division.Failed:
+		d.failPart(p, result)
+		d.blame(r, result.Failure)
+	case division.OtherFiles:
+		d.requeue(p)
+		d.refuse(r, result.Failure)
+	case division.Returned:
+		d.requeue(p)
+	default:
+		return "", errcode.InvalidField("result", "%q is not an end of a part", result.End)
+	}
+
+	return d.commit()
+}
+
+// credit counts a part that a reader has done.
+func (c *change) credit(r *division.Reader, p *division.Part, result division.Result) {
+	r.Failures = 0
+	r.Parts++
+	r.Done.Add(result.Amount)
+	r.Busy += result.Took
+
+	if result.Took > c.LongestTime {
+		c.LongestPart, c.LongestTime = p.Name, result.Took
+	}
+
+	if b, ok := c.tx.Backups.Get(c.ID); ok {
+		markDivided(c.tx, b.Repository)
+	}
+}
+
+// markDivided records that a part of a backup was stored in a repository since its last prune.
+func markDivided(tx *fsm.Tx, repository string) {
+	old, ok := tx.Repositories.Get(repository)
+	if ok && old.DividedAt <= old.PrunedAt {
+		r := *old
+		r.DividedAt = tx.At
+		fsm.Put(tx, tx.Repositories, &r)
+	}
+}

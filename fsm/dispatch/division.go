@@ -1,0 +1,118 @@
+package dispatch
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/division"
+	"bcm/fsm/grant"
+	"bcm/fsm/grid"
+	"bcm/fsm/options"
+)
+
+// addDivision lets the node of a run divide it, if the cluster allows that.
+func addDivision(v *fsm.View, o *fsm.Order) {
+	d, ok := v.Divisions.Get(o.ID)
+	if !ok || !d.Open {
+		return
+	}
+
+	o.Division = &division.Coordination{
+		Readers: d.Available,
+		Auto:    d.Requested == options.AutoReaders,
+		Epoch:   v.Epoch(),
+		Session: d.Session,
+	}
+
+	for p := range v.Parts.By("ended", d.ID) {
+		if len(o.Division.Results) == division.MaxResultsInOrder {
+			break
+		}
+
+		ended := division.EndedPart{Number: p.Number, Node: p.Node, Result: p.Result}
+		o.Division.Results = append(o.Division.Results, ended)
+	}
+
+	s := d.Backup
+	if s != nil && o.Conduct != nil {
+		o.Client = s.Client
+		o.Task = s.Task
+		o.Source = &s.Source
+		o.Conduct.Bandwidth = s.Bandwidth
+		o.Conduct.MaxReads = s.MaxReads
+	}
+}
+
+// ReaderOrder returns the order for an active reader of a run. It has what the run's own order says
+// about the data, but no commands and none of their secrets.
+func ReaderOrder(v *fsm.View, d *division.Division, r *division.Reader) fsm.Order {
+	var whole fsm.Order
+	if b, ok := v.Backups.Get(d.ID); ok {
+		whole = BackupOrder(v, b)
+	} else if j, ok := v.Jobs.Get(d.ID); ok {
+		whole = JobOrder(v, j)
+	}
+
+	o := fsm.Order{
+		ID:         d.ReaderID(r.Node),
+		Kind:       fsm.PartsOrder,
+		Role:       grid.RoleBackupManager,
+		Attempt:    r.Attempt,
+		Fence:      r.Fence,
+		Snapshot:   whole.Snapshot,
+		Restore:    whole.Restore,
+		Percent:    whole.Percent,
+		Level:      whole.Level,
+		Client:     whole.Client,
+		Repository: whole.Repository,
+		Reading: &division.Reading{
+			Kind:    string(whole.Kind),
+			Run:     d.ID,
+			Attempt: d.Attempt,
+			Fence:   d.Fence,
+			Shares:  d.Limit,
+			Parts:   heldParts(v, d, r, whole.Cancel),
+		},
+	}
+
+	if s := d.Backup; s != nil {
+		o.Client = s.Client
+		o.Task = s.Task
+		o.Source = &s.Source
+		o.Conduct = &fsm.TaskOptions{Bandwidth: s.Bandwidth, MaxReads: s.MaxReads}
+	}
+
+	if a := o.Repository; a != nil { // the copies on other storages may differ
+		a.Storages = slices.DeleteFunc(a.Storages, func(s fsm.Peer) bool { return s.ID != d.Storage })
+	}
+
+	return o
+}
+
+func heldParts(v *fsm.View, d *division.Division, r *division.Reader, cancel bool) (held []division.HeldPart) {
+	for _, number := range r.Held {
+		if p, ok := v.Parts.Get(division.PartID(d.ID, number)); ok {
+			held = append(held, division.HeldPart{
+				Work:     p.Work,
+				Try:      p.Try,
+				Stop:     cancel || p.StopAt != 0,
+				Recalled: p.Recalled,
+			})
+		}
+	}
+
+	return held
+}
+
+// grantReaders gives the readers of a run the permissions of its own node, on the storage that this
+// node uses.
+func grantReaders(given grant.Set, v *fsm.View, run, storage, repository string, may ...fsm.Permission) {
+	d, ok := v.Divisions.Get(run)
+	if !ok || d.Storage != storage {
+		return
+	}
+
+	for _, r := range d.ActiveReaders() {
+		given.Add(r.Node, repository, r.Fence, may...)
+	}
+}

@@ -1,0 +1,101 @@
+package readers
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/division"
+)
+
+// Reported returns the latest progress that a node has reported under an id, if there is any.
+type Reported func(id string) (fsm.Progress, bool)
+
+// Progress returns the progress of a backup or job. While the run waits for its parts, that
+// includes the work of all readers.
+func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
+	sum, known := reported(run)
+	d, ok := v.Divisions.Get(run)
+	if !ok || !d.Open || d.Parts == 0 {
+		return sum, known
+	}
+
+	known = known && sum.Attempt == d.Attempt
+	if !known && d.Pending() > 0 { // a waiting coordinator may be silent for long
+		known = true
+		sum = fsm.Progress{
+			Run:     run,
+			Node:    d.Node,
+			Attempt: d.Attempt,
+			Phase:   division.PhaseParts,
+		}
+	}
+
+	if !known || sum.Phase != division.PhaseParts {
+		return sum, known
+	}
+
+	for i := range d.Readers {
+		p := ReaderProgress(d, &d.Readers[i], reported)
+		sum.Files += p.Files
+		sum.Bytes += p.Bytes
+		sum.Uploaded += p.Uploaded
+		sum.Errors += p.Errors
+
+		sum.Rate += p.Rate
+
+		if sum.Item == "" {
+			sum.Item = p.Item
+		}
+	}
+
+	sum.TotalFiles = total(sum.TotalFiles, d.EstimatedFiles, sum.Files)
+	sum.TotalBytes = total(sum.TotalBytes, d.EstimatedBytes, sum.Bytes)
+
+	sum.ETA = 0
+	if sum.Rate > 0 && sum.TotalBytes > sum.Bytes {
+		sum.ETA = (sum.TotalBytes-sum.Bytes)/sum.Rate + 1
+	}
+
+	return sum, true
+}
+
+// total returns the coordinator's total or else the estimate of the parts, but no less than is
+// done. It returns 0 if both are unknown.
+func total(ofCoordinator, ofParts, done int64) int64 {
+	switch {
+	case ofCoordinator > 0:
+		return max(ofCoordinator, done)
+	case ofParts > 0:
+		return max(ofParts, done)
+	}
+
+	return 0
+}
+
+// ReaderProgress returns what a reader has done in all its parts, including the current one. Its
+// rate is 0 while it has no part.
+func ReaderProgress(d *division.Division, r *division.Reader, reported Reported) fsm.Progress {
+	sum := fsm.Progress{
+		Run:      d.ID,
+		Node:     r.Node,
+		Attempt:  d.Attempt,
+		Files:    r.Done.Files,
+		Bytes:    r.Done.Bytes,
+		Uploaded: r.Done.NewBytes,
+	}
+
+	p, ok := reported(d.ReaderID(r.Node))
+	if !ok || p.Attempt != r.Attempt || len(r.Held) == 0 {
+		return sum
+	}
+
+	// Results and progress travel separately, and either may be ahead.
+	sum.Files = max(sum.Files, r.Before.Files+p.Files)
+	sum.Bytes = max(sum.Bytes, r.Before.Bytes+p.Bytes)
+	sum.Uploaded = max(sum.Uploaded, r.Before.NewBytes+p.Uploaded)
+
+	sum.Phase = p.Phase
+	sum.Errors = p.Errors
+	sum.Rate = p.Rate
+	sum.Item = p.Item
+
+	return sum
+}
