@@ -2,6 +2,13 @@ package backup
 
 import "context"
 
+// MinAutoWeight is the least [Weight] for which a restore or verification is divided automatically.
+const MinAutoWeight = 100_000
+
+// Weight estimates the work of restoring or verifying entries. An entry costs as much as a MiB of
+// data.
+func Weight(files, others, bytes int64) int64 { return files + others + bytes>>20 }
+
 // RunParts adds parts with the numbers 1 to len(parts), and returns the results of all that have
 // ended. Some are missing if ctx has ended or the cluster can't be asked. The caller must do their
 // work itself, and must expect that their readers are still running.

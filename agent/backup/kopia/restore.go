@@ -2,11 +2,12 @@ package kopia
 
 import (
 	"context"
-	"errors"
 	"runtime"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/restore"
+
+	"github.com/kopia/kopia/repo"
 )
 
 // minWorkers is the minimum number of files restored or verified at once. Both wait for the network
@@ -22,50 +23,56 @@ func (e *Engine) Restore(
 	t backup.Target,
 	ev backup.Events,
 ) (backup.RestoreStats, error) {
-	phase := "restore"
-	if t.DryRun {
-		phase = "dry run"
-	}
-
-	meter := backup.NewMeter(phase, ev)
-	defer meter.Stop()
-
-	return runAbandonable(ctx, e, "target", func() (backup.RestoreStats, error) {
-		return e.restore(ctx, r, id, at, t, meter)
-	})
+	req := restore.Request{Snapshot: id, Path: at, Target: t}
+	return runRestore(ctx, e, r, req, ev, restore.Run)
 }
 
-// restore does the work of Restore. It returns only when everything has stopped.
-func (e *Engine) restore(
+// RestorePart restores a part of a divided restore.
+func (e *Engine) RestorePart(
 	ctx context.Context,
 	r backup.Repo,
 	id backup.SnapshotID,
 	at string,
 	t backup.Target,
-	meter *backup.Meter,
-) (backup.RestoreStats, error) {
-	var stats backup.RestoreStats
-	err := e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
-		var err error
-		stats, err = restore.Run(ctx, h.rep, restore.Request{
-			Snapshot: id,
-			Path:     at,
-			Target:   t,
-			Writers:  e.workers(),
-			Meter:    meter,
-		})
+	part backup.Part,
+	ev backup.Events,
+) (backup.PartResult, error) {
+	run := func(ctx context.Context, rep repo.DirectRepository, req restore.Request) (backup.PartResult, error) {
+		return restore.RunPart(ctx, rep, req, part)
+	}
 
-		return err
-	})
+	result, err := runRestore(ctx, e, r, restore.Request{Snapshot: id, Path: at, Target: t}, ev, run)
+	result.Number = part.Number
 
-	return stats, err
+	return result, err
 }
 
-// RestorePart restores a part of a divided restore.
-func (e *Engine) RestorePart(
-	context.Context, backup.Repo, backup.SnapshotID, string, backup.Target, backup.Part, backup.Events,
-) (backup.PartResult, error) {
-	return backup.PartResult{}, errors.ErrUnsupported
+// runRestore completes a request and calls run with the open repository.
+func runRestore[T any](
+	ctx context.Context,
+	e *Engine,
+	r backup.Repo,
+	req restore.Request,
+	ev backup.Events,
+	run func(context.Context, repo.DirectRepository, restore.Request) (T, error),
+) (T, error) {
+	phase := restore.Phase
+	if req.Target.DryRun {
+		phase = "dry run"
+	}
+
+	req.Writers = e.workers()
+	req.Meter = backup.NewMeter(phase, ev)
+	defer req.Meter.Stop()
+
+	return runAbandonable(ctx, e, "target", func() (result T, err error) {
+		err = e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) (err error) {
+			result, err = run(ctx, h.rep, req)
+			return err
+		})
+
+		return result, err
+	})
 }
 
 // workers returns how many files a restore or a verification reads at once.

@@ -93,6 +93,7 @@ type LocalOwners struct {
 	mu       sync.Mutex
 	localIDs map[ownerID]int
 	unknown  []string
+	table    *OwnerTable // nil to look the names up on this host
 }
 
 // ownerID is a user or a group of a backup.
@@ -136,8 +137,8 @@ func (o *LocalOwners) lookUp(database account.Database, name string, original ui
 		return id
 	}
 
-	id, err := database.ID(name)
-	if err != nil {
+	id, found := o.table.find(database, name)
+	if !found {
 		id = original
 		o.unknown = append(o.unknown, name)
 	}

@@ -121,9 +121,15 @@ func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 		return nil, err
 	}
 
+	r.attachScope(part, out)
+	return out, nil
+}
+
+// attachScope tells an open target what the backup has covered, and prepares an exact restore.
+func (r *restorer) attachScope(part restorePart, out *target.Target) {
 	out.WasMountRead = func(rel string) bool { return r.scope.WasMountRead(path.Join(part.snapshotPath, rel)) }
 	if !part.dest.Exact {
-		return out, nil
+		return
 	}
 
 	r.extraFiles = &target.ExtraFileRemover{
@@ -135,8 +141,6 @@ func (r *restorer) openTarget(part restorePart) (*target.Target, error) {
 			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
 		},
 	}
-
-	return out, nil
 }
 
 // removeExtraFiles removes what was added to a directory after the backup, if the restore is exact.

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
@@ -26,35 +28,50 @@ type Request struct {
 	Snapshot backup.SnapshotID
 	Path     string // in the snapshot or on the client
 	Target   backup.Target
-	Writers  int // number of files written at once
+	Writers  int // number of files written at once to a local file system
 	Meter    *backup.Meter
+
+	// ClaimInterval is how long a reader may write without checking that it still has its part.
+	ClaimInterval time.Duration
 }
 
 // Run restores a file, or the content of a directory, to the target directory. It returns only
 // when all its goroutines have stopped.
 func Run(ctx context.Context, rep repo.DirectRepository, req Request) (backup.RestoreStats, error) {
-	parts, err := selectParts(ctx, rep, req.Snapshot, req.Path, req.Target)
+	r, parts, err := newRestorer(ctx, rep, req)
 	if err != nil {
 		return backup.RestoreStats{}, err
 	}
 
-	r := &restorer{
-		rep:        rep,
-		meter:      req.Meter,
-		dryRun:     req.Target.DryRun,
-		queue:      make(chan job, 256),
-		fileReader: filedata.NewReader(rep),
-		problems:   backup.WarningList{OnAdd: req.Target.Warn},
-	}
-	if r.objectIDOf, err = source.NewObjectIDFunc(ctx, rep); err != nil {
-		return backup.RestoreStats{}, provider.ClassifyRead(err)
-	}
-	if err := r.prepare(ctx, req.Snapshot, req.Path, req.Target); err != nil {
-		return backup.RestoreStats{}, err
+	r.coordinator = newCoordinator(r, req, parts)
+	err = r.run(ctx, parts)
+
+	return r.stats(), err
+}
+
+// newRestorer selects what to restore, without changing the target.
+func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*restorer, []restorePart, error) {
+	parts, err := selectParts(ctx, rep, req.Snapshot, req.Path, req.Target)
+	if err != nil {
+		return nil, nil, err
 	}
 
-	err = r.run(ctx, parts, req.Writers)
-	return r.stats(), err
+	r := &restorer{
+		rep:           rep,
+		meter:         req.Meter,
+		dryRun:        req.Target.DryRun,
+		queue:         make(chan job, 256),
+		fileReader:    filedata.NewReader(rep),
+		problems:      backup.WarningList{OnAdd: req.Target.Warn},
+		workspaceID:   workspaceID(req),
+		claimInterval: cmp.Or(req.ClaimInterval, time.Second),
+	}
+	if r.objectIDOf, err = source.NewObjectIDFunc(ctx, rep); err != nil {
+		return nil, nil, provider.ClassifyRead(err)
+	}
+
+	r.setConcurrency(req.Writers, parts)
+	return r, parts, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
 }
 
 // restorer is a running restore.
@@ -67,6 +84,17 @@ type restorer struct {
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool
 
+	writers     int           // number of files written at once
+	walkerSlots chan struct{} // limits the further goroutines that walk directories; nil for none
+	walking     sync.WaitGroup
+	abort       context.CancelCauseFunc // stops the walkers and writers
+
+	coordinator   *coordinator // nil unless this node divides the restore
+	cutter        *cutter      // nil unless it is walking a target that it divides
+	reader        *reader      // nil unless it restores a part
+	workspaceID   string
+	claimInterval time.Duration
+
 	parents    map[string]attributes.Parent // only for a restore to the origin
 	scope      *source.Scope                // empty for backups of older versions
 	extraFiles *target.ExtraFileRemover     // of the target that an exact restore is walking
@@ -74,10 +102,13 @@ type restorer struct {
 	files, dirs, links, bytes atomic.Int64 // restored
 	skipped, unchanged        atomic.Int64 // existing files that stay
 	failed, corrupt, omitted  atomic.Int64 // not restored
+	keptBytes                 atomic.Int64 // of the existing files that stay
 
-	changes  target.Changes
-	problems backup.WarningList
+	changes          target.Changes
+	problems         backup.WarningList
+	unlistedProblems int64 // counted by readers beyond the length of their lists
 
+	pendingMu   sync.Mutex
 	pendingDirs []pendingDir // directories to get their attributes after their content was restored
 	hardLinks   hardLinkQueue
 	omissions   target.Omissions
@@ -124,7 +155,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 }
 
 // run restores all parts and compares the result with the expected number of entries.
-func (r *restorer) run(ctx context.Context, parts []restorePart, writers int) error {
+func (r *restorer) run(ctx context.Context, parts []restorePart) error {
 	var expected int64
 	for _, part := range parts {
 		files, others, bytes := part.selection.Size()
@@ -132,21 +163,14 @@ func (r *restorer) run(ctx context.Context, parts []restorePart, writers int) er
 		expected += files + others
 	}
 
-	ctx, abort := context.WithCancelCause(ctx)
-	defer abort(nil)
+	var targets []*target.Target
+	err := r.write(ctx, func(ctx context.Context) (err error) {
+		if targets, err = r.walkAll(ctx, parts); err != nil {
+			return err
+		}
+		return r.coordinator.runParts(ctx)
+	})
 
-	var writing sync.WaitGroup
-	for range writers {
-		writing.Go(func() { r.runWriter(ctx, abort) })
-	}
-
-	targets, err := r.walkAll(ctx, parts)
-	close(r.queue)
-	writing.Wait()
-
-	if ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
 	if err == nil {
 		err = r.writeHardLinks(ctx)
 	}
@@ -173,12 +197,18 @@ func (r *restorer) run(ctx context.Context, parts []restorePart, writers int) er
 	return err
 }
 
-// finishDirs sets the attributes of the directories, the deepest first.
+// addPendingDir remembers a directory for finishDirs. Its parent must have been added before.
+func (r *restorer) addPendingDir(d pendingDir) {
+	r.pendingMu.Lock()
+	defer r.pendingMu.Unlock()
+	r.pendingDirs = append(r.pendingDirs, d)
+}
+
+// finishDirs sets the attributes of the directories, each before its parent.
 func (r *restorer) finishDirs() {
-	for _, d := range slices.Backward(r.pendingDirs) {
-		if err := d.dest.FinishDir(d.dir, r.targetFile(d.job, "")); err != nil {
-			r.recordFailure(d.job, err, 0)
-		}
+	slices.Reverse(r.pendingDirs)
+	for batch := range slices.Chunk(r.pendingDirs, finishBatchSize) {
+		r.finishBatch(batch)
 	}
 }
 

@@ -19,8 +19,10 @@ func (r *restorer) recordChange(kind fsm.ChangeKind, j job) {
 	switch {
 	case kind == fsm.SameFile:
 		r.unchanged.Add(1)
+		r.keptBytes.Add(size)
 	case kind == fsm.SkippedFile:
 		r.skipped.Add(1)
+		r.keptBytes.Add(size)
 	case r.dryRun:
 		r.countRestored(j)
 		if j.entry.Type == snapshot.EntryTypeFile {
@@ -95,5 +97,7 @@ func (r *restorer) stats() backup.RestoreStats {
 	}
 
 	s.Problems, s.ProblemCount = r.problems.All()
+	s.ProblemCount += r.unlistedProblems
+
 	return s
 }

@@ -17,7 +17,7 @@ import (
 // walkAll creates the directories and queues their content. The caller must close the returned
 // targets.
 func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []*target.Target, err error) {
-	for _, part := range parts {
+	for i, part := range parts {
 		part = r.followSourceLink(part)
 		out, err := r.openTarget(part)
 		if err != nil {
@@ -26,11 +26,7 @@ func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []
 
 		targets = append(targets, out)
 		if part.selection.Entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkDir(ctx, part.selection, job{
-				entry: part.selection.Entry,
-				dest:  out,
-				rel:   ".",
-			})
+			err = r.walkTarget(ctx, i, part, out)
 		} else {
 			err = r.enqueueSingle(ctx, part, out)
 		}
@@ -41,6 +37,27 @@ func (r *restorer) walkAll(ctx context.Context, parts []restorePart) (targets []
 	}
 
 	return targets, nil
+}
+
+// walkTarget walks the directory that is restored into a target. index is that of the part.
+func (r *restorer) walkTarget(ctx context.Context, index int, part restorePart, out *target.Target) error {
+	if !r.dryRun {
+		if err := r.removeWorkspace(ctx, out); err != nil { // an attempt that crashed may have left it
+			return err
+		}
+	}
+
+	r.cutter = r.coordinator.newCutter(index, part, out)
+	defer func() {
+		r.walking.Wait() // the cutter and r.extraFiles belong to this target
+		r.cutter = nil
+	}()
+
+	return r.walkDir(ctx, part.selection, job{
+		entry: part.selection.Entry,
+		dest:  out,
+		rel:   ".",
+	})
 }
 
 // enqueueSingle queues a single file or link.
@@ -70,8 +87,14 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		return nil
 	}
 
+	if errors.Is(err, backup.ErrOtherFiles) {
+		return err
+	}
+
 	if err != nil {
-		r.recordSubtreeFailure(dir, p, err)
+		if !r.reader.postpone(dir) {
+			r.recordSubtreeFailure(dir, p, err)
+		}
 		return nil
 	}
 
@@ -91,7 +114,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	}
 
 	r.dirs.Add(1)
-	r.pendingDirs = append(r.pendingDirs, pendingDir{dir, created})
+	r.addPendingDir(pendingDir{dir, created})
 	vacated := r.removeExtraFiles(ctx, created, p, parts)
 	seen := make(map[string]bool, len(parts))
 	for _, part := range parts {
@@ -109,23 +132,34 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		}
 
 		if err != nil {
+			r.cutter.endRange()
 			child.rel = path.Join(dir.rel, fmt.Sprintf("%q", part.Entry.Name))
 			r.recordSubtreeFailure(child, part, fmt.Errorf("%w: %w", backup.ErrCorrupt, err))
 			continue
 		}
 
-		if part.Entry.Type == snapshot.EntryTypeDirectory {
-			err = r.walkDir(ctx, part, child)
-		} else {
-			err = r.enqueue(ctx, child)
+		if r.cutter.take(p, created, part) {
+			continue
 		}
-
-		if err != nil {
+		if err := r.walkEntry(ctx, part, child); err != nil {
 			return err
 		}
 	}
 
 	return nil
+}
+
+// walkEntry queues a file or link, or walks a directory. Another goroutine may do the walking.
+func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) error {
+	if j.entry.Type != snapshot.EntryTypeDirectory {
+		return r.enqueue(ctx, j)
+	}
+
+	if r.cutter == nil && r.startWalker(func() error { return r.walkDir(ctx, p, j) }) {
+		return nil
+	}
+
+	return r.walkDir(ctx, p, j)
 }
 
 // enqueue queues a file or link for the writers.

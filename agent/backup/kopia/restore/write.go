@@ -1,10 +1,12 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
@@ -15,6 +17,29 @@ import (
 
 	"github.com/kopia/kopia/snapshot"
 )
+
+// write runs the writers until they have restored everything that walk queues.
+func (r *restorer) write(ctx context.Context, walk func(context.Context) error) error {
+	ctx, r.abort = context.WithCancelCause(ctx)
+	defer r.abort(nil)
+
+	var writing sync.WaitGroup
+	for range r.writers {
+		writing.Go(func() { r.runWriter(ctx, r.abort) })
+	}
+
+	var err error
+	func() {
+		defer panics.Recover(r.abort)
+		err = walk(ctx)
+	}()
+
+	r.walking.Wait()
+	close(r.queue)
+	writing.Wait()
+
+	return cmp.Or(context.Cause(ctx), err)
+}
 
 // runWriter restores files and links from the queue. It stops the whole restore on an error that
 // would occur for all further files, too.
@@ -28,7 +53,8 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 		}
 	}()
 	for j := range r.queue {
-		if ctx.Err() != nil || r.hardLinks.add(j) {
+		hardLinked := j.entry.Attributes.LinkKey != ""
+		if ctx.Err() != nil || hardLinked && r.reader.postpone(j) || r.hardLinks.add(j) {
 			continue
 		}
 
@@ -37,7 +63,7 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 		switch {
 		case err != nil && (ctx.Err() != nil || isFatal(err)):
 			abort(err)
-		case err != nil:
+		case err != nil && !r.reader.postpone(j):
 			r.recordFailure(j, err, 1)
 		}
 	}
@@ -121,12 +147,13 @@ func (r *restorer) download(ctx context.Context, j job, f *target.File, w *targe
 		return provider.ClassifyRead(err)
 	}
 
-	err = j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) {
-		r.meter.AddDone(0, n)
-		r.bytes.Add(n)
-	})
+	err = j.dest.WriteFile(w, f, classifyingReader{content}, func(n int64) { r.meter.AddDone(0, n) })
+	if err := errors.Join(err, content.Close()); err != nil {
+		return err
+	}
 
-	return errors.Join(err, content.Close())
+	r.bytes.Add(f.Size)
+	return nil
 }
 
 // classifyingReader reads the content of a file. It returns the errors of package backup.
@@ -145,5 +172,6 @@ func isFatal(err error) bool {
 	return provider.IsDiskError(err) ||
 		errors.Is(err, backup.ErrForbidden) ||
 		errors.Is(err, backup.ErrUnavailable) ||
+		errors.Is(err, backup.ErrOtherFiles) ||
 		errors.Is(err, backup.ErrCanceled)
 }

@@ -52,6 +52,17 @@ func (c *Changes) Add(kind fsm.ChangeKind, path string, count int64) {
 	}
 }
 
+// Merge adds the changes that another node has collected.
+func (c *Changes) Merge(others []backup.Change) {
+	for _, change := range others {
+		count := change.Count
+		for _, path := range change.Paths {
+			c.Add(change.Kind, path, count)
+			count = 0
+		}
+	}
+}
+
 // All returns the changes of each kind that occurred.
 func (c *Changes) All() []backup.Change {
 	c.mu.Lock()

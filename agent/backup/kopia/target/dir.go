@@ -37,8 +37,8 @@ type Dir struct {
 	New bool
 	// Replaced says that a file or link had to make way for the directory.
 	Replaced bool
-
-	finish finishAction
+	// Finish says what [Target.FinishDir] sets.
+	Finish finishAction
 }
 
 // finishAction says what a directory gets from the backup after its content was restored.
@@ -53,6 +53,19 @@ const (
 // MakeDir creates a directory. With overwrite "beside" it has a new name if the original one is
 // taken. whole says that everything in the directory is restored, not only a selection.
 func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
+	if err := t.claim.Check(); err != nil {
+		return Dir{}, err
+	}
+
+	dir, err := t.makeDir(f, whole)
+	if errors.Is(err, os.ErrExist) { // another writer was faster, with a name that differs only in case
+		return t.makeDir(f, whole)
+	}
+
+	return dir, err
+}
+
+func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	parentMissing := t.dryRun && f.InNewDir
 	if t.dirMissing || parentMissing {
 		return t.mkdir(f.Path)
@@ -72,8 +85,10 @@ func (t *Target) MakeDir(f *File, whole bool) (Dir, error) {
 		return Dir{}, targetError(err)
 	case existing.IsDir() && t.holdsOwnData(rel):
 		return Dir{}, targetError(ErrOwnData)
+	case existing.IsDir() && t.resumed.Load() != nil:
+		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
-		return Dir{Path: rel, finish: t.prepareExistingDir(f, existing, whole)}, nil
+		return Dir{Path: rel, Finish: t.prepareExistingDir(f, existing, whole)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.leadsToDir(rel):
@@ -97,7 +112,7 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 	created := Dir{
 		Path:   rel,
 		New:    true,
-		finish: finishAll,
+		Finish: finishAll,
 	}
 	if t.dryRun {
 		return created, nil
@@ -115,8 +130,11 @@ func (t *Target) mkdir(rel string) (Dir, error) {
 // FinishDir sets the attributes of a directory. It must be called after all of its content was
 // restored, because writing into a directory changes its time.
 func (t *Target) FinishDir(d Dir, f *File) error {
-	if t.dryRun || d.finish == finishNothing {
+	if t.dryRun || d.Finish == finishNothing {
 		return nil
+	}
+	if err := t.claim.Check(); err != nil {
+		return err
 	}
 
 	dir, err := t.root.Open(d.Path)
@@ -124,7 +142,7 @@ func (t *Target) FinishDir(d Dir, f *File) error {
 		return targetError(err)
 	}
 
-	if d.finish == finishAll {
+	if d.Finish == finishAll {
 		err = t.setDirAttributes(int(dir.Fd()), f)
 	} else if !hasModTime(dir, f.Modified) {
 		err = t.setTime(int(dir.Fd()), ".", f)

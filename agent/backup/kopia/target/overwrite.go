@@ -44,6 +44,10 @@ func (t *Target) Decide(f *File) (kind fsm.ChangeKind, rel string, err error) {
 		return fsm.NewFile, f.Path, nil
 	case err != nil:
 		return "", "", targetError(err)
+	case t.isLeftover(f, existing):
+		return fsm.NewFile, f.Path, nil
+	case t.claim != nil && t.mayShareInode(f, existing):
+		return "", "", errSharedInode
 	case t.equal(f, existing, f.Path) && t.claimInode(f, existing):
 		return fsm.SameFile, f.Path, nil
 	case t.overwrite == fsm.Beside:
@@ -65,6 +69,8 @@ func (t *Target) decideBeside(f *File) (kind fsm.ChangeKind, rel string, err err
 		return fsm.BesideFile, rel, nil
 	case err != nil:
 		return "", "", targetError(err)
+	case t.isLeftover(f, existing):
+		return fsm.BesideFile, rel, nil
 	case t.equal(f, existing, rel): // left by an earlier attempt
 		return fsm.SameFile, rel, nil
 	}

@@ -166,6 +166,9 @@ func (c *ExtraFileRemover) list(dir *os.File, rel string) (names []string, ok bo
 }
 
 func (c *ExtraFileRemover) unlink(in int, rel string, flags int) bool {
+	if c.Target.claim.Check() != nil { // the part fails as a whole
+		return false
+	}
 	return c.Target.dryRun || c.succeeded(rel, unix.Unlinkat(in, path.Base(rel), flags))
 }
 

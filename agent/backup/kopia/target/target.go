@@ -1,7 +1,6 @@
 package target
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -20,12 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// holeSize is the number of zeros that are written as a hole.
-	holeSize = 32 << 10
-	// coarsestTimeResolution is the precision of times on FAT, the coarsest of all file systems.
-	coarsestTimeResolution = 2 * time.Second
-)
+// coarsestTimeResolution is the precision of times on FAT, the coarsest of all file systems.
+const coarsestTimeResolution = 2 * time.Second
 
 var errInTheWay = errors.New("something else is in the way")
 
@@ -68,11 +63,34 @@ type Target struct {
 	omissions        *Omissions
 	parents          []parent // to be finished by Close, the highest first
 	claimedInodes    sync.Map // see claimInode
+
+	claim   *Claim                     // nil unless this node is a reader of a divided restore
+	resumed atomic.Pointer[resumption] // nil unless it continues the work of a lost reader
 }
 
 // Open opens the directory to restore into and creates it if necessary. Attributes that it
 // doesn't support are added to the omissions. If owners is nil, numeric IDs are restored.
 func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *Omissions) (*Target, error) {
+	out, err := newTarget(t, owners, o)
+	if err != nil {
+		return nil, err
+	}
+
+	if !t.DryRun {
+		err = out.makePath(out.dir, folders)
+	}
+	if err == nil {
+		err = out.open()
+	}
+	if err != nil {
+		return nil, targetError(errors.Join(err, out.finishParents()))
+	}
+
+	return out, nil
+}
+
+// newTarget checks that a restore may write to a directory, without changing anything.
+func newTarget(t backup.Target, owners *attributes.LocalOwners, o *Omissions) (*Target, error) {
 	switch t.Overwrite {
 	case "", fsm.Never, fsm.Always, fsm.IfNewer, fsm.Beside:
 	default:
@@ -109,21 +127,12 @@ func Open(t backup.Target, folders Folders, owners *attributes.LocalOwners, o *O
 	if err := t.Confinement.Check(t.Dir, t.ToOrigin); err != nil {
 		return nil, targetError(err)
 	}
-	if err := out.open(folders); err != nil {
-		return nil, targetError(errors.Join(err, out.finishParents()))
-	}
 
 	return out, nil
 }
 
-// open creates and opens the directory.
-func (t *Target) open(folders Folders) error {
-	if !t.dryRun {
-		if err := t.makePath(t.dir, folders); err != nil {
-			return err
-		}
-	}
-
+// open opens the directory.
+func (t *Target) open() error {
 	root, err := os.OpenRoot(t.dir + "/") // the slash prevents waiting for the writer if it is a named pipe
 	if t.dryRun && errors.Is(err, os.ErrNotExist) {
 		t.dirMissing = true
@@ -149,14 +158,18 @@ func (t *Target) probeLacksPermissions() bool {
 		return false
 	}
 
-	tmp := t.temporaryName()
-	f, err := t.root.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	in, tmp := t.root, t.temporaryName()
+	if t.claim != nil { // a reader must not change the time of the target after the restore has ended
+		in = t.claim.workspace
+	}
+
+	f, err := in.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return false
 	}
 
 	plain := attributes.IsUnsupported(chmod(int(f.Fd()), 0o640))
-	return errors.Join(f.Close(), t.root.Remove(tmp)) == nil && plain
+	return errors.Join(f.Close(), in.Remove(tmp)) == nil && plain
 }
 
 // DisplayPath returns the path for messages. It is absolute if there are several targets.
@@ -204,166 +217,6 @@ func (t *Target) setTime(dir int, name string, f *File) error {
 	}
 
 	return err
-}
-
-// WriteFile writes a file under a temporary name and then renames it. So there is never an
-// incomplete file under the final name, even if the restore is aborted. It calls onWrite with the
-// size of each block. Errors of content are returned unchanged.
-func (t *Target) WriteFile(w *Worker, f *File, content io.Reader, onWrite func(int64)) error {
-	return t.create(w, f, func(dir int, tmp string) error {
-		fd, err := unix.Openat(dir, tmp, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC|unix.O_NOFOLLOW, 0o600)
-		if err != nil {
-			return targetError(err)
-		}
-
-		n, err := copySparse(fd, content, w.buf, onWrite)
-		if err == nil && n != f.Size {
-			err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, f.Size)
-		}
-		if err == nil {
-			err = targetError(t.setAttributes(f, callsByFD(fd), w.inheritsACL))
-		}
-
-		return errors.Join(err, targetError(unix.Close(fd)))
-	})
-}
-
-// WriteLink creates a symbolic link. Its target doesn't matter, because restores never follow
-// links.
-func (t *Target) WriteLink(w *Worker, f *File) error {
-	return t.create(w, f, func(dir int, tmp string) error {
-		if err := unix.Symlinkat(f.Link, dir, tmp); err != nil {
-			return targetError(err)
-		}
-		return targetError(t.setAttributes(f, callsByName(dir, tmp), false))
-	})
-}
-
-// WriteSpecial creates a pipe, socket or device.
-func (t *Target) WriteSpecial(w *Worker, f *File) error {
-	return t.create(w, f, func(dir int, tmp string) error {
-		if err := unix.Mknodat(dir, tmp, f.Attributes.SpecialType|0o600, int(f.Attributes.Device)); err != nil {
-			return targetError(err)
-		}
-		return targetError(t.setAttributes(f, callsByName(dir, tmp), w.inheritsACL))
-	})
-}
-
-// create calls build with a temporary name and renames the result when it is complete.
-func (t *Target) create(w *Worker, f *File, build func(dir int, tmp string) error) error {
-	dir, err := w.open(t, path.Dir(f.Path))
-	if err != nil {
-		return targetError(err)
-	}
-
-	tmp := t.temporaryName()
-	err = build(dir, tmp)
-	if err == nil {
-		err = targetError(t.setTime(dir, tmp, f))
-	}
-	if err == nil {
-		err = targetError(rename(dir, tmp, path.Base(f.Path), f.InNewDir))
-	}
-	if err != nil {
-		err = errors.Join(err, ignoreMissing(unix.Unlinkat(dir, tmp, 0)))
-	}
-
-	return err
-}
-
-// rename gives a file its final name. In a directory that was just created, it doesn't
-// replace other files: on file systems that ignore case, two names of a backup may be the same.
-func rename(dir int, from, to string, inNewDir bool) error {
-	if !inNewDir {
-		return unix.Renameat(dir, from, dir, to)
-	}
-
-	err := unix.Renameat2(dir, from, dir, to, unix.RENAME_NOREPLACE)
-	if !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.ENOSYS) {
-		return err
-	}
-
-	var st unix.Stat_t // the file system doesn't support Renameat2
-	if err := unix.Fstatat(dir, to, &st, unix.AT_SYMLINK_NOFOLLOW); !errors.Is(err, unix.ENOENT) {
-		return errors.Join(err, unix.EEXIST)
-	}
-
-	return unix.Renameat(dir, from, dir, to)
-}
-
-// The names of the temporary files of this process have a common prefix and a number.
-var (
-	temporaryPrefix = fmt.Sprintf(".bcm-restore-%d-", os.Getpid())
-	temporaryCount  atomic.Int64
-)
-
-// temporaryName returns an unused file name.
-func (t *Target) temporaryName() string {
-	return fmt.Sprint(temporaryPrefix, temporaryCount.Add(1))
-}
-
-// copySparse copies a file and creates holes for blocks of zeros.
-func copySparse(fd int, content io.Reader, buf []byte, onWrite func(int64)) (int64, error) {
-	var at, end int64 // end of the last written data
-	for {
-		n, err := io.ReadFull(content, buf)
-		for piece := range chunks(buf[:n]) {
-			if !isZero(piece) {
-				if err := writeAt(fd, piece, at); err != nil {
-					return at, targetError(err)
-				}
-				end = at + int64(len(piece))
-			}
-
-			at += int64(len(piece))
-		}
-
-		onWrite(int64(n))
-		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			if end < at {
-				return at, targetError(unix.Ftruncate(fd, at))
-			}
-			return at, nil
-		}
-
-		if err != nil {
-			return at, err
-		}
-	}
-}
-
-// writeAt writes the whole piece.
-func writeAt(fd int, piece []byte, at int64) error {
-	for len(piece) > 0 {
-		n, err := unix.Pwrite(fd, piece, at)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-
-		piece, at = piece[n:], at+int64(n)
-	}
-
-	return nil
-}
-
-func chunks(b []byte) func(yield func([]byte) bool) {
-	return func(yield func([]byte) bool) {
-		for len(b) > 0 {
-			n := min(len(b), holeSize)
-			if !yield(b[:n]) {
-				return
-			}
-			b = b[n:]
-		}
-	}
-}
-
-// isZero reports whether a block contains only zeros and is large enough for a hole.
-func isZero(b []byte) bool {
-	return len(b) == holeSize && b[0] == 0 && bytes.Equal(b[:len(b)-1], b[1:])
 }
 
 func targetError(err error) error {

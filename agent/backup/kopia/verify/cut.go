@@ -22,17 +22,11 @@ const (
 	partsPerReader = 4
 	// maxShares limits the number of parts, of which there are up to twice as many.
 	maxShares = backup.MaxParts / 4
-	// minAutoWeight is the least weight of the data to read for which readers are worth it.
-	minAutoWeight = 100_000
 	// maxKeySize is the greatest size of a key in JSON, so that two fit into a part.
 	maxKeySize = backup.MaxPartData / 3
 )
 
-// weight estimates the work of reading an entry. A file costs as much as a MiB of data.
-func weight(e *tree.Entry) int64 {
-	files, others, bytes := e.TreeSize()
-	return files + others + bytes>>20
-}
+func weight(e *tree.Entry) int64 { return backup.Weight(e.TreeSize()) }
 
 // divide returns the parts of a verification, or none if it isn't divided, and explains why.
 func divide(ctx context.Context, rep repo.Repository, o backup.VerifyOptions, snapshots []*snapshot.Manifest) []span {
@@ -51,7 +45,7 @@ func divide(ctx context.Context, rep repo.Repository, o backup.VerifyOptions, sn
 	case o.Percent == 0:
 		d.Explain("The verification reads no file data, so other nodes can't help.")
 		return nil
-	case d.Auto && float64(total)*o.Percent/100 < minAutoWeight:
+	case d.Auto && float64(total)*o.Percent/100 < backup.MinAutoWeight:
 		d.Explain("The verification reads too little data to gain from more readers.")
 		return nil
 	}

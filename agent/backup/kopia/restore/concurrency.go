@@ -1,0 +1,126 @@
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"bcm/agent/backup/kopia/inflight"
+	"bcm/agent/panics"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// remoteWriters is the number of files written at once to a network file system.
+	remoteWriters = 32
+	// remoteWalkers is the number of directories worked on at once there. The kernel creates only one
+	// file at a time in a directory, so the writers need files from many.
+	remoteWalkers = 16
+	// finishBatchSize is the number of directories that are sorted by depth to be finished together.
+	finishBatchSize = 1024
+)
+
+// setConcurrency decides how much is done at once. On a network file system, most time is spent
+// waiting for the server.
+func (r *restorer) setConcurrency(writers int, parts []restorePart) {
+	r.writers = writers
+	if slices.ContainsFunc(parts, restorePart.isRemote) {
+		r.writers = max(writers, remoteWriters)
+		r.walkerSlots = make(chan struct{}, remoteWalkers)
+	}
+}
+
+// isRemote reports whether the target directory is, or will be, on a network file system.
+func (p restorePart) isRemote() bool {
+	for dir := p.dest.Dir; filepath.IsAbs(dir); dir = filepath.Dir(dir) {
+		fd, err := unix.Open(dir, unix.O_PATH|unix.O_CLOEXEC, 0)
+		if err == nil {
+			remote := inflight.IsRemote(fd)
+			_ = unix.Close(fd) // nothing was written
+
+			return remote
+		}
+
+		if !errors.Is(err, os.ErrNotExist) || dir == "/" {
+			break
+		}
+	}
+
+	return false
+}
+
+// startWalker runs walk in another goroutine if a slot is free, and reports whether it did.
+func (r *restorer) startWalker(walk func() error) bool {
+	select {
+	case r.walkerSlots <- struct{}{}:
+	default:
+		return false
+	}
+
+	r.walking.Go(func() {
+		defer func() { <-r.walkerSlots }()
+		defer panics.Recover(r.abort)
+
+		if err := walk(); err != nil {
+			r.abort(err)
+		}
+	})
+
+	return true
+}
+
+// finishBatch sets the attributes of directories, the deepest first. On a network file system, it
+// finishes several of the same depth at once.
+func (r *restorer) finishBatch(batch []pendingDir) {
+	if r.walkerSlots == nil {
+		for _, d := range batch {
+			r.finishDir(d)
+		}
+		return
+	}
+
+	slices.SortStableFunc(batch, func(a, b pendingDir) int { return cmp.Compare(b.depth(), a.depth()) })
+
+	var finishing sync.WaitGroup
+	defer finishing.Wait()
+
+	for i, d := range batch {
+		if i > 0 && d.depth() != batch[i-1].depth() {
+			finishing.Wait()
+		}
+
+		r.walkerSlots <- struct{}{}
+		finishing.Go(func() {
+			defer func() { <-r.walkerSlots }()
+			defer panics.Recover(func(err error) { r.recordFailure(d.job, err, 0) })
+
+			r.finishDir(d)
+		})
+	}
+}
+
+func (d pendingDir) depth() int {
+	if d.rel == "." {
+		return 0
+	}
+	return 1 + strings.Count(d.rel, "/")
+}
+
+// finishDir sets the attributes of a directory, unless a reader has to leave that to the run's own
+// node.
+func (r *restorer) finishDir(d pendingDir) {
+	if r.reader.isUnfinished(d.rel) {
+		r.reader.postponeDir(d)
+		return
+	}
+
+	err := d.dest.FinishDir(d.dir, r.targetFile(d.job, ""))
+	if err != nil && !r.reader.postponeDir(d) {
+		r.recordFailure(d.job, err, 0)
+	}
+}

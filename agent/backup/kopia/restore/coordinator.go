@@ -1,0 +1,314 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+)
+
+// Phase is the phase of a restore that isn't waiting for parts.
+const Phase = "restore"
+
+const (
+	// partsPerReader is high enough for a fast reader to take more than a slow one.
+	partsPerReader = 8
+	// maxEvenParts limits the number of parts. There are up to twice as many, and one more for each target.
+	maxEvenParts = backup.MaxParts / 4
+)
+
+// coordinator runs a divided restore on the run's own node. Its methods do nothing if it is nil.
+type coordinator struct {
+	*restorer
+
+	division *backup.Division
+	limit    int64 // weight of a part
+	cutters  []*cutter
+	obstacle string // why a target isn't divided
+}
+
+// newCoordinator returns nil if the restore isn't divided, and explains why.
+func newCoordinator(r *restorer, req Request, parts []restorePart) *coordinator {
+	d := req.Target.Division
+	if d == nil {
+		return nil
+	}
+
+	var total int64
+	for _, part := range parts {
+		total += backup.Weight(part.selection.Size())
+	}
+
+	switch {
+	case r.dryRun:
+		d.Explain("A dry run is never divided, because it can't write the file that proves a common target.")
+	case hasNestedTargets(parts):
+		d.Explain("The restore is not divided, because one of its source paths is inside another.")
+	case d.Auto && total < backup.MinAutoWeight:
+		d.Explain("The restore is too small to gain from more readers.")
+	default:
+		return &coordinator{
+			restorer: r,
+			division: d,
+			limit:    total/int64(min(d.Readers*partsPerReader, maxEvenParts)) + 1,
+			obstacle: "it has too few files",
+		}
+	}
+
+	return nil
+}
+
+// hasNestedTargets reports whether a restore writes to the same directory for two source paths.
+func hasNestedTargets(parts []restorePart) bool {
+	paths := make([]string, len(parts))
+	for i, part := range parts {
+		paths[i] = strings.TrimSuffix(path.Join(part.dest.Dir, part.name), "/") + "/"
+	}
+
+	slices.Sort(paths)
+	for i := 1; i < len(paths); i++ {
+		if strings.HasPrefix(paths[i], paths[i-1]) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// newCutter returns the cutter for a target, or nil if this node restores it alone.
+func (c *coordinator) newCutter(index int, part restorePart, out *target.Target) *cutter {
+	if c == nil || backup.Weight(part.selection.Size()) < c.limit {
+		return nil
+	}
+
+	if c.division.Auto && !part.isRemote() {
+		c.obstacle = "the target is not on a network file system"
+		return nil
+	}
+	if err := out.CheckNoMounts(); err != nil {
+		c.obstacle = err.Error()
+		return nil
+	}
+
+	cut := &cutter{
+		index:      index,
+		root:       part.selection,
+		out:        out,
+		extraFiles: c.extraFiles,
+		limit:      c.limit,
+		paths:      map[*tree.Selection][]string{},
+	}
+
+	c.cutters = append(c.cutters, cut)
+	return cut
+}
+
+// runParts lets the readers restore the parts, and queues everything that they haven't done.
+func (c *coordinator) runParts(ctx context.Context) error {
+	if c == nil {
+		return nil
+	}
+
+	var planned []*plannedPart
+	for _, cut := range c.cutters {
+		planned = append(planned, cut.planned...)
+	}
+
+	slices.SortStableFunc(planned, func(a, b *plannedPart) int { return cmp.Compare(b.weight, a.weight) })
+	for i, part := range planned {
+		part.number = i + 1
+	}
+
+	reports, err := c.collectReports(ctx, planned)
+	if err != nil {
+		return err
+	}
+
+	return c.join(ctx, planned, reports)
+}
+
+// collectReports runs the parts and returns the reports of the complete ones by number. When it
+// returns, the workspaces are removed and no reader may write any more.
+func (c *coordinator) collectReports(ctx context.Context, planned []*plannedPart) (reports map[int]report, err error) {
+	parts, err := c.createWorkspaces(planned)
+	if err != nil {
+		c.division.Explain("The restore is not divided, because " + err.Error() + ".")
+		return nil, c.removeWorkspaces()
+	}
+
+	c.division.Explain("The restore was divided into " + fsm.Plural(len(parts), "part") +
+		" by the sizes of the folders.")
+
+	c.meter.SetPhase(backup.PhaseParts)
+	results := c.division.RunParts(ctx, parts)
+	if ctx.Err() != nil {
+		return nil, errors.Join(context.Cause(ctx), c.removeWorkspaces())
+	}
+
+	reports = c.readReports(planned, results)
+
+	c.meter.SetPhase(Phase)
+	for _, rep := range reports {
+		c.addCounts(rep)
+	}
+
+	err = c.removeWorkspaces()
+	if err == nil && len(reports) < len(planned) {
+		err = c.awaitLostReaders(ctx)
+	}
+
+	return reports, err
+}
+
+// createWorkspaces writes the plan of each target and returns the parts. Its errors complete the
+// sentence that explains why a restore isn't divided.
+func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, error) {
+	if len(planned) < 2 {
+		return nil, errors.New(c.obstacle)
+	}
+
+	owners := c.owners.Table()
+	parts := make([]backup.Part, len(planned))
+	for _, cut := range c.cutters {
+		spec, err := c.createWorkspace(cut, plan{
+			Nonce:      rand.Text(),
+			Privileged: os.Geteuid() == 0,
+			Owners:     owners,
+			Parts:      map[int][]nameRange{},
+		})
+		if err != nil {
+			return nil, fmt.Errorf("no temporary folder can be created in the target: %s", provider.Reason(err))
+		}
+
+		for _, part := range cut.planned {
+			parts[part.number-1] = backup.Part{
+				Number: part.number,
+				Name:   cut.out.DisplayPath(part.name()),
+				Files:  part.files,
+				Bytes:  part.bytes,
+				Spec:   spec,
+			}
+		}
+	}
+
+	return parts, nil
+}
+
+// createWorkspace adds the parts of a target to a plan, writes it, and returns the Spec of the parts.
+func (c *coordinator) createWorkspace(cut *cutter, p plan) (spec []byte, err error) {
+	for _, part := range cut.planned {
+		p.Parts[part.number] = part.ranges
+	}
+
+	encoded, err := encodeGob(p)
+	if err != nil {
+		return nil, err
+	}
+
+	cut.workspace, err = cut.out.CreateWorkspace(c.workspaceID, encoded)
+	return encodeJSON(partSpec{Version: formatVersion, Target: cut.index, Plan: target.Checksum(encoded)}), err
+}
+
+// readReports seals the workspaces and returns the reports of the complete parts by number.
+func (c *coordinator) readReports(planned []*plannedPart, results []backup.PartResult) map[int]report {
+	claims := map[*cutter]map[int][]string{}
+	for _, cut := range c.cutters {
+		if sealed, err := cut.workspace.Seal(); err == nil { // otherwise, this node repeats the parts
+			claims[cut] = sealed
+		}
+	}
+
+	reports := map[int]report{}
+	for _, result := range results {
+		cut := planned[result.Number-1].cutter
+		if rep, ok := readReport(cut.workspace, result, claims[cut][result.Number]); ok {
+			reports[result.Number] = rep
+		}
+	}
+
+	return reports
+}
+
+// readReport returns the report of a part if its reader has finished it and was the last to claim it.
+// A reader that was given up before it began may have claimed it later, and begun to write it again.
+func readReport(workspace *target.Workspace, result backup.PartResult, claims []string) (rep report, ok bool) {
+	var receipt partReceipt
+	if result.Failure != "" || json.Unmarshal(result.Data, &receipt) != nil {
+		return rep, false
+	}
+	if receipt.Version != formatVersion || !slices.Equal(claims, []string{receipt.Claim}) {
+		return rep, false
+	}
+
+	encoded, err := workspace.Read(receipt.Claim, receipt.Report)
+	ok = err == nil && decodeGob(encoded, &rep) == nil
+
+	return rep, ok
+}
+
+func (c *coordinator) removeWorkspaces() error {
+	var errs []error
+	for _, cut := range c.cutters {
+		if cut.workspace != nil {
+			cut.workspace.Close()
+		}
+		if _, err := cut.out.RemoveWorkspace(c.workspaceID); err != nil {
+			errs = append(errs, fmt.Errorf("%w: %w", backup.ErrTarget, err))
+		}
+	}
+
+	return errors.Join(errs...)
+}
+
+// removeWorkspace removes the workspace of an earlier attempt, and waits until its readers have stopped.
+func (r *restorer) removeWorkspace(ctx context.Context, out *target.Target) error {
+	existed, err := out.RemoveWorkspace(r.workspaceID)
+	if err != nil {
+		return fmt.Errorf("%w: %w", backup.ErrTarget, err)
+	}
+	if !existed {
+		return nil
+	}
+
+	return r.awaitLostReaders(ctx)
+}
+
+// join queues the parts that have no report, and what the readers of the others have left.
+func (c *coordinator) join(ctx context.Context, planned []*plannedPart, reports map[int]report) error {
+	for _, part := range planned {
+		rep, complete := reports[part.number]
+		lost := !complete || rep.TakenOver
+		if lost && part.cutter.workspace != nil {
+			part.cutter.workspace.Resume()
+		}
+	}
+
+	for _, part := range planned {
+		var err error
+		c.extraFiles = part.cutter.extraFiles
+
+		if rep, complete := reports[part.number]; complete {
+			err = c.walkPostponed(ctx, part.cutter.out, rep)
+		} else {
+			err = c.walkRanges(ctx, part.cutter.root, part.cutter.out, part.ranges)
+		}
+
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

@@ -1,0 +1,164 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"path"
+	"slices"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/snapshot"
+)
+
+// plannedPart is a part of a divided restore, as the run's own node knows it.
+type plannedPart struct {
+	number               int
+	cutter               *cutter
+	ranges               []nameRange
+	weight, files, bytes int64
+}
+
+// name returns the first path of the part, for people.
+func (part *plannedPart) name() string {
+	first := part.ranges[0]
+	name := path.Join(path.Join(first.Dir...), first.First)
+	if len(part.ranges) > 1 || first.First != first.Last {
+		name += " and following"
+	}
+
+	return name
+}
+
+// cutter cuts the files of one target into parts while the run's own node walks the directories
+// that are too large for a part. Its methods do nothing if it is nil.
+type cutter struct {
+	index      int // of the target
+	root       *tree.Selection
+	out        *target.Target
+	extraFiles *target.ExtraFileRemover
+	limit      int64 // weight of a part
+
+	planned []*plannedPart
+	paths   map[*tree.Selection][]string // of the walked directories
+	openDir *tree.Selection              // directory of the last range, while that may grow
+
+	workspace *target.Workspace // nil until it was created
+}
+
+// take adds an entry of a walked directory to a part. It returns false for a directory that has to
+// be walked, too.
+func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Selection) bool {
+	if c == nil {
+		return false
+	}
+
+	files, others, bytes := child.Size()
+	weight := backup.Weight(files, others, bytes)
+	name := child.Entry.Name
+
+	tooLarge := weight > c.limit && child.Entry.Type == snapshot.EntryTypeDirectory
+	if tooLarge || !child.Whole() {
+		c.paths[child] = append(slices.Clip(c.paths[parent]), name)
+		c.endRange()
+
+		return false
+	}
+
+	if len(c.planned) == 0 || c.planned[len(c.planned)-1].weight+weight > c.limit {
+		c.planned = append(c.planned, &plannedPart{cutter: c})
+		c.endRange()
+	}
+
+	part := c.planned[len(c.planned)-1]
+	if c.openDir != parent {
+		c.openDir = parent
+		part.ranges = append(part.ranges, nameRange{
+			Dir:   c.paths[parent],
+			First: name,
+			Path:  dir.Path,
+			New:   c.out.IsNew(dir),
+		})
+	}
+
+	part.ranges[len(part.ranges)-1].Last = name
+	part.weight += weight
+	part.files += files
+	part.bytes += bytes
+
+	return true
+}
+
+// endRange makes the next entry begin a new range, because one in between belongs to no part.
+func (c *cutter) endRange() {
+	if c != nil {
+		c.openDir = nil
+	}
+}
+
+// walkRanges restores ranges of the selection root to a target.
+func (r *restorer) walkRanges(ctx context.Context, root *tree.Selection, out *target.Target, all []nameRange) error {
+	defer r.walking.Wait()
+
+	for _, names := range all {
+		out.RemoveLeftovers(names.Path)
+		if err := r.walkRange(ctx, root, out, names); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (r *restorer) walkRange(ctx context.Context, dir *tree.Selection, out *target.Target, names nameRange) error {
+	for _, name := range names.Dir {
+		for child, err := range r.childrenBetween(ctx, dir, name, name) {
+			if err != nil {
+				return err
+			}
+			dir = child
+		}
+	}
+
+	for child, err := range r.childrenBetween(ctx, dir, names.First, names.Last) {
+		if err != nil {
+			return err
+		}
+
+		name, err := tree.DiskName(child.Entry.Name)
+		if err != nil {
+			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
+		}
+
+		err = r.walkEntry(ctx, child, job{
+			entry:    child.Entry,
+			dest:     out,
+			rel:      path.Join(names.Path, name),
+			inNewDir: names.New,
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// childrenBetween returns the selected entries of a directory from one name to another. It ends with
+// an error if there is no entry with the last name.
+func (r *restorer) childrenBetween(
+	ctx context.Context, dir *tree.Selection, first, last string,
+) iter.Seq2[*tree.Selection, error] {
+	return func(yield func(*tree.Selection, error) bool) {
+		for child, err := range dir.ChildrenFrom(ctx, r.rep, first) {
+			if !yield(child, err) || err != nil || child.Entry.Name == last {
+				return
+			}
+		}
+
+		yield(nil, fmt.Errorf("%w: the folder %s has no entry %s", backup.ErrCorrupt, dir.Entry.Name, last))
+	}
+}

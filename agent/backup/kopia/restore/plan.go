@@ -1,0 +1,68 @@
+package restore
+
+import (
+	"bytes"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/target"
+)
+
+// formatVersion is the version of [partSpec], [partReceipt], [plan] and [report]. The last two are
+// encoded with gob, because names on disk need not be UTF-8.
+const formatVersion = 1
+
+// partSpec is the Spec of a part.
+type partSpec struct {
+	Version int    `json:"version"`
+	Target  int    `json:"target"` // index among the target directories of the restore
+	Plan    string `json:"plan"`   // checksum
+}
+
+// partReceipt is the Data of a part's result. The report itself may be too large for that.
+type partReceipt struct {
+	Version int    `json:"version"`
+	Claim   string `json:"claim"`  // name of the file in the workspace that has the report
+	Report  string `json:"report"` // checksum
+}
+
+// plan is the file in a workspace that tells the readers what to restore into its target.
+type plan struct {
+	Nonce      string // makes the plan a proof that a reader sees the target of this attempt
+	Privileged bool   // the run's own node is root
+	Owners     attributes.OwnerTable
+	Parts      map[int][]nameRange // by number
+}
+
+// nameRange is a range of entries in a directory, with everything below them.
+type nameRange struct {
+	Dir         []string // stored names that lead from the restored directory to this one
+	First, Last string   // stored names; both belong to the range
+
+	Path string // of the directory in the target, which exists
+	New  bool   // see [target.Target.IsNew]
+}
+
+// workspaceID returns an ID that all attempts of a restore have in common, so that each finds the
+// workspace that an earlier one has left.
+func workspaceID(req Request) string {
+	return target.Checksum(fmt.Appendf(nil, "%q %q %q", req.Snapshot, req.Path, req.Target.Only))[:12]
+}
+
+func encodeGob(value any) ([]byte, error) {
+	var buf bytes.Buffer
+	err := gob.NewEncoder(&buf).Encode(value)
+	return buf.Bytes(), err
+}
+
+func decodeGob(data []byte, value any) error {
+	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
+}
+
+// encodeJSON encodes a struct that has only strings and numbers.
+func encodeJSON(value any) []byte {
+	data, _ := json.Marshal(value) // it can't fail for such a struct
+	return data
+}

@@ -1,0 +1,143 @@
+package restore
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/target"
+	"bcm/agent/backup/kopia/tree"
+)
+
+// report is what a reader has done in a part, and what it has left to the run's own node.
+type report struct {
+	Stats                       backup.RestoreStats
+	Corrupt, Omitted, KeptBytes int64
+	Omissions                   map[string]target.Omission
+	UnknownOwners               []string
+	TakenOver                   bool // see [target.Claim]
+
+	Entries []postponed // not restored
+	Dirs    []postponed // restored, but without their attributes
+}
+
+// postponed is a [job] or a [pendingDir] in a report.
+type postponed struct {
+	Entry    []byte // JSON, as in a directory of a snapshot
+	Path     string
+	InNewDir bool
+	Dir      target.Dir
+}
+
+func encodeJobs(all []pendingDir) ([]postponed, error) {
+	encoded := make([]postponed, len(all))
+	for i, j := range all {
+		entry, err := json.Marshal(j.entry)
+		if err != nil {
+			return nil, err
+		}
+
+		encoded[i] = postponed{
+			Entry:    entry,
+			Path:     j.rel,
+			InNewDir: j.inNewDir,
+			Dir:      j.dir,
+		}
+	}
+
+	return encoded, nil
+}
+
+func (p postponed) job(out *target.Target) (job, error) {
+	j := job{
+		entry:    &tree.Entry{},
+		dest:     out,
+		rel:      p.Path,
+		inNewDir: p.InNewDir,
+	}
+	if err := json.Unmarshal(p.Entry, j.entry); err != nil {
+		return j, fmt.Errorf("read the report of a part: %w", err)
+	}
+
+	return j, nil
+}
+
+// report returns the report of a reader that has finished.
+func (r *restorer) report() (rep report, err error) {
+	rep = report{
+		Stats:         r.stats(),
+		Corrupt:       r.corrupt.Load(),
+		Omitted:       r.omitted.Load(),
+		KeptBytes:     r.keptBytes.Load(),
+		Omissions:     r.omissions.All(),
+		UnknownOwners: r.owners.Unknown(),
+	}
+
+	if rep.Entries, err = encodeJobs(r.reader.entries); err != nil {
+		return rep, err
+	}
+
+	rep.Dirs, err = encodeJobs(r.reader.dirs)
+	return rep, err
+}
+
+// progress returns how much a part adds to the progress of its run.
+func (rep report) progress() (files, bytes int64) {
+	s := rep.Stats
+	return s.Files + s.Links + s.Skipped + s.Unchanged + rep.Omitted, s.Bytes + rep.KeptBytes
+}
+
+// addCounts adds the counts, changes and problems of a part to those of the restore.
+func (r *restorer) addCounts(rep report) {
+	s := rep.Stats
+	r.files.Add(s.Files)
+	r.dirs.Add(s.Dirs)
+	r.links.Add(s.Links)
+	r.bytes.Add(s.Bytes)
+	r.skipped.Add(s.Skipped)
+	r.unchanged.Add(s.Unchanged)
+	r.failed.Add(s.Failed)
+	r.corrupt.Add(rep.Corrupt)
+	r.omitted.Add(rep.Omitted)
+
+	r.meter.AddDone(rep.progress())
+	r.changes.Merge(s.Changes)
+	r.omissions.Merge(rep.Omissions)
+	r.owners.AddUnknown(rep.UnknownOwners)
+
+	r.unlistedProblems += s.ProblemCount - int64(len(s.Problems))
+	for _, problem := range s.Problems {
+		r.meter.CountError()
+		r.problems.AddWarning(problem)
+	}
+}
+
+// walkPostponed takes on what a reader has left to the run's own node.
+func (r *restorer) walkPostponed(ctx context.Context, out *target.Target, rep report) error {
+	defer r.walking.Wait()
+
+	slices.SortFunc(rep.Dirs, func(a, b postponed) int { return strings.Compare(a.Path, b.Path) }) // parents first
+	for _, p := range rep.Dirs {
+		j, err := p.job(out)
+		if err != nil {
+			return err
+		}
+		r.addPendingDir(pendingDir{j, p.Dir})
+	}
+
+	for _, p := range rep.Entries {
+		j, err := p.job(out)
+		if err == nil {
+			err = r.walkEntry(ctx, &tree.Selection{Entry: j.entry}, j)
+		}
+
+		if err != nil {
+			return err
+		}
+	}
+
+	return nil
+}

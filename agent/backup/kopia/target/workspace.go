@@ -1,0 +1,164 @@
+package target
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// planName is the file in a workspace that says which files belong to each part.
+const planName = "plan"
+
+// removeAttempts is how often the removal of a workspace is tried. A reader that has just started
+// may create a file in it meanwhile.
+const removeAttempts = 3
+
+// Workspace is the private, temporary directory of a divided restore in its target. It has the plan,
+// which also proves that a reader sees this target, and a file for each [Claim].
+type Workspace struct {
+	id     string
+	target *Target
+	root   *os.Root
+	since  time.Time // when the plan was written, by the clock of the file system
+	owner  uint32    // of the plan
+}
+
+// workspaceName returns the name of the workspace with an ID.
+func workspaceName(id string) string { return ".bcm-restore-" + id }
+
+// Checksum identifies the content of a file in a workspace.
+func Checksum(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// CreateWorkspace creates a workspace with a plan. The caller must close it. [Target.RemoveWorkspace]
+// must be called even after an error.
+func (t *Target) CreateWorkspace(id string, plan []byte) (*Workspace, error) {
+	err := t.keepingTime(func() error { return t.root.Mkdir(workspaceName(id), 0o700) })
+	if err != nil {
+		return nil, err
+	}
+
+	file, err := t.root.OpenFile(workspaceName(id)+"/"+planName, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := writeAndClose(file, plan); err != nil {
+		return nil, err
+	}
+
+	w, _, err := t.OpenWorkspace(id, Checksum(plan))
+	return w, err
+}
+
+// OpenWorkspace opens a workspace and returns its plan, which must have a checksum. The caller must
+// close the workspace.
+func (t *Target) OpenWorkspace(id, checksum string) (w *Workspace, plan []byte, err error) {
+	root, err := t.root.OpenRoot(workspaceName(id))
+	if err != nil {
+		return nil, nil, err
+	}
+
+	w = &Workspace{id: id, target: t, root: root}
+	info, err := root.Lstat(planName)
+	if err == nil {
+		w.since, w.owner = changeTime(info), ownerOf(info)
+		plan, err = w.Read(planName, checksum)
+	}
+
+	if err != nil {
+		return nil, nil, errors.Join(err, root.Close())
+	}
+
+	return w, plan, nil
+}
+
+// Read returns the content of a file in the workspace, which must have a checksum.
+func (w *Workspace) Read(name, checksum string) ([]byte, error) {
+	data, err := w.root.ReadFile(name)
+	if err == nil && Checksum(data) != checksum {
+		err = errors.New("the file has other content")
+	}
+
+	return data, err
+}
+
+// Seal prevents further claims, and returns the names of the existing ones by part.
+func (w *Workspace) Seal() (claims map[int][]string, err error) {
+	if err := w.root.Remove(planName); err != nil {
+		return nil, err
+	}
+	return w.claims()
+}
+
+func (w *Workspace) claims() (map[int][]string, error) {
+	entries, err := fs.ReadDir(w.root.FS(), ".")
+	claims := map[int][]string{}
+
+	for _, e := range entries {
+		number, _, _ := strings.Cut(e.Name(), "-")
+		if part, err := strconv.Atoi(number); err == nil {
+			claims[part] = append(claims[part], e.Name())
+		}
+	}
+
+	return claims, err
+}
+
+// Close closes the workspace and leaves it in the target.
+func (w *Workspace) Close() { _ = w.root.Close() } // closing a directory loses no data
+
+// RemoveWorkspace removes a workspace if it exists, which ends all claims.
+func (t *Target) RemoveWorkspace(id string) (existed bool, err error) {
+	name := workspaceName(id)
+	if _, err := t.root.Lstat(name); err != nil {
+		return false, nil //nolint:nilerr // no reader can use a workspace that this node can't see
+	}
+
+	for range removeAttempts {
+		if err = t.keepingTime(func() error { return t.root.RemoveAll(name) }); err == nil {
+			return true, nil
+		}
+	}
+
+	return true, fmt.Errorf("can't remove the temporary folder %s: %w", name, err)
+}
+
+// keepingTime changes the content of the target directory and sets its modification time back.
+func (t *Target) keepingTime(change func() error) error {
+	before, statErr := t.root.Stat(".")
+	err := change()
+	if statErr == nil {
+		_ = t.root.Chtimes(".", time.Time{}, before.ModTime()) // only the owner may
+	}
+
+	return err
+}
+
+// writeAndClose writes a file so that other nodes can read it at once.
+func writeAndClose(file *os.File, data []byte) error {
+	_, err := file.Write(data)
+	return errors.Join(err, file.Sync(), file.Close())
+}
+
+func changeTime(info os.FileInfo) time.Time {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return time.Unix(st.Ctim.Unix())
+	}
+	return time.Time{}
+}
+
+func ownerOf(info os.FileInfo) uint32 {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return st.Uid
+	}
+	return 0
+}
