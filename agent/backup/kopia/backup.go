@@ -76,6 +76,7 @@ func (e *Engine) backup(
 		source:   s,
 		src:      src,
 		opt:      o,
+		tempDir:  r.CacheDir,
 		meter:    meter,
 		info:     sourceInfo(o, src),
 		warnings: backup.WarningList{OnAdd: o.Warn},
@@ -113,6 +114,7 @@ type backupRun struct {
 	src          *source.Source
 	opt          backup.BackupOptions
 	info         snapshot.SourceInfo
+	tempDir      string
 	meter        *backup.Meter
 	warnings     backup.WarningList
 	repairWriter *repairWriter // nil if the storage has lost no data
@@ -236,6 +238,8 @@ func (b *backupRun) readSource(
 		Full:            b.opt.Full,
 		RecheckPercent:  b.opt.RecheckPercent,
 		CtimeResolution: b.engine.opt.ctimeResolution,
+		HugeFolder:      b.engine.opt.HugeFolder,
+		TempDir:         b.tempDir,
 		Meter:           b.meter,
 		Warn:            b.warnings.Add,
 		Stopping:        b.op.Stopping,

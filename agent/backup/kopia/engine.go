@@ -34,6 +34,9 @@ type Options struct {
 	CacheBytes int64
 	CacheDir   string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
 
+	// number of entries above which a backup keeps those of a directory in temporary files; default 20,000
+	HugeFolder int
+
 	Storage blob.Options // timeouts and retries of the storage client
 
 	now             func() time.Time // kopia's clock, for tests
@@ -62,6 +65,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.CacheBytes <= 0 {
 		o.CacheBytes = 256 << 20
+	}
+	if o.HugeFolder <= 0 {
+		o.HugeFolder = 20_000
 	}
 	if o.testHook == nil {
 		o.testHook = func() {}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/previous"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
 
@@ -171,8 +172,9 @@ type dirNode struct {
 	diskNode
 	rel       string // path in the snapshot
 	opened    *os.File
-	previous  []*previousDir // entries of the directory in earlier snapshots
+	previous  previous.Dirs // entries of the directory in earlier snapshots
 	record    *tree.DirAttributes
+	batches   *tree.Batches // nil unless it is huge
 	once      sync.Once
 	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
 
@@ -231,6 +233,7 @@ func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 		}
 
 		d.source.loadPrevious(ctx, d)
+		return d.listEntries(ctx, names, more)
 	}
 
 	return d.admit(newDirIterator(d, names, more)), nil

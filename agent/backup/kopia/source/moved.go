@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"encoding/binary"
 	"hash/maphash"
 	"os"
 	"path"
@@ -35,22 +36,74 @@ func inodeOfStatx(st *unix.Statx_t) inodeID {
 // seenDir is the state of a directory when it was read.
 type seenDir struct {
 	rel     string
-	changed unix.Timespec
+	changed int64
 	inode   inodeID
+}
+
+// seenDirNumbers is the length of an encoded seenDir without its path.
+const seenDirNumbers = 16
+
+// encode begins with the path, so that neighbours on disk stay together when the records are sorted.
+func (d seenDir) encode() string {
+	record := binary.BigEndian.AppendUint64([]byte(d.rel), uint64(d.inode))
+	return string(binary.BigEndian.AppendUint64(record, uint64(d.changed)))
+}
+
+func decodeSeenDir(record string) seenDir {
+	rel := record[:len(record)-seenDirNumbers]
+	numbers := []byte(record[len(rel):])
+
+	return seenDir{
+		rel:     rel,
+		changed: int64(binary.BigEndian.Uint64(numbers[8:])),
+		inode:   inodeID(binary.BigEndian.Uint64(numbers)),
+	}
 }
 
 // recordDir records a directory that is about to be read.
 func (s *reader) recordDir(d *dirNode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seenDirs = append(s.seenDirs, seenDir{d.rel, d.stat.Ctim, inodeOf(&d.stat)})
+
+	if err := s.seenDirs.Add(seenDir{d.rel, d.stat.Ctim.Nano(), inodeOf(&d.stat)}.encode()); err != nil {
+		s.fail(err)
+	}
 }
 
 // recordListed records an entry found in a directory, whether it is excluded or not.
 func (s *reader) recordListed(inode inodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.listedInodes = append(s.listedInodes, inode)
+
+	if err := s.listedInodes.Add(uint64(inode)); err != nil {
+		s.fail(err)
+	}
+}
+
+// closeSeen frees the temporary files with the directories and inodes that were seen.
+func (s *reader) closeSeen() {
+	if s.seenDirs != nil {
+		s.seenDirs.Close()
+		s.listedInodes.Close()
+	}
+}
+
+// eachSeenDirs calls visit with one group of the recorded directories after the other.
+func (s *reader) eachSeenDirs(visit func([]seenDir)) {
+	var group []seenDir
+	for record, err := range s.seenDirs.All() {
+		if err != nil {
+			s.fail(err)
+			return
+		}
+
+		if group = append(group, decodeSeenDir(record)); len(group) >= s.HugeFolder {
+			visit(group)
+			group = group[:0]
+		}
+	}
+
+	visit(group)
 }
 
 // recordVanished records an entry that was found in a directory but was gone when it was to be
@@ -80,12 +133,11 @@ func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 	var changed []string
 	dirMoved := false // a directory was moved or replaced
 	var mu sync.Mutex
-	s.limits.forEach(len(s.seenDirs), func(i int) {
+	check := func(seen seenDir) {
 		if ctx.Err() != nil {
 			return
 		}
 
-		seen := s.seenDirs[i]
 		fd, inside := s.locateOnDisk(seen.rel)
 		var st unix.Stat_t
 		exists := fd >= 0 && unix.Fstatat(fd, inside, &st, unix.AT_SYMLINK_NOFOLLOW) == nil
@@ -95,21 +147,24 @@ func (s *reader) findMoved(ctx context.Context) (folder string, found bool) {
 
 		if !exists || inodeOf(&st) != seen.inode {
 			dirMoved = true
-		} else if st.Ctim != seen.changed {
+		} else if st.Ctim.Nano() != seen.changed {
 			changed = append(changed, seen.rel)
 		}
+	}
+
+	s.eachSeenDirs(func(group []seenDir) {
+		s.limits.forEach(len(group), func(i int) { check(group[i]) })
 	})
 
 	slices.Sort(changed)
 	if dirMoved {
-		for _, seen := range s.seenDirs {
-			entered[seen.inode] = true
-		}
-		changed = s.topFolders()
-	}
+		s.eachSeenDirs(func(group []seenDir) {
+			for _, seen := range group {
+				entered[seen.inode] = true
+			}
+		})
 
-	if len(changed) > 0 {
-		slices.Sort(s.listedInodes)
+		changed = s.topFolders()
 	}
 
 	for _, rel := range changed {
@@ -207,14 +262,18 @@ func (s *reader) statAll(dir int, names []string) []unix.Statx_t {
 // isUnread reports whether a file existed elsewhere when the backup began and wasn't read there.
 // It is always false on file systems without creation times.
 func (s *reader) isUnread(st *unix.Statx_t) bool {
-	id := inodeOfStatx(st)
-	_, listed := slices.BinarySearch(s.listedInodes, id)
-	wasRead := listed && !s.vanishedInodes[id]
-	if wasRead || st.Mask&unix.STATX_BTIME == 0 {
+	created := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
+	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
+	mayHaveMoved := created.Before(s.began) && !changed.Before(s.began.Add(-s.CtimeResolution))
+	if !mayHaveMoved || st.Mask&unix.STATX_BTIME == 0 {
 		return false
 	}
 
-	created := time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
-	changed := time.Unix(st.Ctime.Sec, int64(st.Ctime.Nsec))
-	return created.Before(s.began) && !changed.Before(s.began.Add(-s.CtimeResolution))
+	id := inodeOfStatx(st)
+	listed, err := s.listedInodes.Contains(uint64(id))
+	if err != nil {
+		s.fail(err)
+	}
+
+	return !listed || s.vanishedInodes[id]
 }

@@ -10,7 +10,9 @@ import (
 
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/inflight"
+	"bcm/agent/backup/kopia/previous"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/fs"
@@ -31,15 +33,16 @@ type reader struct {
 
 	writer        repo.RepositoryWriter
 	dirWriter     *tree.Writer              // writes the directories
-	previousRoots []*previousDir            // root entries of earlier snapshots
+	previousRoots previous.Dirs             // root entries of earlier snapshots
 	emptyObject   func() (object.ID, error) // returns the ID of an empty object
 	zeros         *zeroObjects
+	fail          func(error) // ends the backup
 
 	unchangedFiles, storedFiles atomic.Int64
 
 	mu             sync.Mutex
-	seenDirs       []seenDir
-	listedInodes   []inodeID        // inodes of all entries found in directories
+	seenDirs       *spill.Sorter    // encoded values of seenDir
+	listedInodes   *spill.Set       // inodes of all entries found in directories
 	vanishedInodes map[inodeID]bool // those that were gone when they were to be read
 	began          time.Time
 	notes          []string              // for the log of the run
@@ -56,8 +59,10 @@ type reader struct {
 func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) {
 	s.Options, s.writer = o, w
 	s.dirWriter = tree.NewWriter(w, s.rootAttributes)
-	s.seenDirs = nil
-	s.listedInodes = nil
+	s.fail = provider.OperationOf(ctx).Fail
+	s.closeSeen()
+	s.seenDirs = spill.NewSorter(o.TempDir, o.spillBytes())
+	s.listedInodes = spill.NewSet(o.TempDir, o.spillBytes())
 	s.vanishedInodes = map[inodeID]bool{}
 	clear(s.skipped)
 
@@ -66,7 +71,7 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	}
 
 	s.unchangedFiles.Store(0)
-	s.previousRoots = s.readPreviousDirs(ctx, o.Previous)
+	s.previousRoots = previous.Read(ctx, w, o.Previous, o.HugeFolder)
 	s.zeros = &zeroObjects{writer: w}
 	s.emptyObject = sync.OnceValues(func() (object.ID, error) { return storeData(ctx, w, nil) })
 }
@@ -109,20 +114,16 @@ func (s *reader) enterDir(d *dirNode) error {
 	return nil
 }
 
-// loadPrevious loads the entries that a directory has in earlier snapshots.
-func (s *reader) loadPrevious(ctx context.Context, d *dirNode) {
-	if d.rel == "." {
-		d.previous = s.previousRoots
-	} else {
-		d.previous = s.readPreviousDirs(ctx, s.previousEntries(&d.diskNode))
-	}
-}
-
 // leaveDir drops the data about a directory after it was stored.
 func (s *reader) leaveDir(d *dirNode) {
 	if d.record != nil && d.rel != "." {
 		s.dirWriter.Drop(d.rel)
 	}
+	if d.batches != nil {
+		d.batches.Close()
+	}
+
+	d.previous.Close()
 	d.previous, d.record = nil, nil
 }
 
@@ -136,12 +137,12 @@ func (s *reader) addNotes(lines []string) {
 // fileEntry returns a file's directory entry. It stores the content unless an earlier snapshot
 // contains it.
 func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
-	previous := s.findUnchanged(ctx, f)
-	if previous != nil && !s.shouldRecheck() {
+	earlier := s.findUnchanged(ctx, f)
+	if earlier != nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
 		s.Meter.AddUnchanged(f.size)
-		s.recordFile(f, previous.Attributes)
-		return dirEntry(&f.node, previous.ObjectID, previous.FileSize), nil
+		s.recordFile(f, earlier.Attributes)
+		return dirEntry(&f.node, earlier.ObjectID, earlier.FileSize), nil
 	}
 
 	s.storedFiles.Add(1)
@@ -153,7 +154,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 
 	s.Meter.AddDone(1, 0)
 	s.recordFile(f, a)
-	if previous != nil && previous.ObjectID != e.ObjectID && previous.Attributes.ChangeTime == a.ChangeTime {
+	if earlier != nil && earlier.ObjectID != e.ObjectID && earlier.Attributes.ChangeTime == a.ChangeTime {
 		s.Warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}

@@ -37,6 +37,8 @@ type Options struct {
 	Full            bool          // read all files, including unchanged ones
 	RecheckPercent  float64       // percentage of unchanged files that are read anyway
 	CtimeResolution time.Duration // resolution of the change times of files
+	HugeFolder      int           // number of entries above which a directory is read in batches
+	TempDir         string        // for temporary files; empty for the system's directory
 
 	Meter    *backup.Meter
 	Warn     func(path, reason string)
@@ -130,6 +132,7 @@ func (s *Source) root() (fs.Directory, error) {
 
 // Close closes the paths of the source.
 func (s *Source) Close() {
+	s.reader.closeSeen()
 	for _, t := range s.sourcePaths {
 		_ = t.fd.Close() // it was only read from
 	}

@@ -86,19 +86,18 @@ func (l *Listing) Subdirectories() iter.Seq2[*Entry, error] {
 					return
 				}
 			}
+
 			return
 		}
 
-		entries := newCursor(l.large.clone(), firstPosition, l.large.end)
-		for {
-			e, err := entries.next()
-			if err != nil {
-				yield(nil, l.large.wrap(err))
-				return
-			}
-			if e == nil || e.Type != snapshot.EntryTypeDirectory || !yield(e, nil) {
-				return
-			}
+		middle, err := l.large.subdirectoriesEnd()
+		if err == nil {
+			dirs := newCursor(l.large.clone(), firstPosition, middle)
+			err = merge(dirs, &cursor{}, func(e *Entry) bool { return yield(e, nil) })
+		}
+
+		if err != nil {
+			yield(nil, l.large.wrap(err))
 		}
 	}
 }

@@ -50,7 +50,11 @@ func (r *objectReader) open() (err error) {
 
 // clone returns an independent reader of the same object.
 func (r *objectReader) clone() *objectReader {
-	return &objectReader{ctx: r.ctx, rep: r.rep, dir: r.dir}
+	return &objectReader{
+		ctx: r.ctx,
+		rep: r.rep,
+		dir: r.dir,
+	}
 }
 
 // ReadAt implements io.ReaderAt, but is not safe for concurrent use. p must lie within the object.

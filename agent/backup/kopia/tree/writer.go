@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/provider"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
@@ -27,6 +28,8 @@ type DirAttributes struct {
 	// directories
 	versionOnly map[string]version
 	entries     map[string]attributes.Attributes // all others
+
+	batches *Batches // nil unless the directory is huge
 }
 
 // version identifies the content of a file on disk.
@@ -51,6 +54,21 @@ func (r *DirAttributes) Set(name string, a attributes.Attributes) {
 		r.entries[name] = a
 		delete(r.versionOnly, name)
 	}
+}
+
+// Delete forgets the attributes of an entry whose batch is finished.
+func (r *DirAttributes) Delete(name string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	delete(r.versionOnly, name)
+	delete(r.entries, name)
+}
+
+func (r *DirAttributes) batchesOrNil() *Batches {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.batches
 }
 
 // get returns the attributes of an entry.
@@ -116,35 +134,88 @@ func (w *Writer) NewObjectWriter(ctx context.Context, o object.WriterOptions) ob
 	}
 
 	return &directoryWriter{
-		Writer: inner,
-		parent: w,
-		dir:    dir,
+		Writer:     inner,
+		ctx:        ctx,
+		options:    o,
+		parent:     w,
+		dir:        dir,
+		attributes: w.AttributesOf(dir),
 	}
 }
 
 // directoryWriter writes a directory object.
 type directoryWriter struct {
 	object.Writer
-	parent *Writer
-	dir    string
+	ctx        context.Context
+	options    object.WriterOptions
+	parent     *Writer
+	dir        string
+	attributes *DirAttributes
+
+	result object.ID // set if the directory was stored in another way than through Writer
 }
 
-// entryPrefix is the beginning of each entry in a directory. It can't occur inside a string,
-// because quotation marks are escaped there.
-const entryPrefix = `{"name":`
+const (
+	// entryPrefix is the beginning of each entry in a directory. It can't occur inside a string,
+	// because quotation marks are escaped there.
+	entryPrefix = `{"name":`
+	objectEnd   = "}\n"
+
+	writeBufferBytes = 64 << 10
+)
 
 // Write receives a whole directory as JSON and adds a field to each entry with attributes.
 func (d *directoryWriter) Write(p []byte) (int, error) {
-	if !bytes.HasPrefix(p, []byte(`{"stream":`)) || !bytes.HasSuffix(p, []byte("}\n")) {
+	if !bytes.HasPrefix(p, []byte(`{"stream":`)) || !bytes.HasSuffix(p, []byte(objectEnd)) {
 		return 0, errDirectoryFormat
 	}
 
-	out := bufio.NewWriterSize(d.Writer, 64<<10)
-	r := d.parent.AttributesOf(d.dir)
+	batches := d.attributes.batchesOrNil()
+	if batches != nil && bytes.HasPrefix(p, []byte(directoryHead+entryPrefix)) {
+		err := d.writeBatched(batches, p)
+		if err != nil { // kopia would first read all other batches
+			provider.OperationOf(d.ctx).Fail(err)
+		}
+		return len(p), err
+	}
+
+	end, err := d.ending()
+	if err != nil {
+		return 0, err
+	}
+
+	out := bufio.NewWriterSize(d.Writer, writeBufferBytes)
+	if err := d.attributes.addTo(out, p[:len(p)-len(objectEnd)]); err != nil {
+		return 0, err
+	}
+
+	_, _ = out.WriteString(end) // Flush returns the error
+	return len(p), out.Flush()
+}
+
+// Result returns the ID of the directory.
+func (d *directoryWriter) Result() (object.ID, error) {
+	if d.result != object.EmptyID {
+		return d.result, nil
+	}
+	return d.Writer.Result()
+}
+
+// ending returns the text after the summary. In the root, it contains the root's attributes.
+func (d *directoryWriter) ending() (string, error) {
+	if d.dir != "." {
+		return objectEnd, nil
+	}
+
+	text, err := json.Marshal(d.parent.root())
+	return `,"bcm":` + string(text) + objectEnd, err
+}
+
+// addTo writes kopia's text of entries, and adds the attributes to each.
+func (r *DirAttributes) addTo(out *bufio.Writer, rest []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	rest := p[:len(p)-len("}\n")]
 	for {
 		at := bytes.Index(rest, []byte(entryPrefix))
 		if at < 0 {
@@ -155,28 +226,19 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 		rest = rest[at+1:]
 		name, err := leadingString(rest[len(entryPrefix)-1:])
 		if err != nil {
-			return 0, err
+			return err
 		}
 
 		if a, ok := r.get(name); ok {
 			if err := writeAttributes(out, &a); err != nil {
-				return 0, err
+				return err
 			}
 			_ = out.WriteByte(',')
 		}
 	}
 
 	_, _ = out.Write(rest)
-	if d.dir == "." {
-		text, err := json.Marshal(d.parent.root())
-		if err != nil {
-			return 0, err
-		}
-		_, _ = fmt.Fprintf(out, `,"bcm":%s`, text)
-	}
-
-	_, _ = out.WriteString("}\n")
-	return len(p), out.Flush()
+	return nil
 }
 
 // leadingString returns the JSON string at the beginning of p.
