@@ -9,6 +9,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
@@ -78,7 +79,8 @@ func (e *Engine) prune(
 					return err
 				}
 
-				err = snapshotmaintenance.Run(ctx, maintenanceWriter{w, lost}, maintenance.ModeFull, true, safety)
+				sliced := tree.SliceDirectories(w)
+				err = snapshotmaintenance.Run(ctx, maintenanceWriter{sliced, lost}, maintenance.ModeFull, true, safety)
 				if err != nil {
 					return err
 				}

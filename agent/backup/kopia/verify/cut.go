@@ -92,9 +92,11 @@ type cutter struct {
 // add adds an entry of a snapshot to the last span or to a new one. It splits heavy directories.
 func (c *cutter) add(ctx context.Context, m *snapshot.Manifest, k key, e *tree.Entry) {
 	if weight(e) > c.limit && e.Type == snapshot.EntryTypeDirectory {
-		if entries, err := tree.ReadDir(ctx, c.rep, e); err == nil { // the verification reports the error
-			for _, child := range entries {
-				c.add(ctx, m, k.child(child.Name), child)
+		if entries, err := tree.Open(ctx, c.rep, e); err == nil { // the verification reports errors
+			for child, err := range entries.From("") {
+				if err == nil {
+					c.add(ctx, m, k.child(child.Name), child)
+				}
 			}
 			return
 		}

@@ -115,13 +115,21 @@ func (w *spanWalker) walkSplitDir(ctx context.Context, k key, dir verifyItem) {
 		return
 	}
 
-	entries, err := tree.ReadDir(ctx, w.rep, dir.entry)
-	if err != nil {
-		w.recordDamage(ctx, dir, err)
+	first := ""
+	if k.isAbove(w.span.From) {
+		first = w.span.From[len(k)]
 	}
 
 	before := w.done
-	for _, e := range entries {
+	for e, err := range tree.EntriesFrom(ctx, w.rep, dir.entry, first) {
+		if err != nil {
+			w.recordDamage(ctx, dir, err)
+			break
+		}
+		if k.isAbove(w.span.To) && e.Name > w.span.To[len(k)] {
+			break
+		}
+
 		w.walkSpan(ctx, k.child(e.Name), verifyItem{entry: e, path: path.Join(dir.path, e.Name)})
 	}
 

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +97,7 @@ type verification struct {
 	percent float64
 	packs   map[kopiablob.ID]kopiablob.Metadata // packs in the storage; nil in a part
 	meter   *backup.Meter
-	seen    map[object.ID]bool // used only by the goroutine that walks the directories
+	seen    *objectSet // used only by the goroutine that walks the directories
 	queue   chan verifyItem
 	content *filedata.Reader
 
@@ -111,7 +110,8 @@ type verification struct {
 	mu      sync.Mutex
 	damaged map[object.ID]error // damaged files and directories
 
-	intactDirs map[object.ID]bool // for each checked directory, whether everything in it is intact
+	searchedDirs   *objectSet         // by containsDamage
+	dirsWithDamage map[object.ID]bool // those of them with damage below
 }
 
 // verifyItem is a file or directory to verify.
@@ -122,16 +122,17 @@ type verifyItem struct {
 
 func newVerification(rep repo.DirectRepository, req Request) *verification {
 	return &verification{
-		rep:        rep,
-		percent:    req.Options.Percent,
-		workers:    req.Workers,
-		meter:      req.Meter,
-		seen:       map[object.ID]bool{},
-		damaged:    map[object.ID]error{},
-		intactDirs: map[object.ID]bool{},
-		queue:      make(chan verifyItem, 256),
-		content:    filedata.NewReader(rep),
-		problems:   backup.WarningList{OnAdd: req.Options.Warn},
+		rep:            rep,
+		percent:        req.Options.Percent,
+		workers:        req.Workers,
+		meter:          req.Meter,
+		seen:           newObjectSet(),
+		damaged:        map[object.ID]error{},
+		searchedDirs:   newObjectSet(),
+		dirsWithDamage: map[object.ID]bool{},
+		queue:          make(chan verifyItem, 256),
+		content:        filedata.NewReader(rep),
+		problems:       backup.WarningList{OnAdd: req.Options.Warn},
 	}
 }
 
@@ -176,25 +177,28 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 		return
 	}
 
-	if v.seen[item.entry.ObjectID] {
+	if !v.seen.add(item.entry.ObjectID) {
 		files, _, bytes := item.entry.TreeSize()
 		v.meter.AddDone(files, bytes)
 		return
 	}
 
-	v.seen[item.entry.ObjectID] = true
 	if item.entry.Type != snapshot.EntryTypeDirectory {
 		v.queue <- item
 		return
 	}
 
-	entries, err := tree.ReadDir(ctx, v.rep, item.entry)
-	if err := cmp.Or(err, v.knownDamage[item.entry.ObjectID]); err != nil {
+	if err := v.knownDamage[item.entry.ObjectID]; err != nil {
 		v.recordDamage(ctx, item, err)
 		return
 	}
 
-	for _, entry := range entries {
+	for entry, err := range tree.Entries(ctx, v.rep, item.entry) {
+		if err != nil {
+			v.recordDamage(ctx, item, err)
+			return
+		}
+
 		if _, err := tree.DiskName(entry.Name); err != nil {
 			v.recordDamage(ctx, item, fmt.Errorf("%w: %q", err, entry.Name))
 			continue
@@ -312,15 +316,18 @@ func (v *verification) containsDamage(ctx context.Context, e *tree.Entry) bool {
 	if damaged || e.Type != snapshot.EntryTypeDirectory {
 		return damaged
 	}
-	if clean, known := v.intactDirs[e.ObjectID]; known {
-		return !clean
+	if !v.searchedDirs.add(e.ObjectID) {
+		return v.dirsWithDamage[e.ObjectID]
 	}
 
-	entries, err := tree.ReadDir(ctx, v.rep, e)
-	found := err != nil || slices.ContainsFunc(entries, func(in *tree.Entry) bool { return v.containsDamage(ctx, in) })
-	v.intactDirs[e.ObjectID] = !found
+	for child, err := range tree.Entries(ctx, v.rep, e) {
+		if err != nil || v.containsDamage(ctx, child) {
+			v.dirsWithDamage[e.ObjectID] = true
+			return true
+		}
+	}
 
-	return found
+	return false
 }
 
 func (v *verification) report(snapshots int) backup.VerifyReport {
