@@ -318,10 +318,15 @@ func (s hiddenFiles) Snapshots(ctx context.Context, in backend.Stored) ([]backen
 	), err
 }
 
-func (s hiddenFiles) List(ctx context.Context, in backend.Stored, path string) ([]backend.File, error) {
+func (s hiddenFiles) List(
+	ctx context.Context,
+	in backend.Stored,
+	path string,
+	page backend.FilePage,
+) (backend.FileListing, error) {
 	if in.Snapshot != "snap-1" {
-		return []backend.File{{Name: "hush.txt"}}, nil
+		return pageOfFiles(page, []backend.File{{Name: "hush.txt"}}), nil
 	}
 
-	return s.fakeFiles.List(ctx, in, path)
+	return s.fakeFiles.List(ctx, in, path, page)
 }

@@ -21,16 +21,24 @@ import (
 // fakeFiles is a mock of the stored backups.
 type fakeFiles struct{}
 
-func (fakeFiles) List(_ context.Context, s backend.Stored, path string) ([]backend.File, error) {
+func (fakeFiles) List(
+	_ context.Context,
+	s backend.Stored,
+	path string,
+	page backend.FilePage,
+) (backend.FileListing, error) {
+	if path == "/numbered" {
+		return pageOfFiles(page, numberedFiles()), nil
+	}
 	if path != "/" {
-		return nil, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
+		return backend.FileListing{}, fsm.Errorf(fsm.NotFound, "the backup has no %s", path)
 	}
 	if s.Repository.Password != "open sesame" || s.Snapshot != "snap-1" {
-		return nil, fsm.Errorf(fsm.Internal, "the API opened the wrong repository")
+		return backend.FileListing{}, fsm.Errorf(fsm.Internal, "the API opened the wrong repository")
 	}
 
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)
-	return []backend.File{
+	return pageOfFiles(page, []backend.File{
 		{
 			Name:       "a.txt",
 			Path:       "/a.txt",
@@ -47,7 +55,7 @@ func (fakeFiles) List(_ context.Context, s backend.Stored, path string) ([]backe
 			Mode:       "0755",
 			ModifiedAt: at,
 		},
-	}, nil
+	}), nil
 }
 
 func (fakeFiles) Snapshots(_ context.Context, s backend.Stored) ([]backend.Snapshot, error) {

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"math/rand/v2"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"bcm/fsm"
@@ -48,7 +50,6 @@ func (r *Role) drill(ctx context.Context, repo Repo, o fsm.Order, ev Events) (ou
 		snapshot: SnapshotID(o.Snapshot),
 		dir:      dir,
 		maxBytes: maxDrillBytes,
-		listings: make(map[string][]Entry),
 	}
 
 	d.meter = NewMeter("drill", ev)
@@ -98,7 +99,6 @@ type drill struct {
 	dir      string
 	maxBytes int64
 	meter    *Meter
-	listings map[string][]Entry // directories that were listed already
 
 	files, bytes int64
 	mismatches   []Warning
@@ -113,11 +113,18 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 	}
 
 	remaining := d.maxBytes
-	for i, rank := range drawRanks(id, total, wanted) {
-		name, entry, err := d.fileByRank(ctx, rank)
-		if err != nil {
-			return err
+	ranks := drawRanks(id, total, wanted)
+	files := make(map[int64]rankedFile, wanted)
+
+	for i, rank := range ranks {
+		if i%wanted == 0 { // the spare ranks are rarely needed
+			next := slices.Sorted(slices.Values(ranks[i:min(i+wanted, len(ranks))]))
+			if err := d.findRanks(ctx, "/", 0, next, files); err != nil {
+				return err
+			}
 		}
+
+		name, entry := files[rank].path, files[rank].entry
 		if name == "" || entry.Size > remaining {
 			continue
 		}
@@ -166,17 +173,31 @@ func drawRanks(id string, total int64, wanted int) []int64 {
 	return list
 }
 
-func (d *drill) list(ctx context.Context, dir string) ([]Entry, error) {
-	if entries, ok := d.listings[dir]; ok {
-		return entries, nil
-	}
+// drillPageSize is how many entries of a directory a drill holds at once.
+const drillPageSize = 50_000
 
-	entries, err := d.engine.Browse(ctx, d.repo, d.snapshot, dir)
-	if err == nil {
-		d.listings[dir] = entries
-	}
+// entries returns the entries of a directory. An error ends the sequence.
+func (d *drill) entries(ctx context.Context, dir string) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		page := Page{Limit: drillPageSize}
+		for {
+			listing, err := d.engine.List(ctx, d.repo, d.snapshot, dir, page)
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
 
-	return entries, err
+			for _, e := range listing.Entries {
+				if !yield(e, nil) {
+					return
+				}
+			}
+
+			if page.From = listing.Next; page.From == "" {
+				return
+			}
+		}
+	}
 }
 
 // fileCount returns how many files an entry contains.
@@ -192,40 +213,55 @@ func fileCount(e Entry) int64 {
 }
 
 func (d *drill) countFiles(ctx context.Context) (total int64, err error) {
-	entries, err := d.list(ctx, "/")
-	for _, e := range entries {
+	for e, err := range d.entries(ctx, "/") {
+		if err != nil {
+			return 0, err
+		}
 		total += fileCount(e)
 	}
-	return total, err
+
+	return total, nil
 }
 
-// fileByRank returns the file with the given rank in the order of the tree. It skips directories by
-// their number of files, so it reads only those on the path to the file. If these numbers are
-// wrong, it may return no file.
-func (d *drill) fileByRank(ctx context.Context, rank int64) (string, Entry, error) {
-	dir := "/"
-descend:
-	for {
-		entries, err := d.list(ctx, dir)
+// rankedFile is a file that was drawn.
+type rankedFile struct {
+	path  string
+	entry Entry
+}
+
+// findRanks adds the files of a directory to found that have the given sorted ranks in the order of
+// the tree. first is the rank of the directory's first file. It skips directories by their number of
+// files, so it reads only those on the paths to the files. If these numbers are wrong, it may miss
+// files.
+func (d *drill) findRanks(
+	ctx context.Context,
+	dir string,
+	first int64,
+	ranks []int64,
+	found map[int64]rankedFile,
+) error {
+	for e, err := range d.entries(ctx, dir) {
 		if err != nil {
-			return "", Entry{}, err
+			return err
 		}
 
-		for _, e := range entries {
-			n := fileCount(e)
-			switch {
-			case rank >= n:
-				rank -= n
-			case e.Mode.IsDir():
-				dir = path.Join(dir, e.Name)
-				continue descend
-			default:
-				return path.Join(dir, e.Name), e, nil
-			}
+		inside, _ := slices.BinarySearch(ranks, first+fileCount(e))
+		switch {
+		case inside == 0:
+		case e.Mode.IsDir():
+			err = d.findRanks(ctx, path.Join(dir, e.Name), first, ranks[:inside], found)
+		default:
+			found[ranks[0]] = rankedFile{path.Join(dir, e.Name), e}
 		}
 
-		return "", Entry{}, nil
+		first += fileCount(e)
+		ranks = ranks[inside:]
+		if err != nil || len(ranks) == 0 {
+			return err
+		}
 	}
+
+	return nil
 }
 
 // checkFile restores one file and compares it. A damaged or different file is added to

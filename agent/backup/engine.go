@@ -44,9 +44,9 @@ type Engine interface {
 	// Snapshots returns the complete snapshots that match the filter, oldest first.
 	Snapshots(ctx context.Context, r Repo, f Filter) ([]Snapshot, error)
 
-	// Browse lists a directory of a snapshot, sorted by name. The root is "/". If the path
-	// doesn't exist, the error is [ErrNotFound].
-	Browse(ctx context.Context, r Repo, id SnapshotID, path string) ([]Entry, error)
+	// List returns a page of a directory of a snapshot, sorted by name. The root is "/". If the
+	// path doesn't exist, the error is [ErrNotFound].
+	List(ctx context.Context, r Repo, id SnapshotID, path string, p Page) (Listing, error)
 
 	// Open opens a file of a snapshot for reading. The caller must close it.
 	Open(ctx context.Context, r Repo, id SnapshotID, path string) (io.ReadSeekCloser, error)

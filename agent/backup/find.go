@@ -37,3 +37,19 @@ type Version struct {
 	Object    string       // equal for equal content
 	Snapshots []SnapshotID // in the order of the request
 }
+
+// Page selects some entries of a directory.
+type Page struct {
+	From  string // the entries begin with the first name that is not less than this one
+	Limit int    // the maximum number of entries; at least 1
+	Count bool   // whether to count all entries of the directory
+}
+
+// Listing is a page of a directory.
+type Listing struct {
+	Entries []Entry
+	Next    string // the From of the next page; empty on the last page
+	// Total is the number of entries on all pages if the page asks for it. It is an estimate if more
+	// than 200,000 of them are directories.
+	Total int64
+}

@@ -17,9 +17,9 @@ type Stored struct {
 
 // Files reads the contents of stored backups.
 type Files interface {
-	// List returns the entries of a directory in a backup, sorted by name. It returns
+	// List returns a page of a directory in a backup, sorted by name. It returns
 	// [fsm.NotFound] if the path does not exist.
-	List(ctx context.Context, s Stored, path string) ([]File, error)
+	List(ctx context.Context, s Stored, path string, page FilePage) (FileListing, error)
 	// Open returns the content of a regular file.
 	Open(ctx context.Context, s Stored, path string) (io.ReadSeekCloser, File, error)
 	// Walk visits a path of the backup and everything below it, folders before their contents.
@@ -39,6 +39,20 @@ type Files interface {
 	// Snapshots lists the snapshots that the repository contains, oldest first. Backup and
 	// Snapshot of s are empty.
 	Snapshots(ctx context.Context, s Stored) ([]Snapshot, error)
+}
+
+// FilePage selects some entries of a directory.
+type FilePage struct {
+	From  string // the entries begin with the first name that is not less than this one
+	Limit int    // the maximum number of entries
+	Count bool   // whether to count all entries of the directory
+}
+
+// FileListing is a page of a directory.
+type FileListing struct {
+	Files []File
+	Next  string // the From of the next page; empty on the last page
+	Total int    // the number of entries on all pages, if the page asks for it
 }
 
 // File is an entry of a directory in a backup.

@@ -1,7 +1,6 @@
 package backupapi
 
 import (
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 
 	"bcm/api/archive"
 	"bcm/api/backend"
-	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -42,7 +40,8 @@ func BackupFileArea() rest.Area {
 
 	return rest.Area{
 		rest.Get("/v1/backups/{backup}/files", access.BackupsRestore, "listFiles",
-			"List a directory in a backup", rest.Handle(listFiles), pathParams...),
+			"List a directory in a backup",
+			rest.HandleLongList(listFiles), append(pathParams[:1:1], directoryParams()...)...),
 		rest.Get("/v1/backups/{backup}/files/content", access.BackupsRestore, "getFile",
 			"Download a file from a backup", rest.Raw(rest.BinaryType, sendFile), pathParams...).Streaming(),
 		rest.Get("/v1/backups/{backup}/files/archive", access.BackupsRestore, "getArchive",
@@ -109,34 +108,6 @@ func checkPathInBackup(field, p string) error {
 	}
 
 	return nil
-}
-
-// listFiles lists a directory of a backup.
-func listFiles(c *rest.Call) (rest.List[backend.File], error) {
-	return listDirectory(c, func() (backend.Stored, error) { return storedBackup(c) })
-}
-
-// listDirectory lists the directory in the query parameter path.
-func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[backend.File], error) {
-	dir, err := queryPath(c)
-	if err != nil {
-		return rest.List[backend.File]{}, err
-	}
-
-	s, err := stored()
-	if err != nil {
-		return rest.List[backend.File]{}, err
-	}
-
-	ctx, cancel := context.WithTimeout(c.Context(), browseTimeout)
-	defer cancel()
-
-	files, err := c.Files.List(ctx, s, dir)
-	if err != nil {
-		return rest.List[backend.File]{}, err
-	}
-
-	return rest.List[backend.File]{Items: model.List(files), Total: len(files)}, nil
 }
 
 // sendFile sends a file of a backup, or the requested range of it. An interrupted download can

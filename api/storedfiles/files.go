@@ -27,10 +27,15 @@ func New(files backend.Files, cluster Cluster, now func() time.Time) *Files {
 }
 
 // List implements [backend.Files].
-func (f *Files) List(ctx context.Context, s backend.Stored, path string) ([]backend.File, error) {
+func (f *Files) List(
+	ctx context.Context,
+	s backend.Stored,
+	path string,
+	page backend.FilePage,
+) (backend.FileListing, error) {
 	r := f.beginRead(ctx, s)
 	defer r.end()
-	all, err := f.files.List(r, s, path)
+	all, err := f.files.List(r, s, path, page)
 	return all, r.withCause(err)
 }
 

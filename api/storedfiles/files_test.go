@@ -35,8 +35,8 @@ func (s slow) wait(ctx context.Context) error {
 	}
 }
 
-func (s slow) List(ctx context.Context, _ backend.Stored, _ string) ([]backend.File, error) {
-	return []backend.File{{Name: "a"}}, s.wait(ctx)
+func (s slow) List(ctx context.Context, _ backend.Stored, _ string, _ backend.FilePage) (backend.FileListing, error) {
+	return backend.FileListing{Files: []backend.File{{Name: "a"}}}, s.wait(ctx)
 }
 
 func (s slow) Walk(
@@ -131,7 +131,7 @@ func TestOfflineStorages(t *testing.T) {
 
 				files := storedfiles.New(slow{after: c.after}, cluster, cluster.Clock)
 				began := time.Now()
-				_, err := files.List(t.Context(), s, "/")
+				_, err := files.List(t.Context(), s, "/", backend.FilePage{Limit: 1})
 
 				if took := time.Since(began); took > c.within {
 					t.Errorf("the answer took %v", took)

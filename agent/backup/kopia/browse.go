@@ -19,9 +19,15 @@ import (
 	"github.com/kopia/kopia/snapshot"
 )
 
-// Browse lists a directory of a snapshot.
-func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID, path string) ([]backup.Entry, error) {
-	var found []backup.Entry
+// List returns a page of a directory of a snapshot.
+func (e *Engine) List(
+	ctx context.Context,
+	r backup.Repo,
+	id backup.SnapshotID,
+	path string,
+	page backup.Page,
+) (backup.Listing, error) {
+	var found backup.Listing
 	err := e.withRepository(ctx, r, modeCached, func(ctx context.Context, h *handle) error {
 		m, err := manifests.LoadComplete(ctx, h.rep, id)
 		if err != nil {
@@ -33,26 +39,45 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 			return err
 		}
 
-		entries, err := tree.ReadDir(ctx, h.rep, dir)
-		if err != nil {
-			return err
-		}
-
-		for _, entry := range entries {
-			b := toEntry(entry)
-			if entry.Type == snapshot.EntryTypeSymlink {
-				if b.Link, err = tree.ReadLink(ctx, h.rep, entry); err != nil {
-					return err
-				}
-			}
-
-			found = append(found, b)
-		}
-
-		return nil
+		found, err = readPage(ctx, h.rep, dir, page)
+		return err
 	})
 
 	return found, err
+}
+
+func readPage(ctx context.Context, rep repo.Repository, dir *tree.Entry, page backup.Page) (backup.Listing, error) {
+	var found backup.Listing
+	entries, err := tree.Open(ctx, rep, dir)
+	if err == nil && page.Count {
+		found.Total, err = entries.Count()
+	}
+	if err != nil {
+		return backup.Listing{}, err
+	}
+
+	for entry, err := range entries.From(page.From) {
+		if err != nil {
+			return backup.Listing{}, err
+		}
+
+		// A damaged directory can have a name twice. The next page must not begin with it again.
+		if len(found.Entries) >= page.Limit && entry.Name != page.From {
+			found.Next = entry.Name
+			break
+		}
+
+		b := toEntry(entry)
+		if entry.Type == snapshot.EntryTypeSymlink {
+			if b.Link, err = tree.ReadLink(ctx, rep, entry); err != nil {
+				return backup.Listing{}, err
+			}
+		}
+
+		found.Entries = append(found.Entries, b)
+	}
+
+	return found, nil
 }
 
 // Origins returns the original paths of a path in a snapshot and of everything below it. The output

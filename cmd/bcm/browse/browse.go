@@ -48,26 +48,31 @@ func New(node string, holder *pki.Holder, cache string, log hclog.Logger) Files 
 	}
 }
 
-// List returns the entries of a directory.
-func (f Files) List(ctx context.Context, s backend.Stored, dir string) ([]backend.File, error) {
+// List returns a page of a directory.
+func (f Files) List(
+	ctx context.Context,
+	s backend.Stored,
+	dir string,
+	page backend.FilePage,
+) (backend.FileListing, error) {
 	repo, err := f.connector.Repo(s.Repository)
 	if err != nil {
-		return nil, err
+		return backend.FileListing{}, err
 	}
 
-	entries, err := f.engine.Browse(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
+	found, err := f.engine.List(ctx, repo, backup.SnapshotID(s.Snapshot), dir, backup.Page(page))
 	if err != nil {
-		return nil, f.apiError(err, "folder "+dir)
+		return backend.FileListing{}, f.apiError(err, "folder "+dir)
 	}
 
 	origins, err := f.origins(ctx, repo, backup.SnapshotID(s.Snapshot), dir)
 	if err != nil {
-		return nil, f.apiError(err, "folder "+dir)
+		return backend.FileListing{}, f.apiError(err, "folder "+dir)
 	}
 
-	out := make([]backend.File, 0, len(entries))
-	for _, e := range entries {
-		out = append(out, withOrigin(fileOf(e, path.Join(dir, e.Name)), origins))
+	out := backend.FileListing{Next: found.Next, Total: int(found.Total)}
+	for _, e := range found.Entries {
+		out.Files = append(out.Files, withOrigin(fileOf(e, path.Join(dir, e.Name)), origins))
 	}
 
 	return out, nil

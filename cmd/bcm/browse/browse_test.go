@@ -46,13 +46,6 @@ func TestOctal(t *testing.T) {
 // hostsEngine is an engine for a backup whose only source is the file /etc/hosts.
 type hostsEngine struct{ backup.Engine }
 
-func (hostsEngine) Browse(_ context.Context, _ backup.Repo, _ backup.SnapshotID, dir string) ([]backup.Entry, error) {
-	if dir != "/" {
-		return nil, backup.ErrNotFound
-	}
-	return []backup.Entry{{Name: "hosts", Size: 5}}, nil
-}
-
 func (hostsEngine) History(
 	_ context.Context,
 	_ backup.Repo,

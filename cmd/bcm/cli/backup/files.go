@@ -39,19 +39,13 @@ func backupFiles(a *command.App) *cobra.Command {
 				return command.Download(cmd, g, command.Path("backups", args[0], "files", "content"), query, get)
 			}
 
-			folder := command.Path("backups", args[0], "files")
-			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET", folder, query, nil))
-			if err != nil {
-				return err
-			}
-
 			l := command.Listing[client.File]{
 				Noun:    "files",
 				Columns: fileColumns,
 				ID:      func(f client.File) string { return f.Path },
 			}
 
-			return l.Print(a, cmd, o, p)
+			return l.PrintAll(a, cmd, g, command.Path("backups", args[0], "files"), query, o)
 		},
 	}
 

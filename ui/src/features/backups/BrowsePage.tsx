@@ -1,10 +1,8 @@
-import { Button } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { Button, TextInput } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
-import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { FileEntry } from '../../api/types'
 import { useDelayed } from '../../components/hooks'
@@ -16,8 +14,9 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { titleOf } from '../../components/runs/run'
-import { bytes, dateTime } from '../../text/format'
+import { bytes, count, dateTime } from '../../text/format'
 import { breadcrumbs, joinPath } from '../../text/paths'
+import { entriesPerPage, useFolder } from './folder'
 import { useBackup } from './hooks'
 import { useOriginalPaths } from './originalPaths'
 import { archiveUrl, contentUrl } from './paths'
@@ -25,44 +24,25 @@ import { RestoreDialog } from './RestoreDialog'
 import { browseSearch } from './search'
 import './backups.css'
 
-interface Folder {
-  at: string
-  items: FileEntry[]
-}
-
-/**
- * Returns the entries of a folder. Without a path, it skips top-level folders that
- * contain only one folder, to save the user some clicks.
- */
-async function loadFolder(backup: string, path: string): Promise<Folder> {
-  const list = (at: string) =>
-    unwrap(api.GET('/v1/backups/{backup}/files', { params: { path: { backup }, query: { path: at } } }))
-  let at = path || '/'
-  let { items } = await list(at)
-  for (let depth = 0; path === '' && items.length === 1 && items[0]!.type === 'directory' && depth < 32; depth++) {
-    at = joinPath(at, items[0]!.name)
-    items = (await list(at)).items
-  }
-  return { at, items }
-}
-
 /** Browses the files of a backup. */
 export function BrowsePage() {
   const { id } = useParams({ strict: false }) as { id: string }
   const [{ path }, setSearch] = useSearchState(browseSearch)
   const backup = useBackup(id).data
-  const folder = useQuery({
-    queryKey: [...keys.one('backups', id), 'files', path],
-    queryFn: () => loadFolder(id, path),
-    staleTime: Infinity, // a stored backup never changes
-  })
-  const at = folder.data?.at ?? (path || '/')
+  const [typed, setTyped] = useState({ path, text: '' })
+  const [debounced] = useDebouncedValue(typed, 300)
+  const start = debounced.path === path ? debounced.text : ''
+  const folder = useFolder(id, path, start)
+  const first = folder.data?.pages[0]
+  const entries = folder.data?.pages.flatMap((page) => page.items) ?? []
+  const paged = first !== undefined && first.total > entriesPerPage
+  const at = first?.at ?? (path || '/')
   const original = useOriginalPaths(id, [at]) ?? []
   const navigate = useNavigate()
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set())
   const [restoring, setRestoring] = useState<string[]>([])
   const cannotRestore = useDisabledReason('backups:restore')
-  useEffect(() => setSelected(new Set()), [at])
+  useEffect(() => setSelected(new Set()), [at, start])
 
   const toggle = (name: string) => {
     const next = new Set(selected)
@@ -114,23 +94,42 @@ export function BrowsePage() {
         )}
         {folder.error && <ErrorPanel problem={asProblem(folder.error)} onRetry={() => void folder.refetch()} />}
         {showLoading && <p className="files-note">Reading the backup…</p>}
-        {folder.data?.items.length === 0 && <Empty title="This folder is empty" />}
-        {folder.data && folder.data.items.length > 0 && (
+        {paged && (
+          <div className="files-origin">
+            <TextInput
+              label="Start at the name"
+              description="Capital letters sort before small ones."
+              maw={360}
+              value={typed.path === path ? typed.text : ''}
+              onChange={(event) => setTyped({ path, text: event.currentTarget.value })}
+            />
+          </div>
+        )}
+        {first && entries.length === 0 && (
+          <Empty title={start ? `No names follow “${start}”` : 'This folder is empty'} />
+        )}
+        {entries.length > 0 && (
           <Entries
-            entries={folder.data.items}
+            entries={paged ? entries : foldersFirst(entries)}
             backup={id}
             at={at}
             selected={selected}
             onToggle={toggle}
             onToggleAll={() =>
-              setSelected(
-                selected.size === folder.data.items.length
-                  ? new Set()
-                  : new Set(folder.data.items.map((entry) => entry.name)),
-              )
+              setSelected(selected.size === entries.length ? new Set() : new Set(entries.map((entry) => entry.name)))
             }
             onOpen={(name) => setSearch({ path: joinPath(at, name) }, { push: true })}
           />
+        )}
+        {paged && (
+          <p className="files-foot" role="status">
+            {count(entries.length)} of {count(first.total)} entries.{' '}
+            {folder.hasNextPage && (
+              <Button variant="subtle" loading={folder.isFetching} onClick={() => void folder.fetchNextPage()}>
+                Show more
+              </Button>
+            )}
+          </p>
         )}
         <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
           <BulkAction
@@ -158,10 +157,13 @@ interface EntriesProps {
 
 const icons: Record<string, typeof IconFile> = { directory: IconFolder, symlink: IconLink }
 
-function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen }: EntriesProps) {
-  const sorted = [...entries].sort(
+function foldersFirst(entries: FileEntry[]): FileEntry[] {
+  return [...entries].sort(
     (a, b) => Number(b.type === 'directory') - Number(a.type === 'directory') || a.name.localeCompare(b.name),
   )
+}
+
+function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen }: EntriesProps) {
   return (
     <table className="file-table">
       <thead>
@@ -184,7 +186,7 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
         </tr>
       </thead>
       <tbody>
-        {sorted.map((entry) => {
+        {entries.map((entry) => {
           const Icon = icons[entry.type] ?? IconFile
           const path = joinPath(at, entry.name)
           const content = entry.type === 'directory' ? archiveUrl(backup, path, 'zip') : contentUrl(backup, path)
