@@ -360,7 +360,9 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 	}
 
 	var may []string // these packages may import it
-	for _, dir := range []string{".", "filedata", "manifests", "provider", "restore", "source", "tree"} {
+	for _, dir := range []string{
+		".", "batch", "filedata", "manifests", "previous", "provider", "restore", "source", "tree", "verify",
+	} {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
 			t.Fatal(err)
