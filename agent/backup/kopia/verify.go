@@ -1,10 +1,12 @@
 package kopia
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/verify"
 
 	"github.com/kopia/kopia/repo"
@@ -59,10 +61,13 @@ func (e *Engine) verify(
 		defer meter.Stop()
 
 		h.store.DropCache()
-		return work(ctx, h.rep, verify.Request{
+		err := work(ctx, h.rep, verify.Request{
 			Options: o,
 			Workers: e.workers(),
 			Meter:   meter,
 		})
+
+		// Reads that failed because the storage is gone don't count as damage, but nothing was verified.
+		return cmp.Or(err, provider.OperationOf(ctx).Err())
 	})
 }

@@ -108,7 +108,7 @@ func (c *coordinator) newCutter(index int, part restorePart, out *target.Target)
 		out:        out,
 		extraFiles: c.extraFiles,
 		limit:      c.limit,
-		paths:      map[*tree.Selection][]string{},
+		walked:     map[*tree.Selection]walkedDir{},
 	}
 
 	c.cutters = append(c.cutters, cut)
@@ -185,6 +185,7 @@ func (c *coordinator) createWorkspaces(planned []*plannedPart) ([]backup.Part, e
 		spec, err := c.createWorkspace(cut, plan{
 			Nonce:      rand.Text(),
 			Privileged: os.Geteuid() == 0,
+			FileSystem: cut.out.FileSystem(),
 			Owners:     owners,
 			Parts:      map[int][]nameRange{},
 		})

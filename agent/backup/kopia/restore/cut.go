@@ -43,10 +43,16 @@ type cutter struct {
 	limit      int64 // weight of a part
 
 	planned []*plannedPart
-	paths   map[*tree.Selection][]string // of the walked directories
-	openDir *tree.Selection              // directory of the last range, while that may grow
+	walked  map[*tree.Selection]walkedDir
+	openDir *tree.Selection // directory of the last range, while that may grow
 
 	workspace *target.Workspace // nil until it was created
+}
+
+// walkedDir is a directory that is too large for one part.
+type walkedDir struct {
+	names   []string // see [nameRange.Dir]
+	exposed bool     // see [nameRange.Exposed]
 }
 
 // take adds an entry of a walked directory to a part. It returns false for a directory that has to
@@ -60,9 +66,13 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 	weight := backup.Weight(files, others, bytes)
 	name := child.Entry.Name
 
+	in := c.walked[parent]
+	isNew := c.out.IsNew(dir)
+	exposed := !isNew && (in.exposed || dir.Narrows)
+
 	tooLarge := weight > c.limit && child.Entry.Type == snapshot.EntryTypeDirectory
 	if tooLarge || !child.Whole() {
-		c.paths[child] = append(slices.Clip(c.paths[parent]), name)
+		c.walked[child] = walkedDir{append(slices.Clip(in.names), name), exposed}
 		c.endRange()
 
 		return false
@@ -77,10 +87,11 @@ func (c *cutter) take(parent *tree.Selection, dir target.Dir, child *tree.Select
 	if c.openDir != parent {
 		c.openDir = parent
 		part.ranges = append(part.ranges, nameRange{
-			Dir:   c.paths[parent],
-			First: name,
-			Path:  dir.Path,
-			New:   c.out.IsNew(dir),
+			Dir:     in.names,
+			First:   name,
+			Path:    dir.Path,
+			New:     isNew,
+			Exposed: exposed,
 		})
 	}
 
@@ -133,10 +144,15 @@ func (r *restorer) walkRange(ctx context.Context, dir *tree.Selection, out *targ
 			return fmt.Errorf("%w: %w", backup.ErrCorrupt, err)
 		}
 
+		rel := path.Join(names.Path, name)
+		if names.Exposed && child.Entry.Type == snapshot.EntryTypeDirectory {
+			r.reader.keepUnfinished(rel)
+		}
+
 		err = r.walkEntry(ctx, child, job{
 			entry:    child.Entry,
 			dest:     out,
-			rel:      path.Join(names.Path, name),
+			rel:      rel,
 			inNewDir: names.New,
 		})
 		if err != nil {

@@ -32,6 +32,7 @@ type partReceipt struct {
 type plan struct {
 	Nonce      string // makes the plan a proof that a reader sees the target of this attempt
 	Privileged bool   // the run's own node is root
+	FileSystem uint32 // its type of the target; with another protocol, files get other attributes
 	Owners     attributes.OwnerTable
 	Parts      map[int][]nameRange // by number
 }
@@ -43,6 +44,10 @@ type nameRange struct {
 
 	Path string // of the directory in the target, which exists
 	New  bool   // see [target.Target.IsNew]
+
+	// Exposed says that a directory above is open to more users than it will be at the end. The
+	// directories in the range then stay private until the run's own node finishes them.
+	Exposed bool
 }
 
 // workspaceID returns an ID that all attempts of a restore have in common, so that each finds the

@@ -18,7 +18,10 @@ import (
 	"github.com/kopia/kopia/repo"
 )
 
-var errOtherPrivileges = errors.New("only one of this node and the run's own node runs as root")
+var (
+	errOtherPrivileges = errors.New("only one of this node and the run's own node runs as root")
+	errOtherProtocol   = errors.New("it is mounted with another protocol than on the run's own node")
+)
 
 // RunPart restores a part of a divided restore. It writes nothing unless it sees the workspace of the
 // run's own node in the target.
@@ -75,6 +78,9 @@ func (r *restorer) claimAndRestore(
 	}
 	if p.Privileged != (os.Geteuid() == 0) {
 		return result, refusal(dest, errOtherPrivileges)
+	}
+	if p.FileSystem != out.FileSystem() {
+		return result, refusal(dest, errOtherProtocol)
 	}
 	if err := out.CheckNoMounts(); err != nil {
 		return result, refusal(dest, err)
@@ -134,7 +140,7 @@ func (r *restorer) awaitLostReaders(ctx context.Context) error {
 
 // reader collects what a reader leaves to the run's own node: files with several names, which may
 // be in other parts, and everything that has failed. The directories above them stay unfinished.
-// Its methods return false if it is nil.
+// Its methods do nothing and return false if it is nil.
 type reader struct {
 	mu            sync.Mutex
 	entries, dirs []pendingDir
@@ -159,7 +165,18 @@ func (r *reader) add(list *[]pendingDir, d pendingDir) bool {
 	return true
 }
 
-// isUnfinished reports whether something directly in a directory was postponed.
+// keepUnfinished leaves the attributes of a directory that has yet to be restored to the run's own node.
+func (r *reader) keepUnfinished(rel string) {
+	if r == nil {
+		return
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unfinished[rel] = true
+}
+
+// isUnfinished reports whether the attributes of a directory are left to the run's own node.
 func (r *reader) isUnfinished(rel string) bool {
 	if r == nil {
 		return false

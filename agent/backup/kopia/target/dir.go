@@ -37,6 +37,8 @@ type Dir struct {
 	New bool
 	// Replaced says that a file or link had to make way for the directory.
 	Replaced bool
+	// Narrows says that the directory may be open to more users now than when it is finished.
+	Narrows bool
 	// Finish says what [Target.FinishDir] sets.
 	Finish finishAction
 }
@@ -88,7 +90,8 @@ func (t *Target) makeDir(f *File, whole bool) (Dir, error) {
 	case existing.IsDir() && t.resumed.Load() != nil:
 		return t.resumeDir(f, existing, rel), nil
 	case existing.IsDir():
-		return Dir{Path: rel, Finish: t.prepareExistingDir(f, existing, whole)}, nil
+		finish := t.prepareExistingDir(f, existing, whole)
+		return Dir{Path: rel, Finish: finish, Narrows: finish == finishAll && t.mayNarrow(f, existing)}, nil
 	case rel != f.Path:
 		return Dir{}, fmt.Errorf("%w: %w: %s isn't a directory", backup.ErrTarget, errInTheWay, rel)
 	case !whole && t.leadsToDir(rel):

@@ -42,6 +42,12 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) f
 	return finishNothing
 }
 
+// mayNarrow reports whether the attributes of the backup may take rights to an existing directory away.
+func (t *Target) mayNarrow(f *File, existing os.FileInfo) bool {
+	sameRights := t.sameOwner(f, existing) && t.sameMode(f, existing) && len(f.Attributes.Xattrs) == 0
+	return !sameRights && !isUnfinished(existing)
+}
+
 // countsAsNew reports whether an existing directory counts as new: an empty target, or an empty
 // file system in it, such as the replacement of a lost disk.
 func (t *Target) countsAsNew(f *File, whole bool) bool {

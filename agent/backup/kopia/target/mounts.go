@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // mountPointField is the index of the mount point in a line of mountinfo.
@@ -12,6 +14,16 @@ const mountPointField = 4
 
 // mountinfoEscapes decodes a path in mountinfo.
 var mountinfoEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+
+// FileSystem returns the type of the target's file system, or 0 if it is unknown.
+func (t *Target) FileSystem() uint32 {
+	var st unix.Statfs_t
+	if unix.Statfs(t.dir, &st) != nil {
+		return 0
+	}
+
+	return uint32(st.Type)
+}
 
 // CheckNoMounts returns an error if a file system is mounted below the target. A workspace proves
 // nothing about it, and a node that lacks the mount would write to the hidden directory.

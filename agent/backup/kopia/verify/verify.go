@@ -188,11 +188,6 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 		return
 	}
 
-	if err := v.knownDamage[item.entry.ObjectID]; err != nil {
-		v.recordDamage(ctx, item, err)
-		return
-	}
-
 	for entry, err := range tree.Entries(ctx, v.rep, item.entry) {
 		if err != nil {
 			v.recordDamage(ctx, item, err)
@@ -204,6 +199,10 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 			continue
 		}
 		v.walk(ctx, verifyItem{entry: entry, path: path.Join(item.path, entry.Name)})
+	}
+
+	if err := v.knownDamage[item.entry.ObjectID]; err != nil { // its files weren't read
+		v.recordDamage(ctx, item, err)
 	}
 }
 
