@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -86,6 +87,10 @@ func TestReadsInFlight(t *testing.T) {
 						got.MostInFlight, c.wantAtLeast, c.wantNoMoreThan)
 				}
 
+				if mean := got.MeanInFlight(); mean < 3 { // the start and the end have one at a time
+					t.Errorf("got %.1f operations at once on average, want at least 3", mean)
+				}
+
 				want := run.perFile*files + run.perFolder*c.folders + 50
 				if got.Operations > want {
 					t.Errorf("got %d operations (%v), want at most %d", got.Operations, got.ByKind, want)
@@ -147,12 +152,13 @@ func TestChangesAfterLookupAhead(t *testing.T) {
 	source := newSlowSource(t, 1, files, slowfs.Options{Delay: time.Millisecond})
 	folder := filepath.Join(source.disk, "d000")
 
-	var steps atomic.Int32
-	change := func() {
-		if steps.Add(1) != 10 { // the folder is listed, and its first files are read
-			return
-		}
+	var st unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, source.path, 0, unix.STATX_BTIME, &st)
+	if err != nil || st.Mask&unix.STATX_BTIME == 0 {
+		t.Skip("SKIPPED: moved files are only found with creation times")
+	}
 
+	change := sync.OnceFunc(func() {
 		for i := range files {
 			file := filepath.Join(folder, fmt.Sprintf("f%05d", i))
 			if i%2 == 0 {
@@ -161,9 +167,15 @@ func TestChangesAfterLookupAhead(t *testing.T) {
 				_ = os.WriteFile(file, []byte(strings.Repeat("longer", 10)), 0o644)
 			}
 		}
-	}
+	})
 
-	w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond, testHook: change})
+	var steps atomic.Int32
+	w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond, testHook: func() {
+		if steps.Add(1) > 2 { // both folders are open, and no file is yet
+			change()
+		}
+	}})
+
 	snap, err := w.engine.Backup(
 		t.Context(), w.repo, backup.Source{Paths: []string{source.path}}, backup.BackupOptions{MaxReads: 8}, nil)
 	if err != nil {
@@ -227,8 +239,13 @@ func TestCancelWithReadsInFlight(t *testing.T) {
 			}})
 
 			paths := backup.Source{Paths: []string{source.path}}
-			_, err := w.engine.Backup(ctx, w.repo, paths, backup.BackupOptions{}, nil)
+			cancelled, err := w.engine.Backup(ctx, w.repo, paths, backup.BackupOptions{}, nil)
 			want(t, "cancelled", err, backup.ErrCanceled)
+			for _, warning := range cancelled.Warnings {
+				if strings.Contains(warning.Reason, backup.ErrCanceled.Error()) {
+					t.Fatalf("got the warning %+v, want none for files that waited for their turn", warning)
+				}
+			}
 
 			if err := source.SetDelay(0); err != nil {
 				t.Fatal(err)
@@ -257,28 +274,21 @@ func openFilesBelow(dir string) (open []string) {
 	return open
 }
 
-// The time that a backup waits for its source shrinks with the number of reads.
-func TestSpeedFollowsReads(t *testing.T) {
-	testenv.Long(t, "two reads at once take minutes")
+// Large folders take turns, also inside each other, and even a limit of one ends.
+func TestNestedLargeFoldersOnSlowSource(t *testing.T) {
+	testenv.Long(t, "it reads thousands of files through FUSE")
 
-	for _, folders := range []int{1, 100} {
-		source := newSlowSource(t, folders, 2400, slowfs.Options{Delay: 10 * time.Millisecond})
-		busy := map[int][]time.Duration{}
-		for _, reads := range []int{2, 32} {
-			w := newRepository(t, Options{})
-			for range 2 {
-				began := time.Now()
-				_, counters := w.countedBackup(source.Mount, source.path, reads)
-				busy[reads] = append(busy[reads], counters.Busy)
-				t.Logf("%d folders, %d reads: %v, %d operations, %.1f in flight",
-					folders, reads, time.Since(began), counters.Operations, counters.MeanInFlight())
-			}
-		}
+	source := newSlowSource(t, 1, 1, slowfs.Options{})
+	content := map[string]string{}
+	for i := range 6 * 300 {
+		content[fmt.Sprintf("%d/f%d", i%6, i)] = ""
+		content[fmt.Sprintf("%d/inner/f%d", i%6, i)] = ""
+	}
 
-		for i, run := range []string{"first", "unchanged"} {
-			if got := float64(busy[2][i]) / float64(busy[32][i]); got < 12 {
-				t.Errorf("%d folders, %s backup: got %.1f times the speed with 32 reads, want 12", folders, run, got)
-			}
-		}
+	writeFiles(t, source.disk, content)
+	for _, maxReads := range []int{1, 0} {
+		w := newRepository(t, Options{})
+		snap, _ := w.countedBackup(source.Mount, source.path, maxReads)
+		assertSameTree(t, source.disk, w.restore(snap.ID))
 	}
 }

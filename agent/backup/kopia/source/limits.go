@@ -88,8 +88,8 @@ func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
 	return l
 }
 
-// mayBeRemote reports whether a path of the source is remote, or has a remote mount below it that
-// isn't left out.
+// mayBeRemote reports whether a path of the source is remote, or the backup may enter a remote
+// mount below it.
 func (s *Source) mayBeRemote() bool {
 	if slices.ContainsFunc(s.sourcePaths, func(t sourcePath) bool { return t.remote }) {
 		return true
