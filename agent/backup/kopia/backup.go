@@ -262,6 +262,7 @@ func (b *backupRun) readSource(
 		meter:    b.meter,
 		warnings: &b.warnings,
 		stream:   b.src.IsCommand,
+		cancel:   u.Cancel,
 	}
 
 	u.ParallelUploads = b.src.Workers()

@@ -18,7 +18,8 @@ type progress struct {
 	op       *provider.Operation
 	meter    *backup.Meter
 	warnings *backup.WarningList
-	stream   bool // the source is a command; files count their progress themselves
+	stream   bool   // the source is a command; files count their progress themselves
+	cancel   func() // makes kopia store an incomplete snapshot
 }
 
 var _ upload.Progress = (*progress)(nil)
@@ -37,11 +38,16 @@ func (p *progress) FinishedHashingFile(string, int64) {
 }
 
 // Error is called for files that can't be backed up. It ignores files that were deleted after
-// their directory was listed.
+// their directory was listed, and those that a cancelled backup didn't finish.
 func (p *progress) Error(path string, err error, _ bool) {
 	defer panics.Recover(p.op.Fail)
 
 	if errors.Is(err, os.ErrNotExist) {
+		return
+	}
+
+	if errors.Is(err, backup.ErrCanceled) && p.op.Stopping() {
+		p.cancel() // kopia may not know yet, and must not call the snapshot complete
 		return
 	}
 
