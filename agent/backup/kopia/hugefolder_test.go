@@ -13,7 +13,10 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm"
+	"bcm/fsm/result"
 	"bcm/testenv"
 
 	kfs "github.com/kopia/kopia/fs"
@@ -238,4 +241,65 @@ func TestHugeFolderWithoutTemporaryFiles(t *testing.T) {
 	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 	want(t, "the backup", err, backup.ErrDisk)
 	noError(t, os.Remove(w.repo.CacheDir))
+}
+
+// Hard links, the attributes of folders and exact restores are right when their lists are in
+// temporary files.
+func TestRestoreWithTemporaryFiles(t *testing.T) {
+	t.Parallel()
+
+	w := newRepository(t, Options{HugeFolder: 2})
+	for seed := range testenv.Size[uint64](2, 20) {
+		f := newRandomTree(t, seed)
+		for range 60 {
+			f.grow()
+		}
+
+		writeFiles(t, f.root, map[string]string{"caf\xe9/\xff": "linked", "cafz": "", "caf\U0010FFFF": ""})
+		noError(t, os.Link(f.root+"/caf\xe9/\xff", f.root+"/link\xfe"))
+
+		id := w.backup(f.root).ID
+		dir := w.restore(id)
+		sameByRsync(t, f.root, dir)
+
+		const added = 150
+		fillFolder(t, dir, 0, added)
+		fillFolder(t, dir+"/added", 0, added)
+
+		exact := backup.Target{Dir: dir, Exact: true, Overwrite: fsm.Always}
+		stats, err := w.engine.Restore(t.Context(), w.repo, id, "/", exact, nil)
+		noError(t, err)
+		sameByRsync(t, f.root, dir)
+
+		i := slices.IndexFunc(stats.Changes, func(c backup.Change) bool { return c.Kind == result.RemovedFile })
+		if i < 0 || stats.Changes[i].Count != 2*added+1 {
+			t.Errorf("seed %d: got the changes %+v, want %d removed entries", seed, stats.Changes, 2*added+1)
+		}
+	}
+}
+
+// The set of listed inodes finds its numbers in all runs, and leaves no file behind.
+func TestSetInTemporaryFile(t *testing.T) {
+	t.Parallel()
+
+	dir := t.TempDir()
+	set := spill.NewSet(dir, 56)
+	defer set.Close()
+
+	for i := range uint64(100) {
+		noError(t, set.Add(i*37%100*2))
+	}
+
+	for n := range uint64(202) {
+		got, err := set.Contains(n)
+		want := n%2 == 0 && n < 200
+		if got != want || err != nil {
+			t.Errorf("%d: got %v, %v; want %v", n, got, err, want)
+		}
+	}
+
+	left, err := os.ReadDir(dir)
+	if len(left) > 0 || err != nil {
+		t.Errorf("got the files %v and %v, want none", left, err)
+	}
 }

@@ -62,6 +62,7 @@ func runRestore[T any](
 	}
 
 	req.Writers = e.workers()
+	req.HugeFolder, req.TempDir = e.opt.HugeFolder, r.CacheDir
 	req.ClaimInterval = e.opt.claimInterval
 	req.Meter = backup.NewMeter(phase, ev)
 	defer req.Meter.Stop()

@@ -6,60 +6,91 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
-	"slices"
-	"sync"
+	"strconv"
 
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/fsm"
 )
 
-// hardLinkQueue collects the files that have several names (hard links). They are restored last and
-// one at a time, so that the first name exists when the others are linked to it.
-type hardLinkQueue struct {
-	mu   sync.Mutex
-	jobs []job
-}
+// Files with several names (hard links) are restored last and one at a time, so that the first name
+// exists when the others are linked to it.
 
-// add saves a job for later if its file has several names, and reports whether it did.
-func (h *hardLinkQueue) add(j job) bool {
-	if j.entry.Attributes.LinkKey == "" {
+// saveHardLink saves a job for later if its file has several names, and reports whether it did.
+func (r *restorer) saveHardLink(j job) bool {
+	a := &j.entry.Attributes
+	if a.LinkKey == "" {
 		return false
 	}
 
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	candidates := strconv.Quote(a.LinkKey) // equal for all names that may belong to one file
+	if a.HasOldLinkKey() {
+		candidates = fmt.Sprint(j.entry.ObjectID, " ", j.entry.Modified().UnixNano())
+	}
 
-	h.jobs = append(h.jobs, j)
+	if err := r.hardLinks.add(candidates+"\x00"+j.displayPath(), pendingDir{job: j}); err != nil {
+		r.abort(err)
+	}
+
 	return true
 }
 
-// writeHardLinks restores the files with several names.
+// writeHardLinks restores the files with several names. It does so in the order of their first
+// names, because neighbours in the tree are in the same packs.
 func (r *restorer) writeHardLinks(ctx context.Context) error {
-	jobs := r.hardLinks.jobs
-	slices.SortFunc(jobs, func(a, b job) int { return cmp.Compare(a.displayPath(), b.displayPath()) })
+	byFirstName := &jobSorter{records: r.newSorter()}
+	defer byFirstName.close()
+
+	err := r.hardLinks.eachGroup(func(candidates []job) error {
+		return cmp.Or(context.Cause(ctx), groupByFile(candidates, byFirstName))
+	})
+	if err != nil {
+		return err
+	}
+
+	w := target.NewWorker()
+	err = byFirstName.eachGroup(func(names []job) error { return r.writeNames(ctx, names, w) })
+
+	return errors.Join(err, w.Close())
+}
+
+// groupByFile adds jobs to a sorter so that the names of each file make a group.
+func groupByFile(jobs []job, into *jobSorter) error {
 	entries := make([]*tree.Entry, len(jobs))
 	for i, j := range jobs {
 		entries[i] = j.entry
 	}
 
-	w := target.NewWorker()
 	for _, names := range tree.GroupLinks(entries) {
-		var original target.PathInTarget
+		first := jobs[names[0]]
+		file := first.displayPath() + "\x01" + strconv.Quote(first.entry.Attributes.LinkKey)
 		for _, i := range names {
-			jobs[i].firstLink = jobs[names[0]].displayPath()
-			err := r.writeHardLink(ctx, jobs[i], &original, w)
-			if ctx.Err() != nil || isFatal(err) {
-				return errors.Join(cmp.Or(context.Cause(ctx), err), w.Close())
-			}
-			if err != nil {
-				r.recordFailure(jobs[i], err, 1)
+			if err := into.add(file+"\x00"+jobs[i].displayPath(), pendingDir{job: jobs[i]}); err != nil {
+				return err
 			}
 		}
 	}
 
-	return w.Close()
+	return nil
+}
+
+// writeNames restores the names of one file. It returns an error only if the restore has to stop.
+func (r *restorer) writeNames(ctx context.Context, names []job, w *target.Worker) error {
+	var original target.PathInTarget
+	for _, j := range names {
+		j.firstLink = names[0].displayPath()
+		err := r.writeHardLink(ctx, j, &original, w)
+		if ctx.Err() != nil || isFatal(err) {
+			return cmp.Or(context.Cause(ctx), err)
+		}
+		if err != nil {
+			r.recordFailure(j, err, 1)
+		}
+	}
+
+	return nil
 }
 
 // writeHardLink restores one name as a link to the original, which has the content from the backup.

@@ -33,31 +33,31 @@ func (r *restorer) prepare(ctx context.Context, id backup.SnapshotID, at string,
 		return err
 	}
 
-	dir := &tree.Directory{}
+	var recorded attributes.Root
 	if root := tree.Root(m); root.Type == snapshot.EntryTypeDirectory {
-		if dir, err = tree.ReadDirectory(ctx, r.rep, root); err != nil {
+		if recorded, err = tree.ReadRoot(ctx, r.rep, root); err != nil {
 			return err
 		}
 	}
 
 	if t.ToOrigin {
-		r.parents = dir.Root.Parents
+		r.parents = recorded.Parents
 	}
 	if t.OwnersByName {
-		r.owners = attributes.NewLocalOwners(dir.Root)
+		r.owners = attributes.NewLocalOwners(recorded)
 	}
 	if !t.Scratch {
 		r.warnOfAmbiguity(ctx, m, at, t.Only)
 	}
 
 	switch {
-	case t.Exact && dir.Root.Coverage == nil:
+	case t.Exact && recorded.Coverage == nil:
 		return ErrNoCoverage
 	case t.Exact && m.Tags[manifests.TagMoved] != "":
 		return ErrFilesMoved
 	}
 
-	r.scope, err = source.NewScope(cmp.Or(dir.Root.Coverage, &attributes.Coverage{}))
+	r.scope, err = source.NewScope(cmp.Or(recorded.Coverage, &attributes.Coverage{}))
 	return err
 }
 
@@ -135,29 +135,11 @@ func (r *restorer) attachScope(part restorePart, out *target.Target) {
 	r.extraFiles = &target.ExtraFileRemover{
 		Target:   out,
 		Changes:  &r.changes,
+		List:     r.sortedNames,
 		LeftOut:  func(rel string, dir bool) bool { return r.scope.LeftOut(path.Join(part.snapshotPath, rel), dir) },
 		WasMount: func(rel string) bool { return r.scope.WasMount(path.Join(part.snapshotPath, rel)) },
 		Fail: func(rel string, err error) {
 			r.recordFailure(job{dest: out, rel: rel}, fmt.Errorf("can't remove it: %s", provider.Reason(err)), 1)
 		},
 	}
-}
-
-// removeExtraFiles removes what was added to a directory after the backup, if the restore is exact.
-// It returns the names that it removed because their type differs from that in the backup.
-func (r *restorer) removeExtraFiles(
-	ctx context.Context, dir target.Dir, p *tree.Selection, parts []*tree.Selection,
-) map[string]bool {
-	if r.extraFiles == nil || dir.New {
-		return nil
-	}
-
-	stored := make(map[string]bool, len(parts))
-	for _, part := range parts {
-		if part.Whole() { // the directories above the selected paths aren't cleaned up
-			stored[tree.DiskPath(part.Entry.Name)] = part.Entry.Mode().IsDir()
-		}
-	}
-
-	return r.extraFiles.CleanDir(ctx, dir.Path, stored, p.Whole())
 }

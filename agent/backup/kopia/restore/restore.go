@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"bcm/agent/backup/kopia/filedata"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/target"
 	"bcm/agent/backup/kopia/tree"
 
@@ -30,6 +30,9 @@ type Request struct {
 	Target   backup.Target
 	Writers  int // number of files written at once to a local file system
 	Meter    *backup.Meter
+
+	HugeFolder int    // scales how many entries are held in memory, not in temporary files; 0 for a default
+	TempDir    string // empty for the system's directory
 
 	// ClaimInterval is how long a reader may write without checking that it still has its part.
 	ClaimInterval time.Duration
@@ -70,6 +73,12 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		return nil, nil, provider.ClassifyRead(err)
 	}
 
+	spillBytes := cmp.Or(req.HugeFolder*spillBytesPerEntry, defaultSpillBytes)
+	r.newSorter = func() *spill.Sorter { return spill.NewSorter(req.TempDir, spillBytes) }
+	r.pendingDirs.records, r.hardLinks.records = r.newSorter(), r.newSorter()
+	context.AfterFunc(ctx, r.pendingDirs.close)
+	context.AfterFunc(ctx, r.hardLinks.close)
+
 	r.setConcurrency(req.Writers, parts)
 	return r, parts, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
 }
@@ -108,10 +117,11 @@ type restorer struct {
 	problems         backup.WarningList
 	unlistedProblems int64 // counted by readers beyond the length of their lists
 
-	pendingMu   sync.Mutex
-	pendingDirs []pendingDir // directories to get their attributes after their content was restored
-	hardLinks   hardLinkQueue
-	omissions   target.Omissions
+	newSorter    func() *spill.Sorter
+	pendingCount atomic.Uint64
+	pendingDirs  jobSorter // directories to get their attributes after their content was restored
+	hardLinks    jobSorter // files with several names
+	omissions    target.Omissions
 }
 
 // job is an entry to restore and its path relative to the target.
@@ -199,17 +209,28 @@ func (r *restorer) run(ctx context.Context, parts []restorePart) error {
 
 // addPendingDir remembers a directory for finishDirs. Its parent must have been added before.
 func (r *restorer) addPendingDir(d pendingDir) {
-	r.pendingMu.Lock()
-	defer r.pendingMu.Unlock()
-	r.pendingDirs = append(r.pendingDirs, d)
+	if err := r.pendingDirs.add(descendingKey(r.pendingCount.Add(1)), d); err != nil {
+		r.abort(err)
+	}
 }
 
 // finishDirs sets the attributes of the directories, each before its parent.
 func (r *restorer) finishDirs() {
-	slices.Reverse(r.pendingDirs)
-	for batch := range slices.Chunk(r.pendingDirs, finishBatchSize) {
-		r.finishBatch(batch)
+	var batch []pendingDir
+	for d, err := range r.pendingDirs.all() {
+		if err != nil {
+			r.failed.Add(1)
+			r.problems.Add(".", "some folders didn't get their attributes: "+err.Error())
+			break
+		}
+
+		if batch = append(batch, d.pendingDir); len(batch) == finishBatchSize {
+			r.finishBatch(batch)
+			batch = nil
+		}
 	}
+
+	r.finishBatch(batch)
 }
 
 // displayPath returns the path for messages.

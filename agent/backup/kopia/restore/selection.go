@@ -69,7 +69,11 @@ func partsByOrigin(
 	}
 
 	var found []restorePart
-	for _, p := range parts {
+	for p, err := range parts {
+		if err != nil {
+			return nil, err
+		}
+
 		name, err := tree.DiskName(p.Entry.Name)
 		i := slices.Index(names, name)
 		if err != nil || i < 0 {

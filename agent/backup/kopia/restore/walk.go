@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"path"
 
 	"bcm/agent/backup"
@@ -103,7 +104,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 		r.changes.Add(fsm.ReplacedFile, dir.displayPath(), 1)
 	}
 
-	parts, err := p.Children(ctx, r.rep)
+	children, err := p.Children(ctx, r.rep)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -115,20 +116,38 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 
 	r.dirs.Add(1)
 	r.addPendingDir(pendingDir{dir, created})
-	vacated := r.removeExtraFiles(ctx, created, p, parts)
-	seen := make(map[string]bool, len(parts))
-	for _, part := range parts {
-		name, err := tree.DiskName(part.Entry.Name)
-		if err == nil && seen[name] {
-			err = fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
+	return r.walkChildren(ctx, p, pendingDir{dir, created}, children)
+}
+
+// walkChildren cleans up a directory that was just created or found, and walks its entries.
+func (r *restorer) walkChildren(
+	ctx context.Context, p *tree.Selection, dir pendingDir, children iter.Seq2[*tree.Selection, error],
+) error {
+	vacated := r.removeExtraFiles(ctx, dir.dir, p, children)
+	files, others, _ := p.Size()
+	remaining := files + others - 1
+	last := ""
+
+	for part, err := range children {
+		if err != nil {
+			r.cutter.endRange()
+			if ctx.Err() == nil {
+				r.recordFailure(dir.job, err, max(remaining, 1))
+			}
+
+			return context.Cause(ctx)
 		}
 
-		seen[name] = true
+		files, others, _ := part.Size()
+		remaining -= files + others
+
+		name, err := checkedName(part.Entry.Name, last)
+		last = part.Entry.Name
 		child := job{
 			entry:    part.Entry,
 			dest:     dir.dest,
 			rel:      path.Join(dir.rel, name),
-			inNewDir: created.New || vacated[name],
+			inNewDir: dir.dir.New || vacated[name],
 		}
 
 		if err != nil {
@@ -138,7 +157,7 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 			continue
 		}
 
-		if r.cutter.take(p, created, part) {
+		if r.cutter.take(p, dir.dir, part) {
 			continue
 		}
 		if err := r.walkEntry(ctx, part, child); err != nil {
@@ -147,6 +166,21 @@ func (r *restorer) walkDir(ctx context.Context, p *tree.Selection, dir job) erro
 	}
 
 	return nil
+}
+
+// checkedName returns the name on disk of an entry. last is the name of the entry before it.
+func checkedName(stored, last string) (string, error) {
+	name, err := tree.DiskName(stored)
+	switch {
+	case err != nil:
+		return "", err
+	case tree.StoredName(name) != stored: // another entry may have the same name on disk
+		return "", tree.ErrName
+	case stored == last:
+		return "", fmt.Errorf("%w: the name occurs twice in one directory", tree.ErrName)
+	}
+
+	return name, nil
 }
 
 // walkEntry queues a file or link, or walks a directory. Another goroutine may do the walking.

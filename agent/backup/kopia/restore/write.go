@@ -54,7 +54,7 @@ func (r *restorer) runWriter(ctx context.Context, abort context.CancelCauseFunc)
 	}()
 	for j := range r.queue {
 		hardLinked := j.entry.Attributes.LinkKey != ""
-		if ctx.Err() != nil || hardLinked && r.reader.postpone(j) || r.hardLinks.add(j) {
+		if ctx.Err() != nil || hardLinked && r.reader.postpone(j) || r.saveHardLink(j) {
 			continue
 		}
 

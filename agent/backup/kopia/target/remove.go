@@ -3,6 +3,7 @@ package target
 import (
 	"context"
 	"errors"
+	"iter"
 	"os"
 	"path"
 	"strings"
@@ -20,18 +21,30 @@ type ExtraFileRemover struct {
 	Target  *Target
 	Changes *Changes
 
+	List func(dir *os.File) iter.Seq2[string, error] // returns the sorted names in a directory
+
 	LeftOut  func(rel string, dir bool) bool // whether the backup left an entry out, or would have
 	WasMount func(rel string) bool           // whether the backup read a file system mounted there
 	Fail     func(rel string, err error)     // called for each entry that can't be removed
 }
 
-// CleanDir cleans up an existing directory. stored has its names in the backup, and whether they
-// are directories. Unless whole is set, they are only a selection, and other names stay. Dir
-// returns the stored names that it removed because they have another type now.
+// StoredAs says what a name is in the backup.
+type StoredAs int
+
+// The types of names in the backup.
+const (
+	NotStored StoredAs = iota
+	StoredAsFile
+	StoredAsDir
+)
+
+// CleanDir cleans up an existing directory. It calls lookUp for its names in the order of List.
+// Unless whole is set, the stored names are only a selection, and other names stay. CleanDir returns
+// the stored names that it removed because they have another type now.
 func (c *ExtraFileRemover) CleanDir(
 	ctx context.Context,
 	rel string,
-	stored map[string]bool,
+	lookUp func(name string) (StoredAs, error),
 	whole bool,
 ) map[string]bool {
 	dir, covered, err := c.open(rel)
@@ -42,13 +55,22 @@ func (c *ExtraFileRemover) CleanDir(
 	defer func() { _ = dir.Close() }() // it was only read from
 
 	vacated := map[string]bool{}
-	names, _ := c.list(dir, rel)
-	for _, name := range names {
-		wasDir, known := stored[name]
+	for name, err := range c.List(dir) {
+		if !c.succeeded(rel, err) {
+			break
+		}
+
+		stored, err := lookUp(name)
+		if err != nil {
+			c.Fail(rel, err)
+			break
+		}
+
+		known := stored != NotStored
 		if !known && !whole {
 			continue
 		}
-		if known && !typeChanged(dir, name, wasDir) {
+		if known && !typeChanged(dir, name, stored == StoredAsDir) {
 			continue
 		}
 
@@ -56,7 +78,9 @@ func (c *ExtraFileRemover) CleanDir(
 			c.keep(path.Join(rel, name))
 		} else if removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
 			c.report(removed)
-			vacated[name] = known
+			if known {
+				vacated[name] = true
+			}
 		}
 	}
 
@@ -150,19 +174,24 @@ func (c *ExtraFileRemover) removeContent(ctx context.Context, in int, rel string
 	}
 	defer func() { _ = dir.Close() }() // it was only read from
 
-	names, listed := c.list(dir, rel)
-	for _, name := range names {
-		if removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name)); ok {
+	emptied = true
+	for name, err := range c.List(dir) {
+		if !c.succeeded(rel, err) {
+			return content, false
+		}
+
+		removed, ok := c.remove(ctx, int(dir.Fd()), path.Join(rel, name))
+		switch {
+		case !ok:
+			emptied = false
+		case len(content) > maxRemovedPaths: // no further path would be listed
+			content[maxRemovedPaths].entries += removed.entries
+		default:
 			content = append(content, removed)
 		}
 	}
 
-	return content, listed && len(content) == len(names)
-}
-
-func (c *ExtraFileRemover) list(dir *os.File, rel string) (names []string, ok bool) {
-	names, err := dir.Readdirnames(0)
-	return names, c.succeeded(rel, err)
+	return content, emptied
 }
 
 func (c *ExtraFileRemover) unlink(in int, rel string, flags int) bool {

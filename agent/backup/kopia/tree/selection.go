@@ -2,8 +2,7 @@ package tree
 
 import (
 	"context"
-	"maps"
-	"slices"
+	"iter"
 	"strings"
 
 	"github.com/kopia/kopia/repo"
@@ -66,27 +65,25 @@ func (s *Selection) add(ctx context.Context, rep repo.Repository, path string) e
 	return nil
 }
 
-// Children returns the selected entries directly below, sorted by name.
-func (s *Selection) Children(ctx context.Context, rep repo.Repository) ([]*Selection, error) {
-	if s.below != nil {
-		var selected []*Selection
-		for _, name := range slices.Sorted(maps.Keys(s.below)) {
-			selected = append(selected, s.below[name])
-		}
-		return selected, nil
+// Children opens the directory and returns the selected entries directly below, sorted by name. The
+// sequence can be used several times, and an error ends it.
+func (s *Selection) Children(ctx context.Context, rep repo.Repository) (iter.Seq2[*Selection, error], error) {
+	if !s.Whole() {
+		return s.ChildrenFrom(ctx, rep, ""), nil
 	}
 
-	entries, err := ReadDir(ctx, rep, s.Entry)
+	listing, err := Open(ctx, rep, s.Entry)
 	if err != nil {
 		return nil, err
 	}
 
-	all := make([]*Selection, len(entries))
-	for i, e := range entries {
-		all[i] = &Selection{Entry: e}
-	}
-
-	return all, nil
+	return func(yield func(*Selection, error) bool) {
+		for e, err := range listing.From("") {
+			if !yield(&Selection{Entry: e}, err) {
+				return
+			}
+		}
+	}, nil
 }
 
 // Size returns the number of selected files and of other entries, and the total size.

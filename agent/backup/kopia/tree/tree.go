@@ -104,15 +104,6 @@ func Find(ctx context.Context, rep repo.Repository, root *Entry, path string) (*
 	return at, nil
 }
 
-// ReadDir returns the entries of a directory, sorted by name.
-func ReadDir(ctx context.Context, rep repo.Repository, dir *Entry) ([]*Entry, error) {
-	content, err := ReadDirectory(ctx, rep, dir)
-	if err != nil {
-		return nil, err
-	}
-	return content.Entries, nil
-}
-
 // ReadDirectory reads a whole directory into memory. Its entries are sorted by name.
 func ReadDirectory(ctx context.Context, rep repo.Repository, dir *Entry) (*Directory, error) {
 	r, length, err := openDirectory(ctx, rep, dir)
