@@ -41,6 +41,12 @@ type Engine interface {
 	// The returned snapshot has no ID if there was no time left for that.
 	Backup(ctx context.Context, r Repo, s Source, o BackupOptions, ev Events) (Snapshot, error)
 
+	// BackupPart stores a part of a divided backup as an incomplete snapshot; the other arguments
+	// are those of the whole run. It returns [ErrOtherFiles] if this node doesn't see the same source
+	// as the run's own node, before or after the part. If ctx ends, it returns [ErrCanceled] with a
+	// result from which other parts can continue.
+	BackupPart(ctx context.Context, r Repo, s Source, p Part, o BackupOptions, ev Events) (PartResult, error)
+
 	// Snapshots returns the complete snapshots that match the filter, oldest first.
 	Snapshots(ctx context.Context, r Repo, f Filter) ([]Snapshot, error)
 
@@ -143,6 +149,8 @@ type BackupOptions struct { //nolint:revive // the package has options of other 
 	// RecheckPercent is the percentage of unchanged files that are read anyway and compared with
 	// the stored data.
 	RecheckPercent float64
+	// Division lets other nodes read parts of the source; nil doesn't.
+	Division *Division
 	// Commands runs the command of a source.
 	Commands Runner
 	// Warn is called for each warning as it occurs, from any goroutine. It may be nil.

@@ -50,6 +50,15 @@ func (m *Meter) AddUnchanged(bytes int64) {
 	m.AddDone(1, bytes)
 }
 
+// AddParts adds what the parts of a divided run have processed. unchanged is a share of files.
+func (m *Meter) AddParts(files, bytes, unchanged int64) {
+	m.cached.Add(unchanged)
+	m.AddDone(files, bytes)
+}
+
+// Done returns the processed files and bytes.
+func (m *Meter) Done() (files, bytes int64) { return m.files.Load(), m.bytes.Load() }
+
 // AddUploaded adds bytes sent to the storage.
 func (m *Meter) AddUploaded(bytes int64) { m.uploaded.Add(bytes) }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"bcm/agent/backup"
@@ -33,60 +35,10 @@ func (e *Engine) Backup(
 ) (backup.Snapshot, error) {
 	meter := backup.NewMeter("upload", ev)
 	defer meter.Stop()
-	return runAbandonable(ctx, e, "source", func() (backup.Snapshot, error) { return e.backup(ctx, r, s, o, meter) })
-}
 
-// backup does the work of Backup. It returns only when everything has stopped.
-func (e *Engine) backup(
-	ctx context.Context,
-	r backup.Repo,
-	s backup.Source,
-	o backup.BackupOptions,
-	meter *backup.Meter,
-) (backup.Snapshot, error) {
-	src, err := source.Open(s, o.Commands)
-	if err != nil {
-		return backup.Snapshot{}, err
-	}
-	defer src.Close()
-
-	src.LimitReads(o.MaxReads, e.opt.Parallel)
-	op, inner, end := provider.Start(ctx, r, e.opt.CancelGrace)
-	defer end()
-
-	inner = withLogger(blob.WithPacer(inner, o.Throttle.Take), e.opt.Log)
-	h, err := e.acquire(inner, r, modeWritable)
-	if err != nil {
-		return backup.Snapshot{}, err
-	}
-	defer e.release(h)
-
-	// Other nodes may have stored something since, or the storage may have been restored from
-	// an older copy and lack data that this node has seen there.
-	if err := h.rep.Refresh(inner); err != nil {
-		return backup.Snapshot{}, errors.Join(op.Err(), provider.ClassifyRead(err))
-	}
-	if err := h.ensureKeepAllPolicy(inner); err != nil {
-		return backup.Snapshot{}, err
-	}
-
-	b := &backupRun{
-		engine:   e,
-		op:       op,
-		source:   s,
-		src:      src,
-		opt:      o,
-		tempDir:  r.CacheDir,
-		meter:    meter,
-		info:     sourceInfo(o, src),
-		warnings: backup.WarningList{OnAdd: o.Warn},
-	}
-
-	for _, w := range src.Missing {
-		b.warnings.AddWarning(w)
-	}
-
-	return b.run(inner, h)
+	return runAbandonable(ctx, e, "source", func() (backup.Snapshot, error) {
+		return e.newBackupRun(r, s, o, meter).run(ctx)
+	})
 }
 
 // sourceInfo returns kopia's key for the snapshots of the same data.
@@ -106,43 +58,105 @@ func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo 
 	return info
 }
 
-// backupRun is a running backup.
+// backupRun is a running backup, or a part of one.
 type backupRun struct {
 	engine       *Engine
+	repo         backup.Repo
 	op           *provider.Operation
 	source       backup.Source
 	src          *source.Source
 	opt          backup.BackupOptions
 	info         snapshot.SourceInfo
-	tempDir      string
+	tags         map[string]string
 	meter        *backup.Meter
 	warnings     backup.WarningList
 	repairWriter *repairWriter // nil if the storage has lost no data
+	join         *joinRun      // nil unless parts were read
+	isPart       bool
 }
 
-// run makes the snapshot and stores it.
-func (b *backupRun) run(ctx context.Context, h *handle) (backup.Snapshot, error) {
-	var manifest *snapshot.Manifest
-	err := repo.DirectWriteSession(
-		ctx,
-		h.rep,
-		repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded},
-		func(ctx context.Context, direct repo.DirectRepositoryWriter) error {
-			w, err := b.chooseWriter(ctx, direct)
-			if err != nil {
-				return err
-			}
-			if b.opt.Attempt > 1 {
-				w = provider.FlushEarly(w, b.meter.UploadedBytes)
-			}
+func (e *Engine) newBackupRun(r backup.Repo, s backup.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
+	return &backupRun{
+		engine:   e,
+		repo:     r,
+		source:   s,
+		opt:      o,
+		tags:     manifests.Tags(o),
+		meter:    m,
+		warnings: backup.WarningList{OnAdd: o.Warn},
+	}
+}
 
-			manifest, err = b.upload(ctx, w)
+func (b *backupRun) useSource(src *source.Source) { b.src, b.info = src, sourceInfo(b.opt, src) }
+
+// withWriter opens the repository and calls work. It flushes what work has written, unless that fails.
+func (b *backupRun) withWriter(
+	ctx context.Context,
+	work func(context.Context, repo.DirectRepositoryWriter) error,
+) error {
+	e := b.engine
+	op, inner, end := provider.Start(ctx, b.repo, e.opt.CancelGrace)
+	defer end()
+
+	b.op = op
+	inner = withLogger(blob.WithPacer(inner, b.opt.Throttle.Take), e.opt.Log)
+	h, err := e.acquire(inner, b.repo, modeWritable)
+	if err != nil {
+		return err
+	}
+	defer e.release(h)
+
+	// Other nodes may have stored something since, or the storage may have been restored from
+	// an older copy and lack data that this node has seen there.
+	if err := h.rep.Refresh(inner); err != nil {
+		return errors.Join(op.Err(), provider.ClassifyRead(err))
+	}
+	if err := h.ensureKeepAllPolicy(inner); err != nil {
+		return err
+	}
+
+	options := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
+	return classifyWrite(inner, repo.DirectWriteSession(inner, h.rep, options, work))
+}
+
+// flushEarly returns a writer that flushes early if the backup was interrupted before.
+func (b *backupRun) flushEarly(w repo.RepositoryWriter) repo.RepositoryWriter {
+	if b.opt.Attempt > 1 {
+		return provider.FlushEarly(w, b.meter.UploadedBytes)
+	}
+	return w
+}
+
+// run does the work of Backup. It returns only when everything has stopped.
+func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
+	src, err := source.Open(b.source, b.opt.Commands)
+	if err != nil {
+		return backup.Snapshot{}, err
+	}
+	defer src.Close()
+
+	src.LimitReads(b.opt.MaxReads, b.engine.opt.Parallel)
+	b.useSource(src)
+
+	var manifest *snapshot.Manifest
+	err = b.withWriter(ctx, func(ctx context.Context, direct repo.DirectRepositoryWriter) error {
+		for _, w := range src.Missing {
+			b.warnings.AddWarning(w)
+		}
+
+		w, err := b.chooseWriter(ctx, direct)
+		if err == nil && b.opt.Division != nil {
+			w, err = b.runParts(ctx, direct, w)
+		}
+		if err != nil {
 			return err
-		},
-	)
+		}
+
+		manifest, err = b.upload(ctx, b.flushEarly(w))
+		return err
+	})
 
 	b.reportRepairs()
-	err = classifyWrite(ctx, err)
 	if manifest == nil {
 		if err == nil {
 			err = fmt.Errorf("%w: before anything was stored", backup.ErrCanceled)
@@ -156,6 +170,10 @@ func (b *backupRun) run(ctx context.Context, h *handle) (backup.Snapshot, error)
 	snap.MissingPaths = len(b.src.Missing)
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
+	if b.join != nil {
+		snap.Notes = append(snap.Notes, b.join.Notes...)
+	}
+
 	if err != nil { // nothing was stored, or only a part
 		snap.ID = ""
 		return snap, err
@@ -179,43 +197,40 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	previous := b.previousRoots(stored)
 	defer b.estimate(ctx, previous)()
 
-	tags := manifests.Tags(b.opt)
-	manifest, err := b.readSource(ctx, w, previous)
+	manifest, err := b.readSource(ctx, w, b.sourceOptions(previous))
 	for pass := 1; err == nil && manifest.IncompleteReason == ""; pass++ {
-		folder, moved := b.src.FindMoved(ctx)
+		folder, moved := b.findMoved(ctx, manifest)
 		if !moved {
 			break
 		}
 
 		if pass == maxPasses {
 			b.warnings.Add(folder, "files kept being moved here during the backup, so some may be missing from it")
-			tags[manifests.TagMoved] = "true"
+			b.tags[manifests.TagMoved] = "true"
 			break
 		}
 
 		b.engine.opt.Log.Info(
 			"files were moved during the backup: reading the changed directories again", "run", b.opt.Run)
-		b.warnings.Reset(b.src.Missing)
-		manifest, err = b.readSource(ctx, w, append([]*tree.Entry{tree.Root(manifest)}, previous...))
+		b.warnings.Reset(slices.Concat(b.src.Missing, b.join.warnings()))
+
+		roots := append([]*tree.Entry{tree.Root(manifest)}, previous...)
+		manifest, err = b.readSource(ctx, w, b.sourceOptions(roots))
 	}
 
-	switch failure := b.op.Err(); {
-	case failure != nil: // kopia may have replaced this error with a vaguer one
-		return nil, failure
-	case err != nil && ctx.Err() != nil:
-		return nil, provider.Classify(context.Cause(ctx))
-	case provider.IsDiskError(err):
-		return nil, provider.Classify(err)
-	case err != nil: // all other errors come from the source
-		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
-	case manifest.IncompleteReason != "" && !b.op.Stopping():
-		return nil, fmt.Errorf("%w: %s", errStopped, manifest.IncompleteReason)
-	case manifest.IncompleteReason != "" && b.src.IsCommand:
+	if err := b.explainFailure(ctx, manifest, err); err != nil {
+		return nil, err
+	}
+	if manifest.IncompleteReason != "" && b.src.IsCommand {
 		return nil, nil
 	}
 
-	manifest.Tags = tags
+	manifest.Tags = b.tags
 	b.correctStats(manifest)
+	if b.join != nil {
+		b.join.finish(manifest, b.meter)
+	}
+
 	if err := manifests.SetSourcePaths(manifest.Tags, b.src.Paths); err != nil {
 		return nil, err
 	}
@@ -227,19 +242,41 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 // maxPasses is how often a source is read if files are moved during the backup.
 const maxPasses = 3
 
-// readSource reads the source once.
-func (b *backupRun) readSource(
-	ctx context.Context,
-	w repo.RepositoryWriter,
-	previous []*tree.Entry,
-) (*snapshot.Manifest, error) {
+// findMoved returns a directory into which unread files were moved during the backup.
+func (b *backupRun) findMoved(ctx context.Context, manifest *snapshot.Manifest) (folder string, found bool) {
+	if b.join != nil {
+		return b.join.FindMoved(ctx, tree.Root(manifest))
+	}
+	return b.src.FindMoved(ctx)
+}
+
+// explainFailure returns why reading the source has failed, or nil if it hasn't.
+func (b *backupRun) explainFailure(ctx context.Context, manifest *snapshot.Manifest, err error) error {
+	switch failure := b.op.Err(); {
+	case failure != nil: // kopia may have replaced this error with a vaguer one
+		return failure
+	case err != nil && ctx.Err() != nil:
+		return provider.Classify(context.Cause(ctx))
+	case provider.IsDiskError(err):
+		return provider.Classify(err)
+	case err != nil: // all other errors come from the source
+		return fmt.Errorf("%w: %w", backup.ErrSource, err)
+	case manifest.IncompleteReason != "" && !b.op.Stopping():
+		return fmt.Errorf("%w: %s", errStopped, manifest.IncompleteReason)
+	}
+
+	return nil
+}
+
+// sourceOptions returns the options for reading the source once.
+func (b *backupRun) sourceOptions(previous []*tree.Entry) source.Options {
 	o := source.Options{
 		Previous:        previous,
 		Full:            b.opt.Full,
 		RecheckPercent:  b.opt.RecheckPercent,
 		CtimeResolution: b.engine.opt.ctimeResolution,
 		HugeFolder:      b.engine.opt.HugeFolder,
-		TempDir:         b.tempDir,
+		TempDir:         b.repo.CacheDir,
 		Meter:           b.meter,
 		Warn:            b.warnings.Add,
 		Stopping:        b.op.Stopping,
@@ -249,7 +286,19 @@ func (b *backupRun) readSource(
 	if b.repairWriter != nil {
 		o.IsIntact = b.repairWriter.isIntact
 	}
+	if b.join != nil {
+		b.join.addTo(&o)
+	}
 
+	return o
+}
+
+// readSource reads the source once.
+func (b *backupRun) readSource(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	o source.Options,
+) (*snapshot.Manifest, error) {
 	root, into, err := b.src.Begin(ctx, w, o)
 	if err != nil {
 		return nil, err
@@ -267,10 +316,13 @@ func (b *backupRun) readSource(
 
 	u.ParallelUploads = b.src.Workers()
 	u.CheckpointInterval = provider.CheckpointInterval(b.engine.opt.CheckpointInterval, b.opt.Attempt)
-	u.CheckpointLabels = manifests.Tags(b.opt)
+	u.CheckpointLabels = maps.Clone(b.tags)
 	u.EnableActions = false     // never run commands found in a source
 	u.DisableIgnoreRules = true // the source applies the excludes
 	b.op.OnStop(u.Cancel)
+	if hook := b.engine.opt.stopHook; hook != nil {
+		b.op.OnStop(hook)
+	}
 
 	return u.Upload(ctx, provider.WithPanicRecovery(root), source.Policies(), b.info)
 }
@@ -286,7 +338,7 @@ func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end f
 		}
 	}
 
-	if b.src.IsCommand {
+	if b.src.IsCommand || b.join != nil { // the cut has set the total
 		return func() {}
 	}
 
@@ -324,78 +376,4 @@ func (b *backupRun) correctStats(manifest *snapshot.Manifest) {
 	for _, w := range list[:min(len(list), fs.MaxFailedEntriesPerDirectorySummary)] {
 		sum.FailedEntries = append(sum.FailedEntries, &fs.EntryWithError{EntryPath: w.Path, Error: w.Reason})
 	}
-}
-
-// previousRoots returns the roots of the snapshots to continue from: the last complete one and all
-// incomplete ones since.
-func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
-	var last *snapshot.Manifest
-	for _, m := range stored {
-		if m.IncompleteReason == "" && (last == nil || m.StartTime.After(last.StartTime)) {
-			last = m
-		}
-	}
-
-	var previous []*tree.Entry
-	for _, m := range stored {
-		afterLast := last == nil || m.StartTime.After(last.StartTime)
-		resumable := m.IncompleteReason != "" && afterLast
-		if m.RootEntry != nil && (m == last || resumable) {
-			previous = append(previous, tree.Root(m))
-		}
-	}
-
-	return previous
-}
-
-// save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
-// those of earlier attempts of the run.
-func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
-	if err := w.Refresh(ctx); err != nil {
-		return provider.ClassifyRead(err)
-	}
-
-	stored, err := b.storedManifests(ctx, w)
-	if err != nil {
-		return err
-	}
-	if _, err := snapshot.SaveSnapshot(ctx, w, manifest); err != nil {
-		return provider.ClassifyRead(err)
-	}
-	if manifest.IncompleteReason != "" {
-		return nil
-	}
-
-	for _, m := range stored {
-		if m.IncompleteReason != "" || b.isOwnSnapshot(m) {
-			if err := w.DeleteManifest(ctx, m.ID); err != nil {
-				return provider.ClassifyRead(err)
-			}
-		}
-	}
-
-	return nil
-}
-
-// storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if
-// one of them is from a later attempt of the run.
-func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
-	stored, err := manifests.OfSource(ctx, w, b.info)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, m := range stored {
-		if b.isOwnSnapshot(m) && b.opt.Fence.Less(manifests.Fence(m)) {
-			return nil, fmt.Errorf("%w: attempt %s of run %s",
-				backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
-		}
-	}
-
-	return stored, nil
-}
-
-// isOwnSnapshot reports whether a snapshot was stored by an attempt of this run.
-func (b *backupRun) isOwnSnapshot(m *snapshot.Manifest) bool {
-	return b.opt.Run != "" && m.Tags[manifests.TagRun] == b.opt.Run
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
@@ -37,12 +38,15 @@ type Options struct {
 	// number of entries above which a backup keeps those of a directory in temporary files; default 20,000
 	HugeFolder int
 
+	Division divide.Tuning // thresholds of divided backups
+
 	Storage blob.Options // timeouts and retries of the storage client
 
 	now             func() time.Time // kopia's clock, for tests
 	ctimeResolution time.Duration    // resolution of the change times of files; default 20 ms
 	claimInterval   time.Duration    // see restore.Request, for tests
 	testHook        func()           // called repeatedly while a source is read, for tests
+	stopHook        func()           // called after kopia was asked to stop, for tests
 }
 
 func (o Options) withDefaults() Options {

@@ -361,7 +361,8 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 
 	var may []string // these packages may import it
 	for _, dir := range []string{
-		".", "batch", "filedata", "manifests", "previous", "provider", "restore", "source", "tree", "verify",
+		".", "batch", "cut", "divide", "filedata", "manifests", "previous", "provider", "restore", "share", "source",
+		"tree", "verify",
 	} {
 		abs, err := filepath.Abs(dir)
 		if err != nil {

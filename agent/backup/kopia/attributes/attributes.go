@@ -24,6 +24,10 @@ type Attributes struct {
 	// LinkKey is the same for all names of a file with hard links; see [LinkKey].
 	LinkKey string `json:"links,omitempty"`
 
+	// RangeBytes is set if the content was stored in ranges of this size. Its object ID then differs
+	// from that of the same content in one piece.
+	RangeBytes int64 `json:"range,omitempty"`
+
 	// Modified is the modification time if kopia can't represent it.
 	Modified *Instant `json:"mtime,omitempty"`
 

@@ -8,12 +8,13 @@ import (
 )
 
 // LinkKey returns the text that all names of a file share within one backup, or "" if the file has
-// only one name. st is the state of the file with the name in the open directory.
+// only one name. st is the state of the file with the name in the open directory. fileSystem converts
+// a device number to one that is the same on all nodes of a divided backup.
 //
-// Device and inode are not enough, because a new file may get the inode of a deleted one. So the
+// File system and inode are not enough, because a new file may get the inode of a deleted one. So the
 // key also has the creation time or, if that is unknown, the change time. Keys must not be copied
-// from earlier backups, because device numbers change.
-func LinkKey(dir int, name string, st *unix.Stat_t) string {
+// from earlier backups, because mounts change.
+func LinkKey(dir int, name string, st *unix.Stat_t, fileSystem func(device uint64) uint64) string {
 	if st.Nlink < 2 || st.Mode&unix.S_IFMT == unix.S_IFDIR {
 		return ""
 	}
@@ -27,7 +28,7 @@ func LinkKey(dir int, name string, st *unix.Stat_t) string {
 		stamp = nanoseconds(now.Btime)
 	}
 
-	return fmt.Sprintf("%x.%x.%x", st.Dev, st.Ino, stamp)
+	return fmt.Sprintf("%x.%x.%x", fileSystem(st.Dev), st.Ino, stamp)
 }
 
 func nanoseconds(t unix.StatxTimestamp) int64 { return t.Sec*1e9 + int64(t.Nsec) }

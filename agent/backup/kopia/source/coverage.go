@@ -46,12 +46,14 @@ func (s *Source) plannedCoverage(given backup.Source, roots []exclude.Root) attr
 	return c
 }
 
+// isMount reports whether an open directory inside the source is a mount point or a subvolume.
+func (d *dirNode) isMount() bool {
+	return d.parent != nil && (d.stat.Dev != d.parent.stat.Dev || attributes.IsMountRoot(int(d.opened.Fd())))
+}
+
 // recordMount records a directory if it is a mount point.
 func (s *reader) recordMount(d *dirNode) {
-	if d.parent == nil {
-		return
-	}
-	if d.stat.Dev == d.parent.stat.Dev && !attributes.IsMountRoot(int(d.opened.Fd())) {
+	if !d.isMount() {
 		return
 	}
 
@@ -62,11 +64,20 @@ func (s *reader) recordMount(d *dirNode) {
 
 // rootAttributes returns the attributes to store in the root directory.
 func (s *reader) rootAttributes() attributes.Root {
+	if s.IsPart {
+		return attributes.Root{}
+	}
+
+	skipped := s.unreadable()
+
 	s.mu.Lock()
 	a, c := s.root, s.coverage
+	for _, dir := range s.skipped {
+		skipped = append(skipped, dir.Path)
+	}
 	s.mu.Unlock()
 
-	c.Skipped = sortedSet(c.Skipped, s.unreadable())
+	c.Skipped = sortedSet(c.Skipped, skipped)
 	c.Mounts = sortedSet(c.Mounts)
 
 	for _, p := range s.parents {

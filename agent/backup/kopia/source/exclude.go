@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"bcm/agent/backup/kopia/share"
 	"bcm/agent/folders"
 
 	"github.com/kopia/kopia/fs"
@@ -70,8 +71,7 @@ func (s *reader) skipContent(d *dirNode, names []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.skipped[why] = append(s.skipped[why], d.origin())
-	s.coverage.Skipped = append(s.coverage.Skipped, d.rel)
+	s.skipped = append(s.skipped, share.Skipped{Path: d.rel, Origin: d.origin(), Reason: string(why)})
 	d.onlyForNestedPaths = d.sourcePath.includesBelow(d.relToSource)
 
 	return !d.onlyForNestedPaths
@@ -121,12 +121,17 @@ func whyRedundant(d *dirNode, fd int) skipReason {
 
 // skippedNotes returns lines for the log about the directories whose content was left out.
 func (s *reader) skippedNotes() (notes []string) {
-	for _, why := range slices.Sorted(maps.Keys(s.skipped)) {
-		if why == kernelFiles {
+	byReason := map[string][]string{}
+	for _, dir := range s.skipped {
+		byReason[dir.Reason] = append(byReason[dir.Reason], dir.Origin)
+	}
+
+	for _, why := range slices.Sorted(maps.Keys(byReason)) {
+		if skipReason(why) == kernelFiles {
 			continue // nobody expects them in a backup
 		}
 
-		dirs := slices.Sorted(slices.Values(s.skipped[why]))
+		dirs := sortedSet(byReason[why])
 		for _, dir := range dirs[:min(len(dirs), maxNotes)] {
 			notes = append(notes, fmt.Sprintf("%s: left out because it is %s", dir, why))
 		}

@@ -37,7 +37,7 @@ func smallTree(t *testing.T) string {
 func openRoot(t *testing.T, dir string, excludes ...string) fs.Directory {
 	t.Helper()
 
-	src, err := openPaths(backup.Source{Paths: []string{dir}, Exclude: excludes})
+	src, err := openPaths(backup.Source{Paths: []string{dir}, Exclude: excludes}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func (c *countdown) Err() error {
 
 func TestCountingCanEndAtAnyMoment(t *testing.T) {
 	source := backup.Source{Paths: []string{smallTree(t)}}
-	src, err := openPaths(source)
+	src, err := openPaths(source, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestCountingCanEndAtAnyMoment(t *testing.T) {
 }
 
 func TestUnreadableEntryIsExcludedOnlyIfADirectoryWouldBe(t *testing.T) {
-	src, err := openPaths(backup.Source{Paths: []string{t.TempDir()}, Exclude: []string{"/*", "!/data/"}})
+	src, err := openPaths(backup.Source{Paths: []string{t.TempDir()}, Exclude: []string{"/*", "!/data/"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,11 +57,12 @@ func (onlyZeros) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// storeDense stores a whole file without asking for its holes.
-func (s *reader) storeDense(ctx context.Context, fd int) (object.ID, int64, error) {
-	if _, err := unix.Seek(fd, 0, unix.SEEK_SET); err != nil {
+// storeDense stores length bytes from an offset on, or all if length is negative, without asking for
+// holes.
+func (s *reader) storeDense(ctx context.Context, fd int, from, length int64) (object.ID, int64, error) {
+	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
 		return object.EmptyID, 0, err
 	}
 
-	return s.storeRange(ctx, fd, -1)
+	return s.storeRange(ctx, fd, length)
 }

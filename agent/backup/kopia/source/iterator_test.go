@@ -16,7 +16,7 @@ func TestOldLookupsAreRepeated(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	src, err := openPaths(backup.Source{Paths: []string{dir}})
+	src, err := openPaths(backup.Source{Paths: []string{dir}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

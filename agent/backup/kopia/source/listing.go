@@ -9,6 +9,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/batch"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/share"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
 
@@ -36,28 +37,29 @@ func (d *dirNode) listEntries(
 		return nil, err
 	}
 
+	reader := batchReader{d, d.readyEntries(ctx)}
 	if huge {
 		d.batches = d.record.UseBatches(s.TempDir)
 		return batch.Directory{
 			Names:    sorter,
 			Size:     max(s.HugeFolder/batch.AtOnce, 1),
 			Modified: d.modified,
-			Reader:   batchReader{d},
+			Reader:   reader,
 			Batches:  d.batches,
 		}.Iterate(), nil
 	}
 
-	if d.previous.HasHuge() {
+	if d.previous.HasHuge() || reader.ready != nil {
 		stored := make([]string, len(names))
 		for i, name := range names {
 			stored[i] = tree.StoredName(name)
 		}
 
 		slices.Sort(stored)
-		batchReader{d}.Prepare(stored)
+		reader.Prepare(stored)
 	}
 
-	return d.admit(newDirIterator(d, names, nil)), nil
+	return reader.entriesOnDisk(names), nil
 }
 
 // listNames returns all names of the directory. If it is huge, it adds their stored names to the
@@ -69,7 +71,7 @@ func (d *dirNode) listNames(
 	sorter *spill.Sorter,
 ) (names []string, huge bool, err error) {
 	for {
-		names = append(names, next...)
+		names = append(names, d.ownNames(next)...)
 		if huge = huge || len(names) > d.source.HugeFolder; huge {
 			if err := d.sortNames(ctx, names, sorter); err != nil {
 				return nil, true, err
@@ -107,9 +109,14 @@ func (d *dirNode) sortNames(ctx context.Context, names []string, sorter *spill.S
 }
 
 // batchReader implements [batch.Reader].
-type batchReader struct{ dir *dirNode }
+type batchReader struct {
+	dir   *dirNode
+	ready *share.ReadyEntries // nil if other parts have finished none
+}
 
-func (b batchReader) Prepare(names []string) { b.dir.previous.Load(names) }
+func (b batchReader) Prepare(names []string) {
+	b.dir.previous.Load(b.ready.Load(names))
+}
 
 func (b batchReader) Entries(names []string) fs.DirectoryIterator {
 	onDisk := make([]string, len(names))
@@ -117,7 +124,13 @@ func (b batchReader) Entries(names []string) fs.DirectoryIterator {
 		onDisk[i], _ = tree.DiskName(name) // it came from the disk
 	}
 
-	return b.dir.admit(newDirIterator(b.dir, onDisk, nil))
+	return b.entriesOnDisk(onDisk)
+}
+
+// entriesOnDisk returns the entries with some names on disk. It doesn't look up those that are ready.
+func (b batchReader) entriesOnDisk(names []string) fs.DirectoryIterator {
+	ready, rest := b.ready.Take(names)
+	return share.Prepend(ready, b.dir.admit(newDirIterator(b.dir, rest, nil)))
 }
 
 func (b batchReader) Finish(names []string) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
@@ -27,6 +28,8 @@ type sourcePath struct {
 	origin   string   // the path under which the backup shows the files
 	nested   []string // other paths of the source that are read as part of it, relative to it
 	remote   bool     // it is on a network, cluster or FUSE file system
+
+	device, inode uint64
 }
 
 // includes reports whether a relative path is a path of the source itself.
@@ -37,8 +40,8 @@ func (t *sourcePath) includesBelow(rel string) bool {
 	return slices.ContainsFunc(t.nested, func(p string) bool { return strings.HasPrefix(p, rel+"/") })
 }
 
-// openPaths opens the paths of a source.
-func openPaths(s backup.Source) (*Source, error) {
+// openPaths opens the paths of a source. partRoots is nil unless it is opened for a part.
+func openPaths(s backup.Source, partRoots *[]exclude.Root) (*Source, error) {
 	if len(s.Paths) == 0 {
 		return nil, fmt.Errorf("%w: neither paths nor a command", backup.ErrSource)
 	}
@@ -49,7 +52,6 @@ func openPaths(s backup.Source) (*Source, error) {
 		oneFileSystem:    s.OneFileSystem,
 		excludeSnapshots: s.ExcludeSnapshots,
 		limits:           newReadLimits(0, 0, false),
-		skipped:          map[skipReason][]string{},
 	}
 
 	planned := src.plan(s)
@@ -58,7 +60,9 @@ func openPaths(s backup.Source) (*Source, error) {
 	for i, name := range RootEntryNames(src.Paths) {
 		t := planned[i]
 		t.name = name
-		roots = append(roots, t.root())
+		if partRoots == nil {
+			roots = append(roots, t.root())
+		}
 
 		if err := src.open(t); err != nil {
 			errs = append(errs, err)
@@ -71,6 +75,11 @@ func openPaths(s backup.Source) (*Source, error) {
 	}
 
 	src.singleDir = len(planned) == 1 && src.sourcePaths[0].diskName == "."
+	if partRoots == nil {
+		src.reader.parents = attributes.ParentsOf(src.Paths)
+	} else {
+		roots = *partRoots
+	}
 
 	var err error
 	if src.excludes, err = exclude.New(s.Exclude, roots); err != nil {
@@ -78,8 +87,9 @@ func openPaths(s backup.Source) (*Source, error) {
 		return nil, fmt.Errorf("%w: %w", backup.ErrSource, err)
 	}
 
-	src.reader.coverage = src.plannedCoverage(s, roots)
-	src.reader.parents = attributes.ParentsOf(src.Paths)
+	src.planned = src.plannedCoverage(s, roots)
+	src.reader.coverage = src.planned
+	src.view = sync.OnceValue(src.newView)
 
 	return src, nil
 }
@@ -214,6 +224,8 @@ func (s *Source) open(t sourcePath) error {
 		return errors.Join(err, fd.Close())
 	}
 
+	st := e.(interface{ disk() *diskNode }).disk().stat
+	t.device, t.inode = st.Dev, st.Ino
 	t.fd, t.diskName = fd, diskName
 	t.remote = inflight.IsRemote(int(fd.Fd()))
 	s.sourcePaths = append(s.sourcePaths, t)

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/backup/kopia/previous"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/share"
 	"bcm/agent/backup/kopia/spill"
 	"bcm/agent/backup/kopia/tree"
 
@@ -52,7 +54,7 @@ type reader struct {
 	coverage attributes.Coverage
 	parents  map[string]attributes.Parent
 
-	skipped map[skipReason][]string // directories whose content was left out
+	skipped []share.Skipped // directories whose content was left out
 }
 
 // begin prepares for reading into a repository.
@@ -64,7 +66,11 @@ func (s *reader) begin(ctx context.Context, w repo.RepositoryWriter, o Options) 
 	s.seenDirs = spill.NewSorter(o.TempDir, o.spillBytes())
 	s.listedInodes = spill.NewSet(o.TempDir, o.spillBytes())
 	s.vanishedInodes = map[inodeID]bool{}
-	clear(s.skipped)
+
+	s.skipped = nil
+	for _, findings := range o.Adopted {
+		s.adopt(findings)
+	}
 
 	if s.began.IsZero() {
 		s.began = time.Now()
@@ -116,6 +122,9 @@ func (s *reader) enterDir(d *dirNode) error {
 
 // leaveDir drops the data about a directory after it was stored.
 func (s *reader) leaveDir(d *dirNode) {
+	if d.record != nil && s.Share != nil {
+		s.reportDir(d)
+	}
 	if d.record != nil && d.rel != "." {
 		s.dirWriter.Drop(d.rel)
 	}
@@ -138,15 +147,27 @@ func (s *reader) addNotes(lines []string) {
 // contains it.
 func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry, error) {
 	earlier := s.findUnchanged(ctx, f)
-	if earlier != nil && !s.shouldRecheck() {
+
+	var ranges *share.JoinedFile
+	if s.Share != nil {
+		ranges = s.Share.Joined(f.snapshotPath())
+	}
+
+	if earlier != nil && ranges == nil && !s.shouldRecheck() {
 		s.unchangedFiles.Add(1)
 		s.Meter.AddUnchanged(f.size)
 		s.recordFile(f, earlier.Attributes)
 		return dirEntry(&f.node, earlier.ObjectID, earlier.FileSize), nil
 	}
 
-	s.storedFiles.Add(1)
-	e, a, err := s.store(ctx, f)
+	if ranges == nil && s.postpone(f, earlier) {
+		return nil, errPostponed
+	}
+
+	e, a, err := s.store(ctx, f, cmp.Or(ranges, earlierRanges(f, earlier)))
+	if err == nil || !s.IsPart { // the join tries it again
+		s.storedFiles.Add(1)
+	}
 	if err != nil {
 		s.recordVanished(inodeOf(&f.stat))
 		return nil, err
@@ -154,7 +175,9 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 
 	s.Meter.AddDone(1, 0)
 	s.recordFile(f, a)
-	if earlier != nil && earlier.ObjectID != e.ObjectID && earlier.Attributes.ChangeTime == a.ChangeTime {
+
+	rechecked := earlier != nil && earlier.Attributes.ChangeTime == a.ChangeTime
+	if rechecked && earlier.Attributes.RangeBytes == a.RangeBytes && earlier.ObjectID != e.ObjectID {
 		s.Warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
@@ -164,6 +187,10 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 
 // recordFile records the attributes of a regular file.
 func (s *reader) recordFile(f *fileNode, a attributes.Attributes) {
+	if s.IsPart && f.parent != nil {
+		s.Share.SawFile(f.parent.rel, f.name, &f.stat)
+	}
+
 	if f.stat.Nlink > 1 { // the key of a hard link needs another lookup
 		f.lane().enter()
 		defer f.lane().leave()
@@ -238,7 +265,7 @@ func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
 
 // recordAttributes records the attributes of an entry until its directory is stored.
 func (s *reader) recordAttributes(n *diskNode, a attributes.Attributes) {
-	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat)
+	a.LinkKey = attributes.LinkKey(int(n.fd.Fd()), n.diskName, &n.stat, s.source.view().FileSystemNumber)
 	s.owners.Add(n.owner.UserID, n.owner.GroupID, a.Xattrs)
 	if n.parent == nil {
 		s.dirWriter.AttributesOf(".").Set(n.name, a)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/share"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
@@ -20,6 +22,9 @@ import (
 )
 
 var errNotRegular = errors.New("no longer a regular file")
+
+// changedWhileRead is the warning for a file whose stored content may be a mix of two states.
+const changedWhileRead = "it changed while it was read"
 
 // buffers are used for reading files.
 var buffers = sync.Pool{New: func() any {
@@ -38,8 +43,13 @@ func fileOptions() object.WriterOptions {
 }
 
 // store reads a file and stores it in the repository. If the file changes in the meantime,
-// store reads it again. If it changes every time, store adds a warning.
-func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, attributes.Attributes, error) {
+// store reads it again. If it changes every time, store adds a warning. ranges is nil unless the file
+// is put together from ranges.
+func (s *reader) store(
+	ctx context.Context,
+	f *fileNode,
+	ranges *share.JoinedFile,
+) (*snapshot.DirEntry, attributes.Attributes, error) {
 	free, err := s.limits.reserveMemory(ctx, f.size)
 	if err != nil {
 		return nil, attributes.Attributes{}, err
@@ -53,6 +63,12 @@ func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, at
 		return nil, attributes.Attributes{}, backup.ErrCanceled
 	}
 
+	if ranges != nil {
+		if e, a, err := s.storeJoined(ctx, f, ranges); !errors.Is(err, errReplaced) {
+			return e, a, err
+		}
+	}
+
 	for readsLeft := maxReads(f.size); ; readsLeft-- {
 		id, size, a, stable, err := s.storeOnce(ctx, f)
 		if err != nil {
@@ -64,7 +80,7 @@ func (s *reader) store(ctx context.Context, f *fileNode) (*snapshot.DirEntry, at
 
 		if !stable {
 			a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
-			s.Warn(f.snapshotPath(), "it changed while it was read")
+			s.Warn(f.snapshotPath(), changedWhileRead)
 		}
 
 		return dirEntry(&f.node, id, size), a, nil
@@ -115,7 +131,7 @@ func (s *reader) storeOnce(
 	id, size, err = s.storeContent(ctx, fd, &before)
 	if errors.Is(err, errFalseHole) {
 		a.Inode, a.ChangeTime = 0, 0 // the next backup finds the true holes
-		id, size, err = s.storeDense(ctx, fd)
+		id, size, err = s.storeDense(ctx, fd, 0, -1)
 	}
 
 	if err != nil {
@@ -166,9 +182,8 @@ func (s *reader) justChanged(st *unix.Stat_t, began time.Time) bool {
 
 // storeContent stores the content of an open file.
 func (s *reader) storeContent(ctx context.Context, fd int, st *unix.Stat_t) (object.ID, int64, error) {
-	if 512*st.Blocks < st.Size-minHoleSize {
-		age := time.Since(time.Unix(st.Ctim.Unix()))
-		return s.storeSparse(ctx, fd, trustsHoles(fileSystemOf(fd), age))
+	if hasHoles(st) {
+		return s.storeSparse(ctx, fd, st, 0, math.MaxInt64)
 	}
 	if s.limits.hasRemote && st.Size < writerMemory {
 		return s.storeSmall(ctx, fd, st.Size)

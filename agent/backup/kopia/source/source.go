@@ -10,6 +10,9 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/backup/kopia/share"
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/fs"
@@ -28,6 +31,8 @@ type Source struct {
 	entries     []fs.Entry // only for a command
 	singleDir   bool       // the only path is a directory, which is the root of the snapshot
 	excludes    *exclude.List
+	planned     attributes.Coverage // as far as it is known before the source is read
+	view        func() *probe.View
 	reader      *reader
 }
 
@@ -49,6 +54,10 @@ type Options struct {
 	// IsIntact reports whether the repository has all data of an object. It is nil if the storage
 	// has lost no data.
 	IsIntact func(context.Context, object.ID) bool
+
+	Share   share.Share      // nil unless the backup is divided
+	IsPart  bool             // this is not the join
+	Adopted []share.Findings // of the parts, for the join
 }
 
 // Open opens the paths of a source, or prepares its command.
@@ -56,8 +65,13 @@ func Open(s backup.Source, runner backup.Runner) (*Source, error) {
 	if len(s.Command) > 0 {
 		return openCommand(s, runner)
 	}
-	return openPaths(s)
+	return openPaths(s, nil)
 }
+
+// OpenPart opens the paths of a source for a part of a divided backup. It skips the lookups that only
+// the root of the whole backup needs. roots is the result of [Source.ExcludeRoots] on the backup's
+// own node.
+func OpenPart(s backup.Source, roots []exclude.Root) (*Source, error) { return openPaths(s, &roots) }
 
 // Begin prepares for reading the source once. It returns the root directory for kopia, and the
 // writer with which kopia has to store it.
@@ -72,6 +86,11 @@ func (s *Source) Begin(
 	}
 
 	s.reader.begin(ctx, w, o)
+	virtual, ok := root.(*virtualDir)
+	if ok && o.Share != nil {
+		s.reader.shareRoot(ctx, virtual)
+	}
+
 	return root, guardedRepository{s.reader.dirWriter}, nil
 }
 
@@ -160,7 +179,7 @@ func newVirtualRoot(entries []fs.Entry) *virtualDir {
 func (s *Source) Size(ctx context.Context, given backup.Source) (files, bytes int64, err error) {
 	limits := s.reader.limits
 	limits.remote.enter()
-	src, err := openPaths(given)
+	src, err := openPaths(given, nil)
 	limits.remote.leave()
 
 	if err != nil {

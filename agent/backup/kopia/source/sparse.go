@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
@@ -13,11 +14,17 @@ import (
 // minHoleSize is the minimum size of a hole that isn't read.
 const minHoleSize = 4 << 20
 
-// storeSparse stores a file with holes. Instead of reading the holes, it refers to objects with
-// zeros that are stored once. Unless the holes are trusted, it checks that they contain only zeros.
-func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.ID, int64, error) {
+// hasHoles reports whether a file may have a hole that is worth skipping.
+func hasHoles(st *unix.Stat_t) bool { return 512*st.Blocks < st.Size-minHoleSize }
+
+// storeSparse stores a file with holes from one offset up to another, or to its end. Instead of
+// reading the holes, it refers to objects with zeros that are stored once. Unless the holes are
+// trusted, it checks that they contain only zeros.
+func (s *reader) storeSparse(ctx context.Context, fd int, st *unix.Stat_t, from, to int64) (object.ID, int64, error) {
+	trusted := trustsHoles(fileSystemOf(fd), time.Since(time.Unix(st.Ctim.Unix())))
+
 	var parts []object.ID
-	var at int64
+	at := from
 	for {
 		data, err := unix.Seek(fd, at, unix.SEEK_DATA)
 		if errors.Is(err, unix.ENXIO) { // no more data
@@ -27,6 +34,7 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 			return object.EmptyID, at, err
 		}
 
+		data = min(data, to)
 		if hole := (data - at) / minHoleSize * minHoleSize; hole > 0 {
 			if err := s.skipHole(ctx, fd, at, hole, trusted); err != nil {
 				return object.EmptyID, at, err
@@ -41,7 +49,7 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 			at += hole
 		}
 
-		id, n, err := s.storeUntilHole(ctx, fd, at, data)
+		id, n, err := s.storeUntilHole(ctx, fd, at, data, to)
 		if err != nil {
 			return object.EmptyID, at, err
 		}
@@ -59,17 +67,17 @@ func (s *reader) storeSparse(ctx context.Context, fd int, trusted bool) (object.
 	}
 
 	id, err := s.writer.ConcatenateObjects(ctx, parts, repo.ConcatenateOptions{Compressor: compression})
-	return id, at, err
+	return id, at - from, err
 }
 
 // storeUntilHole stores the part of a file from the offset from up to the first large hole after
-// the offset beyond.
-func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond int64) (object.ID, int64, error) {
-	end, err := endOfData(fd, beyond)
+// the offset beyond, but at most up to limit.
+func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond, limit int64) (object.ID, int64, error) {
+	end, err := endOfData(fd, beyond, limit)
 	if err != nil {
 		return object.EmptyID, 0, err
 	}
-	if end <= from {
+	if end = min(end, limit); end <= from {
 		return object.EmptyID, 0, nil
 	}
 	if _, err := unix.Seek(fd, from, unix.SEEK_SET); err != nil {
@@ -79,9 +87,10 @@ func (s *reader) storeUntilHole(ctx context.Context, fd int, from, beyond int64)
 	return s.storeRange(ctx, fd, end-from)
 }
 
-// endOfData returns where the next large hole begins, or the end of the file.
-func endOfData(fd int, from int64) (int64, error) {
-	for {
+// endOfData returns where the next large hole begins, or the end of the file. It doesn't search
+// beyond limit.
+func endOfData(fd int, from, limit int64) (int64, error) {
+	for from < limit {
 		hole, err := unix.Seek(fd, from, unix.SEEK_HOLE)
 		if errors.Is(err, unix.ENXIO) {
 			return unix.Seek(fd, 0, unix.SEEK_END)
@@ -100,6 +109,8 @@ func endOfData(fd int, from int64) (int64, error) {
 
 		from = next
 	}
+
+	return limit, nil
 }
 
 // zeroObjects creates objects that contain only zeros, one for each power of two times

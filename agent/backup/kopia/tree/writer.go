@@ -262,7 +262,7 @@ func leadingString(p []byte) (string, error) {
 
 // hasOnlyVersion reports whether only the inode and its change time are set.
 func hasOnlyVersion(a *attributes.Attributes) bool {
-	return a.SpecialType == 0 && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0
+	return a.SpecialType == 0 && a.LinkKey == "" && a.Modified == nil && len(a.Xattrs) == 0 && a.RangeBytes == 0
 }
 
 // writeAttributes writes the attributes as a JSON field.

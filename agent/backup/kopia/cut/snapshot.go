@@ -1,0 +1,101 @@
+package cut
+
+import (
+	"context"
+
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Costs, in lookups of an unchanged file.
+const (
+	folderCost = 3
+	readCost   = 4 // of a file that is read, and of each MiB
+	// changedShare says that one in so many bytes is expected to have changed since a snapshot.
+	changedShare = 100
+)
+
+// costOf returns the cost of a backup of so many entries. readAll says that no file is unchanged.
+func costOf(files, folders, bytes int64, readAll bool) int64 {
+	reading := readCost * bytes >> 20
+	if readAll {
+		return readCost*files + folderCost*folders + reading
+	}
+
+	return files + folderCost*folders + reading/changedShare
+}
+
+// OfSnapshot returns the tree below an entry of a snapshot. It reads only the folders that are
+// opened. readAll says that the next backup reads unchanged files, too.
+func OfSnapshot(ctx context.Context, rep repo.Repository, e *tree.Entry, readAll bool) Item {
+	item := Item{Name: e.Name}
+	item.Files, _, item.Bytes = e.TreeSize()
+
+	sum := e.DirSummary
+	if e.Type != snapshot.EntryTypeDirectory || sum == nil {
+		item.Cost = costOf(1, 0, item.Bytes, readAll)
+		return item
+	}
+
+	item.Cost = costOf(item.Files+sum.TotalSymlinkCount, sum.TotalDirCount, item.Bytes, readAll)
+	if item.Files+sum.TotalSymlinkCount+sum.TotalDirCount <= 1 {
+		return item
+	}
+
+	item.Children = func(yield func(Item, error) bool) {
+		for child, err := range tree.Entries(ctx, rep, e) {
+			if err != nil {
+				yield(Item{}, err)
+				return
+			}
+			if !yield(OfSnapshot(ctx, rep, child, readAll), nil) {
+				return
+			}
+		}
+	}
+
+	return item
+}
+
+// maxSearched is how many entries of a folder Newest looks at.
+const maxSearched = 20_000
+
+// Newest returns the path of the most recently modified file of a snapshot and the folders above
+// it, the deepest first. A copy of the source that is out of date most likely differs there.
+func Newest(ctx context.Context, rep repo.Repository, root *tree.Entry) (paths []string) {
+	at := "."
+	for dir := root; dir.Type == snapshot.EntryTypeDirectory; {
+		var newest *tree.Entry
+		searched := 0
+		for e, err := range tree.Entries(ctx, rep, dir) {
+			searched++
+			if err != nil || searched > maxSearched {
+				break
+			}
+			if newest == nil || lastChange(e) > lastChange(newest) {
+				newest = e
+			}
+		}
+
+		if newest == nil {
+			break
+		}
+
+		dir, at = newest, Join(at, newest.Name)
+		paths = append([]string{at}, paths...)
+	}
+
+	return paths
+}
+
+// lastChange returns the time of the latest known change in an entry, in nanoseconds.
+func lastChange(e *tree.Entry) int64 {
+	latest := max(int64(e.ModTime), e.Attributes.ChangeTime)
+	if e.DirSummary != nil {
+		return max(latest, int64(e.DirSummary.MaxModTime))
+	}
+
+	return latest
+}

@@ -1,0 +1,263 @@
+package cut
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Limits that keep a survey short compared with the backup.
+const (
+	maxSurveyTime = 2 * time.Minute
+	maxListed     = 20_000 // folders
+	maxBatch      = 64     // folders that are listed between two estimates
+	// entriesPerListing is how many entries the source must have for each listed folder and reader.
+	entriesPerListing = 10
+	// minListedPerLevel is how many folders of each depth are listed before the others are estimated.
+	minListedPerLevel = 4
+	maxDepth          = 32
+	// maxKept is how many files, and how many subfolders, are kept of one folder.
+	maxKept      = 4096
+	maxKeptInAll = 500_000
+)
+
+// Survey estimates the sizes of a source by listing some of its folders.
+type Survey struct {
+	Range   Range
+	Readers int
+
+	// List calls found for each entry of a folder until that returns false. An unreadable folder is
+	// empty.
+	List func(folder string, found func(name string, isFolder bool) bool)
+	// Each calls work for the numbers from 0 to n-1, several at once.
+	Each func(n int, work func(i int))
+
+	root    *entry
+	levels  []*level
+	listed  int
+	kept    int
+	files   []string
+	average int64 // bytes of a file
+	random  *rand.Rand
+}
+
+// entry is a file or folder that the survey has found.
+type entry struct {
+	name, path string
+	isFolder   bool
+	count      int64 // how many entries of its folder it stands for
+	listed     bool
+	children   []*entry
+}
+
+// level describes the folders of one depth.
+type level struct {
+	waiting                []*entry
+	listed, files, folders float64 // listed folders, and the entries in them
+}
+
+// Run lists folders until more listings would delay the backup more than they help.
+func (s *Survey) Run(ctx context.Context, batchSize int) {
+	ctx, cancel := context.WithTimeout(ctx, maxSurveyTime)
+	defer cancel()
+
+	s.random = rand.New(rand.NewPCG(1, 1))
+	s.root = &entry{
+		path:     ".",
+		isFolder: true,
+		count:    1,
+	}
+	s.levels = []*level{{waiting: []*entry{s.root}}}
+
+	for ctx.Err() == nil {
+		batch, depths := s.nextBatch(max(batchSize, min(s.listed/4, maxBatch)))
+		if len(batch) == 0 {
+			return
+		}
+
+		s.Each(len(batch), func(i int) { s.list(ctx, batch[i]) })
+		for i, folder := range batch {
+			s.record(folder, depths[i])
+		}
+	}
+}
+
+// nextBatch returns the folders to list next, and their depths: first some of each depth, so that
+// the others can be estimated, and then the upper ones.
+func (s *Survey) nextBatch(size int) (batch []*entry, depths []int) {
+	take := func(depth, n int) {
+		l := s.levels[depth]
+		for ; n > 0 && len(l.waiting) > 0; n-- {
+			i, last := s.random.IntN(len(l.waiting)), len(l.waiting)-1
+			batch, depths = append(batch, l.waiting[i]), append(depths, depth)
+			l.waiting[i], l.waiting = l.waiting[last], l.waiting[:last]
+		}
+	}
+
+	for depth, l := range s.levels {
+		take(depth, minListedPerLevel-int(l.listed))
+	}
+
+	files, folders := s.estimate(0)
+	budget := min(int(files+folders)/(entriesPerListing*s.Readers), maxListed)
+	if len(batch) == 0 && (s.listed >= max(budget, size) || s.kept > maxKeptInAll) {
+		return nil, nil
+	}
+
+	for depth := range s.levels {
+		take(depth, size-len(batch))
+	}
+
+	return batch, depths
+}
+
+// list reads the names of a folder.
+func (s *Survey) list(ctx context.Context, folder *entry) {
+	var files, folders sample
+	s.List(folder.path, func(name string, isFolder bool) bool {
+		e := &entry{
+			name:     name,
+			path:     Join(folder.path, name),
+			isFolder: isFolder,
+		}
+
+		switch {
+		case !s.Range.Overlaps(e.path):
+		case isFolder:
+			folders.add(e)
+		default:
+			files.add(e)
+		}
+
+		return ctx.Err() == nil
+	})
+
+	folder.listed = true
+	folder.children = slices.Concat(files.all(), folders.all())
+	slices.SortFunc(folder.children, func(a, b *entry) int { return cmp.Compare(a.name, b.name) })
+}
+
+// record adds a listed folder to the statistics, and its subfolders to those that wait.
+func (s *Survey) record(folder *entry, depth int) {
+	s.listed++
+	s.kept += len(folder.children)
+	l := s.levels[depth]
+	l.listed++
+
+	for _, e := range folder.children {
+		if !e.isFolder {
+			l.files += float64(e.count)
+			s.files = append(s.files, e.path)
+			continue
+		}
+
+		l.folders += float64(e.count)
+		if depth+1 == len(s.levels) && depth < maxDepth {
+			s.levels = append(s.levels, &level{})
+		}
+		if depth+1 < len(s.levels) {
+			s.levels[depth+1].waiting = append(s.levels[depth+1].waiting, e)
+		}
+	}
+}
+
+// estimate returns how many files and folders an average folder of a depth contains in all.
+func (s *Survey) estimate(depth int) (files, folders float64) {
+	if depth >= len(s.levels) || s.levels[depth].listed == 0 {
+		return 1, 0
+	}
+
+	l := s.levels[depth]
+	filesBelow, foldersBelow := s.estimate(depth + 1)
+	return (l.files + l.folders*filesBelow) / l.listed, l.folders * (1 + foldersBelow) / l.listed
+}
+
+// Sample returns the paths of up to n files, chosen at random. If there are none, it returns those
+// of the upper folders.
+func (s *Survey) Sample(n int) []string {
+	paths := s.files
+	if len(paths) == 0 {
+		for _, e := range s.root.children {
+			paths = append(paths, e.path)
+		}
+	}
+
+	s.random.Shuffle(len(paths), func(i, j int) { paths[i], paths[j] = paths[j], paths[i] })
+	return paths[:min(n, len(paths))]
+}
+
+// Tree returns the estimated tree. fileBytes is the average size of a file. readAll says that no
+// file is unchanged.
+func (s *Survey) Tree(fileBytes int64, readAll bool) Item {
+	s.average = fileBytes
+	return s.item(s.root, 0, readAll)
+}
+
+func (s *Survey) item(e *entry, depth int, readAll bool) Item {
+	item := Item{Name: e.name}
+	if !e.listed || e.count > 1 {
+		files, folders := 1.0, 0.0
+		if e.isFolder {
+			files, folders = s.estimate(depth)
+			folders++
+		}
+
+		item.Files = int64(files * float64(e.count))
+		item.Bytes = item.Files * s.average
+		item.Cost = costOf(item.Files, int64(folders)*e.count, item.Bytes, readAll)
+		return item
+	}
+
+	children := make([]Item, len(e.children))
+	for i, child := range e.children {
+		children[i] = s.item(child, depth+1, readAll)
+		item.add(children[i].Size)
+	}
+
+	if len(children) == 0 {
+		item.Cost = folderCost
+		return item
+	}
+
+	item.Children = func(yield func(Item, error) bool) {
+		for _, child := range children {
+			if !yield(child, nil) {
+				return
+			}
+		}
+	}
+
+	return item
+}
+
+// sample keeps all entries, or every second, fourth and so on if they are too many.
+type sample struct {
+	kept  []*entry
+	seen  int64
+	shift int // one in 1<<shift entries is kept
+}
+
+func (s *sample) add(e *entry) {
+	if s.seen%(1<<s.shift) == 0 {
+		s.kept = append(s.kept, e)
+	}
+	s.seen++
+
+	if len(s.kept) > maxKept {
+		for i := 0; i < len(s.kept); i += 2 {
+			s.kept[i/2] = s.kept[i]
+		}
+
+		s.kept = s.kept[:(len(s.kept)+1)/2]
+		s.shift++
+	}
+}
+
+func (s *sample) all() []*entry {
+	for _, e := range s.kept {
+		e.count = 1 << s.shift
+	}
+	return s.kept
+}

@@ -1,0 +1,302 @@
+package divide
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/panics"
+
+	"github.com/fxamacker/cbor/v2"
+)
+
+const (
+	// maxIdle is the longest time for which readers are idle before a running part is split.
+	maxIdle = 2 * time.Minute
+	// maxFailureNotes is how many failed parts the log of the run names.
+	maxFailureNotes = 10
+)
+
+// Coordinator gives the parts of a backup to readers and collects their results.
+type Coordinator struct {
+	Config
+	view *probe.View
+	spec Spec // the fields that all parts have in common
+
+	mu    sync.Mutex
+	parts []*part // by number, from 1; appended under mu
+
+	queued   []*part // not yet given to the cluster
+	running  int     // given to the cluster, and not yet ended
+	nodes    []string
+	files    map[string]*hugeFile
+	accepted []*part
+	totals   backup.PartResult // of all results
+	failures int
+	notes    []string
+}
+
+// part is a part with what the coordinator knows about it.
+type part struct {
+	backup.Part
+	spec Spec
+
+	base        *part     // the part that it continues
+	file        *hugeFile // of which it reads a range
+	filesBefore *int64    // in the previous snapshot; nil until that is known
+	canSplit    bool
+	splitInto   int // more than 0 after it was asked to stop
+	ended       bool
+
+	result  backup.PartResult
+	report  *Report // nil if it has failed
+	problem string  // why the report isn't believed
+	denied  bool    // the reader lacks rights that the coordinator has
+}
+
+// queue numbers a part. If there are too many, it drops the part, and the join does the work.
+func (c *Coordinator) queue(p *part) bool {
+	if c.room() == 0 {
+		return false
+	}
+
+	for base := p.base; base != nil; base = base.base {
+		p.spec.Bases = append(p.spec.Bases, base.report.Snapshot)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.parts, c.queued = append(c.parts, p), append(c.queued, p)
+	p.Number = len(c.parts)
+	return true
+}
+
+// room returns how many more parts there may be.
+func (c *Coordinator) room() int { return backup.MaxParts - len(c.parts) }
+
+// outcome is a part that has ended, or the reason why no more will.
+type outcome struct {
+	part *part
+	err  error
+}
+
+// Run waits until all parts have ended. When stop is closed, it asks the readers to keep what they
+// have, waits for them for at most grace, and returns [backup.ErrCanceled]. After any other
+// problem, it leaves the rest to the join.
+func (c *Coordinator) Run(ctx context.Context, stop <-chan struct{}, grace time.Duration) error {
+	ctx, cancel := context.WithCancel(ctx)
+	w := &waiter{outcomes: make(chan outcome, backup.MaxParts)}
+	defer w.running.Wait()
+	defer cancel()
+
+	err := c.loop(ctx, w, stop)
+	_, panicked := errors.AsType[*panics.Error](err)
+
+	switch {
+	case err == nil || panicked:
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case errors.Is(err, backup.ErrCanceled):
+		c.stopAll(ctx, w, grace)
+		return err
+	}
+
+	c.notes = append(c.notes, fmt.Sprintf("the remaining parts were lost, so this node read them: %v", err))
+	return nil
+}
+
+func (c *Coordinator) loop(ctx context.Context, w *waiter, stop <-chan struct{}) error {
+	began := time.Now()
+	var split <-chan time.Time
+
+	for {
+		err := c.submit(ctx, w)
+		if err != nil || c.running == 0 {
+			return err
+		}
+
+		if c.idleReaders() == 0 {
+			split = nil
+		} else if split == nil {
+			split = time.After(max(min(time.Since(began)/6, maxIdle), c.SplitAfter))
+		}
+
+		select {
+		case o := <-w.outcomes:
+			if o.err != nil {
+				return o.err
+			}
+			c.handle(ctx, o.part)
+		case <-split:
+			split = nil
+			c.stopLongest(ctx)
+		case <-stop:
+			return backup.ErrCanceled
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// submit gives the queued parts to the cluster.
+func (c *Coordinator) submit(ctx context.Context, w *waiter) error {
+	if len(c.queued) == 0 {
+		return nil
+	}
+
+	added := make([]backup.Part, len(c.queued))
+	for i, p := range c.queued {
+		spec, err := cbor.Marshal(p.spec)
+		if err != nil {
+			return err
+		}
+
+		added[i] = p.Part
+		added[i].Spec = spec
+	}
+
+	c.queued = nil
+	if err := c.Division.Parts.Add(ctx, added...); err != nil {
+		return err
+	}
+
+	for range added {
+		c.running++
+		w.running.Go(func() {
+			p, err := panics.Catch(func() (*part, error) { return c.await(ctx, w) })
+			w.outcomes <- outcome{p, err}
+		})
+	}
+
+	return nil
+}
+
+// waiter has a goroutine for each running part, so that results are checked in parallel.
+type waiter struct {
+	running  sync.WaitGroup
+	next     sync.Mutex // held during a call of Next
+	outcomes chan outcome
+}
+
+// await waits for any part to end, and checks its result.
+func (c *Coordinator) await(ctx context.Context, w *waiter) (*part, error) {
+	result, err := func() (backup.PartResult, error) {
+		w.next.Lock()
+		defer w.next.Unlock()
+
+		return c.Division.Parts.Next(ctx)
+	}()
+	if err != nil {
+		return nil, err
+	}
+
+	c.mu.Lock()
+	parts := c.parts
+	c.mu.Unlock()
+
+	if result.Number < 1 || result.Number > len(parts) {
+		return nil, fmt.Errorf("there is a result of an unknown part %d", result.Number)
+	}
+
+	p := parts[result.Number-1]
+	p.result = result
+	c.inspect(ctx, p)
+	return p, nil
+}
+
+// handle accepts, repeats or continues a part that has ended.
+func (c *Coordinator) handle(ctx context.Context, p *part) {
+	c.running--
+	p.ended = true
+	c.totals.NewBytes += p.result.NewBytes
+
+	if p.report != nil && !slices.Contains(c.nodes, p.result.Node) {
+		c.nodes = append(c.nodes, p.result.Node)
+	}
+
+	switch {
+	case p.file != nil:
+		c.handleRange(p)
+	case p.problem != "" && p.NotOn == "":
+		c.repeat(p, p.base, p.problem)
+	case p.problem != "":
+		c.noteFailure(p, p.problem)
+	case p.report == nil && p.splitInto > 0:
+		c.split(ctx, p)
+	case p.report == nil:
+		c.noteFailure(p, p.result.Failure)
+	default:
+		c.accept(ctx, p)
+	}
+}
+
+// accept keeps the result of a part for the join, and makes parts of what it has left.
+func (c *Coordinator) accept(ctx context.Context, p *part) {
+	c.accepted = append(c.accepted, p)
+	c.totals.Files += p.result.Files
+	c.totals.Bytes += p.result.Bytes
+	c.queueHugeFiles(p.report.Huge)
+
+	switch {
+	case p.report.Stopped && p.splitInto > 0:
+		c.split(ctx, p)
+	case p.report.Stopped:
+		c.noteFailure(p, p.result.Failure)
+	case p.denied && p.NotOn == "":
+		c.repeat(p, c.baseAfter(p), "its reader may not read files that the backup's node can read")
+	}
+}
+
+// repeat gives the range of a part to another reader.
+func (c *Coordinator) repeat(p, base *part, why string) {
+	again := &part{
+		Part:        p.Part,
+		spec:        p.spec,
+		base:        base,
+		filesBefore: p.filesBefore,
+	}
+
+	again.spec.Bases = nil
+	again.Reason = fmt.Sprintf("part %d is repeated: %s", p.Number, why)
+	again.NotOn = p.result.Node
+
+	if !c.queue(again) {
+		c.noteFailure(p, why)
+	}
+}
+
+// noteFailure tells the log of the run that the join does the work of a part.
+func (c *Coordinator) noteFailure(p *part, why string) {
+	if c.failures++; c.failures <= maxFailureNotes {
+		c.notes = append(c.notes,
+			fmt.Sprintf("part %d (%s) was left to the backup's own node: %s", p.Number, p.Name, why))
+	}
+}
+
+// stopAll asks the running parts to keep what they have, and waits for them.
+func (c *Coordinator) stopAll(ctx context.Context, w *waiter, grace time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, grace)
+	defer cancel()
+
+	// The last ones go first. They still wait, and would otherwise get the readers that become free.
+	for _, p := range slices.Backward(c.parts) {
+		if !p.ended && c.Division.Parts.Stop(ctx, p.Number) != nil {
+			return
+		}
+	}
+
+	for range c.running {
+		select {
+		case <-w.outcomes:
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,13 @@
+// Package divide shares the reading of one source among several nodes.
+//
+// The backup's own node, the coordinator, cuts the source into ranges of paths and gives them to
+// readers as parts. A reader proves that it sees the same source, stores its range as an incomplete
+// snapshot, and reports what it found. It leaves huge files out: the coordinator turns each of them
+// into further parts, which are ranges of bytes.
+//
+// Then the coordinator makes an ordinary backup, the join. It lists the folders at the limits of
+// the ranges, and takes each name's entry ready from the part that has it. It reads everything else
+// itself: new names, the ranges of failed parts, files that a reader couldn't read, and mounts that
+// a reader saw differently. So a part can only save work. It never decides that a name of a listed
+// folder doesn't exist.
+package divide

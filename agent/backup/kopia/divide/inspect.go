@@ -1,0 +1,100 @@
+package divide
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/probe"
+)
+
+// filesPerCheck is how many files a part must have for each of its entries that the coordinator
+// looks up. These lookups are work that no reader can take over.
+const filesPerCheck = 100
+
+// inspect reads the report of a part, and compares it with what the coordinator sees and knows.
+func (c *Coordinator) inspect(ctx context.Context, p *part) {
+	if len(p.result.Data) == 0 {
+		return
+	}
+
+	report, err := readReport(ctx, c.Repo, p.result.Data)
+	if err != nil {
+		p.problem = fmt.Sprintf("its report can't be read: %v", err)
+		return
+	}
+
+	p.report = report
+	if p.file != nil {
+		return
+	}
+
+	p.problem = c.compareMarks(p)
+	if p.problem == "" {
+		p.problem = c.checkShrinking(ctx, p)
+	}
+
+	p.denied = len(report.Denied) == maxDenied && c.view.CanOpen(report.Denied[0])
+}
+
+// compareMarks returns a problem if the reader has seen entries in another state than the coordinator
+// sees them. It passes over mounts: the join reads those itself if they differ.
+func (c *Coordinator) compareMarks(p *part) (problem string) {
+	r := p.report
+	mounts := slices.Concat(r.MountPoints, c.view.Mounts())
+	for _, m := range r.Mounts {
+		mounts = append(mounts, m.Path)
+	}
+
+	n := int(max(r.Files/filesPerCheck/2, 2))
+	marks := slices.Concat(r.Newest[:min(n, len(r.Newest))], r.Tops[:min(n, len(r.Tops))])
+	marks = slices.DeleteFunc(marks, func(m probe.Mark) bool {
+		return slices.ContainsFunc(mounts, func(at string) bool {
+			return (m.Path == at || cut.IsBelow(m.Path, at)) && !c.sharesMount(p, at)
+		})
+	})
+
+	if err := c.view.Compare(marks, c.Began, false); err != nil {
+		return err.Error()
+	}
+
+	return ""
+}
+
+// sharesMount reports whether a part, or one that it continues, has entered a mount point, and has
+// always found the file system there that the coordinator sees.
+func (c *Coordinator) sharesMount(p *part, at string) bool {
+	entered := false
+	for ; p != nil; p = p.base {
+		for _, m := range p.report.Mounts {
+			if m.Path == at && !c.view.SeesMount(m, c.Began) {
+				return false
+			}
+
+			entered = entered || m.Path == at
+		}
+	}
+
+	return entered
+}
+
+// checkShrinking returns a problem if a part has less than half of the files that its range had in
+// the previous snapshot. If a second reader finds the same, it is true.
+func (c *Coordinator) checkShrinking(ctx context.Context, p *part) (problem string) {
+	if c.Previous == nil || p.report.Stopped || p.NotOn != "" {
+		return ""
+	}
+
+	if p.filesBefore == nil {
+		// After an error, the size is that of the readable folders.
+		size, _ := cut.Measure(cut.OfSnapshot(ctx, c.Repo, c.Previous.Root, false), p.spec.Range)
+		p.filesBefore = &size.Files
+	}
+
+	if found := p.report.Files + int64(len(p.report.Huge)); 2*found < *p.filesBefore {
+		return fmt.Sprintf("it has %d files, but had %d in the last backup", found, *p.filesBefore)
+	}
+
+	return ""
+}

@@ -1,0 +1,166 @@
+package divide
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/backup/kopia/share"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo/manifest"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Join has the results of all parts, for the backup that joins them.
+type Join struct {
+	Files, Bytes      int64 // that the parts have counted as done
+	NewBytes          int64
+	Stored, Unchanged int64 // files
+	Repaired          int64 // contents that the storage had lost
+	Work              time.Duration
+
+	Findings []share.Findings
+	Warnings []backup.Warning
+	Notes    []string
+
+	coordinator *Coordinator
+	parts       []*storedPart
+	joined      map[string]*share.JoinedFile
+	reports     []*Report
+	warned      map[backup.Warning]bool
+	reader      *Reader // of the current pass
+	searches    int     // for moved files
+}
+
+// Join returns the results of the parts. It takes only those whose snapshots are among stored.
+func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
+	j := &Join{
+		Files:       c.totals.Files,
+		Bytes:       c.totals.Bytes,
+		NewBytes:    c.totals.NewBytes,
+		coordinator: c,
+		warned:      map[backup.Warning]bool{},
+		joined:      map[string]*share.JoinedFile{},
+	}
+
+	byID := map[manifest.ID]*snapshot.Manifest{}
+	for _, m := range stored {
+		byID[m.ID] = m
+	}
+
+	doubts := make([]doubts, len(c.accepted))
+	mounts := c.view.Mounts()
+	c.view.Each(len(doubts), func(i int) { doubts[i] = c.doubtMounts(c.accepted[i], mounts) })
+
+	// A later part has more of its range than the one that it continues.
+	for i, p := range slices.Backward(c.accepted) {
+		if isStored(p, byID) {
+			j.add(p, &storedPart{tree.Root(byID[p.report.Snapshot]), p.spec.Range, doubts[i]})
+		} else {
+			c.noteFailure(p, "the storage has lost its data")
+		}
+	}
+
+	for at, f := range c.files {
+		doubted := slices.ContainsFunc(j.parts, func(p *storedPart) bool { return p.doubts.isReread(at) })
+		if len(f.parts) > 0 && !doubted {
+			j.joined[at] = f.joined(func(id manifest.ID) bool { return byID[id] != nil })
+		}
+	}
+
+	for _, p := range c.parts {
+		if p.ended && p.report != nil {
+			j.Work += p.report.Took
+			j.Repaired += p.report.Repaired
+		}
+	}
+
+	j.Notes = append(j.Notes, c.notes...)
+	if more := c.failures - maxFailureNotes; more > 0 {
+		j.Notes = append(j.Notes, fmt.Sprintf("%d more parts were left to the backup's own node", more))
+	}
+
+	return j
+}
+
+// isStored reports whether the snapshots of a part and of its bases exist.
+func isStored(p *part, byID map[manifest.ID]*snapshot.Manifest) bool {
+	for ; p != nil; p = p.base {
+		if byID[p.report.Snapshot] == nil {
+			return false
+		}
+	}
+
+	return true
+}
+
+// doubtMounts returns the mount points in the range of a part where the reader may have seen other
+// files than the coordinator. own are the coordinator's mount points.
+func (c *Coordinator) doubtMounts(p *part, own []string) (d doubts) {
+	points := slices.Clone(own)
+	for from := p; from != nil; from = from.base {
+		points = append(points, from.report.MountPoints...)
+		for _, m := range from.report.Mounts {
+			points = append(points, m.Path)
+		}
+	}
+
+	for _, at := range mountsIn(p.spec.Range, points) {
+		if !c.sharesMount(p, at) {
+			d.addReread(at)
+		}
+	}
+
+	return d
+}
+
+// add takes over what a part has found, except in the mounts that are read again.
+func (j *Join) add(p *part, stored *storedPart) {
+	r := p.report
+	j.parts, j.reports = append(j.parts, stored), append(j.reports, r)
+	j.Stored += r.Stored
+	j.Unchanged += r.Unchanged
+	j.Findings = append(j.Findings, r.Findings.Without(stored.doubts.isReread))
+
+	for _, w := range r.Warnings {
+		if !stored.doubts.isReread(w.Path) && !j.warned[w] { // several parts open the same folders
+			j.warned[w] = true
+			j.Warnings = append(j.Warnings, w)
+		}
+	}
+
+	for _, at := range slices.Sorted(maps.Keys(stored.doubts.reread)) {
+		entered := slices.ContainsFunc(r.Mounts, func(m probe.Mark) bool { return m.Path == at })
+		differs := entered || (!slices.Contains(r.MountPoints, at) && !j.coordinator.view.LeftOut(at, true))
+		note := at + ": read by the backup's own node, because a reader does not have the same mount there"
+
+		if differs && !slices.Contains(j.Notes, note) && len(j.Notes) < maxFailureNotes {
+			j.Notes = append(j.Notes, note)
+		}
+	}
+}
+
+// Takes reports whether the join takes its entries from a snapshot.
+func (j *Join) Takes(id manifest.ID) bool {
+	return slices.ContainsFunc(j.reports, func(r *Report) bool { return r.Snapshot == id })
+}
+
+// HasWarning reports whether a warning is among those of the parts.
+func (j *Join) HasWarning(w backup.Warning) bool { return j.warned[w] }
+
+// Begin returns the share with which the join reads the source once.
+func (j *Join) Begin() share.Share {
+	c := j.coordinator
+	j.reader = &Reader{
+		view:   c.view,
+		spec:   &c.spec,
+		ready:  newReadySet(c.Repo, j.parts),
+		joined: j.joined,
+	}
+
+	return j.reader
+}

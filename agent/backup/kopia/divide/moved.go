@@ -1,0 +1,218 @@
+package divide
+
+import (
+	"context"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+	"golang.org/x/sys/unix"
+)
+
+// A file that is moved from an unread folder to a finished one is in no part. The folder that it has
+// left shows the change to its reader. So the join only looks for such files if a reader, or the
+// join itself, has seen a folder that changed during the backup.
+
+// searchBatch is how many folders or names are looked up at once.
+const searchBatch = 256
+
+// noCreationTimes is the note for a source on which moved files can't be told from new ones.
+const noCreationTimes = "folders changed during the backup, and this file system doesn't tell moved files from " +
+	"new ones: a file that was moved at that time may be missing; back up a snapshot of the file system to be sure"
+
+// FindMoved returns a folder into which unread files were moved during the backup. If there is one,
+// the join has to read the source again, and then takes no entries for those files. root is the
+// result of its last pass.
+func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, found bool) {
+	reports := append([]*Report{&j.reader.report}, j.reports...)
+	if !slices.ContainsFunc(reports, func(r *Report) bool { return r.Active }) {
+		return "", false
+	}
+
+	c := j.coordinator
+	s := &search{
+		view:  c.view,
+		repo:  c.Repo,
+		since: c.Began,
+	}
+
+	for _, r := range reports {
+		s.read = append(s.read, r.Folders...)
+	}
+
+	s.run(ctx, root)
+	if s.lacksTimes && !slices.Contains(j.Notes, noCreationTimes) {
+		j.Notes = append(j.Notes, noCreationTimes)
+	}
+
+	// A suspicion is worth one more pass. On a busy source, each pass would raise new ones.
+	if j.searches++; j.searches == 1 {
+		s.moved = append(s.moved, s.suspected...)
+	}
+	if len(s.moved) == 0 {
+		return "", false
+	}
+
+	for _, p := range j.parts {
+		s.addDoubts(p)
+	}
+
+	return path.Dir(slices.Min(s.moved)), true
+}
+
+// search compares the folders of a snapshot with the source.
+type search struct {
+	view    *probe.View
+	repo    repo.Repository
+	since   time.Time
+	skipped []string // folders whose content was left out, sorted
+
+	mu               sync.Mutex
+	read             []uint64 // the IDs of all files and folders that were read
+	changed          []folder
+	moved, suspected []string
+	lacksTimes       bool
+}
+
+// folder is a folder of the snapshot.
+type folder struct {
+	path   string
+	entry  *tree.Entry
+	device uint64 // of its parent, until it was looked up
+}
+
+func (s *search) run(ctx context.Context, root *tree.Entry) {
+	r, err := tree.ReadRoot(ctx, s.repo, root)
+	if err == nil && r.Coverage != nil {
+		s.skipped = r.Coverage.Skipped
+	}
+
+	waiting := []folder{{".", root, s.view.Tops[0].Device}}
+	for len(waiting) > 0 && ctx.Err() == nil {
+		rest := max(len(waiting)-searchBatch, 0)
+		batch := slices.Clone(waiting[rest:])
+		below := make([][]folder, len(batch))
+
+		s.view.Each(len(batch), func(i int) { below[i] = s.visit(ctx, batch[i]) })
+		waiting = append(waiting[:rest], slices.Concat(below...)...)
+	}
+
+	slices.Sort(s.read)
+	list := s.view.Lister()
+	s.view.Each(len(s.changed), func(i int) {
+		var names []string
+		list(s.changed[i].path, func(name string, _ bool) bool {
+			if names = append(names, name); len(names) == searchBatch {
+				s.checkNames(ctx, s.changed[i], names)
+				names = nil
+			}
+			return ctx.Err() == nil
+		})
+
+		s.checkNames(ctx, s.changed[i], names)
+	})
+}
+
+// visit records the files of a folder and whether it has changed. It returns the subfolders.
+func (s *search) visit(ctx context.Context, f folder) (below []folder) {
+	st, err := s.view.Stat(f.path, 0)
+	if err == nil {
+		f.device = unix.Mkdev(st.Dev_major, st.Dev_minor)
+	}
+
+	var read []uint64
+	first := fileID(s.view, f.device, 0)
+	for e, err := range tree.Entries(ctx, s.repo, f.entry) {
+		switch {
+		case err != nil: // the files of the folder count as unread
+		case e.Type == snapshot.EntryTypeDirectory:
+			below = append(below, folder{cut.Join(f.path, e.Name), e, f.device})
+		case e.Attributes.Inode != 0:
+			read = append(read, first+e.Attributes.Inode)
+		}
+	}
+
+	_, skipped := slices.BinarySearch(s.skipped, f.path)
+	changed := err == nil && probe.IsSince(probe.Nanoseconds(st.Ctime), s.since)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.read = append(s.read, read...)
+	if changed && (!skipped || f.path == ".") {
+		s.changed = append(s.changed, f)
+	}
+
+	return below
+}
+
+// checkNames looks for entries of a changed folder that were elsewhere when the backup began.
+func (s *search) checkNames(ctx context.Context, f folder, names []string) {
+	s.view.Each(len(names), func(i int) {
+		at := cut.Join(f.path, names[i])
+		st, err := s.view.Stat(at, unix.STATX_BTIME)
+		if err != nil || !probe.IsSince(probe.Nanoseconds(st.Ctime), s.since) {
+			return
+		}
+
+		hasTimes := st.Mask&unix.STATX_BTIME != 0 && st.Btime.Sec != 0
+		moved, suspected := s.judge(ctx, f, names[i], &st, hasTimes)
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+
+		s.lacksTimes = s.lacksTimes || !hasTimes
+		if moved && hasTimes {
+			s.moved = append(s.moved, at)
+		} else if moved || suspected {
+			s.suspected = append(s.suspected, at)
+		}
+	})
+}
+
+// judge reports whether an entry that has changed is older than the backup and wasn't read. It
+// suspects a folder that was read under another name, because nobody has searched it.
+func (s *search) judge(
+	ctx context.Context,
+	f folder,
+	name string,
+	st *unix.Statx_t,
+	hasTimes bool,
+) (moved, suspected bool) {
+	isFolder := st.Mode&unix.S_IFMT == unix.S_IFDIR
+	_, read := slices.BinarySearch(s.read, fileID(s.view, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
+	isNew := hasTimes && probe.Nanoseconds(st.Btime) >= s.since.UnixNano()
+	if isNew || (read && !isFolder) {
+		return false, false
+	}
+
+	stored, _ := tree.Lookup(ctx, s.repo, f.entry, name) // after an error, the entry counts as unread
+	if isFolder {
+		return !read, stored == nil
+	}
+
+	// Links, special files and files that changed while they were read are stored without an inode.
+	return stored == nil || stored.Attributes.Inode != 0, false
+}
+
+// addDoubts makes the next pass list the changed folders of a part, and read the moved entries.
+func (s *search) addDoubts(p *storedPart) {
+	for _, f := range s.changed {
+		if p.within.Overlaps(f.path) {
+			p.doubts.addRelist(f.path)
+		}
+	}
+
+	for _, at := range s.moved {
+		if p.within.Overlaps(at) {
+			p.doubts.addReread(at)
+		}
+	}
+}

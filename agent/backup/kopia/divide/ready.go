@@ -1,0 +1,188 @@
+package divide
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// windowSize is how many entries of a large stored folder are held at once.
+const windowSize = 1024
+
+// doubts are paths whose stored entries must not be taken.
+type doubts struct {
+	reread map[string]bool // with everything below them
+	relist map[string]bool // only these folders; their entries may be taken
+}
+
+// addReread makes the backup read a path and everything below it.
+func (d *doubts) addReread(at string) {
+	if d.reread == nil {
+		d.reread = map[string]bool{}
+	}
+
+	d.reread[at] = true
+	d.addRelist(path.Dir(at))
+}
+
+// addRelist makes the backup list a folder, and so those above it.
+func (d *doubts) addRelist(folder string) {
+	if d.relist == nil {
+		d.relist = map[string]bool{}
+	}
+
+	for ; !d.relist[folder]; folder = path.Dir(folder) {
+		d.relist[folder] = true
+	}
+}
+
+// isReread reports whether a path or a folder above it is read again.
+func (d *doubts) isReread(at string) bool {
+	for ; len(d.reread) > 0 && at != "." && at != "/"; at = path.Dir(at) {
+		if d.reread[at] {
+			return true
+		}
+	}
+
+	return false
+}
+
+// storedPart is the snapshot of a part.
+type storedPart struct {
+	root   *tree.Entry
+	within cut.Range
+	doubts doubts
+}
+
+// readySet finds the entries that parts have finished. Folders must be opened from the top down.
+type readySet struct {
+	repo repo.Repository
+
+	mu      sync.Mutex
+	entered map[string][]*storedFolder // by path: folders that aren't ready and wait to be opened
+}
+
+// newReadySet returns the entries of parts. If several have an entry, the first one counts.
+func newReadySet(rep repo.Repository, parts []*storedPart) *readySet {
+	r := &readySet{repo: rep, entered: map[string][]*storedFolder{}}
+	for _, p := range parts {
+		r.entered["."] = append(r.entered["."], &storedFolder{part: p, entry: p.root})
+	}
+
+	return r
+}
+
+// open returns a function that finds the finished entries of a folder by their names, or nil if no
+// part has the folder. The function returns nil for other names. It is not safe for concurrent use.
+func (r *readySet) open(ctx context.Context, folder string) func(name string) *tree.Entry {
+	r.mu.Lock()
+	stored := r.entered[folder]
+	delete(r.entered, folder)
+	r.mu.Unlock()
+
+	if len(stored) == 0 {
+		return nil
+	}
+
+	return func(name string) *tree.Entry { return r.find(ctx, stored, cut.Join(folder, name), name) }
+}
+
+func (r *readySet) find(ctx context.Context, stored []*storedFolder, at, name string) *tree.Entry {
+	var unfinished []*storedFolder
+	for _, f := range stored {
+		if !f.part.within.Overlaps(at) || f.part.doubts.reread[at] {
+			continue
+		}
+
+		switch e := f.lookUp(ctx, r.repo, name); {
+		case e == nil:
+		case f.part.within.Contains(at) && !f.part.doubts.relist[at] && isFinished(e):
+			return e
+		case e.Type == snapshot.EntryTypeDirectory:
+			unfinished = append(unfinished, &storedFolder{part: f.part, entry: e})
+		}
+	}
+
+	if len(unfinished) > 0 {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.entered[at] = unfinished
+	}
+
+	return nil
+}
+
+// isFinished reports whether a reader has stored everything in an entry. The summary of a folder
+// counts each entry that was left out because of an error.
+func isFinished(e *tree.Entry) bool {
+	if e.Type != snapshot.EntryTypeDirectory {
+		return true
+	}
+
+	sum := e.DirSummary
+	return sum != nil && sum.IncompleteReason == "" && sum.IgnoredErrorCount+sum.FatalErrorCount == 0
+}
+
+// storedFolder is a folder in the snapshot of a part.
+type storedFolder struct {
+	part  *storedPart
+	entry *tree.Entry
+
+	listing *tree.Listing
+	window  []*tree.Entry // the entries from the name from on
+	from    string
+	atEnd   bool // no entries follow the window
+}
+
+// lookUp returns the entry with a name. An unreadable folder has none, so its files are read again.
+func (f *storedFolder) lookUp(ctx context.Context, rep repo.Repository, name string) *tree.Entry {
+	switch {
+	case f.listing == nil && !f.atEnd:
+		var err error
+		if f.listing, err = tree.Open(ctx, rep, f.entry); err != nil {
+			f.listing, f.atEnd = nil, true
+			return nil
+		}
+
+		f.load(name, windowSize)
+	case name < f.from: // only folders that fit in memory are listed in the order of the disk
+		f.load("", -1)
+	case !f.atEnd && name > f.window[len(f.window)-1].Name:
+		f.load(name, windowSize)
+	}
+
+	i, found := slices.BinarySearchFunc(f.window, name, func(e *tree.Entry, name string) int {
+		return strings.Compare(e.Name, name)
+	})
+	if !found {
+		return nil
+	}
+
+	return f.window[i]
+}
+
+// load replaces the window with n entries from a name on, or with all if n is negative.
+func (f *storedFolder) load(from string, n int) {
+	f.from, f.window = from, nil
+	f.atEnd = true
+
+	for e, err := range f.listing.From(from) {
+		if err != nil {
+			return
+		}
+		if len(f.window) == n {
+			f.atEnd = false
+			return
+		}
+
+		f.window = append(f.window, e)
+	}
+}

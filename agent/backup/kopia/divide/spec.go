@@ -1,0 +1,169 @@
+package divide
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/exclude"
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/probe"
+	"bcm/agent/backup/kopia/share"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/manifest"
+	"github.com/kopia/kopia/repo/object"
+)
+
+// version is the version of specs and reports. Increase it when nodes of different versions would
+// misunderstand each other, or would store the same file differently.
+const version = 1
+
+// Spec tells a reader what to read.
+type Spec struct {
+	Version int
+	Proof   probe.Proof
+	Since   int64          // when the backup began, in nanoseconds
+	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
+	Repair  bool           // the storage has lost data
+
+	Range     cut.Range
+	Bases     []manifest.ID // snapshots of earlier parts with this range, whose finished entries are kept
+	HugeBytes int64         // the size from which a file is left to further parts; 0 for none
+
+	File *share.FileRange // replaces Range
+}
+
+// Began returns when the backup began.
+func (s *Spec) Began() time.Time { return time.Unix(0, s.Since) }
+
+// Report tells the coordinator what a reader has stored and found.
+type Report struct {
+	Snapshot manifest.ID
+	Stopped  bool // the snapshot has only some of the range
+	Took     time.Duration
+	Repaired int64 // contents that the storage had lost
+
+	Files             int64 // in the snapshot
+	Stored, Unchanged int64 // files that this part has looked at
+
+	Findings share.Findings
+	Warnings []backup.Warning // without unreadable files, which the join tries again
+	Denied   []string         // the first paths that the reader had no right to read
+	Huge     []share.HugeFile
+
+	Newest, Tops []probe.Mark // the most recently changed entries, and the uppermost folders
+	Mounts       []probe.Mark // the mount points that were entered
+	MountPoints  []string     // those in the reader's table of mounts, before or after the part
+	Folders      []uint64     // see fileID
+	Active       bool         // a folder has changed since the backup began
+
+	Range share.StoredRange // of a part with Spec.File
+}
+
+// envelope is the data of a part's result.
+type envelope struct {
+	Version int
+	Report  cbor.RawMessage `cbor:",omitempty"`
+	Object  string          `cbor:",omitempty"` // has the report if that is too large
+}
+
+// envelopeBytes is more than an envelope adds to its report.
+const envelopeBytes = 100
+
+var errVersion = errors.New("the nodes run different versions of bcm")
+
+// decode accepts long lists, and paths that aren't UTF-8.
+func decode(data []byte, into any) error {
+	options := cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid, MaxArrayElements: math.MaxInt32}
+	mode, err := options.DecMode()
+	if err != nil {
+		return err
+	}
+
+	return mode.Unmarshal(data, into)
+}
+
+// ParseSpec reads the spec of a part. A reader that doesn't understand it can't help with the run,
+// so the error is [backup.ErrOtherFiles].
+func ParseSpec(data []byte) (*Spec, error) {
+	var head struct{ Version int }
+	err := decode(data, &head)
+	if err != nil || head.Version != version {
+		return nil, fmt.Errorf("%w: %w", backup.ErrOtherFiles, errVersion)
+	}
+
+	s := &Spec{}
+	if err := decode(data, s); err != nil {
+		return nil, fmt.Errorf("%w: the part is invalid: %w", backup.ErrOtherFiles, err)
+	}
+
+	return s, nil
+}
+
+// Encode returns the data of a part's result. It stores a large report in the repository.
+func (r *Report) Encode(ctx context.Context, w repo.RepositoryWriter) ([]byte, error) {
+	data, err := cbor.Marshal(r)
+	if err != nil {
+		return nil, err
+	}
+	if len(data) <= backup.MaxPartData-envelopeBytes {
+		return cbor.Marshal(envelope{Version: version, Report: data})
+	}
+
+	out := w.NewObjectWriter(ctx, object.WriterOptions{Description: "REPORT", Compressor: "zstd-fastest"})
+	defer out.Close()
+
+	if _, err := out.Write(data); err != nil {
+		return nil, err
+	}
+
+	id, err := out.Result()
+	if err != nil {
+		return nil, err
+	}
+
+	return cbor.Marshal(envelope{Version: version, Object: id.String()})
+}
+
+// readReport reads the data of a part's result.
+func readReport(ctx context.Context, rep repo.Repository, data []byte) (*Report, error) {
+	var e envelope
+	err := decode(data, &e)
+	if err != nil || e.Version != version {
+		return nil, errVersion
+	}
+
+	if e.Object != "" {
+		var err error
+		if e.Report, err = readObject(ctx, rep, e.Object); err != nil {
+			return nil, err
+		}
+	}
+
+	r := &Report{}
+	return r, decode(e.Report, r)
+}
+
+func readObject(ctx context.Context, rep repo.Repository, name string) ([]byte, error) {
+	id, err := object.ParseID(name)
+	if err != nil {
+		return nil, err
+	}
+	if err := rep.Refresh(ctx); err != nil {
+		return nil, err
+	}
+
+	in, err := rep.OpenObject(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+
+	return io.ReadAll(in)
+}

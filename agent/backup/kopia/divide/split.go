@@ -1,0 +1,102 @@
+package divide
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"bcm/agent/backup/kopia/cut"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/snapshot"
+)
+
+const (
+	// maxBases limits how often a range is stopped and continued.
+	maxBases = 12
+	// sizeSample is how many files are looked up to estimate the bytes that a part has left.
+	sizeSample = 8
+)
+
+// idleReaders returns how many readers probably have nothing to do. Parts that outnumber the nodes
+// with results may still wait for a reader, because fewer nodes than allowed may take part.
+func (c *Coordinator) idleReaders() int {
+	if c.running > len(c.nodes) {
+		return 0
+	}
+	return max(min(c.Division.Readers, len(c.nodes)+c.running)-c.running, 0)
+}
+
+// stopLongest asks the oldest running parts to stop, so that the idle readers can share their rest.
+func (c *Coordinator) stopLongest(ctx context.Context) {
+	idle := c.idleReaders()
+	var chosen []*part
+	for _, p := range c.parts {
+		switch {
+		case p.ended:
+		case p.splitInto > 0: // its rest will need the idle readers
+			return
+		case p.canSplit && len(p.spec.Bases) < maxBases && len(chosen) < idle:
+			chosen = append(chosen, p)
+		}
+	}
+
+	if c.room() < 2*(idle+len(chosen)) {
+		return
+	}
+
+	for i, p := range chosen {
+		if c.Division.Parts.Stop(ctx, p.Number) == nil { // otherwise it just goes on
+			p.splitInto = 1 + (idle+len(chosen)-1-i)/len(chosen)
+		}
+	}
+}
+
+// baseAfter returns the part from which others continue the range of p. They can't take the entries
+// of a reader that had other mounts.
+func (c *Coordinator) baseAfter(p *part) *part {
+	if p.report == nil || !slices.Equal(p.report.MountPoints, mountsIn(p.spec.Range, c.view.Mounts())) {
+		return p.base
+	}
+	return p
+}
+
+// split cuts what a stopped part has left into new parts.
+func (c *Coordinator) split(ctx context.Context, p *part) {
+	base, within := c.baseAfter(p), p.spec.Range
+	finished := c.finishedBy(ctx, base)
+	list := c.view.Lister()
+
+	survey := c.survey(ctx, within, func(folder string, found func(string, bool) bool) {
+		ready := finished.open(ctx, folder)
+		list(folder, func(name string, isFolder bool) bool {
+			return (ready != nil && ready(name) != nil) || found(name, isFolder)
+		})
+	})
+
+	_, fileBytes := c.view.Prove(survey.Sample(sizeSample), 0)
+	root := survey.Tree(fileBytes, c.Previous == nil || c.Full)
+
+	n := p.splitInto
+	if len(c.nodes) < 2 && p.report != nil { // the reader that seemed to be idle was its own
+		n = 1
+	}
+
+	pieces, _ := cut.Divide(root, within, root.Cost, slices.Repeat([]int64{1}, n)) // a tree in memory has no errors
+	c.queuePieces(pieces, root.Size, base, fmt.Sprintf("part %d was split, because readers were idle", p.Number))
+}
+
+// finishedBy returns the entries that a part and its bases have finished. It leaves out snapshots
+// that can't be loaded.
+func (c *Coordinator) finishedBy(ctx context.Context, p *part) *readySet {
+	var parts []*storedPart
+	if p != nil && c.Repo.Refresh(ctx) == nil {
+		for ; p != nil; p = p.base {
+			if m, err := snapshot.LoadSnapshot(ctx, c.Repo, p.report.Snapshot); err == nil {
+				parts = append(parts, &storedPart{root: tree.Root(m), within: p.spec.Range})
+			}
+		}
+	}
+
+	return newReadySet(c.Repo, parts)
+}

@@ -1,0 +1,102 @@
+package manifests
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"bcm/agent/backup/kopia/cut"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/manifest"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// Tags of divided backups.
+const (
+	tagFrom = "bcm-from" // of a part: the limits of its range of paths
+	tagTo   = "bcm-to"
+	// TagFileRange identifies the state of a file, and the range of it, that a part has stored.
+	TagFileRange = "bcm-range"
+	tagWork      = "bcm-work" // of the joined backup: how long its nodes have read, added up
+)
+
+// partReason is why the snapshot of a part is incomplete, and the name of its pin.
+const partReason = "part"
+
+// SetRange stores the range of a part in its tags.
+func SetRange(tags map[string]string, r cut.Range) { tags[tagFrom], tags[tagTo] = r.From, r.To }
+
+// Range returns the paths that a snapshot can have: all, unless it is that of a part.
+func Range(m *snapshot.Manifest) cut.Range {
+	return cut.Range{From: m.Tags[tagFrom], To: m.Tags[tagTo]}
+}
+
+// SetWork stores in the tags of a divided backup how long its nodes have read.
+func SetWork(tags map[string]string, work time.Duration) { tags[tagWork] = work.String() }
+
+// Work returns how long the nodes of a backup have read, added up, and whether it was divided.
+func Work(m *snapshot.Manifest) (work time.Duration, divided bool) {
+	if work, err := time.ParseDuration(m.Tags[tagWork]); err == nil {
+		return work, true
+	}
+	return m.EndTime.Sub(m.StartTime), false
+}
+
+// MarkAsPart makes a snapshot incomplete. It also pins it: at each checkpoint, kopia deletes the
+// incomplete snapshots of the source that began some hours earlier, including those of other parts.
+func MarkAsPart(m *snapshot.Manifest) {
+	m.IncompleteReason = partReason
+	m.Pins = []string{partReason}
+
+	if m.RootEntry != nil && m.RootEntry.DirSummary != nil {
+		m.RootEntry.DirSummary.IncompleteReason = partReason
+	}
+}
+
+// PartWriter is the writer for the checkpoints of a part. It keeps only the latest one.
+type PartWriter struct {
+	repo.RepositoryWriter
+
+	mu       sync.Mutex
+	latest   manifest.ID
+	finished bool
+}
+
+// PutManifest stores a checkpoint, and deletes the one before it.
+func (w *PartWriter) PutManifest(ctx context.Context, labels map[string]string, payload any) (manifest.ID, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if w.finished { // kopia doesn't wait for a running checkpoint
+		return "", nil
+	}
+	if m, ok := payload.(*snapshot.Manifest); ok {
+		MarkAsPart(m)
+	}
+
+	id, err := w.RepositoryWriter.PutManifest(ctx, labels, payload)
+	if err != nil {
+		return "", err
+	}
+
+	return id, w.replace(ctx, id)
+}
+
+// Finish deletes the last checkpoint. Call it before saving the snapshot of the part.
+func (w *PartWriter) Finish(ctx context.Context) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.finished = true
+	return w.replace(ctx, "")
+}
+
+func (w *PartWriter) replace(ctx context.Context, id manifest.ID) error {
+	old := w.latest
+	if w.latest = id; old == "" {
+		return nil
+	}
+
+	return w.DeleteManifest(ctx, old)
+}

@@ -1,0 +1,254 @@
+package kopia
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/divide"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/source"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/panics"
+
+	"github.com/kopia/kopia/fs"
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// BackupPart stores a part of a divided backup as an incomplete snapshot.
+func (e *Engine) BackupPart(
+	ctx context.Context,
+	r backup.Repo,
+	s backup.Source,
+	p backup.Part,
+	o backup.BackupOptions,
+	ev backup.Events,
+) (backup.PartResult, error) {
+	meter := backup.NewMeter("upload", ev)
+	defer meter.Stop()
+
+	meter.SetTotal(p.Files, p.Bytes)
+	result, err := runAbandonable(ctx, e, "source", func() (backup.PartResult, error) {
+		return e.newBackupRun(r, s, o, meter).readPart(ctx, p)
+	})
+
+	result.Number = p.Number
+	result.Files, result.Bytes = meter.Done()
+	result.NewBytes = meter.UploadedBytes()
+	return result, err
+}
+
+// partRun is a running part of a divided backup.
+type partRun struct {
+	*backupRun
+	spec  *divide.Spec
+	began time.Time
+}
+
+// readPart does the work of BackupPart. It returns only when everything has stopped.
+func (b *backupRun) readPart(ctx context.Context, part backup.Part) (result backup.PartResult, err error) {
+	b.isPart = true
+	p := &partRun{backupRun: b, began: time.Now()}
+	if p.spec, err = divide.ParseSpec(part.Spec); err != nil {
+		return result, err
+	}
+
+	// The source is checked while the repository is opened, because both mostly wait.
+	checked := sync.OnceValues(func() (*source.Source, error) { return panics.Catch(p.openSource) })
+	go checked() //nolint:errcheck // the later calls return the error
+	defer func() {
+		if src, err := checked(); err == nil {
+			src.Close()
+		}
+	}()
+
+	var report *divide.Report
+	err = b.withWriter(ctx, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+		src, err := checked()
+		if err != nil {
+			return err
+		}
+
+		b.useSource(src)
+		if report, err = p.store(ctx, w); err != nil {
+			return err
+		}
+
+		result.Data, err = report.Encode(ctx, w)
+		return err
+	})
+
+	if err != nil {
+		return backup.PartResult{}, err
+	}
+	if result.NewFiles = report.Stored; report.Stopped {
+		return result, backup.ErrCanceled
+	}
+
+	return result, nil
+}
+
+// openSource opens the source if it is the one that the backup's own node sees.
+func (p *partRun) openSource() (*source.Source, error) {
+	src, err := source.OpenPart(p.source, p.spec.Roots)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", backup.ErrOtherFiles, err)
+	}
+
+	src.LimitReads(p.opt.MaxReads, p.engine.opt.Parallel)
+	if err := p.spec.Check(src.View()); err != nil {
+		src.Close()
+		return nil, err
+	}
+
+	return src, nil
+}
+
+// store reads the part and saves its snapshot.
+func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter) (report *divide.Report, err error) {
+	var w repo.RepositoryWriter = direct
+	if p.spec.Repair { // the backup's own node has compared all packs with the index
+		if w, err = p.chooseWriter(ctx, direct); err != nil {
+			return nil, err
+		}
+	}
+
+	stored, err := p.storedManifests(ctx, w)
+	if err != nil {
+		return nil, err
+	}
+
+	read := p.readPaths
+	if p.spec.File != nil {
+		read = p.readFileRange
+	}
+
+	checkpoints := &manifests.PartWriter{RepositoryWriter: p.flushEarly(w)}
+	manifest, report, err := read(ctx, checkpoints, stored)
+	if p.op.Err() == nil { // a lost mount also explains an error of the source
+		err = cmp.Or(p.spec.Check(p.src.View()), err)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if manifest != nil {
+		manifests.MarkAsPart(manifest)
+		if err := errors.Join(checkpoints.Finish(ctx), p.save(ctx, w, manifest)); err != nil {
+			return nil, err
+		}
+
+		report.Snapshot = manifest.ID
+	}
+
+	report.Took = time.Since(p.began)
+	if p.repairWriter != nil {
+		report.Repaired = p.repairWriter.repairedCount.Load()
+	}
+
+	return report, nil
+}
+
+// readPaths reads a range of paths.
+func (p *partRun) readPaths(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	stored []*snapshot.Manifest,
+) (*snapshot.Manifest, *divide.Report, error) {
+	var bases []*tree.Entry
+	stored = slices.DeleteFunc(stored, func(m *snapshot.Manifest) bool {
+		isBase := slices.Contains(p.spec.Bases, m.ID)
+		if isBase {
+			bases = append(bases, tree.Root(m))
+		}
+		return isBase || !manifests.Range(m).Intersects(p.spec.Range)
+	})
+
+	reader := divide.NewReader(p.src.View(), w, p.spec, bases)
+	p.warnings.OnAdd = func(warning backup.Warning) {
+		reader.Warn(warning)
+		if p.opt.Warn != nil && !warning.Missing { // the join tries those again
+			p.opt.Warn(warning)
+		}
+	}
+
+	manifests.SetRange(p.tags, p.spec.Range)
+	o := p.sourceOptions(p.previousRoots(stored))
+	o.Share, o.IsPart = reader, true
+
+	manifest, err := p.readSource(ctx, w, o)
+	if err := p.explainFailure(ctx, manifest, err); err != nil {
+		return nil, nil, err
+	}
+
+	manifest.Tags = p.tags
+	report := reader.Report()
+	report.Stopped = manifest.IncompleteReason != ""
+	report.Findings = p.src.Findings()
+	report.Files = manifest.RootEntry.DirSummary.TotalFileCount
+	report.Stored, report.Unchanged = p.src.FileCounts()
+
+	return manifest, report, nil
+}
+
+// readFileRange reads a range of a huge file. Its snapshot has the range as its root. There is no
+// new snapshot if the file has changed, or an earlier attempt has stored the range.
+func (p *partRun) readFileRange(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	stored []*snapshot.Manifest,
+) (*snapshot.Manifest, *divide.Report, error) {
+	r := *p.spec.File
+	key := fmt.Sprint(r.HugeFile, r.Offset)
+	report := &divide.Report{}
+
+	i := slices.IndexFunc(stored, func(m *snapshot.Manifest) bool { return m.Tags[manifests.TagFileRange] == key })
+	if i >= 0 && !p.opt.Full && !p.spec.Repair {
+		report.Snapshot, report.Range.Object = stored[i].ID, stored[i].RootObjectID().String()
+		p.meter.AddDone(0, r.Length())
+		return nil, report, nil
+	}
+
+	manifest := &snapshot.Manifest{
+		Source:    p.info,
+		StartTime: fs.UTCTimestampFromTime(w.Time()),
+		Tags:      p.tags,
+	}
+
+	var err error
+	p.meter.SetItem(r.Path)
+	p.op.OnStop(func() {}) // gives it time for the flush
+
+	report.Range, err = p.src.StoreRange(ctx, w, p.sourceOptions(nil), r)
+	if errors.Is(err, backup.ErrCanceled) { // the next reader needn't upload the same data
+		return nil, nil, errors.Join(err, provider.Classify(w.Flush(ctx)))
+	}
+
+	err = p.explainFailure(ctx, manifest, err)
+	if err != nil || report.Range.Object == "" {
+		return nil, report, err
+	}
+
+	if !report.Range.Changed && !report.Range.Recent {
+		manifest.Tags[manifests.TagFileRange] = key
+	}
+
+	id, err := object.ParseID(report.Range.Object)
+	manifest.EndTime = fs.UTCTimestampFromTime(w.Time())
+	manifest.RootEntry = &snapshot.DirEntry{
+		Name:     "range",
+		Type:     snapshot.EntryTypeFile,
+		FileSize: r.Length(),
+		ObjectID: id,
+	}
+
+	return manifest, report, err
+}

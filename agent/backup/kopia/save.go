@@ -1,0 +1,97 @@
+package kopia
+
+import (
+	"context"
+	"fmt"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/manifests"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/snapshot"
+)
+
+// lastComplete returns the latest complete snapshot, or nil.
+func lastComplete(stored []*snapshot.Manifest) (last *snapshot.Manifest) {
+	for _, m := range stored {
+		if m.IncompleteReason == "" && (last == nil || m.StartTime.After(last.StartTime)) {
+			last = m
+		}
+	}
+
+	return last
+}
+
+// previousRoots returns the roots of the snapshots to continue from: the last complete one and all
+// incomplete ones since, except those whose entries a join takes as they are.
+func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
+	last := lastComplete(stored)
+
+	var previous []*tree.Entry
+	for _, m := range stored {
+		afterLast := last == nil || m.StartTime.After(last.StartTime)
+		resumable := m.IncompleteReason != "" && afterLast
+		joined := b.join != nil && b.join.Takes(m.ID)
+		if m.RootEntry != nil && (m == last || resumable) && !joined {
+			previous = append(previous, tree.Root(m))
+		}
+	}
+
+	return previous
+}
+
+// save saves the manifest and deletes those that it replaces: earlier incomplete ones, and
+// those of earlier attempts of the run.
+func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest *snapshot.Manifest) error {
+	if err := w.Refresh(ctx); err != nil {
+		return provider.ClassifyRead(err)
+	}
+
+	stored, err := b.storedManifests(ctx, w)
+	if err != nil {
+		return err
+	}
+	if _, err := snapshot.SaveSnapshot(ctx, w, manifest); err != nil {
+		return provider.ClassifyRead(err)
+	}
+	if manifest.IncompleteReason != "" {
+		return nil
+	}
+
+	for _, m := range stored {
+		if m.IncompleteReason != "" || b.isOwnSnapshot(m) {
+			if err := w.DeleteManifest(ctx, m.ID); err != nil {
+				return provider.ClassifyRead(err)
+			}
+		}
+	}
+
+	return nil
+}
+
+// storedManifests returns the stored manifests of the same data. It returns [backup.ErrFenced] if
+// one of them is from a later attempt of the run, or if this is a part and its attempt is complete.
+func (b *backupRun) storedManifests(ctx context.Context, w repo.RepositoryWriter) ([]*snapshot.Manifest, error) {
+	stored, err := manifests.OfSource(ctx, w, b.info)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, m := range stored {
+		fence := manifests.Fence(m)
+		tooLate := b.isPart && m.IncompleteReason == "" && fence == b.opt.Fence
+		if b.isOwnSnapshot(m) && (b.opt.Fence.Less(fence) || tooLate) {
+			return nil, fmt.Errorf("%w: attempt %s of run %s",
+				backup.ErrFenced, m.Tags[manifests.TagAttempt], b.opt.Run)
+		}
+	}
+
+	return stored, nil
+}
+
+// isOwnSnapshot reports whether a snapshot was stored by an attempt of this run.
+func (b *backupRun) isOwnSnapshot(m *snapshot.Manifest) bool {
+	return b.opt.Run != "" && m.Tags[manifests.TagRun] == b.opt.Run
+}

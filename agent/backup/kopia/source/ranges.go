@@ -1,0 +1,183 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/share"
+	"bcm/agent/backup/kopia/tree"
+
+	"github.com/kopia/kopia/repo"
+	"github.com/kopia/kopia/repo/object"
+	"github.com/kopia/kopia/snapshot"
+	"golang.org/x/sys/unix"
+)
+
+var (
+	// errPostponed leaves a file out of a part. Like a deleted file, it causes no warning.
+	errPostponed = fmt.Errorf("left to further parts: %w", os.ErrNotExist)
+	errReplaced  = fmt.Errorf("%w: the file was replaced or has become shorter", backup.ErrNotFound)
+)
+
+// StoreRange stores a range of a huge file, instead of reading the source.
+func (s *Source) StoreRange(
+	ctx context.Context,
+	w repo.RepositoryWriter,
+	o Options,
+	r share.FileRange,
+) (share.StoredRange, error) {
+	s.reader.begin(ctx, w, o)
+	fd, err := s.View().Open(r.Path, unix.O_NONBLOCK)
+	if err != nil {
+		return share.StoredRange{}, fmt.Errorf("%w: %s: %w", backup.ErrSource, r.Path, err)
+	}
+	defer func() { _ = unix.Close(fd) }() // it was only read from
+
+	return s.reader.readRange(ctx, fd, r)
+}
+
+// readRange stores a range of an open file.
+func (s *reader) readRange(ctx context.Context, fd int, r share.FileRange) (stored share.StoredRange, err error) {
+	var before, after unix.Stat_t
+	began, err := s.statAfterQuietPeriod(fd, &before)
+	if err != nil {
+		return stored, err
+	}
+	if !r.Precedes(&before) {
+		return stored, errReplaced
+	}
+
+	stored.Changed = !r.Matches(&before)
+	if stored.Changed && !r.AllowChanges {
+		return stored, nil
+	}
+
+	var id object.ID
+	var size int64
+	if hasHoles(&before) {
+		id, size, err = s.storeSparse(ctx, fd, &before, r.Offset, r.Offset+r.Length())
+	}
+
+	falseHole := errors.Is(err, errFalseHole)
+	if falseHole || !hasHoles(&before) {
+		id, size, err = s.storeDense(ctx, fd, r.Offset, r.Length())
+	}
+	if err != nil {
+		return stored, err
+	}
+	if err := unix.Fstat(fd, &after); err != nil {
+		return stored, err
+	}
+
+	stored.Changed = stored.Changed || !r.Matches(&after)
+	stored.Recent = falseHole || s.justChanged(&before, began)
+	if size == r.Length() {
+		stored.Object = id.String()
+	}
+
+	return stored, nil
+}
+
+// postpone reports whether a file is left to further parts, which read it in ranges. earlier is its
+// entry in an earlier snapshot if it is unchanged. A file with hard links is read in one piece,
+// because a restore only links names with the same object ID.
+func (s *reader) postpone(f *fileNode, earlier *tree.Entry) bool {
+	if !s.IsPart || f.stat.Nlink > 1 {
+		return false
+	}
+
+	huge := share.HugeFileOf(f.snapshotPath(), &f.stat, 0)
+	if earlier != nil {
+		huge.RangeBytes = earlier.Attributes.RangeBytes
+	}
+
+	rechecksOnePiece := earlier != nil && huge.RangeBytes == 0 && !s.Full
+	return !rechecksOnePiece && s.Share.Postpone(huge)
+}
+
+// earlierRanges returns the ranges in which an unchanged file was stored, or nil. A recheck reads the
+// same ones, so that the object IDs can be compared.
+func earlierRanges(f *fileNode, earlier *tree.Entry) *share.JoinedFile {
+	if earlier == nil || earlier.Attributes.RangeBytes <= 0 || f.size == 0 {
+		return nil
+	}
+
+	huge := share.HugeFileOf(f.snapshotPath(), &f.stat, earlier.Attributes.RangeBytes)
+	return &share.JoinedFile{HugeFile: huge, Ranges: make([]share.StoredRange, huge.RangeCount())}
+}
+
+// storeJoined puts a file together from its ranges, and reads those that are missing. It returns
+// errReplaced if the file has to be read anew.
+func (s *reader) storeJoined(
+	ctx context.Context,
+	f *fileNode,
+	j *share.JoinedFile,
+) (_ *snapshot.DirEntry, a attributes.Attributes, err error) {
+	fd, err := f.openFD(unix.O_NONBLOCK)
+	if err != nil {
+		return nil, a, err
+	}
+	defer func() { _ = unix.Close(fd) }() // it was only read from
+
+	var now unix.Stat_t
+	if unix.Fstat(fd, &now) != nil || !j.Precedes(&now) {
+		return nil, a, errReplaced
+	}
+
+	id, all, err := s.joinRanges(ctx, fd, j)
+	if err != nil {
+		return nil, a, err
+	}
+
+	f.applyStat(&now)
+	if a, err = attributes.OfFile(fd, &now); err != nil {
+		s.Warn(j.Path, provider.Reason(err))
+	}
+
+	a.RangeBytes, a.ChangeTime = j.RangeBytes, j.Changed
+	if !j.Matches(&now) { // it has changed since its ranges were read
+		f.modified, a.Modified = time.Unix(0, j.Modified), nil
+	}
+	if all.Changed || all.Recent {
+		a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
+	}
+	if all.Changed {
+		s.Warn(j.Path, changedWhileRead)
+	}
+
+	return dirEntry(&f.node, id, j.Size), a, nil
+}
+
+// joinRanges returns the object of a whole file, and what was noticed in any of its ranges.
+func (s *reader) joinRanges(
+	ctx context.Context,
+	fd int,
+	j *share.JoinedFile,
+) (id object.ID, all share.StoredRange, err error) {
+	ids := make([]object.ID, len(j.Ranges))
+	for i, r := range j.Ranges {
+		if r.Object == "" {
+			missing := share.FileRange{HugeFile: j.HugeFile, Offset: int64(i) * j.RangeBytes}
+			if r, err = s.readRange(ctx, fd, missing); err != nil {
+				return id, all, err
+			}
+			if r.Changed || r.Object == "" {
+				return id, all, errReplaced
+			}
+		}
+
+		all.Changed, all.Recent = all.Changed || r.Changed, all.Recent || r.Recent
+		if ids[i], err = object.ParseID(r.Object); err != nil {
+			return id, all, err
+		}
+	}
+
+	id, err = s.writer.ConcatenateObjects(ctx, ids, repo.ConcatenateOptions{Compressor: compression})
+	return id, all, err
+}
