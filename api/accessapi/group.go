@@ -33,7 +33,7 @@ type Group struct {
 	// Names of LDAP and AD groups whose members get this group on SEP sesam servers
 	External []string `json:"external"`
 
-	// Where a group of this name exists: cluster, and names of SEP sesam servers
+	// Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
 	rest.Origin

@@ -49,7 +49,7 @@ type Me struct {
 
 	Rank int `json:"rank"`
 
-	// When the session or API token expires
+	// Expiry time of the session or API token
 	ExpiresAt *time.Time `json:"expires_at"`
 
 	// Name of the manager that answered

@@ -29,7 +29,7 @@ type User struct {
 
 	Enabled bool `json:"enabled"`
 
-	// Where a user of this name exists: cluster, and names of SEP sesam servers
+	// Origins of users with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
 	// in-step, waiting (a managed server lacks the newest password), drift (the user differs on
@@ -39,7 +39,7 @@ type User struct {
 	// Names of managed servers that do not have the newest password yet
 	Waiting []string `json:"waiting,omitempty"`
 
-	// How long the password is kept for these servers; absent if it must be set again
+	// Time until which the password is kept for these servers; absent if it must be set again
 	Until *time.Time `json:"waiting_until,omitempty"`
 
 	rest.Origin

@@ -48,13 +48,13 @@ type Alert struct {
 	// data is safe
 	Impact Impact `json:"impact"`
 
-	// What the problem means, in one sentence
+	// Consequence of the problem, in one sentence
 	Harm string `json:"harm"`
 
-	// What has caused it; may be empty
+	// Cause of the problem; may be empty
 	Cause string `json:"cause"`
 
-	// What to do about it
+	// Recommended next step
 	NextStep string `json:"next_step"`
 
 	// Command for the next step; empty if there is none

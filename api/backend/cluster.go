@@ -97,10 +97,10 @@ type Member struct {
 	// failure tolerance
 	Damaged bool `json:"damaged,omitempty"`
 
-	// Which disk resource is exhausted, so that it accepts no changes
+	// Disk resource that is exhausted, so that the manager accepts no changes
 	Full string `json:"full,omitempty"`
 
-	// Which disk resource is running low
+	// Disk resource that is running low
 	Low string `json:"low,omitempty"`
 
 	// Free bytes on the disk of the data directory

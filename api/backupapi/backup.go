@@ -57,14 +57,14 @@ type Backup struct {
 	// run ended
 	Lost bool `json:"lost,omitempty"`
 
-	// Why the result looks suspicious, for example because most files are gone. Retention of the
-	// task is suspended until a user accepts the backup
+	// Reason why the result looks suspicious, for example because most files are gone. Retention of
+	// the task is suspended until a user accepts the backup
 	Anomaly string `json:"anomaly,omitempty"`
 
 	// Whether the backup is kept for ever and protected from deletion
 	Pinned bool `json:"pinned"`
 
-	// When a restore drill of the backup last succeeded
+	// Time of the last successful restore drill of the backup
 	TestedAt *time.Time `json:"restore_tested_at"`
 
 	// Hold that protects the backup from expiry and deletion until a set time

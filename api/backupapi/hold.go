@@ -14,7 +14,7 @@ type Hold struct {
 	Until  time.Time `json:"until"`
 	Reason string    `json:"reason"`
 
-	// Who placed the hold
+	// User who placed the hold
 	By string `json:"by"`
 }
 

@@ -39,7 +39,7 @@ type Job struct {
 	// Name of the client whose data is processed
 	Client string `json:"client"`
 
-	// Who requested the job
+	// Requester of the job
 	By string `json:"by"`
 
 	// For restore: path within the backup; for several paths, their common folder

@@ -36,7 +36,7 @@ type Run struct {
 	// Progress; only while it runs
 	Progress *Progress `json:"progress,omitempty"`
 
-	// What keeps it from starting; only while it waits
+	// Reason why it can't start yet; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 }
 
@@ -48,7 +48,7 @@ type Wait struct {
 	// Name of the node, if it waits for a certain one
 	Node string `json:"node,omitempty"`
 
-	// When this node was last online
+	// Time at which this node was last online
 	Since *time.Time `json:"since,omitempty"`
 }
 

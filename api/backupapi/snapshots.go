@@ -37,7 +37,7 @@ type RepositoryRestoreInput struct {
 	// Absolute path on that node
 	Target string `json:"target"`
 
-	// What to do with existing files: never (default), always or if-newer
+	// Rule for overwriting existing files: never (default), always or if-newer
 	Overwrite string `json:"overwrite,omitempty"`
 
 	// Owners of restored files: number (default) keeps the ids, name finds users and groups of the

@@ -19,14 +19,14 @@ import (
 type Event struct {
 	rest.Meta
 
-	// Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or
+	// Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or
 	// system:WHAT
 	By string `json:"by"`
 
 	// Same as by, but with a node's name instead of its id
 	Actor string `json:"actor"`
 
-	// What was done, such as user.create
+	// Name of the action, such as user.create
 	Action string `json:"action"`
 
 	// The affected object

@@ -34,7 +34,7 @@ type Node struct {
 	// Observed status: joining, online, degraded, offline or left
 	Status string `json:"status"`
 
-	// Why the node is degraded
+	// Reason why the node is degraded
 	Reason string `json:"reason"`
 
 	// Requested mode: active, draining or maintenance

@@ -54,7 +54,7 @@ type RenewalSettings struct {
 
 // AuditSettings sets how long the audit trail is kept.
 type AuditSettings struct {
-	// How long user actions stay in the audit trail
+	// Period for which user actions stay in the audit trail
 	Keep string `json:"keep" example:"9600h0m0s"`
 }
 

@@ -25,7 +25,7 @@ type StateCopies struct {
 	// Reason for the status failing
 	Problem string `json:"problem,omitempty"`
 
-	// When the passphrase was set; null if there is none
+	// Time at which the passphrase was set; null if there is none
 	PassphraseAt *time.Time `json:"passphrase_at"`
 
 	// Interval between copies; 0s for never
@@ -46,10 +46,10 @@ type StateCopies struct {
 	// Whether a requested copy has not been attempted yet
 	CopyWanted bool `json:"copy_wanted"`
 
-	// Why the last copy failed or did not reach all storages
+	// Reason why the last copy failed or did not reach all storages
 	CopyError string `json:"copy_error,omitempty"`
 
-	// When the next copy is due; null if none is
+	// Time of the next copy; null if none is due
 	NextAt *time.Time `json:"next_at"`
 
 	// The last rehearsal; null before the first
@@ -58,10 +58,10 @@ type StateCopies struct {
 	// Whether a requested rehearsal has not been attempted yet
 	RehearsalWanted bool `json:"rehearsal_wanted"`
 
-	// When a rehearsal last succeeded with the current passphrase; null if none did
+	// Time of the last successful rehearsal with the current passphrase; null if there was none
 	RehearsedAt *time.Time `json:"rehearsed_at"`
 
-	// When the next rehearsal is due; null if none is
+	// Time of the next rehearsal; null if none is due
 	NextRehearsal *time.Time `json:"next_rehearsal_at"`
 }
 
@@ -87,7 +87,7 @@ type StateRehearsal struct {
 	// Name of the copy
 	Copy string `json:"copy"`
 
-	// When the copy was stored
+	// Time at which the copy was stored
 	StoredAt time.Time `json:"stored_at"`
 
 	// Name of the storage from which the copy was read

@@ -31,7 +31,7 @@ type Copy struct {
 	// The copy has all data stored up to this time
 	AsOf *time.Time `json:"as_of"`
 
-	// When the last full scrub finished
+	// End of the last full scrub
 	ScrubbedAt *time.Time `json:"scrubbed_at"`
 
 	// Damaged or missing blobs
@@ -43,7 +43,7 @@ type Copy struct {
 	// Blobs that the source no longer has
 	Extra int64 `json:"extra,omitempty"`
 
-	// Why the last copy or scrub failed
+	// Error of the last copy or scrub
 	Error *string `json:"error"`
 }
 

@@ -34,10 +34,10 @@ type OldCopies struct {
 	// Space that comes back; 0 until the storage has reported it
 	Bytes int64 `json:"bytes"`
 
-	// When all of the space is back; null unless scheduled
+	// Time by which all of the space is free again; null unless scheduled
 	FreedAt *time.Time `json:"freed_at"`
 
-	// Why the data is waiting or kept
+	// Reason why the data is waiting or kept
 	Reason string `json:"reason"`
 }
 

@@ -15,7 +15,7 @@ import (
 // EnrolmentInput enrols the machine of a client: an agent on it backs it up. The client is created
 // when the machine joins, unless it exists.
 type EnrolmentInput struct {
-	// How long the machine may join; default 1h, at most 24h
+	// Period in which the machine may join; default 1h, at most 24h
 	TTL string `json:"ttl,omitempty" example:"1h"`
 
 	// Name of the new node; default that of the client

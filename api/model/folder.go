@@ -42,7 +42,7 @@ type FolderEntry struct {
 	// Whether the agent can read it
 	Readable bool `json:"readable"`
 
-	// Why the agent can't read it
+	// Reason why the agent can't read it
 	Problem string `json:"problem,omitempty"`
 }
 

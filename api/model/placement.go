@@ -10,8 +10,8 @@ type Placement struct {
 	// Storages that may hold the client's data
 	Storages Constraint `json:"storages"`
 
-	// What copies must not share: site, or label:KEY; by default they are on different nodes, and
-	// on different sites if possible
+	// Property in which the nodes of the copies must differ: site, or label:KEY; by default copies are
+	// on different nodes, and on different sites if possible
 	Spread string `json:"spread"`
 }
 
@@ -29,7 +29,7 @@ type PlacementChange struct {
 	Managers ConstraintChange `json:"managers,omitempty"`
 	Storages ConstraintChange `json:"storages,omitempty"`
 
-	// What copies must not share: site, label:KEY, or empty for the default
+	// Property in which the nodes of the copies must differ: site, label:KEY, or empty for the default
 	Spread *string `json:"spread,omitempty"`
 }
 

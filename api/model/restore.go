@@ -21,7 +21,7 @@ type RestoreInput struct {
 	// Restore to the original location instead of a target
 	Origin bool `json:"origin,omitempty"`
 
-	// When to overwrite existing files: never (default), always or if-newer; beside writes
+	// Rule for overwriting existing files: never (default), always or if-newer; beside writes
 	// NAME.restored-TIME instead
 	Overwrite string `json:"overwrite,omitempty"`
 

@@ -30,13 +30,13 @@ type Notification struct {
 	// Number of failed attempts to deliver it
 	Attempts int `json:"attempts"`
 
-	// Why the last attempt failed
+	// Error of the last attempt
 	Error string `json:"error"`
 
 	// Time of the next attempt; null if none is planned
 	RetryAt *time.Time `json:"retry_at"`
 
-	// When it was delivered; null if it was not
+	// Time of the delivery; null if it was not delivered
 	ArrivedAt *time.Time `json:"arrived_at"`
 }
 

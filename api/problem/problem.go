@@ -22,7 +22,7 @@ type Problem struct {
 
 	Status int `json:"status"`
 
-	// What is wrong, and what to do
+	// Description of the problem and its remedy
 	Detail string `json:"detail"`
 
 	// Type of the error; programs should compare only this field

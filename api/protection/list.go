@@ -22,14 +22,14 @@ type ClientProtection struct {
 	// backup. new: the first backup is not due yet. protected
 	Status string `json:"status"`
 
-	// What is wrong, as a sentence; empty if the client is protected
+	// Description of the problem, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
 
 	// End of the newest good backup. With several tasks, the one that is furthest behind counts.
 	// Null if a task has none
 	BackedUpAt *time.Time `json:"backed_up_at"`
 
-	// When the next good backup must have ended; null without a limit
+	// Time by which the next good backup must have ended; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
 
 	// Number of storages from which the data could be restored now
@@ -66,7 +66,7 @@ type TaskProtection struct {
 	// End of the newest good backup; null if there is none
 	BackedUpAt *time.Time `json:"backed_up_at"`
 
-	// When this backup becomes too old; null without a limit
+	// Time at which this backup becomes too old; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
 
 	// End of the last successful restore drill; null if there is none

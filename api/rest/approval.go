@@ -18,7 +18,7 @@ import (
 type Approval struct {
 	Meta
 
-	// Who requested the change, such as user:ada
+	// Requester of the change, such as user:ada
 	By string `json:"by"`
 
 	// The requested action, such as task.update
@@ -27,16 +27,16 @@ type Approval struct {
 	// The object to change
 	Object naming.Object `json:"object"`
 
-	// What would be lost
+	// Description of the data or protection that would be lost
 	Reason string `json:"reason"`
 
 	// pending, granted, denied or expired
 	Status string `json:"status"`
 
-	// When the request expires
+	// Expiry time of the request
 	ExpiresAt time.Time `json:"expires_at"`
 
-	// Who granted or denied the change
+	// User who granted or denied the change
 	DecidedBy string `json:"decided_by"`
 
 	DecidedAt *time.Time `json:"decided_at"`

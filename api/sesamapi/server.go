@@ -27,7 +27,7 @@ type SesamServer struct {
 	// Name of the node that currently monitors the server
 	Carrier string `json:"carrier"`
 
-	// How to treat changes made on the server itself: repair, report or adopt
+	// Policy for changes made on the server itself: repair, report or adopt
 	DriftPolicy string `json:"drift_policy"`
 
 	// Whether the server's own clients may reach it through the cluster
@@ -45,7 +45,7 @@ type SesamServer struct {
 	// Addresses at which the server's clients reach it; empty if passthrough is false
 	Ways []proxy.Way `json:"ways"`
 
-	// Why the last check of the server failed
+	// Error of the last check of the server
 	Error string `json:"error"`
 
 	// Missing capabilities with their reasons

@@ -34,10 +34,10 @@ type SyncState struct {
 	// Number of objects that currently differ
 	Drift int `json:"drift"`
 
-	// Why the last attempt failed, or why the server is unreachable
+	// Error of the last attempt, or the reason why the server is unreachable
 	Error string `json:"error"`
 
-	// When the next attempt follows after a failure
+	// Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
 	// Number of users whose new password the server does not have yet
@@ -72,10 +72,10 @@ type SyncStep struct {
 // ChangedThere says when and by whom an object was changed on a server, if the server reports
 // it.
 type ChangedThere struct {
-	// When the object was changed on the server; null if unknown
+	// Time of the change on the server; null if unknown
 	ChangedAt *time.Time `json:"changed_at"`
 
-	// Who changed the object on the server; null if unknown
+	// Author of the change on the server; null if unknown
 	ChangedBy *string `json:"changed_by"`
 }
 

@@ -222,7 +222,7 @@ type PlacementExplanation struct {
 	// Number of storages that should hold the data
 	Copies int `json:"copies"`
 
-	// Where the data may be processed and stored
+	// Rules for the nodes that may process and store the data
 	Placement model.Placement `json:"placement"`
 
 	// Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only

@@ -26,7 +26,7 @@ type Client struct {
 	// Number of storages that should hold the data
 	Copies int `json:"copies"`
 
-	// Where the data may be processed and stored
+	// Rules for the nodes that may process and store the data
 	Placement model.Placement `json:"placement"`
 
 	// Maximum number of concurrent backups; 0 for no limit
@@ -54,7 +54,7 @@ type ClientInput struct {
 	// Number of storages that should hold the data, at most 8; default 1
 	Copies *int `json:"copies,omitempty"`
 
-	// Where the data may be processed and stored
+	// Rules for the nodes that may process and store the data
 	Placement model.PlacementChange `json:"placement,omitempty"`
 
 	// Maximum number of concurrent backups; 0 for no limit

@@ -28,7 +28,7 @@ type Schedule struct {
 
 	Zone string `json:"zone"`
 
-	// What to do about slots that could not be started: run_once or skip
+	// Policy for slots that could not be started: run_once or skip
 	Missed string `json:"missed"`
 
 	Enabled bool `json:"enabled"`
@@ -42,7 +42,7 @@ type Schedule struct {
 	// Rules that define the slots; empty if the schedule has a cron expression
 	Calendar []Rule `json:"calendar"`
 
-	// How long after its slot a run may still start or be retried, as a duration; empty for no
+	// Period after its slot in which a run may still start or be retried, as a duration; empty for no
 	// limit
 	Window string `json:"window"`
 
@@ -52,7 +52,7 @@ type Schedule struct {
 	// Whether the schedule is paused; slots during a pause are not caught up
 	Paused bool `json:"paused"`
 
-	// When the pause ends automatically; null if it has no end
+	// Time at which the pause ends automatically; null if it has no end
 	PausedUntil *time.Time `json:"paused_until"`
 
 	rest.Origin
@@ -91,7 +91,7 @@ type ScheduleInput struct {
 	// IANA time zone, such as Europe/Berlin; default UTC
 	Zone string `json:"zone,omitempty"`
 
-	// What to do about slots that could not be started: run_once (default) or skip
+	// Policy for slots that could not be started: run_once (default) or skip
 	Missed string `json:"missed,omitempty"`
 
 	// Default true
@@ -100,7 +100,7 @@ type ScheduleInput struct {
 	// Rules that define the slots, instead of a cron expression
 	Calendar []Rule `json:"calendar,omitempty"`
 
-	// How long after its slot a run may still start; default no limit
+	// Period after its slot in which a run may still start; default no limit
 	Window string `json:"window,omitempty" example:"4h"`
 
 	// Period over which the tasks of a slot are spread
@@ -118,7 +118,7 @@ type ScheduleChange struct {
 	// Rules that replace a cron expression
 	Calendar *[]Rule `json:"calendar,omitempty"`
 
-	// How long after its slot a run may still start; empty for no limit
+	// Period after its slot in which a run may still start; empty for no limit
 	Window *string `json:"window,omitempty"`
 
 	// Period over which the tasks of a slot are spread; empty to start them together
@@ -126,7 +126,7 @@ type ScheduleChange struct {
 
 	Paused *bool `json:"paused,omitempty"`
 
-	// When a pause ends automatically; if absent, it lasts until paused is set to false
+	// Time at which a pause ends automatically; if absent, it lasts until paused is set to false
 	PausedUntil *time.Time `json:"paused_until,omitempty"`
 }
 
