@@ -314,6 +314,8 @@ func watchRequests() []goldenRequest {
 		{"listJobWarnings", "GET", "/v1/jobs/j2/warnings", ""},
 		{"listNodeFiles", "GET", "/v1/nodes/backup-1/files?path=/srv", ""},
 		{"listClientFolder", "GET", "/v1/clients/c1/folder?path=/srv", ""},
+		{"getBackupDivision", "GET", "/v1/backups/b1/division", ""},
+		{"getJobDivision", "GET", "/v1/jobs/j2/division", ""},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bcm/api/accessapi"
 	"bcm/api/backupapi"
 	"bcm/api/clusterapi"
+	"bcm/api/divisionapi"
 	"bcm/api/notificationapi"
 	"bcm/api/rest"
 	"bcm/api/sesamapi"
@@ -43,6 +44,7 @@ func nouns(a *rest.API) []rest.Definition {
 		backupapi.RestoreNoun(),
 		backupapi.VerificationNoun(),
 		backupapi.DrillNoun(),
+		divisionapi.Area(),
 		accessapi.ApprovalNoun(a.Now),
 		clusterapi.EventNoun(),
 		notificationapi.ReceiverNoun(),

@@ -81,6 +81,9 @@ type Job struct {
 	// For verify: percentage of the data to read
 	Percent int `json:"percent,omitempty"`
 
+	// For restore and verify: readers that were requested; absent for one reader
+	Readers *model.Readers `json:"readers,omitempty"`
+
 	// For sync and certify: name of the SEP sesam server, or for certify of a manager
 	Server string `json:"server,omitempty"`
 
@@ -136,6 +139,9 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 	}
 	if j.Kind == catalog.RestoreJob {
 		out.showRestore(j)
+	}
+	if j.Readers.Limit() > 1 {
+		out.Readers = new(model.ShowReaders(j.Readers))
 	}
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		out.Client = naming.Client(v, b.Client)

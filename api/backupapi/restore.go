@@ -3,6 +3,7 @@ package backupapi
 import (
 	"path"
 
+	"bcm/api/divisionapi"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm/access"
@@ -80,12 +81,18 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		}
 	}
 
+	readers, err := divisionapi.RestoreReaders(c, in.Readers, in.Node)
+	if err != nil {
+		return Job{}, err
+	}
+
 	return applyJobCommand(c, &jobcmd.CreateJob{
 		ID:      pki.NewID(),
 		Kind:    catalog.RestoreJob,
 		Backup:  b.ID,
 		Node:    in.Node,
 		Restore: r,
+		Readers: readers,
 	})
 }
 

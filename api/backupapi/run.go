@@ -3,6 +3,7 @@ package backupapi
 import (
 	"time"
 
+	"bcm/api/divisionapi"
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/rest"
@@ -38,6 +39,9 @@ type Run struct {
 
 	// Reason why it can't start yet; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
+
+	// Parts and readers; only if it is divided
+	Division *divisionapi.DivisionSummary `json:"division,omitempty"`
 }
 
 // Wait says what a queued or interrupted run waits for.
@@ -150,6 +154,7 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		RetryAt:    model.TimeOrNil(r.RetryAt),
 		Error:      rest.NullIfEmpty(r.Error),
 		Stats:      Stats(stats),
+		Division:   divisionapi.Summary(v, id),
 	}
 	if r.Node != "" {
 		out.Node = naming.Node(v, r.Node)

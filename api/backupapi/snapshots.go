@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/api/backend"
+	"bcm/api/divisionapi"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -43,6 +44,10 @@ type RepositoryRestoreInput struct {
 	// Owners of restored files: number (default) keeps the ids, name finds users and groups of the
 	// same name on the node
 	Owners string `json:"owners,omitempty"`
+
+	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
+	// the target mounted at the same path
+	Readers *model.Readers `json:"readers,omitempty"`
 }
 
 // SnapshotArea defines the access to snapshots that the cluster may not know.
@@ -170,6 +175,11 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		return Job{}, err
 	}
 
+	readers, err := divisionapi.RestoreReaders(c, in.Readers, in.Node)
+	if err != nil {
+		return Job{}, err
+	}
+
 	job := &jobcmd.CreateJob{
 		ID:         pki.NewID(),
 		Kind:       catalog.RestoreJob,
@@ -177,6 +187,7 @@ func restoreRepository(c *rest.Call, in *RepositoryRestoreInput) (Job, error) {
 		Snapshot:   in.Snapshot,
 		Storage:    in.Storage,
 		Node:       in.Node,
+		Readers:    readers,
 		Restore: fsm.Restore{
 			Path:      in.Path,
 			Target:    in.Target,

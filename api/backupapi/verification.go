@@ -1,6 +1,7 @@
 package backupapi
 
 import (
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -15,6 +16,9 @@ type VerificationInput struct {
 
 	// Percentage of the data to read; default 100
 	Percent *int `json:"percent,omitempty"`
+
+	// Number of backup managers that read the data together, or auto; 1 by default
+	Readers *model.Readers `json:"readers,omitempty"`
 }
 
 // VerificationNoun defines verifications.
@@ -42,6 +46,11 @@ func verifyBackup(c *rest.Call, in *VerificationInput) (Job, error) {
 		return Job{}, err
 	}
 
+	readers, err := in.Readers.Parse()
+	if err != nil {
+		return Job{}, err
+	}
+
 	percent := 100
 	if in.Percent != nil {
 		percent = *in.Percent
@@ -53,6 +62,7 @@ func verifyBackup(c *rest.Call, in *VerificationInput) (Job, error) {
 		Backup:  b.ID,
 		Node:    in.Node,
 		Percent: percent,
+		Readers: readers,
 	})
 }
 
@@ -64,12 +74,18 @@ func verifyRepository(c *rest.Call, in *VerificationInput) (Job, error) {
 		return Job{}, err
 	}
 
+	readers, err := in.Readers.Parse()
+	if err != nil {
+		return Job{}, err
+	}
+
 	job := &jobcmd.CreateJob{
 		ID:         pki.NewID(),
 		Kind:       catalog.VerifyJob,
 		Repository: r.ID,
 		Node:       in.Node,
 		Percent:    100,
+		Readers:    readers,
 	}
 	if in.Percent != nil {
 		job.Percent = *in.Percent

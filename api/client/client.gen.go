@@ -17,6 +17,21 @@ import (
 	"github.com/oapi-codegen/runtime"
 )
 
+// Defines values for Readers1.
+const (
+	ReadersAuto Readers1 = "auto"
+)
+
+// Valid indicates whether the value is a known member of the Readers1 enum.
+func (e Readers1) Valid() bool {
+	switch e {
+	case ReadersAuto:
+		return true
+	default:
+		return false
+	}
+}
+
 // ACL defines model for ACL.
 type ACL struct {
 	CreatedAt time.Time `json:"created_at"`
@@ -114,13 +129,13 @@ type Alert struct {
 	// Action Request that carries out the next step; null if no single request can
 	Action *Action `json:"action"`
 
-	// Cause What has caused it; may be empty
+	// Cause Cause of the problem; may be empty
 	Cause string `json:"cause"`
 
 	// Command Command for the next step; empty if there is none
 	Command string `json:"command"`
 
-	// Harm What the problem means, in one sentence
+	// Harm Consequence of the problem, in one sentence
 	Harm string `json:"harm"`
 
 	// Id Identifies the alert as long as its problem exists
@@ -132,7 +147,7 @@ type Alert struct {
 	// Kind Type of the alert, such as node_offline
 	Kind string `json:"kind"`
 
-	// NextStep What to do about it
+	// NextStep Recommended next step
 	NextStep string `json:"next_step"`
 
 	// Object The affected object
@@ -183,15 +198,15 @@ type Approval struct {
 	// Action The requested action, such as task.update
 	Action string `json:"action"`
 
-	// By Who requested the change, such as user:ada
+	// By Requester of the change, such as user:ada
 	By        string     `json:"by"`
 	CreatedAt time.Time  `json:"created_at"`
 	DecidedAt *time.Time `json:"decided_at"`
 
-	// DecidedBy Who granted or denied the change
+	// DecidedBy User who granted or denied the change
 	DecidedBy string `json:"decided_by"`
 
-	// ExpiresAt When the request expires
+	// ExpiresAt Expiry time of the request
 	ExpiresAt time.Time `json:"expires_at"`
 
 	// Id Unique id that never changes
@@ -203,7 +218,7 @@ type Approval struct {
 	// Object The object to change
 	Object Object `json:"object"`
 
-	// Reason What would be lost
+	// Reason Description of the data or protection that would be lost
 	Reason string `json:"reason"`
 
 	// Status pending, granted, denied or expired
@@ -295,7 +310,7 @@ type AuditReach struct {
 
 // AuditSettings defines model for AuditSettings.
 type AuditSettings struct {
-	// Keep How long user actions stay in the audit trail
+	// Keep Period for which user actions stay in the audit trail
 	//
 	// Examples: 9600h0m0s
 	Keep string `json:"keep"`
@@ -303,7 +318,7 @@ type AuditSettings struct {
 
 // Backup defines model for Backup.
 type Backup struct {
-	// Anomaly Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup
+	// Anomaly Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup
 	Anomaly *string `json:"anomaly,omitempty"`
 	Attempt int32   `json:"attempt"`
 
@@ -311,10 +326,13 @@ type Backup struct {
 	Cancelling bool `json:"cancelling"`
 
 	// Client Name of the client
-	Client     string     `json:"client"`
-	CreatedAt  time.Time  `json:"created_at"`
-	Error      *string    `json:"error"`
-	FinishedAt *time.Time `json:"finished_at"`
+	Client    string    `json:"client"`
+	CreatedAt time.Time `json:"created_at"`
+
+	// Division Parts and readers; only if it is divided
+	Division   *DivisionSummary `json:"division,omitempty"`
+	Error      *string          `json:"error"`
+	FinishedAt *time.Time       `json:"finished_at"`
 
 	// Hold Hold that protects the backup from expiry and deletion until a set time
 	Hold *Hold `json:"hold,omitempty"`
@@ -347,7 +365,7 @@ type Backup struct {
 	// Repository Name of the repository
 	Repository string `json:"repository"`
 
-	// RestoreTestedAt When a restore drill of the backup last succeeded
+	// RestoreTestedAt Time of the last successful restore drill of the backup
 	RestoreTestedAt *time.Time `json:"restore_tested_at"`
 
 	// RetryAt Time of the next attempt after a failure
@@ -380,7 +398,7 @@ type Backup struct {
 	Until     *time.Time `json:"until"`
 	UpdatedAt time.Time  `json:"updated_at"`
 
-	// WaitsFor What keeps it from starting; only while it waits
+	// WaitsFor Reason why it can't start yet; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 }
 
@@ -579,7 +597,7 @@ type Client struct {
 	// Parallel Maximum number of concurrent backups; 0 for no limit
 	Parallel int64 `json:"parallel"`
 
-	// Placement Where the data may be processed and stored
+	// Placement Rules for the nodes that may process and store the data
 	Placement Placement `json:"placement"`
 
 	// Repository Name of the repository that holds the client's data
@@ -668,7 +686,7 @@ type ClientInput struct {
 	// Parallel Maximum number of concurrent backups; 0 for no limit
 	Parallel *int64 `json:"parallel,omitempty"`
 
-	// Placement Where the data may be processed and stored
+	// Placement Rules for the nodes that may process and store the data
 	Placement *PlacementChange `json:"placement,omitempty"`
 
 	// Quota Size limit of the client's own repository in bytes on each storage; 0 for no limit
@@ -707,7 +725,7 @@ type ClientProtection struct {
 	// OverQuota Id of the client's repository, if its quota is too small
 	OverQuota *string `json:"over_quota,omitempty"`
 
-	// Reason What is wrong, as a sentence; empty if the client is protected
+	// Reason Description of the problem, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
 
 	// Status unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected
@@ -716,7 +734,7 @@ type ClientProtection struct {
 	// Tasks The enabled tasks of the client
 	Tasks []TaskProtection `json:"tasks"`
 
-	// TooOldAt When the next good backup must have ended; null without a limit
+	// TooOldAt Time by which the next good backup must have ended; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
 }
 
@@ -801,10 +819,10 @@ type ConflictDecision struct {
 
 // ConflictSide defines model for ConflictSide.
 type ConflictSide struct {
-	// ChangedAt When the object was changed on the server; null if unknown
+	// ChangedAt Time of the change on the server; null if unknown
 	ChangedAt *time.Time `json:"changed_at"`
 
-	// ChangedBy Who changed the object on the server; null if unknown
+	// ChangedBy Author of the change on the server; null if unknown
 	ChangedBy *string `json:"changed_by"`
 
 	// Facts Null if this side lacks the object
@@ -853,7 +871,7 @@ type Copy struct {
 	// Differ Blobs whose content differs from the source; they are kept unchanged
 	Differ *int64 `json:"differ,omitempty"`
 
-	// Error Why the last copy or scrub failed
+	// Error Error of the last copy or scrub
 	Error *string `json:"error"`
 
 	// Extra Blobs that the source no longer has
@@ -862,7 +880,7 @@ type Copy struct {
 	// Lost Damaged or missing blobs
 	Lost int64 `json:"lost"`
 
-	// ScrubbedAt When the last full scrub finished
+	// ScrubbedAt End of the last full scrub
 	ScrubbedAt *time.Time `json:"scrubbed_at"`
 
 	// State written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid
@@ -969,6 +987,16 @@ type CredentialInput struct {
 	UserBase *string `json:"user_base,omitempty"`
 }
 
+// CurrentPart defines model for CurrentPart.
+type CurrentPart struct {
+	// Name Examples: projects/2024
+	Name   string `json:"name"`
+	Number int64  `json:"number"`
+
+	// Percent Estimated percentage done; absent if the size of the part is unknown
+	Percent *int64 `json:"percent,omitempty"`
+}
+
 // DayStats defines model for DayStats.
 type DayStats struct {
 	Bytes     int64 `json:"bytes"`
@@ -997,6 +1025,67 @@ type Directory struct {
 
 	// UserBase LDAP only: base DN of the users
 	UserBase string `json:"user_base"`
+}
+
+// Division defines model for Division.
+type Division struct {
+	Divided       bool          `json:"divided"`
+	FurtherReader FurtherReader `json:"further_reader"`
+
+	// Node Name of the run's own node, which cuts the parts and joins them
+	Node string `json:"node"`
+
+	// Parts Number of all parts; it grows if parts are split or repeated
+	Parts     int64 `json:"parts"`
+	PartsDone int64 `json:"parts_done"`
+
+	// PartsFailed Number of parts that no reader could complete; the run's own node does their work
+	PartsFailed int64 `json:"parts_failed"`
+
+	// PartsRepeated Number of times that the work of a part was repeated
+	PartsRepeated int64 `json:"parts_repeated"`
+	PartsRunning  int64 `json:"parts_running"`
+
+	// Readers Nodes that have worked on parts, by name
+	Readers []Reader `json:"readers"`
+
+	// Reason Reason why the run is divided, or why it isn't
+	Reason string `json:"reason"`
+
+	// Refused Nodes that get no more parts of the run, by name
+	Refused []RefusedReader `json:"refused"`
+
+	// Repeated The first repeated parts, oldest first
+	Repeated []RepeatedPart `json:"repeated"`
+
+	// RequestedReaders Readers that the task or the request allows
+	RequestedReaders Readers `json:"requested_readers"`
+
+	// Times Durations of the steps so far; only if the run is divided
+	Times *DivisionTimes `json:"times,omitempty"`
+}
+
+// DivisionSummary defines model for DivisionSummary.
+type DivisionSummary struct {
+	// Parts Number of all parts; it grows if parts are split or repeated
+	Parts     int64 `json:"parts"`
+	PartsDone int64 `json:"parts_done"`
+
+	// Readers Number of nodes that have worked on parts
+	Readers int64 `json:"readers"`
+}
+
+// DivisionTimes defines model for DivisionTimes.
+type DivisionTimes struct {
+	// LongestPart Name of the part that took longest; empty until one is done
+	LongestPart        string  `json:"longest_part"`
+	LongestPartSeconds float64 `json:"longest_part_seconds"`
+
+	// PartsSeconds Time from the start of the first part to the end of the last one
+	PartsSeconds float64 `json:"parts_seconds"`
+
+	// SerialSeconds Time before and after the parts, in which the run's own node worked alone
+	SerialSeconds float64 `json:"serial_seconds"`
 }
 
 // DrillInput defines model for DrillInput.
@@ -1063,7 +1152,7 @@ type EnrolmentInput struct {
 	// Task The task to create; absent fields have the defaults
 	Task *EnrolmentTask `json:"task,omitempty"`
 
-	// Ttl How long the machine may join; default 1h, at most 24h
+	// Ttl Period in which the machine may join; default 1h, at most 24h
 	//
 	// Examples: 1h
 	Ttl *string `json:"ttl,omitempty"`
@@ -1107,13 +1196,13 @@ type Entrance struct {
 
 // Event defines model for Event.
 type Event struct {
-	// Action What was done, such as user.create
+	// Action Name of the action, such as user.create
 	Action string `json:"action"`
 
 	// Actor Same as by, but with a node's name instead of its id
 	Actor string `json:"actor"`
 
-	// By Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT
+	// By Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT
 	By        string    `json:"by"`
 	CreatedAt time.Time `json:"created_at"`
 	Detail    string    `json:"detail"`
@@ -1247,7 +1336,7 @@ type Folder struct {
 	// Path Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up
 	Path *string `json:"path,omitempty"`
 
-	// Problem Why the agent can't read it
+	// Problem Reason why the agent can't read it
 	Problem *string `json:"problem,omitempty"`
 
 	// Readable Whether the agent can read it
@@ -1274,7 +1363,7 @@ type FolderEntry struct {
 	// Path Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up
 	Path *string `json:"path,omitempty"`
 
-	// Problem Why the agent can't read it
+	// Problem Reason why the agent can't read it
 	Problem *string `json:"problem,omitempty"`
 
 	// Readable Whether the agent can read it
@@ -1370,6 +1459,20 @@ type FoundFiles struct {
 	Total int64 `json:"total"`
 }
 
+// FurtherReader defines model for FurtherReader.
+type FurtherReader struct {
+	// Command Command that gives the task more readers
+	//
+	// Examples: bcm task update nas --readers 5
+	Command *string `json:"command,omitempty"`
+
+	// Recommended Whether more readers are available and promise a clear gain
+	Recommended bool `json:"recommended"`
+
+	// Text The estimate in sentences; empty if no number of readers would divide the run
+	Text string `json:"text"`
+}
+
 // GossipState defines model for GossipState.
 type GossipState struct {
 	// Changing Whether a new key is being distributed to the managers; until then, the old key stays valid
@@ -1417,7 +1520,7 @@ type Group struct {
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
 
-	// Origins Where a group of this name exists: cluster, and names of SEP sesam servers
+	// Origins Origins of groups with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
 	// Predefined Whether the group is built in; it cannot be removed, and only external can be changed
@@ -1482,7 +1585,7 @@ type GroupInput struct {
 
 // Hold defines model for Hold.
 type Hold struct {
-	// By Who placed the hold
+	// By User who placed the hold
 	By     string    `json:"by"`
 	Reason string    `json:"reason"`
 	Until  time.Time `json:"until"`
@@ -1530,7 +1633,7 @@ type Job struct {
 	// Backup Id of the backup; empty for jobs on a whole repository
 	Backup string `json:"backup"`
 
-	// By Who requested the job
+	// By Requester of the job
 	By string `json:"by"`
 
 	// Cancelling Whether cancellation was requested
@@ -1545,6 +1648,9 @@ type Job struct {
 
 	// DamagedBackups For verify: ids of the backups that cannot be restored completely
 	DamagedBackups *[]string `json:"damaged_backups,omitempty"`
+
+	// Division Parts and readers; only if it is divided
+	Division *DivisionSummary `json:"division,omitempty"`
 
 	// DryRun For restore: only report what would change
 	DryRun *bool   `json:"dry_run,omitempty"`
@@ -1596,6 +1702,9 @@ type Job struct {
 	// Progress Progress; only while it runs
 	Progress *Progress `json:"progress,omitempty"`
 
+	// Readers For restore and verify: readers that were requested; absent for one reader
+	Readers *Readers `json:"readers,omitempty"`
+
 	// Repair For copy: restore blobs that the storage has lost
 	Repair *bool `json:"repair,omitempty"`
 
@@ -1632,7 +1741,7 @@ type Job struct {
 	Trim      *string   `json:"trim,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// WaitsFor What keeps it from starting; only while it waits
+	// WaitsFor Reason why it can't start yet; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 
 	// WantedNode Name of the node that must run the job
@@ -2214,7 +2323,7 @@ type Manager struct {
 
 // Me defines model for Me.
 type Me struct {
-	// ExpiresAt When the session or API token expires
+	// ExpiresAt Expiry time of the session or API token
 	ExpiresAt *time.Time `json:"expires_at"`
 
 	// Groups Names of the user's groups
@@ -2248,13 +2357,13 @@ type Member struct {
 	// FreeFiles Free inodes on the disk of the data directory
 	FreeFiles *int64 `json:"free_files,omitempty"`
 
-	// Full Which disk resource is exhausted, so that it accepts no changes
+	// Full Disk resource that is exhausted, so that the manager accepts no changes
 	Full      *string `json:"full,omitempty"`
 	Healthy   bool    `json:"healthy"`
 	Id        string  `json:"id"`
 	LastIndex int64   `json:"last_index"`
 
-	// Low Which disk resource is running low
+	// Low Disk resource that is running low
 	Low  *string `json:"low,omitempty"`
 	Name string  `json:"name"`
 
@@ -2314,7 +2423,7 @@ type Node struct {
 	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel int64 `json:"parallel"`
 
-	// Reason Why the node is degraded
+	// Reason Reason why the node is degraded
 	Reason string `json:"reason"`
 
 	// Roles Current roles, such as backup-manager
@@ -2411,14 +2520,14 @@ type NodeStats struct {
 
 // Notification defines model for Notification.
 type Notification struct {
-	// ArrivedAt When it was delivered; null if it was not
+	// ArrivedAt Time of the delivery; null if it was not delivered
 	ArrivedAt *time.Time `json:"arrived_at"`
 
 	// Attempts Number of failed attempts to deliver it
 	Attempts  int64     `json:"attempts"`
 	CreatedAt time.Time `json:"created_at"`
 
-	// Error Why the last attempt failed
+	// Error Error of the last attempt
 	Error string `json:"error"`
 
 	// Id Unique id that never changes
@@ -2459,10 +2568,10 @@ type OldCopies struct {
 	// Count Number of repositories
 	Count int64 `json:"count"`
 
-	// FreedAt When all of the space is back; null unless scheduled
+	// FreedAt Time by which all of the space is free again; null unless scheduled
 	FreedAt *time.Time `json:"freed_at"`
 
-	// Reason Why the data is waiting or kept
+	// Reason Reason why the data is waiting or kept
 	Reason string `json:"reason"`
 
 	// State scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space
@@ -2515,7 +2624,7 @@ type Placement struct {
 	// Managers Backup managers that may run the client's backups
 	Managers Constraint `json:"managers"`
 
-	// Spread What copies must not share: site, or label:KEY; by default they are on different nodes, and on different sites if possible
+	// Spread Property in which the nodes of the copies must differ: site, or label:KEY; by default copies are on different nodes, and on different sites if possible
 	Spread string `json:"spread"`
 
 	// Storages Storages that may hold the client's data
@@ -2526,7 +2635,7 @@ type Placement struct {
 type PlacementChange struct {
 	Managers *ConstraintChange `json:"managers,omitempty"`
 
-	// Spread What copies must not share: site, label:KEY, or empty for the default
+	// Spread Property in which the nodes of the copies must differ: site, label:KEY, or empty for the default
 	Spread   *string           `json:"spread,omitempty"`
 	Storages *ConstraintChange `json:"storages,omitempty"`
 }
@@ -2542,7 +2651,7 @@ type PlacementExplanation struct {
 	// Nodes Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only that of this client, as backup-client
 	Nodes []Verdict `json:"nodes"`
 
-	// Placement Where the data may be processed and stored
+	// Placement Rules for the nodes that may process and store the data
 	Placement Placement `json:"placement"`
 }
 
@@ -2557,7 +2666,7 @@ type Problem struct {
 	// Code Type of the error; programs should compare only this field
 	Code string `json:"code"`
 
-	// Detail What is wrong, and what to do
+	// Detail Description of the problem and its remedy
 	Detail string `json:"detail"`
 
 	// Errors Each bad field or parameter
@@ -2618,6 +2727,41 @@ type ProtectionList struct {
 	// Total Number of items on all pages
 	Total int64 `json:"total"`
 }
+
+// Reader defines model for Reader.
+type Reader struct {
+	// BusySeconds Time that it has spent on parts
+	BusySeconds float64 `json:"busy_seconds"`
+
+	// Bytes Bytes so far, including those of the current part
+	Bytes int64 `json:"bytes"`
+
+	// CurrentPart Only while it has a part
+	CurrentPart *CurrentPart `json:"current_part,omitempty"`
+
+	// Files Files so far, including those of the current part
+	Files int64 `json:"files"`
+
+	// Node Name of the node
+	Node string `json:"node"`
+
+	// Parts Number of parts that it has done
+	Parts int64 `json:"parts"`
+
+	// Rate Bytes per second: the current rate while it has a part, otherwise the average
+	Rate int64 `json:"rate"`
+}
+
+// Readers defines model for Readers.
+type Readers struct {
+	union json.RawMessage
+}
+
+// Readers0 defines model for Readers.0.
+type Readers0 = int
+
+// Readers1 defines model for Readers.1.
+type Readers1 string
 
 // Receiver defines model for Receiver.
 type Receiver struct {
@@ -2750,6 +2894,13 @@ type RecoveryKitInput struct {
 	Recipient string `json:"recipient"`
 }
 
+// RefusedReader defines model for RefusedReader.
+type RefusedReader struct {
+	// Node Name of the node
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
+}
+
 // RenewalChange defines model for RenewalChange.
 type RenewalChange struct {
 	// Percent 1 to 100
@@ -2760,6 +2911,16 @@ type RenewalChange struct {
 type RenewalSettings struct {
 	// Percent Maximum percentage of servers, and of managers, that renew their certificate at the same time; at least one always can
 	Percent int64 `json:"percent"`
+}
+
+// RepeatedPart defines model for RepeatedPart.
+type RepeatedPart struct {
+	Name string `json:"name"`
+
+	// Node Name of the earlier reader; empty if it is unknown
+	Node   string `json:"node"`
+	Number int64  `json:"number"`
+	Reason string `json:"reason"`
 }
 
 // Repository defines model for Repository.
@@ -2821,7 +2982,7 @@ type RepositoryRestoreInput struct {
 	// Node Id or name of the backup manager to restore on
 	Node string `json:"node"`
 
-	// Overwrite What to do with existing files: never (default), always or if-newer
+	// Overwrite Rule for overwriting existing files: never (default), always or if-newer
 	Overwrite *string `json:"overwrite,omitempty"`
 
 	// Owners Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node
@@ -2829,6 +2990,9 @@ type RepositoryRestoreInput struct {
 
 	// Path Path in the snapshot; / by default
 	Path *string `json:"path,omitempty"`
+
+	// Readers Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path
+	Readers *Readers `json:"readers,omitempty"`
 
 	// Snapshot Id of the snapshot, as listed by the repository
 	Snapshot string `json:"snapshot"`
@@ -2854,7 +3018,7 @@ type RestoreInput struct {
 	// Origin Restore to the original location instead of a target
 	Origin *bool `json:"origin,omitempty"`
 
-	// Overwrite When to overwrite existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead
+	// Overwrite Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead
 	Overwrite *string `json:"overwrite,omitempty"`
 
 	// Owners Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node
@@ -2865,6 +3029,9 @@ type RestoreInput struct {
 
 	// Paths Several paths to restore instead of one; they keep their structure below their common folder
 	Paths *[]string `json:"paths,omitempty"`
+
+	// Readers Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path
+	Readers *Readers `json:"readers,omitempty"`
 
 	// Target Absolute path of the target folder on the node
 	Target *string `json:"target,omitempty"`
@@ -2964,7 +3131,7 @@ type Schedule struct {
 	// Jitter Period over which the tasks of a slot are spread, as a duration; empty to start them together
 	Jitter string `json:"jitter"`
 
-	// Missed What to do about slots that could not be started: run_once or skip
+	// Missed Policy for slots that could not be started: run_once or skip
 	Missed string `json:"missed"`
 	Name   string `json:"name"`
 
@@ -2977,7 +3144,7 @@ type Schedule struct {
 	// Paused Whether the schedule is paused; slots during a pause are not caught up
 	Paused bool `json:"paused"`
 
-	// PausedUntil When the pause ends automatically; null if it has no end
+	// PausedUntil Time at which the pause ends automatically; null if it has no end
 	PausedUntil *time.Time `json:"paused_until"`
 
 	// SeenAt For an object on a server: when this state was first seen
@@ -2990,7 +3157,7 @@ type Schedule struct {
 	Tasks     int64     `json:"tasks"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// Window How long after its slot a run may still start or be retried, as a duration; empty for no limit
+	// Window Period after its slot in which a run may still start or be retried, as a duration; empty for no limit
 	Window string `json:"window"`
 	Zone   string `json:"zone"`
 }
@@ -3008,10 +3175,10 @@ type ScheduleChange struct {
 	Name   *string `json:"name,omitempty"`
 	Paused *bool   `json:"paused,omitempty"`
 
-	// PausedUntil When a pause ends automatically; if absent, it lasts until paused is set to false
+	// PausedUntil Time at which a pause ends automatically; if absent, it lasts until paused is set to false
 	PausedUntil *time.Time `json:"paused_until,omitempty"`
 
-	// Window How long after its slot a run may still start; empty for no limit
+	// Window Period after its slot in which a run may still start; empty for no limit
 	Window *string `json:"window,omitempty"`
 	Zone   *string `json:"zone,omitempty"`
 }
@@ -3034,11 +3201,11 @@ type ScheduleInput struct {
 	// Examples: 15m
 	Jitter *string `json:"jitter,omitempty"`
 
-	// Missed What to do about slots that could not be started: run_once (default) or skip
+	// Missed Policy for slots that could not be started: run_once (default) or skip
 	Missed *string `json:"missed,omitempty"`
 	Name   string  `json:"name"`
 
-	// Window How long after its slot a run may still start; default no limit
+	// Window Period after its slot in which a run may still start; default no limit
 	//
 	// Examples: 4h
 	Window *string `json:"window,omitempty"`
@@ -3151,13 +3318,13 @@ type SesamServer struct {
 	// Carrier Name of the node that currently monitors the server
 	Carrier string `json:"carrier"`
 
-	// DriftPolicy How to treat changes made on the server itself: repair, report or adopt
+	// DriftPolicy Policy for changes made on the server itself: repair, report or adopt
 	DriftPolicy string `json:"drift_policy"`
 
 	// Entrances Ports that every manager opens for the server's clients if passthrough is true
 	Entrances []Entrance `json:"entrances"`
 
-	// Error Why the last check of the server failed
+	// Error Error of the last check of the server
 	Error string `json:"error"`
 
 	// Fingerprint SHA-256 fingerprint of the trusted certificate
@@ -3303,7 +3470,7 @@ type SpanStats struct {
 
 // StateCopies defines model for StateCopies.
 type StateCopies struct {
-	// CopyError Why the last copy failed or did not reach all storages
+	// CopyError Reason why the last copy failed or did not reach all storages
 	CopyError *string `json:"copy_error,omitempty"`
 
 	// CopyWanted Whether a requested copy has not been attempted yet
@@ -3323,13 +3490,13 @@ type StateCopies struct {
 	// Newest The newest copy; null before the first
 	Newest *StateCopy `json:"newest"`
 
-	// NextAt When the next copy is due; null if none is
+	// NextAt Time of the next copy; null if none is due
 	NextAt *time.Time `json:"next_at"`
 
-	// NextRehearsalAt When the next rehearsal is due; null if none is
+	// NextRehearsalAt Time of the next rehearsal; null if none is due
 	NextRehearsalAt *time.Time `json:"next_rehearsal_at"`
 
-	// PassphraseAt When the passphrase was set; null if there is none
+	// PassphraseAt Time at which the passphrase was set; null if there is none
 	PassphraseAt *time.Time `json:"passphrase_at"`
 
 	// Problem Reason for the status failing
@@ -3344,7 +3511,7 @@ type StateCopies struct {
 	// RehearseEvery Interval between recovery rehearsals; 0s for never
 	RehearseEvery string `json:"rehearse_every"`
 
-	// RehearsedAt When a rehearsal last succeeded with the current passphrase; null if none did
+	// RehearsedAt Time of the last successful rehearsal with the current passphrase; null if there was none
 	RehearsedAt *time.Time `json:"rehearsed_at"`
 
 	// Status off without a passphrase; waiting for the first copy and rehearsal; failing if either failed or is overdue; otherwise good
@@ -3411,7 +3578,7 @@ type StateRehearsal struct {
 	// Storage Name of the storage from which the copy was read
 	Storage *string `json:"storage,omitempty"`
 
-	// StoredAt When the copy was stored
+	// StoredAt Time at which the copy was stored
 	StoredAt time.Time `json:"stored_at"`
 }
 
@@ -3497,7 +3664,7 @@ type SyncState struct {
 	// Drift Number of objects that currently differ
 	Drift int64 `json:"drift"`
 
-	// Error Why the last attempt failed, or why the server is unreachable
+	// Error Error of the last attempt, or the reason why the server is unreachable
 	Error string `json:"error"`
 
 	// Id Unique id that never changes
@@ -3511,7 +3678,7 @@ type SyncState struct {
 	ReachedAt       *time.Time `json:"reached_at"`
 	ReachedRevision int64      `json:"reached_revision"`
 
-	// RetryAt When the next attempt follows after a failure
+	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
 	// Status in-step, syncing, failing, drift, unreachable or standalone
@@ -3525,10 +3692,10 @@ type SyncState struct {
 
 // SyncStep defines model for SyncStep.
 type SyncStep struct {
-	// ChangedAt When the object was changed on the server; null if unknown
+	// ChangedAt Time of the change on the server; null if unknown
 	ChangedAt *time.Time `json:"changed_at"`
 
-	// ChangedBy Who changed the object on the server; null if unknown
+	// ChangedBy Author of the change on the server; null if unknown
 	ChangedBy *string `json:"changed_by"`
 
 	// Do create, change, disable or remove
@@ -3579,6 +3746,9 @@ type Task struct {
 	// MaxAge Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule
 	MaxAge string `json:"max_age"`
 
+	// MaxReads Most operations at once on the source, for all readers together; 0 means automatic
+	MaxReads int64 `json:"max_reads"`
+
 	// MaxRuntime Maximum duration of an attempt, which then fails; empty means no limit
 	MaxRuntime string `json:"max_runtime"`
 	Name       string `json:"name"`
@@ -3596,7 +3766,10 @@ type Task struct {
 	Pre []string `json:"pre"`
 
 	// Priority Priority in the queue, from -100 to 100; higher values start first
-	Priority  int32     `json:"priority"`
+	Priority int32 `json:"priority"`
+
+	// Readers Number of backup managers that read the source together, or auto
+	Readers   Readers   `json:"readers"`
 	Retention Retention `json:"retention"`
 	Retry     Retry     `json:"retry"`
 
@@ -3636,6 +3809,9 @@ type TaskChange struct {
 	// Examples: 26h
 	MaxAge *string `json:"max_age,omitempty"`
 
+	// MaxReads Most operations at once on the source, for all readers together; 0 (default) means automatic
+	MaxReads *int64 `json:"max_reads,omitempty"`
+
 	// MaxRuntime Maximum duration of an attempt, which then fails; empty means no limit
 	//
 	// Examples: 6h
@@ -3650,7 +3826,10 @@ type TaskChange struct {
 	Pre *[]string `json:"pre,omitempty"`
 
 	// Priority Priority in the queue, from -100 to 100; higher values start first
-	Priority  *int32     `json:"priority,omitempty"`
+	Priority *int32 `json:"priority,omitempty"`
+
+	// Readers Number of backup managers that read the source together; 1 by default. Each must have the source mounted at the same path. auto divides only a large source, among at most 4 readers
+	Readers   *Readers   `json:"readers,omitempty"`
 	Retention *Retention `json:"retention,omitempty"`
 	Retry     *Retry     `json:"retry,omitempty"`
 
@@ -3688,6 +3867,9 @@ type TaskInput struct {
 	// Examples: 26h
 	MaxAge *string `json:"max_age,omitempty"`
 
+	// MaxReads Most operations at once on the source, for all readers together; 0 (default) means automatic
+	MaxReads *int64 `json:"max_reads,omitempty"`
+
 	// MaxRuntime Maximum duration of an attempt, which then fails; empty means no limit
 	//
 	// Examples: 6h
@@ -3702,7 +3884,10 @@ type TaskInput struct {
 	Pre *[]string `json:"pre,omitempty"`
 
 	// Priority Priority in the queue, from -100 to 100; higher values start first
-	Priority  *int32     `json:"priority,omitempty"`
+	Priority *int32 `json:"priority,omitempty"`
+
+	// Readers Number of backup managers that read the source together; 1 by default. Each must have the source mounted at the same path. auto divides only a large source, among at most 4 readers
+	Readers   *Readers   `json:"readers,omitempty"`
 	Retention *Retention `json:"retention,omitempty"`
 	Retry     *Retry     `json:"retry,omitempty"`
 	Schedule  *string    `json:"schedule,omitempty"`
@@ -3726,7 +3911,7 @@ type TaskProtection struct {
 	// Task Name of the task
 	Task string `json:"task"`
 
-	// TooOldAt When this backup becomes too old; null without a limit
+	// TooOldAt Time at which this backup becomes too old; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
 }
 
@@ -3759,7 +3944,7 @@ type User struct {
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
 
-	// Origins Where a user of this name exists: cluster, and names of SEP sesam servers
+	// Origins Origins of users with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
 	// SeenAt For an object on a server: when this state was first seen
@@ -3775,7 +3960,7 @@ type User struct {
 	// Waiting Names of managed servers that do not have the newest password yet
 	Waiting *[]string `json:"waiting,omitempty"`
 
-	// WaitingUntil How long the password is kept for these servers; absent if it must be set again
+	// WaitingUntil Time until which the password is kept for these servers; absent if it must be set again
 	WaitingUntil *time.Time `json:"waiting_until,omitempty"`
 }
 
@@ -3834,6 +4019,9 @@ type VerificationInput struct {
 
 	// Percent Percentage of the data to read; default 100
 	Percent *int64 `json:"percent,omitempty"`
+
+	// Readers Number of backup managers that read the data together, or auto; 1 by default
+	Readers *Readers `json:"readers,omitempty"`
 }
 
 // Verified defines model for Verified.
@@ -3851,7 +4039,7 @@ type Wait struct {
 	// Node Name of the node, if it waits for a certain one
 	Node *string `json:"node,omitempty"`
 
-	// Since When this node was last online
+	// Since Time at which this node was last online
 	Since *time.Time `json:"since,omitempty"`
 
 	// Text The reason for people
@@ -4365,6 +4553,18 @@ type CancelBackupParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// GetBackupDivisionParams defines parameters for GetBackupDivision.
+type GetBackupDivisionParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // DrillBackupParams defines parameters for DrillBackup.
@@ -5367,6 +5567,18 @@ type CancelJobParams struct {
 
 	// IfMatch Refuse the request if the object no longer has this ETag
 	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// GetJobDivisionParams defines parameters for GetJobDivision.
+type GetJobDivisionParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
 // GetJobLogParams defines parameters for GetJobLog.
@@ -6908,6 +7120,68 @@ type CreateUserJSONRequestBody = UserInput
 // UpdateUserJSONRequestBody defines body for UpdateUser for application/json ContentType.
 type UpdateUserJSONRequestBody = UserChange
 
+// AsReaders0 returns the union data inside the Readers as a Readers0
+func (t Readers) AsReaders0() (Readers0, error) {
+	var body Readers0
+	err := json.Unmarshal(t.union, &body)
+	return body, err
+}
+
+// FromReaders0 overwrites any union data inside the Readers as the provided Readers0
+func (t *Readers) FromReaders0(v Readers0) error {
+	b, err := json.Marshal(v)
+	t.union = b
+	return err
+}
+
+// MergeReaders0 performs a merge with any union data inside the Readers, using the provided Readers0
+func (t *Readers) MergeReaders0(v Readers0) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsReaders1 returns the union data inside the Readers as a Readers1
+func (t Readers) AsReaders1() (Readers1, error) {
+	var body Readers1
+	err := json.Unmarshal(t.union, &body)
+	return body, err
+}
+
+// FromReaders1 overwrites any union data inside the Readers as the provided Readers1
+func (t *Readers) FromReaders1(v Readers1) error {
+	b, err := json.Marshal(v)
+	t.union = b
+	return err
+}
+
+// MergeReaders1 performs a merge with any union data inside the Readers, using the provided Readers1
+func (t *Readers) MergeReaders1(v Readers1) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t Readers) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *Readers) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
 // RequestEditorFn is the function signature for the RequestEditor callback function
 type RequestEditorFn func(ctx context.Context, req *http.Request) error
 
@@ -7281,6 +7555,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/backups/{backup}/cancel (the `CancelBackup` operationId).
 	CancelBackup(ctx context.Context, backup string, params *CancelBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetBackupDivision Explain how a backup is divided among readers, or why it isn't
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/backups/{backup}/division (the `GetBackupDivision` operationId).
+	GetBackupDivision(ctx context.Context, backup string, params *GetBackupDivisionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DrillBackupWithBody Start a restore drill
 	//
@@ -7834,6 +8115,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/jobs/{job}/cancel (the `CancelJob` operationId).
 	CancelJob(ctx context.Context, job string, params *CancelJobParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetJobDivision Explain how a job is divided among readers, or why it isn't
+	//
+	// Needs the right backups:read.
+	//
+	// Corresponds with GET /v1/jobs/{job}/division (the `GetJobDivision` operationId).
+	GetJobDivision(ctx context.Context, job string, params *GetJobDivisionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetJobLog Get the log of a job
 	//
@@ -9389,6 +9677,23 @@ func (c *Raw) CancelBackup(ctx context.Context, backup string, params *CancelBac
 	return c.Client.Do(req)
 }
 
+// GetBackupDivision Explain how a backup is divided among readers, or why it isn't
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/backups/{backup}/division (the `GetBackupDivision` operationId).
+func (c *Raw) GetBackupDivision(ctx context.Context, backup string, params *GetBackupDivisionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetBackupDivisionRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // DrillBackupWithBody Start a restore drill
 //
 // Needs the right backups:run.
@@ -10642,6 +10947,23 @@ func (c *Raw) GetJob(ctx context.Context, job string, params *GetJobParams, reqE
 // Corresponds with POST /v1/jobs/{job}/cancel (the `CancelJob` operationId).
 func (c *Raw) CancelJob(ctx context.Context, job string, params *CancelJobParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCancelJobRequest(c.Server, job, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetJobDivision Explain how a job is divided among readers, or why it isn't
+//
+// Needs the right backups:read.
+//
+// Corresponds with GET /v1/jobs/{job}/division (the `GetJobDivision` operationId).
+func (c *Raw) GetJobDivision(ctx context.Context, job string, params *GetJobDivisionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetJobDivisionRequest(c.Server, job, params)
 	if err != nil {
 		return nil, err
 	}
@@ -15784,6 +16106,91 @@ func NewCancelBackupRequest(server string, backup string, params *CancelBackupPa
 			req.Header.Set("If-Match", headerParam1)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewGetBackupDivisionRequest constructs an http.Request for the GetBackupDivision method
+func NewGetBackupDivisionRequest(server string, backup string, params *GetBackupDivisionParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "backup", backup, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/backups/%s/division", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -21934,6 +22341,91 @@ func NewCancelJobRequest(server string, job string, params *CancelJobParams) (*h
 			req.Header.Set("If-Match", headerParam1)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewGetJobDivisionRequest constructs an http.Request for the GetJobDivision method
+func NewGetJobDivisionRequest(server string, job string, params *GetJobDivisionParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "job", job, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/jobs/%s/division", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -30992,6 +31484,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/backups/{backup}/cancel (the `CancelBackup` operationId).
 	CancelBackupWithResponse(ctx context.Context, backup string, params *CancelBackupParams, reqEditors ...RequestEditorFn) (*CancelBackupResponse, error)
 
+	// GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/backups/{backup}/division (the `GetBackupDivision` operationId).
+	GetBackupDivisionWithResponse(ctx context.Context, backup string, params *GetBackupDivisionParams, reqEditors ...RequestEditorFn) (*GetBackupDivisionResponse, error)
+
 	// DrillBackupWithBodyWithResponse Start a restore drill
 	//
 	// Needs the right backups:run.
@@ -31628,6 +32129,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/jobs/{job}/cancel (the `CancelJob` operationId).
 	CancelJobWithResponse(ctx context.Context, job string, params *CancelJobParams, reqEditors ...RequestEditorFn) (*CancelJobResponse, error)
+
+	// GetJobDivisionWithResponse Explain how a job is divided among readers, or why it isn't
+	//
+	// Needs the right backups:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/jobs/{job}/division (the `GetJobDivision` operationId).
+	GetJobDivisionWithResponse(ctx context.Context, job string, params *GetJobDivisionParams, reqEditors ...RequestEditorFn) (*GetJobDivisionResponse, error)
 
 	// GetJobLogWithResponse Get the log of a job
 	//
@@ -34107,6 +34617,54 @@ func (r CancelBackupResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CancelBackupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetBackupDivisionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Division
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetBackupDivisionResponse) GetJSON200() *Division {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetBackupDivisionResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetBackupDivisionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetBackupDivisionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetBackupDivisionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetBackupDivisionResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -36773,6 +37331,54 @@ func (r CancelJobResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CancelJobResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetJobDivisionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Division
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetJobDivisionResponse) GetJSON200() *Division {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetJobDivisionResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetJobDivisionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetJobDivisionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetJobDivisionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetJobDivisionResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -41107,6 +41713,21 @@ func (c *ClientWithResponses) CancelBackupWithResponse(ctx context.Context, back
 	return ParseCancelBackupResponse(rsp)
 }
 
+// GetBackupDivisionWithResponse Explain how a backup is divided among readers, or why it isn't
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/backups/{backup}/division (the `GetBackupDivision` operationId).
+func (c *ClientWithResponses) GetBackupDivisionWithResponse(ctx context.Context, backup string, params *GetBackupDivisionParams, reqEditors ...RequestEditorFn) (*GetBackupDivisionResponse, error) {
+	rsp, err := c.GetBackupDivision(ctx, backup, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetBackupDivisionResponse(rsp)
+}
+
 // DrillBackupWithBodyWithResponse Start a restore drill
 //
 // Needs the right backups:run.
@@ -42168,6 +42789,21 @@ func (c *ClientWithResponses) CancelJobWithResponse(ctx context.Context, job str
 		return nil, err
 	}
 	return ParseCancelJobResponse(rsp)
+}
+
+// GetJobDivisionWithResponse Explain how a job is divided among readers, or why it isn't
+//
+// Needs the right backups:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/jobs/{job}/division (the `GetJobDivision` operationId).
+func (c *ClientWithResponses) GetJobDivisionWithResponse(ctx context.Context, job string, params *GetJobDivisionParams, reqEditors ...RequestEditorFn) (*GetJobDivisionResponse, error) {
+	rsp, err := c.GetJobDivision(ctx, job, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetJobDivisionResponse(rsp)
 }
 
 // GetJobLogWithResponse Get the log of a job
@@ -44812,6 +45448,39 @@ func ParseCancelBackupResponse(rsp *http.Response) (*CancelBackupResponse, error
 	return response, nil
 }
 
+// ParseGetBackupDivisionResponse parses an HTTP response from a GetBackupDivisionWithResponse call
+func ParseGetBackupDivisionResponse(rsp *http.Response) (*GetBackupDivisionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetBackupDivisionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Division
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseDrillBackupResponse parses an HTTP response from a DrillBackupWithResponse call
 func ParseDrillBackupResponse(rsp *http.Response) (*DrillBackupResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -46621,6 +47290,39 @@ func ParseCancelJobResponse(rsp *http.Response) (*CancelJobResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Job
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetJobDivisionResponse parses an HTTP response from a GetJobDivisionWithResponse call
+func ParseGetJobDivisionResponse(rsp *http.Response) (*GetJobDivisionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetJobDivisionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Division
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

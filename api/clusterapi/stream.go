@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
+	"bcm/api/divisionapi"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/access"
@@ -30,7 +31,7 @@ type eventStream struct {
 	topics       []rest.Topic
 	sentIndex    uint64 // all changes up to this index have been sent
 	buffer       bytes.Buffer
-	sentProgress map[string]fsm.Progress
+	sentProgress map[string]progressState
 	sentMembers  string // the group of managers as sent last
 	lastWrite    time.Time
 }
@@ -46,6 +47,15 @@ type RunProgress struct {
 	Topic    string              `json:"topic"`
 	ID       string              `json:"id"`
 	Progress *backupapi.Progress `json:"progress"`
+
+	// Parts and readers; only if the run is divided
+	Division *divisionapi.DivisionSummary `json:"division,omitempty"`
+}
+
+// progressState is the content of a [RunProgress] in a form that can be compared.
+type progressState struct {
+	progress fsm.Progress
+	division divisionapi.DivisionSummary
 }
 
 // Position is the first event of a stream. It is also sent when a stream can't resume: then the
@@ -101,7 +111,7 @@ func serveStream(c *rest.Call) error {
 	es := &eventStream{
 		Call:         c,
 		topics:       chosen,
-		sentProgress: make(map[string]fsm.Progress),
+		sentProgress: make(map[string]progressState),
 	}
 
 	h := c.Writer.Header()

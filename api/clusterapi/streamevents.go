@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"bcm/api/backupapi"
+	"bcm/api/divisionapi"
 	"bcm/api/hiding"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -82,16 +83,27 @@ func (es *eventStream) removedSince(index uint64) (all []*audit.Event) {
 
 // addProgress adds the progress of the runs for which it has changed.
 func (es *eventStream) addProgress() {
-	now := make(map[string]fsm.Progress)
+	now := make(map[string]progressState)
 	for _, p := range es.Cluster.Progresses() {
 		topic := es.topicOfRun(p.Run)
 		if topic == "" {
 			continue
 		}
 
-		now[p.Run] = p
-		if es.sentProgress[p.Run] != p {
-			es.addEvent("progress", 0, RunProgress{topic, p.Run, backupapi.ShowProgress(p)})
+		state := progressState{progress: p}
+		division := divisionapi.Summary(es.View, p.Run)
+		if division != nil {
+			state.division = *division
+		}
+
+		now[p.Run] = state
+		if es.sentProgress[p.Run] != state {
+			es.addEvent("progress", 0, RunProgress{
+				Topic:    topic,
+				ID:       p.Run,
+				Progress: backupapi.ShowProgress(p),
+				Division: division,
+			})
 		}
 	}
 

@@ -35,6 +35,10 @@ type RestoreInput struct {
 
 	// Only report what would change
 	DryRun bool `json:"dry_run,omitempty"`
+
+	// Number of backup managers that write the files together, or auto; 1 by default. Each must have
+	// the target mounted at the same path
+	Readers *Readers `json:"readers,omitempty"`
 }
 
 // Change counts the files and links that a restore treated, or would treat, in the same way.

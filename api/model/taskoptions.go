@@ -35,6 +35,12 @@ type TaskOptions struct {
 	// Maximum age of the newest good backup. An older one raises an alert. Empty derives it from
 	// the schedule
 	MaxAge string `json:"max_age"`
+
+	// Number of backup managers that read the source together, or auto
+	Readers Readers `json:"readers"`
+
+	// Most operations at once on the source, for all readers together; 0 means automatic
+	MaxReads int `json:"max_reads"`
 }
 
 // Retry sets how often a failed backup is tried again.
@@ -75,6 +81,8 @@ func ShowTaskOptions(c *fsm.TaskOptions) TaskOptions {
 		CommandUser:    c.Commands.User,
 		Secrets:        []string{},
 		MaxAge:         FormatDuration(c.MaxAge),
+		Readers:        ShowReaders(c.Readers),
+		MaxReads:       c.MaxReads,
 	}
 
 	for _, s := range c.Commands.Secrets {

@@ -40,7 +40,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.Group.Members": "Number of members",
 
-	"bcm/api/accessapi.Group.Origins": "Where a group of this name exists: cluster, and names of SEP sesam servers",
+	"bcm/api/accessapi.Group.Origins": "Origins of groups with this name: cluster, and names of SEP sesam servers",
 
 	"bcm/api/accessapi.Group.Predefined": "Whether the group is built in; it cannot be removed, and only external can be changed",
 
@@ -82,7 +82,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.MadeJoinToken.Token": "The token with its secret; shown only once",
 
-	"bcm/api/accessapi.Me.ExpiresAt": "When the session or API token expires",
+	"bcm/api/accessapi.Me.ExpiresAt": "Expiry time of the session or API token",
 
 	"bcm/api/accessapi.Me.Groups": "Names of the user's groups",
 
@@ -96,11 +96,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.User.Groups": "Names of the groups",
 
-	"bcm/api/accessapi.User.Origins": "Where a user of this name exists: cluster, and names of SEP sesam servers",
+	"bcm/api/accessapi.User.Origins": "Origins of users with this name: cluster, and names of SEP sesam servers",
 
 	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none)",
 
-	"bcm/api/accessapi.User.Until": "How long the password is kept for these servers; absent if it must be set again",
+	"bcm/api/accessapi.User.Until": "Time until which the password is kept for these servers; absent if it must be set again",
 
 	"bcm/api/accessapi.User.Waiting": "Names of managed servers that do not have the newest password yet",
 
@@ -120,11 +120,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/alerts.Alert.Action": "Request that carries out the next step; null if no single request can",
 
-	"bcm/api/alerts.Alert.Cause": "What has caused it; may be empty",
+	"bcm/api/alerts.Alert.Cause": "Cause of the problem; may be empty",
 
 	"bcm/api/alerts.Alert.Command": "Command for the next step; empty if there is none",
 
-	"bcm/api/alerts.Alert.Harm": "What the problem means, in one sentence",
+	"bcm/api/alerts.Alert.Harm": "Consequence of the problem, in one sentence",
 
 	"bcm/api/alerts.Alert.ID": "Identifies the alert as long as its problem exists",
 
@@ -132,7 +132,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/alerts.Alert.Kind": "Type of the alert, such as node_offline",
 
-	"bcm/api/alerts.Alert.NextStep": "What to do about it",
+	"bcm/api/alerts.Alert.NextStep": "Recommended next step",
 
 	"bcm/api/alerts.Alert.Object": "The affected object",
 
@@ -188,9 +188,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Member.FreeFiles": "Free inodes on the disk of the data directory",
 
-	"bcm/api/backend.Member.Full": "Which disk resource is exhausted, so that it accepts no changes",
+	"bcm/api/backend.Member.Full": "Disk resource that is exhausted, so that the manager accepts no changes",
 
-	"bcm/api/backend.Member.Low": "Which disk resource is running low",
+	"bcm/api/backend.Member.Low": "Disk resource that is running low",
 
 	"bcm/api/backend.Member.Understands": "Newest version of the stored formats that the program supports",
 
@@ -212,7 +212,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Snapshot.Task": "Name of the task at the time of the backup",
 
-	"bcm/api/backupapi.Backup.Anomaly": "Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
+	"bcm/api/backupapi.Backup.Anomaly": "Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
 
@@ -234,7 +234,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Task": "Name of the task; empty for a backup without a task",
 
-	"bcm/api/backupapi.Backup.TestedAt": "When a restore drill of the backup last succeeded",
+	"bcm/api/backupapi.Backup.TestedAt": "Time of the last successful restore drill of the backup",
 
 	"bcm/api/backupapi.Backup.Until": "End of the schedule window; the backup does not start or retry after it",
 
@@ -300,13 +300,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.FoundFiles.Total": "Number of files found",
 
-	"bcm/api/backupapi.Hold.By": "Who placed the hold",
+	"bcm/api/backupapi.Hold.By": "User who placed the hold",
 
 	"bcm/api/backupapi.Job.AsOf": "For restore: read the repository as it was at this time",
 
 	"bcm/api/backupapi.Job.Backup": "Id of the backup; empty for jobs on a whole repository",
 
-	"bcm/api/backupapi.Job.By": "Who requested the job",
+	"bcm/api/backupapi.Job.By": "Requester of the job",
 
 	"bcm/api/backupapi.Job.Changes": "For a finished restore: what changed, or would change",
 
@@ -337,6 +337,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Job.Paths": "For restore: the selected paths, if there are several",
 
 	"bcm/api/backupapi.Job.Percent": "For verify: percentage of the data to read",
+
+	"bcm/api/backupapi.Job.Readers": "For restore and verify: readers that were requested; absent for one reader",
 
 	"bcm/api/backupapi.Job.Repair": "For copy: restore blobs that the storage has lost",
 
@@ -402,11 +404,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Node": "Id or name of the backup manager to restore on",
 
-	"bcm/api/backupapi.RepositoryRestoreInput.Overwrite": "What to do with existing files: never (default), always or if-newer",
+	"bcm/api/backupapi.RepositoryRestoreInput.Overwrite": "Rule for overwriting existing files: never (default), always or if-newer",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Owners": "Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Path": "Path in the snapshot; / by default",
+
+	"bcm/api/backupapi.RepositoryRestoreInput.Readers": "Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.Snapshot": "Id of the snapshot, as listed by the repository",
 
@@ -416,6 +420,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Run.Cancelling": "Whether cancellation was requested",
 
+	"bcm/api/backupapi.Run.Division": "Parts and readers; only if it is divided",
+
 	"bcm/api/backupapi.Run.Node": "Name of the node that runs it or ran it last",
 
 	"bcm/api/backupapi.Run.Progress": "Progress; only while it runs",
@@ -424,7 +430,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Run.Status": "queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers",
 
-	"bcm/api/backupapi.Run.WaitsFor": "What keeps it from starting; only while it waits",
+	"bcm/api/backupapi.Run.WaitsFor": "Reason why it can't start yet; only while it waits",
 
 	"bcm/api/backupapi.RunWarnings.More": "Number of further warnings that were not stored",
 
@@ -448,9 +454,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.VerificationInput.Percent": "Percentage of the data to read; default 100",
 
+	"bcm/api/backupapi.VerificationInput.Readers": "Number of backup managers that read the data together, or auto; 1 by default",
+
 	"bcm/api/backupapi.Wait.Node": "Name of the node, if it waits for a certain one",
 
-	"bcm/api/backupapi.Wait.Since": "When this node was last online",
+	"bcm/api/backupapi.Wait.Since": "Time at which this node was last online",
 
 	"bcm/api/backupapi.Wait.Text": "The reason for people",
 
@@ -464,7 +472,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.AuditReach.People": "Actions of users, and of administrators on a manager",
 
-	"bcm/api/clusterapi.AuditSettings.Keep": "How long user actions stay in the audit trail",
+	"bcm/api/clusterapi.AuditSettings.Keep": "Period for which user actions stay in the audit trail",
 
 	"bcm/api/clusterapi.CA.Cluster": "Id of the cluster",
 
@@ -508,11 +516,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ClusterState.Version": "Program version of the manager that answers",
 
-	"bcm/api/clusterapi.Event.Action": "What was done, such as user.create",
+	"bcm/api/clusterapi.Event.Action": "Name of the action, such as user.create",
 
 	"bcm/api/clusterapi.Event.Actor": "Same as by, but with a node's name instead of its id",
 
-	"bcm/api/clusterapi.Event.By": "Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT",
+	"bcm/api/clusterapi.Event.By": "Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT",
 
 	"bcm/api/clusterapi.Event.Object": "The affected object",
 
@@ -596,7 +604,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Parallel": "Storages only: maximum number of backups that write at the same time; 0 means no limit",
 
-	"bcm/api/clusterapi.Node.Reason": "Why the node is degraded",
+	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded",
 
 	"bcm/api/clusterapi.Node.Roles": "Current roles, such as backup-manager",
 
@@ -640,6 +648,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.RenewalSettings.Percent": "Maximum percentage of servers, and of managers, that renew their certificate at the same time; at least one always can",
 
+	"bcm/api/clusterapi.RunProgress.Division": "Parts and readers; only if the run is divided",
+
 	"bcm/api/clusterapi.ServerChange.Accounts": "For a sesam-server: complete list of the accounts that members of groups use through the proxy",
 
 	"bcm/api/clusterapi.ServerChange.Address": "For a sesam-server: https://host:port",
@@ -676,7 +686,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ServerInput.Via": "Id or name of the node through which the server is reached; default any manager",
 
-	"bcm/api/clusterapi.StateCopies.CopyError": "Why the last copy failed or did not reach all storages",
+	"bcm/api/clusterapi.StateCopies.CopyError": "Reason why the last copy failed or did not reach all storages",
 
 	"bcm/api/clusterapi.StateCopies.CopyWanted": "Whether a requested copy has not been attempted yet",
 
@@ -688,11 +698,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.StateCopies.Newest": "The newest copy; null before the first",
 
-	"bcm/api/clusterapi.StateCopies.NextAt": "When the next copy is due; null if none is",
+	"bcm/api/clusterapi.StateCopies.NextAt": "Time of the next copy; null if none is due",
 
-	"bcm/api/clusterapi.StateCopies.NextRehearsal": "When the next rehearsal is due; null if none is",
+	"bcm/api/clusterapi.StateCopies.NextRehearsal": "Time of the next rehearsal; null if none is due",
 
-	"bcm/api/clusterapi.StateCopies.PassphraseAt": "When the passphrase was set; null if there is none",
+	"bcm/api/clusterapi.StateCopies.PassphraseAt": "Time at which the passphrase was set; null if there is none",
 
 	"bcm/api/clusterapi.StateCopies.Problem": "Reason for the status failing",
 
@@ -702,7 +712,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.StateCopies.RehearseEvery": "Interval between recovery rehearsals; 0s for never",
 
-	"bcm/api/clusterapi.StateCopies.RehearsedAt": "When a rehearsal last succeeded with the current passphrase; null if none did",
+	"bcm/api/clusterapi.StateCopies.RehearsedAt": "Time of the last successful rehearsal with the current passphrase; null if there was none",
 
 	"bcm/api/clusterapi.StateCopies.Status": "off without a passphrase; waiting for the first copy and rehearsal; failing if either failed or is overdue; otherwise good",
 
@@ -732,7 +742,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.StateRehearsal.Storage": "Name of the storage from which the copy was read",
 
-	"bcm/api/clusterapi.StateRehearsal.StoredAt": "When the copy was stored",
+	"bcm/api/clusterapi.StateRehearsal.StoredAt": "Time at which the copy was stored",
 
 	"bcm/api/clusterapi.TrailReach.Full": "Whether the trail is full, so that each new entry replaces the oldest",
 
@@ -750,13 +760,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/copies.Copy.Differ": "Blobs whose content differs from the source; they are kept unchanged",
 
-	"bcm/api/copies.Copy.Error": "Why the last copy or scrub failed",
+	"bcm/api/copies.Copy.Error": "Error of the last copy or scrub",
 
 	"bcm/api/copies.Copy.Extra": "Blobs that the source no longer has",
 
 	"bcm/api/copies.Copy.Lost": "Damaged or missing blobs",
 
-	"bcm/api/copies.Copy.ScrubbedAt": "When the last full scrub finished",
+	"bcm/api/copies.Copy.ScrubbedAt": "End of the last full scrub",
 
 	"bcm/api/copies.Copy.State": "written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid",
 
@@ -766,13 +776,69 @@ var descriptions = map[string]string{
 
 	"bcm/api/copies.OldCopies.Count": "Number of repositories",
 
-	"bcm/api/copies.OldCopies.FreedAt": "When all of the space is back; null unless scheduled",
+	"bcm/api/copies.OldCopies.FreedAt": "Time by which all of the space is free again; null unless scheduled",
 
-	"bcm/api/copies.OldCopies.Reason": "Why the data is waiting or kept",
+	"bcm/api/copies.OldCopies.Reason": "Reason why the data is waiting or kept",
 
 	"bcm/api/copies.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
 
 	"bcm/api/copies.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/divisionapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
+
+	"bcm/api/divisionapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",
+
+	"bcm/api/divisionapi.Division.Parts": "Number of all parts; it grows if parts are split or repeated",
+
+	"bcm/api/divisionapi.Division.PartsFailed": "Number of parts that no reader could complete; the run's own node does their work",
+
+	"bcm/api/divisionapi.Division.PartsRepeated": "Number of times that the work of a part was repeated",
+
+	"bcm/api/divisionapi.Division.Readers": "Nodes that have worked on parts, by name",
+
+	"bcm/api/divisionapi.Division.Reason": "Reason why the run is divided, or why it isn't",
+
+	"bcm/api/divisionapi.Division.Refused": "Nodes that get no more parts of the run, by name",
+
+	"bcm/api/divisionapi.Division.Repeated": "The first repeated parts, oldest first",
+
+	"bcm/api/divisionapi.Division.RequestedReaders": "Readers that the task or the request allows",
+
+	"bcm/api/divisionapi.Division.Times": "Durations of the steps so far; only if the run is divided",
+
+	"bcm/api/divisionapi.DivisionSummary.Parts": "Number of all parts; it grows if parts are split or repeated",
+
+	"bcm/api/divisionapi.DivisionSummary.Readers": "Number of nodes that have worked on parts",
+
+	"bcm/api/divisionapi.DivisionTimes.LongestPart": "Name of the part that took longest; empty until one is done",
+
+	"bcm/api/divisionapi.DivisionTimes.PartsSeconds": "Time from the start of the first part to the end of the last one",
+
+	"bcm/api/divisionapi.DivisionTimes.SerialSeconds": "Time before and after the parts, in which the run's own node worked alone",
+
+	"bcm/api/divisionapi.FurtherReader.Command": "Command that gives the task more readers",
+
+	"bcm/api/divisionapi.FurtherReader.Recommended": "Whether more readers are available and promise a clear gain",
+
+	"bcm/api/divisionapi.FurtherReader.Text": "The estimate in sentences; empty if no number of readers would divide the run",
+
+	"bcm/api/divisionapi.Reader.BusySeconds": "Time that it has spent on parts",
+
+	"bcm/api/divisionapi.Reader.Bytes": "Bytes so far, including those of the current part",
+
+	"bcm/api/divisionapi.Reader.CurrentPart": "Only while it has a part",
+
+	"bcm/api/divisionapi.Reader.Files": "Files so far, including those of the current part",
+
+	"bcm/api/divisionapi.Reader.Node": "Name of the node",
+
+	"bcm/api/divisionapi.Reader.Parts": "Number of parts that it has done",
+
+	"bcm/api/divisionapi.Reader.Rate": "Bytes per second: the current rate while it has a part, otherwise the average",
+
+	"bcm/api/divisionapi.RefusedReader.Node": "Name of the node",
+
+	"bcm/api/divisionapi.RepeatedPart.Node": "Name of the earlier reader; empty if it is unknown",
 
 	"bcm/api/model.Bandwidth.From": "Start of the period, as a time of day; without from and to, the limit always applies",
 
@@ -818,7 +884,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.EnrolmentInput.Placement": "Of a new client: where the data may be stored",
 
-	"bcm/api/model.EnrolmentInput.TTL": "How long the machine may join; default 1h, at most 24h",
+	"bcm/api/model.EnrolmentInput.TTL": "Period in which the machine may join; default 1h, at most 24h",
 
 	"bcm/api/model.EnrolmentInput.Task": "The task to create; absent fields have the defaults",
 
@@ -846,7 +912,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.FolderEntry.Path": "Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up",
 
-	"bcm/api/model.FolderEntry.Problem": "Why the agent can't read it",
+	"bcm/api/model.FolderEntry.Problem": "Reason why the agent can't read it",
 
 	"bcm/api/model.FolderEntry.Readable": "Whether the agent can read it",
 
@@ -858,11 +924,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.Placement.Managers": "Backup managers that may run the client's backups",
 
-	"bcm/api/model.Placement.Spread": "What copies must not share: site, or label:KEY; by default they are on different nodes, and on different sites if possible",
+	"bcm/api/model.Placement.Spread": "Property in which the nodes of the copies must differ: site, or label:KEY; by default copies are on different nodes, and on different sites if possible",
 
 	"bcm/api/model.Placement.Storages": "Storages that may hold the client's data",
 
-	"bcm/api/model.PlacementChange.Spread": "What copies must not share: site, label:KEY, or empty for the default",
+	"bcm/api/model.PlacementChange.Spread": "Property in which the nodes of the copies must differ: site, label:KEY, or empty for the default",
 
 	"bcm/api/model.RestoreInput.DryRun": "Only report what would change",
 
@@ -872,13 +938,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.RestoreInput.Origin": "Restore to the original location instead of a target",
 
-	"bcm/api/model.RestoreInput.Overwrite": "When to overwrite existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead",
+	"bcm/api/model.RestoreInput.Overwrite": "Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead",
 
 	"bcm/api/model.RestoreInput.Owners": "Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node",
 
 	"bcm/api/model.RestoreInput.Path": "File to restore, or folder whose content to restore; a path in the backup or on the client, default / for everything",
 
 	"bcm/api/model.RestoreInput.Paths": "Several paths to restore instead of one; they keep their structure below their common folder",
+
+	"bcm/api/model.RestoreInput.Readers": "Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path",
 
 	"bcm/api/model.RestoreInput.Target": "Absolute path of the target folder on the node",
 
@@ -908,6 +976,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/model.TaskOptions.MaxAge": "Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule",
 
+	"bcm/api/model.TaskOptions.MaxReads": "Most operations at once on the source, for all readers together; 0 means automatic",
+
 	"bcm/api/model.TaskOptions.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
 
 	"bcm/api/model.TaskOptions.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
@@ -915,6 +985,8 @@ var descriptions = map[string]string{
 	"bcm/api/model.TaskOptions.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
 
 	"bcm/api/model.TaskOptions.Priority": "Priority in the queue, from -100 to 100; higher values start first",
+
+	"bcm/api/model.TaskOptions.Readers": "Number of backup managers that read the source together, or auto",
 
 	"bcm/api/model.TaskOptions.Secrets": "Names of the secret environment variables of the commands; their values cannot be read",
 
@@ -934,11 +1006,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/notificationapi.MailServerInput.Password": "Absent to keep the current password",
 
-	"bcm/api/notificationapi.Notification.ArrivedAt": "When it was delivered; null if it was not",
+	"bcm/api/notificationapi.Notification.ArrivedAt": "Time of the delivery; null if it was not delivered",
 
 	"bcm/api/notificationapi.Notification.Attempts": "Number of failed attempts to deliver it",
 
-	"bcm/api/notificationapi.Notification.Error": "Why the last attempt failed",
+	"bcm/api/notificationapi.Notification.Error": "Error of the last attempt",
 
 	"bcm/api/notificationapi.Notification.Receiver": "Name of the receiver",
 
@@ -1002,7 +1074,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/problem.Problem.Code": "Type of the error; programs should compare only this field",
 
-	"bcm/api/problem.Problem.Detail": "What is wrong, and what to do",
+	"bcm/api/problem.Problem.Detail": "Description of the problem and its remedy",
 
 	"bcm/api/problem.Problem.Errors": "Each bad field or parameter",
 
@@ -1034,13 +1106,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/protection.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
 
-	"bcm/api/protection.ClientProtection.Reason": "What is wrong, as a sentence; empty if the client is protected",
+	"bcm/api/protection.ClientProtection.Reason": "Description of the problem, as a sentence; empty if the client is protected",
 
 	"bcm/api/protection.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected",
 
 	"bcm/api/protection.ClientProtection.Tasks": "The enabled tasks of the client",
 
-	"bcm/api/protection.ClientProtection.TooOldAt": "When the next good backup must have ended; null without a limit",
+	"bcm/api/protection.ClientProtection.TooOldAt": "Time by which the next good backup must have ended; null without a limit",
 
 	"bcm/api/protection.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
 
@@ -1050,7 +1122,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/protection.TaskProtection.Task": "Name of the task",
 
-	"bcm/api/protection.TaskProtection.TooOldAt": "When this backup becomes too old; null without a limit",
+	"bcm/api/protection.TaskProtection.TooOldAt": "Time at which this backup becomes too old; null without a limit",
 
 	"bcm/api/proxy.Way.At": "Addresses for the client's configuration, one per manager: a base URL, or host:port for data",
 
@@ -1062,15 +1134,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/rest.Approval.Action": "The requested action, such as task.update",
 
-	"bcm/api/rest.Approval.By": "Who requested the change, such as user:ada",
+	"bcm/api/rest.Approval.By": "Requester of the change, such as user:ada",
 
-	"bcm/api/rest.Approval.DecidedBy": "Who granted or denied the change",
+	"bcm/api/rest.Approval.DecidedBy": "User who granted or denied the change",
 
-	"bcm/api/rest.Approval.ExpiresAt": "When the request expires",
+	"bcm/api/rest.Approval.ExpiresAt": "Expiry time of the request",
 
 	"bcm/api/rest.Approval.Object": "The object to change",
 
-	"bcm/api/rest.Approval.Reason": "What would be lost",
+	"bcm/api/rest.Approval.Reason": "Description of the data or protection that would be lost",
 
 	"bcm/api/rest.Approval.Status": "pending, granted, denied or expired",
 
@@ -1088,9 +1160,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/rest.Origin.Stale": "Whether the server is unreachable, so that this is its last known state",
 
-	"bcm/api/sesamapi.ChangedThere.ChangedAt": "When the object was changed on the server; null if unknown",
+	"bcm/api/sesamapi.ChangedThere.ChangedAt": "Time of the change on the server; null if unknown",
 
-	"bcm/api/sesamapi.ChangedThere.ChangedBy": "Who changed the object on the server; null if unknown",
+	"bcm/api/sesamapi.ChangedThere.ChangedBy": "Author of the change on the server; null if unknown",
 
 	"bcm/api/sesamapi.Conflict.Fields": "Fields that differ; exists if one side lacks the object",
 
@@ -1178,11 +1250,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Carrier": "Name of the node that currently monitors the server",
 
-	"bcm/api/sesamapi.SesamServer.DriftPolicy": "How to treat changes made on the server itself: repair, report or adopt",
+	"bcm/api/sesamapi.SesamServer.DriftPolicy": "Policy for changes made on the server itself: repair, report or adopt",
 
 	"bcm/api/sesamapi.SesamServer.Entrances": "Ports that every manager opens for the server's clients if passthrough is true",
 
-	"bcm/api/sesamapi.SesamServer.Error": "Why the last check of the server failed",
+	"bcm/api/sesamapi.SesamServer.Error": "Error of the last check of the server",
 
 	"bcm/api/sesamapi.SesamServer.Fingerprint": "SHA-256 fingerprint of the trusted certificate",
 
@@ -1214,11 +1286,11 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SyncState.Drift": "Number of objects that currently differ",
 
-	"bcm/api/sesamapi.SyncState.Error": "Why the last attempt failed, or why the server is unreachable",
+	"bcm/api/sesamapi.SyncState.Error": "Error of the last attempt, or the reason why the server is unreachable",
 
 	"bcm/api/sesamapi.SyncState.Node": "Name of the server",
 
-	"bcm/api/sesamapi.SyncState.RetryAt": "When the next attempt follows after a failure",
+	"bcm/api/sesamapi.SyncState.RetryAt": "Time of the next attempt after a failure",
 
 	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, unreachable or standalone",
 
@@ -1280,7 +1352,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Parallel": "Maximum number of concurrent backups; 0 for no limit",
 
-	"bcm/api/taskapi.Client.Placement": "Where the data may be processed and stored",
+	"bcm/api/taskapi.Client.Placement": "Rules for the nodes that may process and store the data",
 
 	"bcm/api/taskapi.Client.Repository": "Name of the repository that holds the client's data",
 
@@ -1294,7 +1366,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ClientInput.Parallel": "Maximum number of concurrent backups; 0 for no limit",
 
-	"bcm/api/taskapi.ClientInput.Placement": "Where the data may be processed and stored",
+	"bcm/api/taskapi.ClientInput.Placement": "Rules for the nodes that may process and store the data",
 
 	"bcm/api/taskapi.ClientInput.Quota": "Size limit of the client's own repository in bytes on each storage; 0 for no limit",
 
@@ -1314,7 +1386,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.PlacementExplanation.Nodes": "Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only that of this client, as backup-client",
 
-	"bcm/api/taskapi.PlacementExplanation.Placement": "Where the data may be processed and stored",
+	"bcm/api/taskapi.PlacementExplanation.Placement": "Rules for the nodes that may process and store the data",
 
 	"bcm/api/taskapi.ProtectionList.ByStatus": "Number of these clients by status",
 
@@ -1344,25 +1416,25 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Schedule.Jitter": "Period over which the tasks of a slot are spread, as a duration; empty to start them together",
 
-	"bcm/api/taskapi.Schedule.Missed": "What to do about slots that could not be started: run_once or skip",
+	"bcm/api/taskapi.Schedule.Missed": "Policy for slots that could not be started: run_once or skip",
 
 	"bcm/api/taskapi.Schedule.NextAt": "The next slot; null if disabled, or paused without an end",
 
 	"bcm/api/taskapi.Schedule.Paused": "Whether the schedule is paused; slots during a pause are not caught up",
 
-	"bcm/api/taskapi.Schedule.PausedUntil": "When the pause ends automatically; null if it has no end",
+	"bcm/api/taskapi.Schedule.PausedUntil": "Time at which the pause ends automatically; null if it has no end",
 
 	"bcm/api/taskapi.Schedule.Tasks": "Number of tasks that use the schedule",
 
-	"bcm/api/taskapi.Schedule.Window": "How long after its slot a run may still start or be retried, as a duration; empty for no limit",
+	"bcm/api/taskapi.Schedule.Window": "Period after its slot in which a run may still start or be retried, as a duration; empty for no limit",
 
 	"bcm/api/taskapi.ScheduleChange.Calendar": "Rules that replace a cron expression",
 
 	"bcm/api/taskapi.ScheduleChange.Jitter": "Period over which the tasks of a slot are spread; empty to start them together",
 
-	"bcm/api/taskapi.ScheduleChange.PausedUntil": "When a pause ends automatically; if absent, it lasts until paused is set to false",
+	"bcm/api/taskapi.ScheduleChange.PausedUntil": "Time at which a pause ends automatically; if absent, it lasts until paused is set to false",
 
-	"bcm/api/taskapi.ScheduleChange.Window": "How long after its slot a run may still start; empty for no limit",
+	"bcm/api/taskapi.ScheduleChange.Window": "Period after its slot in which a run may still start; empty for no limit",
 
 	"bcm/api/taskapi.ScheduleInput.Calendar": "Rules that define the slots, instead of a cron expression",
 
@@ -1372,9 +1444,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.ScheduleInput.Jitter": "Period over which the tasks of a slot are spread",
 
-	"bcm/api/taskapi.ScheduleInput.Missed": "What to do about slots that could not be started: run_once (default) or skip",
+	"bcm/api/taskapi.ScheduleInput.Missed": "Policy for slots that could not be started: run_once (default) or skip",
 
-	"bcm/api/taskapi.ScheduleInput.Window": "How long after its slot a run may still start; default no limit",
+	"bcm/api/taskapi.ScheduleInput.Window": "Period after its slot in which a run may still start; default no limit",
 
 	"bcm/api/taskapi.ScheduleInput.Zone": "IANA time zone, such as Europe/Berlin; default UTC",
 
@@ -1408,6 +1480,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.TaskOptionsInput.MaxAge": "Maximum age of the newest good backup, which raises an alert when it is older; empty derives it from the schedule",
 
+	"bcm/api/taskapi.TaskOptionsInput.MaxReads": "Most operations at once on the source, for all readers together; 0 (default) means automatic",
+
 	"bcm/api/taskapi.TaskOptionsInput.MaxRuntime": "Maximum duration of an attempt, which then fails; empty means no limit",
 
 	"bcm/api/taskapi.TaskOptionsInput.Post": "Command and arguments to run after every backup, even a failed one; if it fails, the backup gets a warning",
@@ -1415,6 +1489,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.TaskOptionsInput.Pre": "Command and arguments to run on the backup manager before the backup; if it fails, the backup fails",
 
 	"bcm/api/taskapi.TaskOptionsInput.Priority": "Priority in the queue, from -100 to 100; higher values start first",
+
+	"bcm/api/taskapi.TaskOptionsInput.Readers": "Number of backup managers that read the source together; 1 by default. Each must have the source mounted at the same path. auto divides only a large source, among at most 4 readers",
 
 	"bcm/api/taskapi.Verdict.As": "Role for the client, such as preferred or copy; empty if not chosen",
 

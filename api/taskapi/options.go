@@ -8,6 +8,7 @@ import (
 	"bcm/api/rest"
 	"bcm/api/timetable"
 	"bcm/fsm"
+	"bcm/fsm/options"
 )
 
 // TaskOptionsInput sets or changes the options of a task's backups.
@@ -40,6 +41,13 @@ type TaskOptionsInput struct {
 	// it from the schedule
 	MaxAge *string `json:"max_age,omitempty" example:"26h"`
 
+	// Number of backup managers that read the source together; 1 by default. Each must have the source
+	// mounted at the same path. auto divides only a large source, among at most 4 readers
+	Readers *model.Readers `json:"readers,omitempty"`
+
+	// Most operations at once on the source, for all readers together; 0 (default) means automatic
+	MaxReads *int `json:"max_reads,omitempty"`
+
 	backupapi.CommandInput
 }
 
@@ -54,6 +62,7 @@ func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChan
 	out.Priority = in.Priority
 	out.Pre = in.Pre
 	out.Post = in.Post
+	out.MaxReads = in.MaxReads
 	if out.MaxRuntime, err = optionalDuration("max_runtime", in.MaxRuntime); err != nil {
 		return out, err
 	}
@@ -62,6 +71,13 @@ func (in *TaskOptionsInput) optionsChange(c *rest.Call) (out fsm.TaskOptionsChan
 	}
 	if out.MaxAge, err = optionalDuration("max_age", in.MaxAge); err != nil {
 		return out, err
+	}
+
+	if in.Readers != nil {
+		out.Readers = new(options.Readers)
+		if *out.Readers, err = in.Readers.Parse(); err != nil {
+			return out, err
+		}
 	}
 
 	if in.Retry != nil {

@@ -1,8 +1,10 @@
 package taskapi
 
 import (
+	"cmp"
 	"slices"
 
+	"bcm/api/divisionapi"
 	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
@@ -12,6 +14,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/options"
 	"bcm/pki"
 )
 
@@ -204,6 +207,10 @@ func createTask(c *rest.Call, in *TaskInput) (Task, error) {
 		return Task{}, err
 	}
 
+	if err := divisionapi.CheckTask(c, taskOptions.Readers, in.Client, (*fsm.Source)(&in.Source)); err != nil {
+		return Task{}, err
+	}
+
 	return applyTaskCommand(c, &catalogcmd.CreateTask{
 		ID:          pki.NewID(),
 		Name:        in.Name,
@@ -233,6 +240,10 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		return Task{}, err
 	}
 
+	if err := checkChangedReaders(c, id, change.Readers, (*fsm.Source)(in.Source)); err != nil {
+		return Task{}, err
+	}
+
 	return applyTaskCommand(c, &catalogcmd.UpdateTask{
 		ID:                id,
 		IfIndex:           index,
@@ -245,6 +256,18 @@ func updateTask(c *rest.Call, in *TaskChange) (Task, error) {
 		Nodes:             in.Nodes,
 		TaskOptionsChange: change,
 	})
+}
+
+// checkChangedReaders refuses a change after which a task would have several readers for a source
+// that can't be divided. readers and source are nil if they stay.
+func checkChangedReaders(c *rest.Call, id string, readers *options.Readers, source *fsm.Source) error {
+	t, ok := c.View.Tasks.Get(id)
+	unchanged := readers == nil && source == nil
+	if unchanged || !ok || !c.Sees(t) {
+		return nil
+	}
+
+	return divisionapi.CheckTask(c, *cmp.Or(readers, &t.Readers), t.Client, cmp.Or(source, &t.Source))
 }
 
 func removeTask(c *rest.Call) error {

@@ -540,6 +540,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backups/{backup}/division": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Explain how a backup is divided among readers, or why it isn't
+         * @description Needs the right backups:read.
+         */
+        get: operations["getBackupDivision"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backups/{backup}/drill": {
         parameters: {
             query?: never;
@@ -1479,6 +1499,26 @@ export interface paths {
          * @description Needs the right backups:read.
          */
         post: operations["cancelJob"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/jobs/{job}/division": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Explain how a job is divided among readers, or why it isn't
+         * @description Needs the right backups:read.
+         */
+        get: operations["getJobDivision"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -2808,11 +2848,11 @@ export interface components {
         Alert: {
             /** @description Request that carries out the next step; null if no single request can */
             action: components["schemas"]["Action"] | null;
-            /** @description What has caused it; may be empty */
+            /** @description Cause of the problem; may be empty */
             cause: string;
             /** @description Command for the next step; empty if there is none */
             command: string;
-            /** @description What the problem means, in one sentence */
+            /** @description Consequence of the problem, in one sentence */
             harm: string;
             /** @description Identifies the alert as long as its problem exists */
             id: string;
@@ -2820,7 +2860,7 @@ export interface components {
             impact: string;
             /** @description Type of the alert, such as node_offline */
             kind: string;
-            /** @description What to do about it */
+            /** @description Recommended next step */
             next_step: string;
             /** @description The affected object */
             object: components["schemas"]["Object"];
@@ -2861,17 +2901,17 @@ export interface components {
         Approval: {
             /** @description The requested action, such as task.update */
             action: string;
-            /** @description Who requested the change, such as user:ada */
+            /** @description Requester of the change, such as user:ada */
             by: string;
             /** Format: date-time */
             created_at: string;
             /** Format: date-time */
             decided_at: string | null;
-            /** @description Who granted or denied the change */
+            /** @description User who granted or denied the change */
             decided_by: string;
             /**
              * Format: date-time
-             * @description When the request expires
+             * @description Expiry time of the request
              */
             expires_at: string;
             /** @description Unique id that never changes */
@@ -2883,7 +2923,7 @@ export interface components {
             index: number;
             /** @description The object to change */
             object: components["schemas"]["Object"];
-            /** @description What would be lost */
+            /** @description Description of the data or protection that would be lost */
             reason: string;
             /** @description pending, granted, denied or expired */
             status: string;
@@ -2958,13 +2998,13 @@ export interface components {
         };
         AuditSettings: {
             /**
-             * @description How long user actions stay in the audit trail
+             * @description Period for which user actions stay in the audit trail
              * @example 9600h0m0s
              */
             keep: string;
         };
         Backup: {
-            /** @description Why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup */
+            /** @description Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup */
             anomaly?: string;
             /** Format: int32 */
             attempt: number;
@@ -2974,6 +3014,8 @@ export interface components {
             client: string;
             /** Format: date-time */
             created_at: string;
+            /** @description Parts and readers; only if it is divided */
+            division?: components["schemas"]["DivisionSummary"];
             error: string | null;
             /** Format: date-time */
             finished_at: string | null;
@@ -3004,7 +3046,7 @@ export interface components {
             repository: string;
             /**
              * Format: date-time
-             * @description When a restore drill of the backup last succeeded
+             * @description Time of the last successful restore drill of the backup
              */
             restore_tested_at: string | null;
             /**
@@ -3039,7 +3081,7 @@ export interface components {
             until: string | null;
             /** Format: date-time */
             updated_at: string;
-            /** @description What keeps it from starting; only while it waits */
+            /** @description Reason why it can't start yet; only while it waits */
             waits_for?: components["schemas"]["Wait"];
         };
         BackupChange: {
@@ -3241,7 +3283,7 @@ export interface components {
              * @description Maximum number of concurrent backups; 0 for no limit
              */
             parallel: number;
-            /** @description Where the data may be processed and stored */
+            /** @description Rules for the nodes that may process and store the data */
             placement: components["schemas"]["Placement"];
             /** @description Name of the repository that holds the client's data */
             repository: string;
@@ -3332,7 +3374,7 @@ export interface components {
              * @description Maximum number of concurrent backups; 0 for no limit
              */
             parallel?: number;
-            /** @description Where the data may be processed and stored */
+            /** @description Rules for the nodes that may process and store the data */
             placement?: components["schemas"]["PlacementChange"];
             /**
              * Format: int64
@@ -3376,7 +3418,7 @@ export interface components {
             newest_backup_at?: string;
             /** @description Id of the client's repository, if its quota is too small */
             over_quota?: string;
-            /** @description What is wrong, as a sentence; empty if the client is protected */
+            /** @description Description of the problem, as a sentence; empty if the client is protected */
             reason: string;
             /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected */
             status: string;
@@ -3384,7 +3426,7 @@ export interface components {
             tasks: components["schemas"]["TaskProtection"][];
             /**
              * Format: date-time
-             * @description When the next good backup must have ended; null without a limit
+             * @description Time by which the next good backup must have ended; null without a limit
              */
             too_old_at: string | null;
         };
@@ -3469,10 +3511,10 @@ export interface components {
         ConflictSide: {
             /**
              * Format: date-time
-             * @description When the object was changed on the server; null if unknown
+             * @description Time of the change on the server; null if unknown
              */
             changed_at: string | null;
-            /** @description Who changed the object on the server; null if unknown */
+            /** @description Author of the change on the server; null if unknown */
             changed_by: string | null;
             /** @description Null if this side lacks the object */
             facts: components["schemas"]["SyncFact"] | null;
@@ -3523,7 +3565,7 @@ export interface components {
              * @description Blobs whose content differs from the source; they are kept unchanged
              */
             differ?: number;
-            /** @description Why the last copy or scrub failed */
+            /** @description Error of the last copy or scrub */
             error: string | null;
             /**
              * Format: int64
@@ -3537,7 +3579,7 @@ export interface components {
             lost: number;
             /**
              * Format: date-time
-             * @description When the last full scrub finished
+             * @description End of the last full scrub
              */
             scrubbed_at: string | null;
             /** @description written: the primary copy, to which backups are written; whole: complete; copying: being updated; behind: lacks the latest data; empty: nothing copied yet; damaged: has lost blobs; gone: its storage has left the grid */
@@ -3627,6 +3669,17 @@ export interface components {
             url: string;
             user_base?: string;
         };
+        CurrentPart: {
+            /** @example projects/2024 */
+            name: string;
+            /** Format: int64 */
+            number: number;
+            /**
+             * Format: int64
+             * @description Estimated percentage done; absent if the size of the part is unknown
+             */
+            percent?: number;
+        };
         DayStats: {
             /** Format: int64 */
             bytes: number;
@@ -3654,6 +3707,73 @@ export interface components {
             url: string;
             /** @description LDAP only: base DN of the users */
             user_base: string;
+        };
+        Division: {
+            divided: boolean;
+            further_reader: components["schemas"]["FurtherReader"];
+            /** @description Name of the run's own node, which cuts the parts and joins them */
+            node: string;
+            /**
+             * Format: int64
+             * @description Number of all parts; it grows if parts are split or repeated
+             */
+            parts: number;
+            /** Format: int64 */
+            parts_done: number;
+            /**
+             * Format: int64
+             * @description Number of parts that no reader could complete; the run's own node does their work
+             */
+            parts_failed: number;
+            /**
+             * Format: int64
+             * @description Number of times that the work of a part was repeated
+             */
+            parts_repeated: number;
+            /** Format: int64 */
+            parts_running: number;
+            /** @description Nodes that have worked on parts, by name */
+            readers: components["schemas"]["Reader"][];
+            /** @description Reason why the run is divided, or why it isn't */
+            reason: string;
+            /** @description Nodes that get no more parts of the run, by name */
+            refused: components["schemas"]["RefusedReader"][];
+            /** @description The first repeated parts, oldest first */
+            repeated: components["schemas"]["RepeatedPart"][];
+            /** @description Readers that the task or the request allows */
+            requested_readers: components["schemas"]["Readers"];
+            /** @description Durations of the steps so far; only if the run is divided */
+            times?: components["schemas"]["DivisionTimes"];
+        };
+        DivisionSummary: {
+            /**
+             * Format: int64
+             * @description Number of all parts; it grows if parts are split or repeated
+             */
+            parts: number;
+            /** Format: int64 */
+            parts_done: number;
+            /**
+             * Format: int64
+             * @description Number of nodes that have worked on parts
+             */
+            readers: number;
+        };
+        DivisionTimes: {
+            /** @description Name of the part that took longest; empty until one is done */
+            longest_part: string;
+            /** Format: double */
+            longest_part_seconds: number;
+            /**
+             * Format: double
+             * @description Time from the start of the first part to the end of the last one
+             */
+            parts_seconds: number;
+            /**
+             * Format: double
+             * @description Time before and after the parts, in which the run's own node worked alone
+             */
+            serial_seconds: number;
         };
         DrillInput: {
             /**
@@ -3720,7 +3840,7 @@ export interface components {
             /** @description The task to create; absent fields have the defaults */
             task?: components["schemas"]["EnrolmentTask"];
             /**
-             * @description How long the machine may join; default 1h, at most 24h
+             * @description Period in which the machine may join; default 1h, at most 24h
              * @example 1h
              */
             ttl?: string;
@@ -3756,11 +3876,11 @@ export interface components {
             to?: number;
         };
         Event: {
-            /** @description What was done, such as user.create */
+            /** @description Name of the action, such as user.create */
             action: string;
             /** @description Same as by, but with a node's name instead of its id */
             actor: string;
-            /** @description Who did it: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT */
+            /** @description Author of the action: user:NAME, node:ID, plan:NAME for an automatic action of the leader, or system:WHAT */
             by: string;
             /** Format: date-time */
             created_at: string;
@@ -3870,7 +3990,7 @@ export interface components {
             node: string;
             /** @description Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up */
             path?: string;
-            /** @description Why the agent can't read it */
+            /** @description Reason why the agent can't read it */
             problem?: string;
             /** @description Whether the agent can read it */
             readable: boolean;
@@ -3895,7 +4015,7 @@ export interface components {
             name: string;
             /** @description Path for tasks and for this route; absent if the name isn't valid UTF-8, so that only the whole folder can be backed up */
             path?: string;
-            /** @description Why the agent can't read it */
+            /** @description Reason why the agent can't read it */
             problem?: string;
             /** @description Whether the agent can read it */
             readable: boolean;
@@ -3990,6 +4110,17 @@ export interface components {
              */
             total: number;
         };
+        FurtherReader: {
+            /**
+             * @description Command that gives the task more readers
+             * @example bcm task update nas --readers 5
+             */
+            command?: string;
+            /** @description Whether more readers are available and promise a clear gain */
+            recommended: boolean;
+            /** @description The estimate in sentences; empty if no number of readers would divide the run */
+            text: string;
+        };
         GossipState: {
             /** @description Whether a new key is being distributed to the managers; until then, the old key stays valid */
             changing: boolean;
@@ -4036,7 +4167,7 @@ export interface components {
             name: string;
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
-            /** @description Where a group of this name exists: cluster, and names of SEP sesam servers */
+            /** @description Origins of groups with this name: cluster, and names of SEP sesam servers */
             origins: string[];
             /** @description Whether the group is built in; it cannot be removed, and only external can be changed */
             predefined: boolean;
@@ -4091,7 +4222,7 @@ export interface components {
             rights?: string[];
         };
         Hold: {
-            /** @description Who placed the hold */
+            /** @description User who placed the hold */
             by: string;
             reason: string;
             /** Format: date-time */
@@ -4130,7 +4261,7 @@ export interface components {
             attempt: number;
             /** @description Id of the backup; empty for jobs on a whole repository */
             backup: string;
-            /** @description Who requested the job */
+            /** @description Requester of the job */
             by: string;
             /** @description Whether cancellation was requested */
             cancelling: boolean;
@@ -4142,6 +4273,8 @@ export interface components {
             created_at: string;
             /** @description For verify: ids of the backups that cannot be restored completely */
             damaged_backups?: string[];
+            /** @description Parts and readers; only if it is divided */
+            division?: components["schemas"]["DivisionSummary"];
             /** @description For restore: only report what would change */
             dry_run?: boolean;
             error: string | null;
@@ -4186,6 +4319,8 @@ export interface components {
             percent?: number;
             /** @description Progress; only while it runs */
             progress?: components["schemas"]["Progress"];
+            /** @description For restore and verify: readers that were requested; absent for one reader */
+            readers?: components["schemas"]["Readers"];
             /** @description For copy: restore blobs that the storage has lost */
             repair?: boolean;
             /** @description For a finished drill: the result */
@@ -4216,7 +4351,7 @@ export interface components {
             trim?: string;
             /** Format: date-time */
             updated_at: string;
-            /** @description What keeps it from starting; only while it waits */
+            /** @description Reason why it can't start yet; only while it waits */
             waits_for?: components["schemas"]["Wait"];
             /** @description Name of the node that must run the job */
             wanted_node?: string;
@@ -4750,7 +4885,7 @@ export interface components {
         Me: {
             /**
              * Format: date-time
-             * @description When the session or API token expires
+             * @description Expiry time of the session or API token
              */
             expires_at: string | null;
             /** @description Names of the user's groups */
@@ -4781,13 +4916,13 @@ export interface components {
              * @description Free inodes on the disk of the data directory
              */
             free_files?: number;
-            /** @description Which disk resource is exhausted, so that it accepts no changes */
+            /** @description Disk resource that is exhausted, so that the manager accepts no changes */
             full?: string;
             healthy: boolean;
             id: string;
             /** Format: int64 */
             last_index: number;
-            /** @description Which disk resource is running low */
+            /** @description Disk resource that is running low */
             low?: string;
             name: string;
             /**
@@ -4846,7 +4981,7 @@ export interface components {
              * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
              */
             parallel: number;
-            /** @description Why the node is degraded */
+            /** @description Reason why the node is degraded */
             reason: string;
             /** @description Current roles, such as backup-manager */
             roles: string[];
@@ -4933,7 +5068,7 @@ export interface components {
         Notification: {
             /**
              * Format: date-time
-             * @description When it was delivered; null if it was not
+             * @description Time of the delivery; null if it was not delivered
              */
             arrived_at: string | null;
             /**
@@ -4943,7 +5078,7 @@ export interface components {
             attempts: number;
             /** Format: date-time */
             created_at: string;
-            /** @description Why the last attempt failed */
+            /** @description Error of the last attempt */
             error: string;
             /** @description Unique id that never changes */
             id: string;
@@ -4986,10 +5121,10 @@ export interface components {
             count: number;
             /**
              * Format: date-time
-             * @description When all of the space is back; null unless scheduled
+             * @description Time by which all of the space is free again; null unless scheduled
              */
             freed_at: string | null;
-            /** @description Why the data is waiting or kept */
+            /** @description Reason why the data is waiting or kept */
             reason: string;
             /** @description scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space */
             state: string;
@@ -5025,14 +5160,14 @@ export interface components {
         Placement: {
             /** @description Backup managers that may run the client's backups */
             managers: components["schemas"]["Constraint"];
-            /** @description What copies must not share: site, or label:KEY; by default they are on different nodes, and on different sites if possible */
+            /** @description Property in which the nodes of the copies must differ: site, or label:KEY; by default copies are on different nodes, and on different sites if possible */
             spread: string;
             /** @description Storages that may hold the client's data */
             storages: components["schemas"]["Constraint"];
         };
         PlacementChange: {
             managers?: components["schemas"]["ConstraintChange"];
-            /** @description What copies must not share: site, label:KEY, or empty for the default */
+            /** @description Property in which the nodes of the copies must differ: site, label:KEY, or empty for the default */
             spread?: string;
             storages?: components["schemas"]["ConstraintChange"];
         };
@@ -5046,7 +5181,7 @@ export interface components {
             copies: number;
             /** @description Every node, once as backup-manager and once as backup-storage. Of the agents of clients, only that of this client, as backup-client */
             nodes: components["schemas"]["Verdict"][];
-            /** @description Where the data may be processed and stored */
+            /** @description Rules for the nodes that may process and store the data */
             placement: components["schemas"]["Placement"];
         };
         ProbeInput: {
@@ -5056,7 +5191,7 @@ export interface components {
         Problem: {
             /** @description Type of the error; programs should compare only this field */
             code: string;
-            /** @description What is wrong, and what to do */
+            /** @description Description of the problem and its remedy */
             detail: string;
             /** @description Each bad field or parameter */
             errors?: components["schemas"]["FieldError"][];
@@ -5128,6 +5263,38 @@ export interface components {
              */
             total: number;
         };
+        Reader: {
+            /**
+             * Format: double
+             * @description Time that it has spent on parts
+             */
+            busy_seconds: number;
+            /**
+             * Format: int64
+             * @description Bytes so far, including those of the current part
+             */
+            bytes: number;
+            /** @description Only while it has a part */
+            current_part?: components["schemas"]["CurrentPart"];
+            /**
+             * Format: int64
+             * @description Files so far, including those of the current part
+             */
+            files: number;
+            /** @description Name of the node */
+            node: string;
+            /**
+             * Format: int64
+             * @description Number of parts that it has done
+             */
+            parts: number;
+            /**
+             * Format: int64
+             * @description Bytes per second: the current rate while it has a part, otherwise the average
+             */
+            rate: number;
+        };
+        Readers: number | "auto";
         Receiver: {
             /** @description Types of alerts that it gets, such as backup_failed; empty for all */
             alerts: string[];
@@ -5229,6 +5396,11 @@ export interface components {
             /** @description Public age key, age1… */
             recipient: string;
         };
+        RefusedReader: {
+            /** @description Name of the node */
+            node: string;
+            reason: string;
+        };
         RenewalChange: {
             /**
              * Format: int64
@@ -5242,6 +5414,14 @@ export interface components {
              * @description Maximum percentage of servers, and of managers, that renew their certificate at the same time; at least one always can
              */
             percent: number;
+        };
+        RepeatedPart: {
+            name: string;
+            /** @description Name of the earlier reader; empty if it is unknown */
+            node: string;
+            /** Format: int64 */
+            number: number;
+            reason: string;
         };
         Repository: {
             /** @description Names of the clients that use the repository */
@@ -5304,12 +5484,14 @@ export interface components {
             as_of?: string;
             /** @description Id or name of the backup manager to restore on */
             node: string;
-            /** @description What to do with existing files: never (default), always or if-newer */
+            /** @description Rule for overwriting existing files: never (default), always or if-newer */
             overwrite?: string;
             /** @description Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node */
             owners?: string;
             /** @description Path in the snapshot; / by default */
             path?: string;
+            /** @description Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path */
+            readers?: components["schemas"]["Readers"];
             /** @description Id of the snapshot, as listed by the repository */
             snapshot: string;
             /** @description Id or name of the storage to read from; defaults to any available one */
@@ -5326,7 +5508,7 @@ export interface components {
             node?: string;
             /** @description Restore to the original location instead of a target */
             origin?: boolean;
-            /** @description When to overwrite existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead */
+            /** @description Rule for overwriting existing files: never (default), always or if-newer; beside writes NAME.restored-TIME instead */
             overwrite?: string;
             /** @description Owners of restored files: number (default) keeps the ids, name finds users and groups of the same name on the node */
             owners?: string;
@@ -5334,6 +5516,8 @@ export interface components {
             path?: string;
             /** @description Several paths to restore instead of one; they keep their structure below their common folder */
             paths?: string[];
+            /** @description Number of backup managers that write the files together, or auto; 1 by default. Each must have the target mounted at the same path */
+            readers?: components["schemas"]["Readers"];
             /** @description Absolute path of the target folder on the node */
             target?: string;
         };
@@ -5434,7 +5618,7 @@ export interface components {
             index: number;
             /** @description Period over which the tasks of a slot are spread, as a duration; empty to start them together */
             jitter: string;
-            /** @description What to do about slots that could not be started: run_once or skip */
+            /** @description Policy for slots that could not be started: run_once or skip */
             missed: string;
             name: string;
             /**
@@ -5448,7 +5632,7 @@ export interface components {
             paused: boolean;
             /**
              * Format: date-time
-             * @description When the pause ends automatically; null if it has no end
+             * @description Time at which the pause ends automatically; null if it has no end
              */
             paused_until: string | null;
             /**
@@ -5465,7 +5649,7 @@ export interface components {
             tasks: number;
             /** Format: date-time */
             updated_at: string;
-            /** @description How long after its slot a run may still start or be retried, as a duration; empty for no limit */
+            /** @description Period after its slot in which a run may still start or be retried, as a duration; empty for no limit */
             window: string;
             zone: string;
         };
@@ -5481,10 +5665,10 @@ export interface components {
             paused?: boolean;
             /**
              * Format: date-time
-             * @description When a pause ends automatically; if absent, it lasts until paused is set to false
+             * @description Time at which a pause ends automatically; if absent, it lasts until paused is set to false
              */
             paused_until?: string;
-            /** @description How long after its slot a run may still start; empty for no limit */
+            /** @description Period after its slot in which a run may still start; empty for no limit */
             window?: string;
             zone?: string;
         };
@@ -5503,11 +5687,11 @@ export interface components {
              * @example 15m
              */
             jitter?: string;
-            /** @description What to do about slots that could not be started: run_once (default) or skip */
+            /** @description Policy for slots that could not be started: run_once (default) or skip */
             missed?: string;
             name: string;
             /**
-             * @description How long after its slot a run may still start; default no limit
+             * @description Period after its slot in which a run may still start; default no limit
              * @example 4h
              */
             window?: string;
@@ -5600,11 +5784,11 @@ export interface components {
             address: string;
             /** @description Name of the node that currently monitors the server */
             carrier: string;
-            /** @description How to treat changes made on the server itself: repair, report or adopt */
+            /** @description Policy for changes made on the server itself: repair, report or adopt */
             drift_policy: string;
             /** @description Ports that every manager opens for the server's clients if passthrough is true */
             entrances: components["schemas"]["Entrance"][];
-            /** @description Why the last check of the server failed */
+            /** @description Error of the last check of the server */
             error: string;
             /** @description SHA-256 fingerprint of the trusted certificate */
             fingerprint: string;
@@ -5733,7 +5917,7 @@ export interface components {
             warning: number;
         };
         StateCopies: {
-            /** @description Why the last copy failed or did not reach all storages */
+            /** @description Reason why the last copy failed or did not reach all storages */
             copy_error?: string;
             /** @description Whether a requested copy has not been attempted yet */
             copy_wanted: boolean;
@@ -5756,17 +5940,17 @@ export interface components {
             newest: components["schemas"]["StateCopy"] | null;
             /**
              * Format: date-time
-             * @description When the next copy is due; null if none is
+             * @description Time of the next copy; null if none is due
              */
             next_at: string | null;
             /**
              * Format: date-time
-             * @description When the next rehearsal is due; null if none is
+             * @description Time of the next rehearsal; null if none is due
              */
             next_rehearsal_at: string | null;
             /**
              * Format: date-time
-             * @description When the passphrase was set; null if there is none
+             * @description Time at which the passphrase was set; null if there is none
              */
             passphrase_at: string | null;
             /** @description Reason for the status failing */
@@ -5779,7 +5963,7 @@ export interface components {
             rehearse_every: string;
             /**
              * Format: date-time
-             * @description When a rehearsal last succeeded with the current passphrase; null if none did
+             * @description Time of the last successful rehearsal with the current passphrase; null if there was none
              */
             rehearsed_at: string | null;
             /** @description off without a passphrase; waiting for the first copy and rehearsal; failing if either failed or is overdue; otherwise good */
@@ -5836,7 +6020,7 @@ export interface components {
             storage?: string;
             /**
              * Format: date-time
-             * @description When the copy was stored
+             * @description Time at which the copy was stored
              */
             stored_at: string;
         };
@@ -5922,7 +6106,7 @@ export interface components {
              * @description Number of objects that currently differ
              */
             drift: number;
-            /** @description Why the last attempt failed, or why the server is unreachable */
+            /** @description Error of the last attempt, or the reason why the server is unreachable */
             error: string;
             /** @description Unique id that never changes */
             id: string;
@@ -5939,7 +6123,7 @@ export interface components {
             reached_revision: number;
             /**
              * Format: date-time
-             * @description When the next attempt follows after a failure
+             * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
             /** @description in-step, syncing, failing, drift, unreachable or standalone */
@@ -5957,10 +6141,10 @@ export interface components {
         SyncStep: {
             /**
              * Format: date-time
-             * @description When the object was changed on the server; null if unknown
+             * @description Time of the change on the server; null if unknown
              */
             changed_at: string | null;
-            /** @description Who changed the object on the server; null if unknown */
+            /** @description Author of the change on the server; null if unknown */
             changed_by: string | null;
             /** @description create, change, disable or remove */
             do: string;
@@ -6001,6 +6185,11 @@ export interface components {
             level: string;
             /** @description Maximum age of the newest good backup. An older one raises an alert. Empty derives it from the schedule */
             max_age: string;
+            /**
+             * Format: int64
+             * @description Most operations at once on the source, for all readers together; 0 means automatic
+             */
+            max_reads: number;
             /** @description Maximum duration of an attempt, which then fails; empty means no limit */
             max_runtime: string;
             name: string;
@@ -6017,6 +6206,8 @@ export interface components {
              * @description Priority in the queue, from -100 to 100; higher values start first
              */
             priority: number;
+            /** @description Number of backup managers that read the source together, or auto */
+            readers: components["schemas"]["Readers"];
             retention: components["schemas"]["Retention"];
             retry: components["schemas"]["Retry"];
             /** @description Name of the schedule; null if the task is only started manually */
@@ -6055,6 +6246,11 @@ export interface components {
              */
             max_age?: string;
             /**
+             * Format: int64
+             * @description Most operations at once on the source, for all readers together; 0 (default) means automatic
+             */
+            max_reads?: number;
+            /**
              * @description Maximum duration of an attempt, which then fails; empty means no limit
              * @example 6h
              */
@@ -6070,6 +6266,8 @@ export interface components {
              * @description Priority in the queue, from -100 to 100; higher values start first
              */
             priority?: number;
+            /** @description Number of backup managers that read the source together; 1 by default. Each must have the source mounted at the same path. auto divides only a large source, among at most 4 readers */
+            readers?: components["schemas"]["Readers"];
             retention?: components["schemas"]["Retention"];
             retry?: components["schemas"]["Retry"];
             /** @description Id or name of the schedule; empty removes the task from its schedule */
@@ -6104,6 +6302,11 @@ export interface components {
              */
             max_age?: string;
             /**
+             * Format: int64
+             * @description Most operations at once on the source, for all readers together; 0 (default) means automatic
+             */
+            max_reads?: number;
+            /**
              * @description Maximum duration of an attempt, which then fails; empty means no limit
              * @example 6h
              */
@@ -6119,6 +6322,8 @@ export interface components {
              * @description Priority in the queue, from -100 to 100; higher values start first
              */
             priority?: number;
+            /** @description Number of backup managers that read the source together; 1 by default. Each must have the source mounted at the same path. auto divides only a large source, among at most 4 readers */
+            readers?: components["schemas"]["Readers"];
             retention?: components["schemas"]["Retention"];
             retry?: components["schemas"]["Retry"];
             schedule?: string;
@@ -6145,7 +6350,7 @@ export interface components {
             task: string;
             /**
              * Format: date-time
-             * @description When this backup becomes too old; null without a limit
+             * @description Time at which this backup becomes too old; null without a limit
              */
             too_old_at: string | null;
         };
@@ -6176,7 +6381,7 @@ export interface components {
             name: string;
             /** @description cluster, or the name of the SEP sesam server that has the object */
             origin: string;
-            /** @description Where a user of this name exists: cluster, and names of SEP sesam servers */
+            /** @description Origins of users with this name: cluster, and names of SEP sesam servers */
             origins: string[];
             /**
              * Format: date-time
@@ -6193,7 +6398,7 @@ export interface components {
             waiting?: string[];
             /**
              * Format: date-time
-             * @description How long the password is kept for these servers; absent if it must be set again
+             * @description Time until which the password is kept for these servers; absent if it must be set again
              */
             waiting_until?: string;
         };
@@ -6238,6 +6443,8 @@ export interface components {
              * @description Percentage of the data to read; default 100
              */
             percent?: number;
+            /** @description Number of backup managers that read the data together, or auto; 1 by default */
+            readers?: components["schemas"]["Readers"];
         };
         Verified: {
             /** @description Id of the first entry that does not match its predecessor */
@@ -6254,7 +6461,7 @@ export interface components {
             node?: string;
             /**
              * Format: date-time
-             * @description When this node was last online
+             * @description Time at which this node was last online
              */
             since?: string;
             /**
@@ -7627,6 +7834,45 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Backup"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getBackupDivision: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                backup: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Division"];
                 };
             };
             /** @description Error */
@@ -10070,6 +10316,45 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getJobDivision: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                job: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Division"];
                 };
             };
             /** @description Error */

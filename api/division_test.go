@@ -1,0 +1,378 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"bcm/api/divisionapi"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/partcmd"
+	"bcm/fsm/division"
+	"bcm/fsm/grid"
+)
+
+// newDividingEnv returns a populated env with the backup managers n1, n3 and n4 and no running backup.
+func newDividingEnv(t *testing.T) *testEnv {
+	t.Helper()
+	w := newPopulatedEnv(t)
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.Admit(t, "n3", "backup-3", grid.RoleBackupManager)
+	w.Admit(t, "n4", "backup-4", grid.RoleBackupManager)
+	w.succeed(t, "b2")
+
+	return w
+}
+
+func (w *testEnv) succeed(t *testing.T, backup string) {
+	t.Helper()
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
+		ID:      backup,
+		Attempt: 1,
+		Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "snap-" + backup,
+			Stats:    fsm.Stats{Files: 20, Bytes: 2000},
+		},
+	})
+}
+
+// addParts lets n1 divide a run into parts of 1,000 bytes.
+func (w *testEnv) addParts(t *testing.T, run string, names ...string) {
+	t.Helper()
+	coordinator := partcmd.Coordinator{Run: run, Attempt: 1, Session: "s"}
+	add := &partcmd.AddParts{Coordinator: coordinator, Storage: "n2", Epoch: w.view().Epoch()}
+	for i, name := range names {
+		add.Parts = append(add.Parts, division.Work{Number: i + 1, Name: name, Bytes: 1000})
+	}
+
+	w.Must(t, "node:n1", &partcmd.ExplainDivision{Coordinator: coordinator, Text: "it is large"}, add)
+}
+
+// givePart assigns a queued part of the backup d1 to a node.
+func (w *testEnv) givePart(t *testing.T, number int, node string) {
+	t.Helper()
+	part, _ := w.view().Parts.Get(division.PartID("d1", number))
+	seen := partcmd.SeenPart{
+		Run:     "d1",
+		Session: "s",
+		Number:  number,
+		Try:     part.Try,
+	}
+
+	w.Must(t, "plan:parts", &partcmd.AssignPart{SeenPart: seen, Node: node})
+}
+
+// readerOrder returns a node's order to work on the parts of the backup d1.
+func (w *testEnv) readerOrder(node string) partcmd.ReaderOrder {
+	d, _ := w.view().Divisions.Get("d1")
+	return partcmd.ReaderOrder{ID: d.ReaderID(node), Attempt: d.Reader(node).Attempt}
+}
+
+// endPart reports the result of a part of the backup d1.
+func (w *testEnv) endPart(t *testing.T, number int, result division.Result) {
+	t.Helper()
+	part, _ := w.view().Parts.Get(division.PartID("d1", number))
+
+	w.Must(t, "node:"+part.Node, &partcmd.FinishPart{
+		ReaderOrder: w.readerOrder(part.Node),
+		Number:      number,
+		Try:         part.Try,
+		Result:      result,
+	})
+}
+
+func completePart(took time.Duration) division.Result {
+	return division.Result{
+		End:    division.Complete,
+		Took:   took,
+		Amount: division.Amount{Files: 10, Bytes: 1000, NewBytes: 1 << 30},
+	}
+}
+
+func (w *testEnv) division(t *testing.T, path string) (out divisionapi.Division) {
+	t.Helper()
+	rec := w.ask(t, "GET", path+"/division", "")
+	err := json.Unmarshal(rec.Body.Bytes(), &out)
+	if err != nil || rec.Code != 200 {
+		t.Fatalf("%s: got %d %s, want a division", path, rec.Code, rec.Body)
+	}
+
+	return out
+}
+
+func TestDivisionOfRunningBackup(t *testing.T) {
+	w := newDividingEnv(t)
+	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":3}`)
+	w.backup(t, "d1", "t1")
+	w.addParts(t, "d1", "home", "projects", "video", "mail")
+
+	w.givePart(t, 1, "n4")
+	w.endPart(t, 1, division.Result{End: division.OtherFiles, Failure: "the folder is empty"})
+	w.givePart(t, 1, "n3")
+	w.endPart(t, 1, completePart(10*time.Second))
+	w.givePart(t, 2, "n3")
+	w.endPart(t, 2, division.Result{End: division.Failed, Failure: "stale file handle"})
+	w.givePart(t, 2, "n1")
+
+	w.SetProgress([]fsm.Progress{{
+		Run:     w.readerOrder("n1").ID,
+		Attempt: 1,
+		Bytes:   250,
+		Rate:    50,
+	}})
+	w.Tick(5 * time.Second)
+
+	got := w.division(t, "/v1/backups/d1")
+	counts := []int{got.Parts, got.PartsDone, got.PartsRunning, got.PartsRepeated}
+	for want, part := range map[string]any{
+		`[4,1,1,1]`:     counts,
+		`"it is large"`: got.Reason,
+		`3`:             got.RequestedReaders,
+
+		`[{"node":"backup-4","reason":"the folder is empty"}]`:                            got.Refused,
+		`[{"number":2,"name":"projects","node":"backup-3","reason":"stale file handle"}]`: got.Repeated,
+
+		`[{"node":"backup-1","parts":0,"files":0,"bytes":250,"rate":50,"busy_seconds":5,` +
+			`"current_part":{"number":2,"name":"projects","percent":25}},` +
+			`{"node":"backup-3","parts":1,"files":10,"bytes":1000,"rate":100,"busy_seconds":10}]`: got.Readers,
+	} {
+		if got := mustJSON(t, part); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+
+	const summary = `{"parts":4,"parts_done":1,"readers":2}`
+	if got := mustJSON(t, w.want(t, 200, "GET", "/v1/backups/d1", "")["division"]); got != summary {
+		t.Errorf("got the summary %s, want %s", got, summary)
+	}
+	if _, jobs, _ := w.page(t, "/v1/jobs"); jobs != 0 {
+		t.Errorf("got %d jobs, want none for the parts of a backup", jobs)
+	}
+}
+
+// The row of a backup stays the same when a part ends, so the event of its progress counts the parts.
+func TestStreamCountsParts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newDividingEnv(t)
+		w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+		w.backup(t, "d1", "t1")
+		w.addParts(t, "d1", "home", "projects")
+		w.givePart(t, 1, "n3")
+		w.SetProgress([]fsm.Progress{{Run: "d1", Attempt: 1, Phase: division.PhaseParts}})
+
+		l := w.listen(t, "?topics=backups")
+		l.all()
+		w.endPart(t, 1, completePart(time.Second))
+
+		const want = `{"parts":2,"parts_done":1,"readers":1}`
+		events, names := l.all()
+		if names != "progress d1" || mustJSON(t, events[len(events)-1].data["division"]) != want {
+			t.Errorf("got the events %v, want only the progress of d1 with %s", events, want)
+		}
+
+		l.close()
+		<-l.done
+	})
+}
+
+func TestFurtherReaderOfDividedBackup(t *testing.T) {
+	for _, c := range []struct {
+		name, options string
+		serial        time.Duration
+		minutes       [4]time.Duration // of the parts; n1 and n3 take turns
+		drain         bool             // the third backup manager
+		text, command string
+	}{
+		{
+			name:    "even parts",
+			options: `{"readers":2}`,
+			minutes: [4]time.Duration{30, 30, 30, 30},
+			text:    "At best, it would save 20m0s of 1h0m0s, if the file server and the storage keep up.",
+			command: "bcm task update files --readers 3",
+		},
+		{
+			name:    "no spare node",
+			options: `{"readers":2}`,
+			minutes: [4]time.Duration{30, 30, 30, 30},
+			drain:   true,
+			text:    "keep up. No other backup manager could be a reader now.",
+		},
+		{
+			name:    "allowed but unused",
+			options: `{"readers":"auto","max_reads":16}`,
+			minutes: [4]time.Duration{30, 30, 30, 30},
+			text: "limit of 16 reads at once, so it may have to be raised too. " +
+				"Up to 4 readers are allowed already, but only 2 got parts.",
+		},
+		{
+			name:    "one huge part",
+			options: `{"readers":2}`,
+			minutes: [4]time.Duration{59, 30, 1, 20},
+			text:    "Little: the longest part alone took 59m0s of 1h0m0s.",
+		},
+		{
+			name:    "idle readers",
+			options: `{"readers":2}`,
+			minutes: [4]time.Duration{30, 3, 30, 3},
+			text:    "Little: the readers were idle for 45% of the time in parts.",
+		},
+		{
+			name:    "long join",
+			options: `{"readers":2}`,
+			serial:  9 * time.Hour,
+			minutes: [4]time.Duration{30, 30, 30, 30},
+			text:    "Little: one node worked alone before and after the parts, for 90% of the time.",
+		},
+		{
+			name:    "bandwidth reached",
+			options: `{"readers":2,"bandwidth":[{"rate":1200000}]}`,
+			minutes: [4]time.Duration{30, 30, 30, 30},
+			text:    "Nothing: the readers together already reach the task's bandwidth limit.",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newDividingEnv(t)
+			w.want(t, 200, "PATCH", "/v1/tasks/files", c.options)
+			w.backup(t, "d1", "t1")
+			w.addParts(t, "d1", "a", "b", "c", "d")
+			w.Tick(time.Hour)
+
+			for i, minutes := range c.minutes {
+				w.givePart(t, i+1, []string{"n1", "n3"}[i%2])
+				w.endPart(t, i+1, completePart(minutes*time.Minute))
+			}
+
+			w.Tick(c.serial)
+			w.succeed(t, "d1")
+			if c.drain {
+				w.want(t, 200, "PATCH", "/v1/nodes/backup-4", `{"mode":"maintenance"}`)
+			}
+
+			got := w.division(t, "/v1/backups/d1").FurtherReader
+			recommended := c.command != ""
+			if !strings.HasSuffix(got.Text, c.text) || got.Command != c.command || got.Recommended != recommended {
+				t.Errorf("got %+v, want a text that ends with %q and the command %q", got, c.text, c.command)
+			}
+		})
+	}
+}
+
+func TestFurtherReaderOfUndividedBackup(t *testing.T) {
+	const share = "3 backup managers could share this source, if each has it mounted at the same path."
+
+	for took, want := range map[time.Duration]divisionapi.FurtherReader{
+		20 * time.Second: {
+			Text:    share + " This backup took only 20s, so the gain would be small.",
+			Command: "bcm task update files --readers auto",
+		},
+		time.Hour: {Text: share, Recommended: true, Command: "bcm task update files --readers 3"},
+	} {
+		w := newDividingEnv(t)
+		w.backup(t, "d1", "t1")
+		w.Tick(took)
+		w.succeed(t, "d1")
+
+		got := w.division(t, "/v1/backups/d1")
+		if got.Divided || got.Reason == "" || got.FurtherReader != want {
+			t.Errorf("after %s: got %+v, want an undivided backup with a reason and %+v", took, got, want)
+		}
+	}
+}
+
+func TestReadersInRequests(t *testing.T) {
+	w := newDividingEnv(t)
+
+	for given, want := range map[string]string{`4`: `4`, `"4"`: `4`, `"auto"`: `"auto"`, `64`: `64`, `1`: `1`} {
+		task := w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":`+given+`}`)
+		if got := mustJSON(t, task["readers"]); got != want {
+			t.Errorf("task with %s: got %s, want %s", given, got, want)
+		}
+	}
+
+	requests := map[string]string{
+		"POST /v1/backups/b1/verify":       `{"readers":%s}`,
+		"POST /v1/repositories/r1/verify":  `{"readers":%s}`,
+		"POST /v1/backups/b1/restore":      `{"readers":%s,"node":"backup-1","target":"/mnt/a"}`,
+		"POST /v1/repositories/r1/restore": `{"readers":%s,"node":"backup-1","target":"/mnt/b","snapshot":"snap-1"}`,
+	}
+	for request, body := range requests {
+		job := w.want(t, 202, "POST", strings.TrimPrefix(request, "POST "), fmt.Sprintf(body, `"auto"`))
+		if job["readers"] != "auto" {
+			t.Errorf("%s: got the readers %v, want auto", request, job["readers"])
+		}
+	}
+
+	requests["PATCH /v1/tasks/files"] = `{"readers":%s}`
+	requests["POST /v1/tasks"] = `{"readers":%s,"name":"new","client":"c1","source":{"paths":["/srv"]}}`
+	index := w.view().Index
+
+	for request, body := range requests {
+		method, path, _ := strings.Cut(request, " ")
+		for _, bad := range strings.Fields(`0 -1 65 2.5 1e99 "" "many" "-1" true [2] {}`) {
+			rec := w.ask(t, method, path, fmt.Sprintf(body, bad))
+			if rec.Code != 422 || !strings.Contains(problemIn(t, rec).Detail, `from 1 to 64, or "auto"`) {
+				t.Errorf("%s with %s: got %d %s, want 422 with the valid values", request, bad, rec.Code, rec.Body)
+			}
+		}
+	}
+
+	if got := w.view().Index; got != index {
+		t.Errorf("got the index %d after bad requests, want %d", got, index)
+	}
+}
+
+func TestReadersAreRefusedWhereTheyCannotApply(t *testing.T) {
+	w := newDividingEnv(t)
+	joining := newNewcomer(t, w.enrol(t, "laptop", "{}")["token"].(string), "n9", grid.RoleClient)
+	w.want(t, 200, "POST", "/v1/join", joining.body(t), "Authorization", "")
+
+	const dump = `"source":{"command":["pg_dump"],"name":"db.sql"}`
+	w.want(t, 201, "POST", "/v1/tasks", `{"name":"db","client":"c1","readers":1,`+dump+`}`)
+	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":2}`)
+
+	for _, c := range []struct{ method, path, body, want string }{
+		{"POST", "/v1/tasks", `{"name":"x","client":"c1","readers":2,` + dump + `}`, "is a command"},
+		{"PATCH", "/v1/tasks/db", `{"readers":"auto"}`, "is a command"},
+		{"PATCH", "/v1/tasks/files", `{` + dump + `}`, "is a command"},
+		{"POST", "/v1/tasks", `{"name":"x","client":"laptop","readers":2,"source":{"paths":["/a"]}}`, "own agent"},
+		{"POST", "/v1/repositories/r1/restore", `{"snapshot":"s","node":"n9","target":"/a","readers":2}`, "own agent"},
+	} {
+		rec := w.ask(t, c.method, c.path, c.body)
+		if rec.Code != 422 || !strings.Contains(rec.Body.String(), c.want) {
+			t.Errorf("%s %s: got %d %s, want 422 with %q", c.path, c.body, rec.Code, rec.Body, c.want)
+		}
+	}
+
+	w.want(t, 200, "PATCH", "/v1/tasks/files", `{"readers":1,`+dump+`}`)
+}
+
+// The parts of a repository's verification may be named after files of any task in the repository.
+func TestDivisionOfSharedRepositoryIsHidden(t *testing.T) {
+	w := newHiddenEnv(t)
+	w.Admit(t, "reader", "reader", grid.RoleBackupManager)
+
+	w.Must(t, "user:admin", &jobcmd.CreateJob{
+		ID:         "divided",
+		Kind:       catalog.VerifyJob,
+		Repository: "open",
+		Readers:    2,
+	})
+	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "divided", From: fsm.Queued, Node: "n1"})
+	w.addParts(t, "divided", "srv/"+hush)
+
+	if got := w.division(t, "/v1/jobs/divided"); got.Parts != 1 {
+		t.Errorf("got %+v as the administrator, want one part", got)
+	}
+
+	w.want(t, 200, "GET", "/v1/jobs/divided", "", "Authorization", w.outsiders["olga"])
+	w.want(t, 403, "GET", "/v1/jobs/divided/division", "", "Authorization", w.outsiders["olga"])
+}
