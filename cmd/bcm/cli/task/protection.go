@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -67,12 +68,25 @@ func protectionColumns(a *command.App) []format.Column[client.ClientProtection] 
 			Cell:     func(p client.ClientProtection) string { return p.Status },
 			IsStatus: true,
 		},
-		{Title: "backup", Cell: func(p client.ClientProtection) string { return ago(p.BackedUpAt) }},
+		{
+			Title: "backup",
+			Cell:  func(p client.ClientProtection) string { return ago(cmp.Or(p.NewestBackupAt, p.BackedUpAt)) },
+		},
 		{
 			Title: "copies",
 			Cell:  func(p client.ClientProtection) string { return fmt.Sprintf("%d/%d", p.Copies, p.CopiesWanted) },
 		},
 		{Title: "restore tested", Cell: func(p client.ClientProtection) string { return ago(p.DrilledAt) }},
-		{Title: "problem", Cell: func(p client.ClientProtection) string { return p.Reason }},
+		{Title: "problem", Cell: protectionProblem},
 	}
+}
+
+// protectionProblem says what is wrong with a client. It names a failed backup even while older ones
+// still protect the client.
+func protectionProblem(p client.ClientProtection) string {
+	if p.Reason != "" || p.Failure == nil {
+		return p.Reason
+	}
+
+	return fmt.Sprintf("The last backup of %s failed: %s", p.Failure.Task, p.Failure.Error)
 }

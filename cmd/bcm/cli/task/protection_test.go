@@ -44,6 +44,20 @@ func TestProtection(t *testing.T) {
 	}
 }
 
+// A client shows its newest backup although another task has none, and a failure although it is protected.
+func TestProtectionShowsNewestBackupAndFailure(t *testing.T) {
+	const row = `{"id":"c1","client":"web-1","status":"new","reason":"","backed_up_at":null,` +
+		`"newest_backup_at":"2026-03-01T09:00:00Z","failure":{"task":"logs","error":"disk full"}}`
+	w := clitest.New(t).On("GET /v1/protection", 200, `{"items":[`+row+`],"total":1}`)
+
+	got := w.Run("protection", "list")
+	for _, want := range []string{"3h ago", "The last backup of logs failed: disk full"} {
+		if !strings.Contains(got.Out, want) {
+			t.Errorf("got %q, want it to contain %q", got.Out, want)
+		}
+	}
+}
+
 func TestMaxAge(t *testing.T) {
 	w := clitest.New(t).On("PATCH /v1/tasks/files", 200, "{}")
 	for age, want := range map[string]string{"26h": "26h0m0s", "2d": "48h0m0s", "": ""} {
