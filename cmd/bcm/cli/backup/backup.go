@@ -65,6 +65,7 @@ func backups(a *command.App) *cobra.Command {
 		RunCommand(a, "run [TASK]", "Start a backup now, of a task or of a client's paths"),
 		backupLog(a), backupWatch(a), cancelCommand(a, "backup"), backupRerun(a), backupRestore(a),
 		backupDownload(a), backupFiles(a), backupFind(a), backupHistory(a), backupVerify(a), backupDrill(a),
+		explainCommand(a, "backup"),
 		command.Remove(a, command.Removal{
 			Noun:     "backup",
 			Path:     backupPath,
@@ -265,6 +266,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Storages", strings.Join(b.Storages, ", ")},
 		{"Attempt", attempt},
 		{"Progress", progressText},
+		{"Divided", dividedText("backup", b.Id, b.Division)},
 		{"Waits for", waitText(a, b.WaitsFor)},
 		{"Stored", stored},
 		{"Unusual", anomalyText(b)},

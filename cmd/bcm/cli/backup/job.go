@@ -54,7 +54,7 @@ func jobs(a *command.App) *cobra.Command {
 			Path:   jobPath,
 			Fields: jobFields,
 		}),
-		jobLog(a), jobWatch(a), cancelCommand(a, "job"),
+		jobLog(a), jobWatch(a), cancelCommand(a, "job"), explainCommand(a, "job"),
 	)
 }
 
@@ -116,6 +116,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 		{"Damaged backups", strings.Join(format.Value(j.DamagedBackups), ", ")},
 		{"Requested by", j.By},
 		{"Progress", progressText},
+		{"Divided", dividedText("job", j.Id, j.Division)},
 		{"Processed", figures},
 		{"Warnings", format.NonZero(j.Stats.Warnings, format.Count)},
 		{"Error", format.Value(j.Error)},

@@ -22,6 +22,7 @@ type restoreFlags struct {
 	node, target, overwrite, owners string
 	paths                           []string
 	toOrigin, dryRun, exact, yes    bool
+	readers                         ReadersFlag
 }
 
 func backupRestore(a *command.App) *cobra.Command {
@@ -41,11 +42,15 @@ Existing files with the same size, time and mode are skipped, so an interrupted 
 simply be repeated. One warning lists what the target can't store, such as owners on exFAT.
 
 Files added after the backup stay. --exact removes them from the restored folders, after a
-preview and a question. It keeps what the backup left out or could not read.`,
+preview and a question. It keeps what the backup left out or could not read.
+
+With --readers, several backup managers write the files together. Each must have the target
+mounted at the same path; "bcm job explain" shows which of them took part.`,
 		Example: `  bcm backup restore kq3… --node backup-1 --target /srv/restore --path /etc
   bcm backup restore kq3… --origin --overwrite beside --path /etc/hosts --path /etc/ssl
   bcm backup restore kq3… --origin --overwrite always --dry-run
-  bcm backup restore kq3… --origin --exact --path /srv/wiki`,
+  bcm backup restore kq3… --origin --exact --path /srv/wiki
+  bcm backup restore kq3… --node backup-1 --target /mnt/nas/restore --readers 4`,
 		Args:        usage.Args("BACKUP"),
 		Annotations: command.ArgumentNouns{"BACKUP": "restorable backup"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -90,6 +95,7 @@ preview and a question. It keeps what the backup left out or could not read.`,
 	f.BoolVar(&w.exact, "exact", false, "also remove what was added after the backup; implies --overwrite always")
 	command.YesFlag(cmd, &w.yes)
 	f.BoolVar(&w.dryRun, "dry-run", false, "show what would change without restoring anything")
+	w.readers.Add(cmd, "write the files")
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	command.FlagValues(cmd, "overwrite", []string{"never", "always", "if-newer", "beside"})
@@ -138,7 +144,7 @@ func (w *restoreFlags) body(cmd *cobra.Command) (command.Changes, error) {
 	body.AddFlag(cmd, "exact", "exact", w.exact)
 	body.AddFlag(cmd, "dry-run", "dry_run", w.dryRun)
 
-	return body, nil
+	return body, w.readers.Body(cmd, body)
 }
 
 // confirmExact shows a dry run of an exact restore and asks whether to continue. It sets the node

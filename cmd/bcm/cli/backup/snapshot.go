@@ -159,6 +159,7 @@ func repositoryRestore(a *command.App) *cobra.Command {
 	var r command.Output
 	var p snapshotFlags
 	var node, target, path, overwrite, owners string
+	var readers ReadersFlag
 	var wait bool
 
 	cmd := &cobra.Command{
@@ -186,6 +187,10 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 
 			body.AddFlag(cmd, "overwrite", "overwrite", overwrite)
 			body.AddFlag(cmd, "owners", "owners", owners)
+			if err := readers.Body(cmd, body); err != nil {
+				return err
+			}
+
 			done := func(j progress.Run) string {
 				return fmt.Sprintf("restored to %s on %s: %s", target, node, j.Summary())
 			}
@@ -206,6 +211,7 @@ backup. With --as-of, read the repository as it was at an earlier time.`,
 	f.StringVar(&path, "path", "/", "path to restore; / for everything")
 	f.StringVar(&overwrite, "overwrite", "", "how to treat existing files: never, always or if-newer")
 	ownersFlag(cmd, &owners)
+	readers.Add(cmd, "write the files")
 	p.flags(cmd)
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")

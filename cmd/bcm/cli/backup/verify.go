@@ -33,6 +33,7 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 	var r command.Output
 	var node string
 	var percent int
+	var readers ReadersFlag
 	var wait bool
 
 	cmd := &cobra.Command{
@@ -42,6 +43,10 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 			body := make(command.Changes)
 			body.AddFlag(cmd, "percent", "percent", percent)
 			body.AddFlag(cmd, "node", "node", node)
+			if err := readers.Body(cmd, body); err != nil {
+				return err
+			}
+
 			done := func(j progress.Run) string {
 				return fmt.Sprintf("%s %s is readable: %s", noun, args[0], j.Summary())
 			}
@@ -59,6 +64,7 @@ func verifyCommand(a *command.App, noun, path string) *cobra.Command {
 	f := cmd.Flags()
 	f.IntVar(&percent, "percent", 100, "percentage of the file data to read; metadata is always read")
 	f.StringVar(&node, "node", "", "backup manager to verify on (default: any)")
+	readers.Add(cmd, "read the data")
 	progress.WaitFlag(cmd, &wait)
 	command.FlagNoun(cmd, "node", "backup manager")
 	r.Flags(cmd)

@@ -3,11 +3,14 @@ package progress
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
+	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
@@ -28,7 +31,7 @@ func newDisplay(a *command.App, cmd *cobra.Command, what string, quiet bool) dis
 		return noProgress{}
 	}
 	if a.IsTerminal(errs) && a.Env("TERM") != "dumb" {
-		return &bar{out: errs}
+		return &bar{out: errs, columns: terminalColumns(errs)}
 	}
 
 	return &progressLines{
@@ -71,7 +74,7 @@ func (l *progressLines) update(r Run) {
 
 	l.lastState, l.printedAt = state, l.now()
 	if hasProgress {
-		state += ": " + Text(r.Progress)
+		state = stateText(r) + ", " + phaseText(r) + ": " + Text(p)
 	}
 
 	fmt.Fprintf(l.out, "%s: %s\n", l.label, state)
@@ -97,6 +100,23 @@ func stateText(r Run) string {
 	}
 
 	return text
+}
+
+// partsPhase is the phase in which a divided run waits for its readers.
+const partsPhase = "parts"
+
+// phaseText names the phase of a run with progress, or counts the parts that it waits for.
+func phaseText(r Run) string {
+	if r.Division != nil && r.Progress.Phase == partsPhase {
+		return PartsText(r.Division)
+	}
+
+	return format.Line(r.Progress.Phase)
+}
+
+// PartsText summarises a divided run, such as "83 of 120 parts, 6 readers".
+func PartsText(d *client.DivisionSummary) string {
+	return fmt.Sprintf("%d of %s, %s", d.PartsDone, format.Plural(d.Parts, "part"), format.Plural(d.Readers, "reader"))
 }
 
 // Percent returns the percentage done; the total must be known.
@@ -133,9 +153,10 @@ func doneOfTotal(done, total string, known int64) string {
 
 // bar is a progress bar on a terminal, with the figures beside it.
 type bar struct {
-	out   io.Writer
-	bar   *progressbar.ProgressBar
-	total int64
+	out     io.Writer
+	columns int // of the terminal; 0 if unknown
+	bar     *progressbar.ProgressBar
+	total   int64
 }
 
 func (b *bar) update(r Run) {
@@ -144,12 +165,12 @@ func (b *bar) update(r Run) {
 	p := r.Progress
 	if p != nil && r.Status == fsm.Running {
 		done, total = p.Bytes, p.TotalBytes
-		text = format.Line(p.Phase) + "  " + Text(p)
+		text = phaseText(r) + "  " + Text(p)
 	}
 
 	showsTotal := b.bar != nil && b.total > 0
 	if total <= 0 && showsTotal && !r.Status.Ended() {
-		b.bar.Describe(text) // this manager doesn't know the progress yet
+		b.describe(text) // this manager doesn't know the progress yet
 		return
 	}
 
@@ -161,7 +182,7 @@ func (b *bar) update(r Run) {
 		b.end()
 		b.bar = progressbar.NewOptions64(total,
 			progressbar.OptionSetWriter(b.out),
-			progressbar.OptionSetWidth(24),
+			progressbar.OptionSetWidth(barWidth),
 			progressbar.OptionSetElapsedTime(false),
 			progressbar.OptionSetPredictTime(false),
 			progressbar.OptionSpinnerType(14),
@@ -176,10 +197,41 @@ func (b *bar) update(r Run) {
 		b.bar.ChangeMax64(total + 1) // a full bar would look finished before the run has ended
 	}
 
-	b.bar.Describe(text)
+	b.describe(text)
 
 	// Go on waiting even if the terminal can't be written to.
 	_ = b.bar.Set64(min(done, total))
+}
+
+// Widths in columns of the bar itself, and of the percentage and the spaces around it.
+const (
+	barWidth   = 24
+	barMargins = 12
+)
+
+// describe sets the text beside the bar. It cuts the text at the edge of the terminal, because a
+// line that wraps can't be redrawn.
+func (b *bar) describe(description string) {
+	if room := b.columns - barWidth - barMargins; room > 0 {
+		description = text.Snip(description, room, "…")
+	}
+
+	b.bar.Describe(description)
+}
+
+// terminalColumns returns the width of a terminal, or 0 if it is unknown.
+func terminalColumns(out io.Writer) int {
+	file, ok := out.(*os.File)
+	if !ok {
+		return 0
+	}
+
+	columns, _, err := term.GetSize(int(file.Fd()))
+	if err != nil {
+		return 0
+	}
+
+	return columns
 }
 
 // end removes the bar; the result is printed afterwards.

@@ -30,6 +30,8 @@ type Run struct {
 	FinishedAt time.Time        `json:"finished_at"`
 	Stats      client.Stats     `json:"stats"`
 	Changes    []client.Change  `json:"changes"` // only of restores
+
+	Division *client.DivisionSummary `json:"division"` // nil unless the run is divided
 }
 
 // Watched describes a backup or job to wait for.
@@ -125,7 +127,14 @@ func (f Watched) logHint(r Run) string {
 }
 
 // Summary returns the figures of a finished run.
-func (r Run) Summary() string { return Summary(r.Stats, r.StartedAt, r.FinishedAt) }
+func (r Run) Summary() string {
+	text := Summary(r.Stats, r.StartedAt, r.FinishedAt)
+	if d := r.Division; d != nil {
+		text += fmt.Sprintf(" (%s, %s)", format.Plural(d.Parts, "part"), format.Plural(d.Readers, "reader"))
+	}
+
+	return text
+}
 
 // Summary formats the figures of a backup or job, and how long it took.
 func Summary(s client.Stats, from, to time.Time) string {

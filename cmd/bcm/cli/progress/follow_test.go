@@ -1,6 +1,7 @@
 package progress_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -16,6 +17,10 @@ func status(status string, more ...string) string {
 const halfway = `,"progress":{"phase":"upload","files":1,"bytes":512,"total_files":3,` +
 	`"total_bytes":1024,"rate":128,"eta":"4s"}`
 
+func divided(done int) string {
+	return fmt.Sprintf(`,"division":{"parts":120,"parts_done":%d,"readers":6}`, done)
+}
+
 func TestWatch(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -30,6 +35,19 @@ func TestWatch(t *testing.T) {
 			code:   0,
 			out:    "backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s\n",
 			errs: "backup b9: queued on backup-1\nbackup b9: running on backup-1\n" +
+				"backup b9: running on backup-1, upload: 50%, 1 of 3 files, 512 B of 1.00 KiB, " +
+				"128 B/s, 4s left\nbackup b9: succeeded\n",
+		},
+		{
+			name: "divided",
+			states: []string{
+				status("running", strings.Replace(halfway, "upload", "parts", 1), divided(83)),
+				status("running", halfway, divided(120)),
+				status("succeeded", divided(120)),
+			},
+			out: "backup b9 succeeded: 3 files, 2.00 KiB (1.00 KiB new) in 3s (120 parts, 6 readers)\n",
+			errs: "backup b9: running on backup-1, 83 of 120 parts, 6 readers: 50%, 1 of 3 files, " +
+				"512 B of 1.00 KiB, 128 B/s, 4s left\n" +
 				"backup b9: running on backup-1, upload: 50%, 1 of 3 files, 512 B of 1.00 KiB, " +
 				"128 B/s, 4s left\nbackup b9: succeeded\n",
 		},

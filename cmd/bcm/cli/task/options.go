@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
+	"bcm/cmd/bcm/cli/backup"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
@@ -21,6 +23,8 @@ type taskOptionFlags struct {
 	priority                                       int8
 	maxAttempts                                    int32
 	maxRuntime, retryPause, commandTimeout, maxAge string
+	maxReads                                       string
+	readers                                        backup.ReadersFlag
 }
 
 func (c *taskOptionFlags) flags(cmd *cobra.Command) {
@@ -44,6 +48,10 @@ func (c *taskOptionFlags) flags(cmd *cobra.Command) {
 	f.StringVar(&c.maxAge, "max-age", "",
 		`raise an alert when the newest good backup is older than this, such as 26h or 8d; `+
 			`"" to derive it from the schedule`)
+	c.readers.Add(cmd, "read the source")
+	f.StringVar(&c.maxReads, "max-reads", "",
+		"most operations at once on the source, for all readers together; auto adapts to the file system (default)")
+	command.FlagValues(cmd, "max-reads", []string{"auto"})
 }
 
 // body adds the values of the flags.
@@ -81,7 +89,28 @@ func (c *taskOptionFlags) body(cmd *cobra.Command, body command.Changes) error {
 	}
 
 	body.AddFlag(cmd, "max-age", "max_age", c.maxAge)
-	return nil
+
+	maxReads, err := parseMaxReads(c.maxReads)
+	if err != nil {
+		return err
+	}
+
+	body.AddFlag(cmd, "max-reads", "max_reads", maxReads)
+	return c.readers.Body(cmd, body)
+}
+
+// parseMaxReads parses the value of --max-reads. The API takes 0 for auto.
+func parseMaxReads(text string) (int, error) {
+	if text == "" || text == "auto" {
+		return 0, nil
+	}
+
+	count, err := strconv.Atoi(text)
+	if err != nil || count < 0 {
+		return 0, usage.Errorf("--max-reads %q: write a number such as 16, or auto", text)
+	}
+
+	return count, nil
 }
 
 // nilIfEmpty returns nil for an empty string.

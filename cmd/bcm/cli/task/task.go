@@ -96,6 +96,8 @@ func taskFields(a *command.App, t client.Task) []format.Field {
 		{"Maximum age", t.MaxAge},
 		{"Retries", retryText(t.Retry)},
 		{"Bandwidth", bandwidthText(format.Value(&t.Bandwidth))},
+		{"Readers", backup.ReadersText(t.Readers)},
+		{"Reads at once", format.AtMost(t.MaxReads)},
 		{"Command before", strings.Join(t.Pre, " ")},
 		{"Command after", strings.Join(t.Post, " ")},
 		{"Commands run as", t.CommandUser},
@@ -289,7 +291,8 @@ func taskUpdate(a *command.App) *cobra.Command {
 		Long: `Change a task. Everything that you don't name stays as it is. --path, --as and --exclude
 each replace their whole list; --as "" and --exclude "" empty it.`,
 		Example: `  bcm task update web-data --path /srv/data --path /etc
-  bcm task update web-data --one-file-system=false --keep-daily 14`,
+  bcm task update web-data --one-file-system=false --keep-daily 14
+  bcm task update nas-projects --readers 4 --max-reads 64`,
 		Args: usage.Args("TASK"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			old, err := t.currentSource(a, cmd, args[0])
