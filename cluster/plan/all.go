@@ -25,6 +25,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"assign":   incrementalAssign(),
 		"certify":  Certify,
 		"copy":     copyPlan(maxPause).incremental(),
+		"divide":   Divide,
 		"drain":    Drain,
 		"fail":     Fail,
 		"gossip":   Gossip,

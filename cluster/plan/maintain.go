@@ -167,7 +167,11 @@ func (m *maintainPass) prune(r *catalog.Repository) {
 		if !m.changedSincePrune(r) {
 			return
 		}
-		every = compactIntervalFactor * every
+
+		if r.DividedAt <= r.PrunedAt { // each part of a divided backup adds indexes, too many to wait
+			every = compactIntervalFactor * every
+		}
+
 		since = max(r.CreatedAt, r.PrunedAt)
 	}
 
@@ -186,8 +190,9 @@ func (m *maintainPass) changedSincePrune(r *catalog.Repository) bool {
 	if len(r.Storages) == 0 {
 		return false
 	}
+
 	have, ok := m.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	return ok && have.ChangedAt > r.PrunedAt
+	return r.DividedAt > r.PrunedAt || ok && have.ChangedAt > r.PrunedAt
 }
 
 func (m *maintainPass) verify(r *catalog.Repository) {
