@@ -56,6 +56,7 @@ type confirmedTable struct {
 	confirmedAt time.Time
 	grants      map[grantee]Grant
 	quotas      map[string]int64
+	replaced    chan struct{} // closed when another table is current
 }
 
 type grantee struct{ peer, namespace string }
@@ -93,7 +94,7 @@ func (g *Grants) Set(t Table, at time.Time) {
 		next.quotas[ns] = quota
 	}
 
-	g.current.Store(next)
+	g.replace(next)
 }
 
 // Confirm records that the present table is still current in a later state. It must not run
@@ -106,7 +107,32 @@ func (g *Grants) Confirm(version blob.Fence, at time.Time) {
 
 	next := *now
 	next.version, next.confirmedAt = version, at
-	g.current.Store(&next)
+	g.replace(&next)
+}
+
+func (g *Grants) replace(next *confirmedTable) {
+	next.replaced = make(chan struct{})
+	if old := g.current.Swap(next); old != nil {
+		close(old.replaced)
+	}
+}
+
+// catchUpLimit is how long a request waits for the storage to learn of its order.
+const catchUpLimit = 300 * time.Millisecond
+
+// catchUp waits briefly while the table is older than an order. A node and its storage get their
+// orders at about the same time, and a refused node pauses much longer than the storage lags.
+func (g *Grants) catchUp(order blob.Fence) {
+	limit := time.NewTimer(catchUpLimit)
+	defer limit.Stop()
+
+	for table := g.current.Load(); table != nil && table.version.Less(order); table = g.current.Load() {
+		select {
+		case <-table.replaced:
+		case <-limit.C:
+			return
+		}
+	}
 }
 
 // verdict is the result of an access check.

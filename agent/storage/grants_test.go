@@ -2,6 +2,7 @@ package storage
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"bcm/agent/storage/blob"
@@ -42,5 +43,25 @@ func TestGrants(t *testing.T) {
 	g.Set(Table{Version: blob.Fence{Index: 3}, Grants: mine}, now.Add(3*time.Minute))
 	if decide(now.Add(3*time.Minute)) != allowed {
 		t.Error("the grants of a restored cluster have no effect")
+	}
+}
+
+func TestRequestWaitsBrieflyForItsGrant(t *testing.T) {
+	const lag = 20 * time.Millisecond
+
+	for order, want := range map[uint64]time.Duration{5: 0, 7: lag, 9: catchUpLimit} {
+		synctest.Test(t, func(t *testing.T) {
+			var g Grants
+			begin := time.Now()
+			g.Set(Table{Version: blob.Fence{Index: 5}}, begin)
+
+			update := time.AfterFunc(lag, func() { g.Set(Table{Version: blob.Fence{Index: 7}}, time.Now()) })
+			defer update.Stop()
+
+			g.catchUp(blob.Fence{Index: order})
+			if got := time.Since(begin); got != want {
+				t.Errorf("order %d: got a wait of %s, want %s", order, got, want)
+			}
+		})
 	}
 }

@@ -165,7 +165,13 @@ func (s *Server) authorized(need Rights, next func(http.ResponseWriter, *http.Re
 
 // authorize reports whether the grants allow the request. If not, it writes the response.
 func (s *Server) authorize(w http.ResponseWriter, c blobRequest, need Rights) bool {
-	switch v, why := s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.MaxGrantAge, time.Now()); v {
+	v, why := s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.MaxGrantAge, time.Now())
+	if v == undecided {
+		s.cfg.Grants.catchUp(c.fence)
+		v, why = s.cfg.Grants.decide(c.peer, c.ns, need, c.fence, s.cfg.MaxGrantAge, time.Now())
+	}
+
+	switch v {
 	case allowed:
 		return true
 	case undecided:
