@@ -95,10 +95,12 @@ func (e *Engine) cacheDropper(h *handle, namespace string) func(cause error) {
 // trimCache reduces a closed cache to its maximum size. kopia only does this when it opens a
 // cache, and then underestimates the size of partly cached blobs.
 func trimCache(dir string, limit int64) error {
+	metadataLimit := metadataCacheLimit(dir, limit)
+
 	return errors.Join(
 		trimDir(filepath.Join(dir, "contents"), limit),
-		trimDir(filepath.Join(dir, "metadata"), metadataCacheFactor*limit),
-		trimDir(filepath.Join(dir, "index-blobs"), metadataCacheFactor*limit),
+		trimDir(filepath.Join(dir, "metadata"), metadataLimit),
+		trimDir(filepath.Join(dir, "index-blobs"), metadataLimit),
 	)
 }
 

@@ -240,10 +240,6 @@ func (e *Engine) makeHandleDir(h *handle, r backup.Repo, mode mode) (string, err
 	return dir, os.MkdirAll(dir, 0o700)
 }
 
-// metadataCacheFactor is how many times larger the cache for directories may be than the one for
-// data.
-const metadataCacheFactor = 4
-
 // writeConfig writes the configuration file that kopia reads to open a repository. It is the
 // same as kopia's own function writes, which would open the repository a second time.
 func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64, cache bool) error {
@@ -261,12 +257,15 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 	}
 
 	if mode != modeUncached && cache {
+		dir := cachePath(filepath.Dir(path))
+		metadataBytes := metadataCacheLimit(dir, cacheBytes)
+
 		conf.Caching = &content.CachingOptions{
-			CacheDirectory:              cachePath(filepath.Dir(path)),
+			CacheDirectory:              dir,
 			ContentCacheSizeBytes:       cacheBytes,
 			ContentCacheSizeLimitBytes:  cacheBytes,
-			MetadataCacheSizeBytes:      metadataCacheFactor * cacheBytes,
-			MetadataCacheSizeLimitBytes: metadataCacheFactor * cacheBytes,
+			MetadataCacheSizeBytes:      metadataBytes,
+			MetadataCacheSizeLimitBytes: metadataBytes,
 			MinMetadataSweepAge:         1, // in seconds; it is the only limit for kopia's index cache
 		}
 	}
