@@ -12,6 +12,7 @@ import (
 type job struct {
 	order  fsm.Order
 	role   Role
+	link   *orderLink
 	cancel context.CancelCauseFunc
 	done   chan struct{} // closed once the result is in the journal
 
@@ -62,6 +63,7 @@ func (a *Agent) startAttempt(workCtx, reportCtx context.Context, o fsm.Order, be
 func (a *Agent) register(workCtx context.Context, j *job) context.Context {
 	ctx, cancel := context.WithCancelCause(workCtx)
 	j.cancel, j.done = cancel, make(chan struct{})
+	j.link = newOrderLink(a.cfg.Cluster, a.cfg.Node, j.order)
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -134,11 +136,16 @@ func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 // callRole calls the role and turns a panic into an error, so that one run can't crash the
 // others.
 func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
+	progress := func(p fsm.Progress) {
+		p.Run, p.Attempt = j.order.ID, j.order.Attempt
+		a.progress.update(p)
+	}
+
 	out, err := panics.Catch(func() (fsm.Outcome, error) {
-		return j.role.Do(ctx, j.order, func(p fsm.Progress) {
-			p.Run, p.Attempt = j.order.ID, j.order.Attempt
-			a.progress.update(p)
-		})
+		if linked, ok := j.role.(LinkedRole); ok {
+			return linked.DoLinked(ctx, j.order, progress, j.link)
+		}
+		return j.role.Do(ctx, j.order, progress)
 	})
 
 	if p, ok := errors.AsType[*panics.Error](err); ok {

@@ -83,11 +83,16 @@ func (a *Agent) reconcileOrder(workCtx, reportCtx context.Context, o fsm.Order) 
 	a.mu.Unlock()
 
 	cleaning := a.pendingCleanup(o.Task)
+	if o.Kind == fsm.PartsOrder {
+		cleaning = nil // the cleanup of its own run waits for it
+	}
+
 	switch {
 	case known == nil && o.Fence.Less(highest):
 		a.log.Warn("order refused: its fence is lower than one already seen", "run", o.ID, "attempt",
 			o.Attempt, "fence", o.Fence, "seen", highest)
 	case running != nil && running.order.Attempt == o.Attempt:
+		running.link.update(o)
 		if o.Cancel {
 			running.cancel(ErrCancelled)
 		} else if storageMoved(running.order, o) {

@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/partcmd"
 )
 
 // Cluster connects an agent to the managers. A manager's own agent reads the state in the same
@@ -72,6 +74,10 @@ type reportCommands struct {
 }
 
 func reportCommandsFor(kind fsm.OrderKind) reportCommands {
+	if kind == fsm.PartsOrder {
+		return readerReports
+	}
+
 	if kind == fsm.BackupOrder {
 		return reportCommands{
 			start: func(id string, n int32) fsm.Command { return &catalogcmd.StartBackup{ID: id, Attempt: n} },
@@ -109,4 +115,19 @@ func reportCommandsFor(kind fsm.OrderKind) reportCommands {
 			}
 		},
 	}
+}
+
+// readerReports are the reports of an order for parts. Usually the cluster has ended the order before
+// the node does, and ignores the report of its end.
+var readerReports = reportCommands{
+	start: func(id string, n int32) fsm.Command {
+		return &partcmd.StartReader{ReaderOrder: partcmd.ReaderOrder{ID: id, Attempt: n}}
+	},
+	finish:    func(id string, n int32, o fsm.Outcome) fsm.Command { return endReader(id, n, o.Error) },
+	interrupt: endReader,
+}
+
+func endReader(id string, attempt int32, reason string) fsm.Command {
+	order := partcmd.ReaderOrder{ID: id, Attempt: attempt}
+	return &partcmd.EndReader{ReaderOrder: order, Fault: cmp.Or(reason, "the node has stopped reading")}
 }

@@ -51,7 +51,7 @@ type Role struct {
 	confinement Confinement
 }
 
-var _ agent.Role = (*Role)(nil)
+var _ agent.LinkedRole = (*Role)(nil)
 
 // New returns the role and removes what an earlier process left in the scratch directory.
 func New(cfg Config) *Role {
@@ -79,16 +79,16 @@ func New(cfg Config) *Role {
 // Name returns the name of the role.
 func (r *Role) Name() string { return r.name }
 
-// Do executes an order.
+// Do executes an order on this node alone.
 func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress)) (fsm.Outcome, error) {
-	execute := map[fsm.OrderKind]func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error){
-		fsm.BackupOrder:  r.backup,
-		fsm.RestoreOrder: r.restore,
-		fsm.VerifyOrder:  r.verify,
-		fsm.ForgetOrder:  r.forget,
-		fsm.PruneOrder:   r.prune,
-		fsm.DrillOrder:   r.drill,
-	}[o.Kind]
+	return r.DoLinked(ctx, o, progress, nil)
+}
+
+// DoLinked executes an order, together with other nodes if the order allows that.
+func (r *Role) DoLinked(
+	ctx context.Context, o fsm.Order, progress func(fsm.Progress), link agent.Link,
+) (fsm.Outcome, error) {
+	execute := r.executor(o.Kind, link)
 	if execute == nil {
 		return fsm.Outcome{}, fmt.Errorf("%w: %q", errUnknownKind, o.Kind)
 	}
@@ -106,8 +106,26 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	return out, WithNodeName(err, r.node)
 }
 
+// executor executes one kind of order.
+type executor func(context.Context, Repo, fsm.Order, Events) (fsm.Outcome, error)
+
+// executor returns the executor for a kind of order, nil if there is none.
+func (r *Role) executor(kind fsm.OrderKind, link agent.Link) executor {
+	linked := linkedRole{r, link}
+
+	return map[fsm.OrderKind]executor{
+		fsm.BackupOrder:  linked.backup,
+		fsm.RestoreOrder: linked.restore,
+		fsm.VerifyOrder:  linked.verify,
+		fsm.PartsOrder:   linked.readParts,
+		fsm.ForgetOrder:  r.forget,
+		fsm.PruneOrder:   r.prune,
+		fsm.DrillOrder:   r.drill,
+	}[kind]
+}
+
 // backup runs the task's hooks and makes a backup between them.
-func (r *Role) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	h := hooksOf(o)
 	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
 	if failure := h.after(ctx, &out, err); failure != nil {
@@ -125,7 +143,7 @@ const runtimeGrace = 10 * time.Second
 
 // prepareAndStore runs the command before the backup, and then the backup. A panic becomes an
 // error, so that the command after the backup still runs.
-func (r *Role) prepareAndStore(
+func (r linkedRole) prepareAndStore(
 	ctx context.Context, repo Repo, h *hooks, ev Events,
 ) (out fsm.Outcome, all []Warning, err error) {
 	defer panics.Recover(func(caught error) { err = caught })
@@ -149,23 +167,12 @@ func (r *Role) prepareAndStore(
 }
 
 // store makes a backup. It creates the repository if there is none yet.
-func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
+func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
 	if o.Source == nil {
 		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errIncompleteOrder)
 	}
 
-	opt := BackupOptions{
-		Client:         o.Client,
-		Task:           o.Task,
-		Run:            o.ID,
-		Attempt:        o.Attempt,
-		Fence:          o.Fence,
-		Full:           o.Level == fsm.Full,
-		RecheckPercent: r.recheckPercent,
-		Commands:       runnerOf(o),
-		Warn:           r.warningLogger(o),
-	}
-
+	opt := r.backupOptions(o)
 	if o.Conduct != nil {
 		var err error
 		if opt.Throttle, err = NewThrottle(o.Conduct.Bandwidth); err != nil {
@@ -173,6 +180,10 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 		}
 	}
 
+	division, endParts := r.divide(ctx, o)
+	defer endParts()
+
+	opt.Division = division
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Info("creating the repository", "namespace", repo.Namespace, "run", o.ID)
@@ -202,26 +213,16 @@ func (r *Role) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fs
 }
 
 // restore restores the files that the order names.
-func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	if o.Restore == nil || o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to restore", errIncompleteOrder)
 	}
 
-	target := Target{
-		Dir:          o.Restore.Target,
-		ToOrigin:     o.Restore.Origin,
-		Only:         o.Restore.Only,
-		Overwrite:    o.Restore.Overwrite,
-		Stamp:        o.Restore.At.Time().UTC().Format("20060102T150405Z"),
-		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
-		Exact:        o.Restore.Exact,
-		DryRun:       o.Restore.DryRun,
-		Warn:         r.warningLogger(o),
-	}
-	if o.Restore.Confined {
-		target.Confinement = &r.confinement
-	}
+	division, endParts := r.divide(ctx, o)
+	defer endParts()
 
+	target := r.target(o)
+	target.Division = division
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	out := fsm.Outcome{
 		Stats: fsm.Stats{
@@ -239,12 +240,12 @@ func (r *Role) restore(ctx context.Context, repo Repo, o fsm.Order, ev Events) (
 }
 
 // verify verifies one snapshot, or all if the order names none.
-func (r *Role) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	opt := VerifyOptions{Percent: float64(o.Percent), Warn: r.warningLogger(o)}
-	if o.Snapshot != "" {
-		opt.Snapshots = []SnapshotID{SnapshotID(o.Snapshot)}
-	}
+func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	division, endParts := r.divide(ctx, o)
+	defer endParts()
 
+	opt := r.verifyOptions(o)
+	opt.Division = division
 	opt.Expected = expectedSnapshots(o)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
 	if errors.Is(err, ErrNoRepository) {

@@ -1,0 +1,252 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"bcm/agent"
+	"bcm/agent/parts"
+	"bcm/fsm"
+	"bcm/fsm/division"
+)
+
+// linkedRole is the role during an attempt that other nodes may share.
+type linkedRole struct {
+	*Role
+	link agent.Link // nil if the node works alone
+}
+
+// divide returns the division for the engine, nil if the order allows none. Call end as soon as the
+// engine has returned; it stops the parts that still run.
+func (r linkedRole) divide(ctx context.Context, o fsm.Order) (d *Division, end func()) {
+	if o.Division == nil || r.link == nil {
+		return nil, func() {}
+	}
+
+	c := parts.NewCoordinator(ctx, r.link, o, r.log.With("run", o.ID, "attempt", o.Attempt))
+	d = &Division{
+		Readers: o.Division.Readers,
+		Auto:    o.Division.Auto,
+		Parts:   clusterParts{c},
+		Explain: c.Explain,
+	}
+
+	return d, func() { c.Close(ctx) }
+}
+
+// clusterParts implements [Parts] with the readers of the cluster.
+type clusterParts struct{ coordinator *parts.Coordinator }
+
+func (c clusterParts) Add(ctx context.Context, added ...Part) error {
+	work := make([]division.Work, len(added))
+	for i, p := range added {
+		work[i] = division.Work(p)
+	}
+
+	return c.coordinator.Add(ctx, work)
+}
+
+func (c clusterParts) Stop(ctx context.Context, number int) error {
+	return c.coordinator.Stop(ctx, number)
+}
+
+func (c clusterParts) Next(ctx context.Context) (PartResult, error) {
+	ended, err := c.coordinator.Next(ctx)
+	amount := ended.Result.Amount
+
+	return PartResult{
+		Number:   ended.Number,
+		Node:     ended.Node,
+		Failure:  ended.Result.Failure,
+		Files:    amount.Files,
+		Bytes:    amount.Bytes,
+		NewFiles: amount.NewFiles,
+		NewBytes: amount.NewBytes,
+		Data:     ended.Result.Data,
+	}, err
+}
+
+// readParts works on the parts of another run, or of one of this node, until the order ends.
+func (r linkedRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	if o.Reading == nil || r.link == nil {
+		return fsm.Outcome{}, fmt.Errorf("%w: no run to work on", errIncompleteOrder)
+	}
+
+	// The engine and the log know the whole run. Only the storage sees the reader's own fence.
+	whole := o
+	whole.ID = o.Reading.Run
+	whole.Kind = fsm.OrderKind(o.Reading.Kind)
+	whole.Attempt = o.Reading.Attempt
+	whole.Fence = o.Reading.Fence
+
+	worker := &partWorker{
+		role:     r.Role,
+		repo:     repo,
+		order:    whole,
+		progress: ev,
+	}
+
+	return fsm.Outcome{}, parts.Read(ctx, r.link, worker.work, r.log.With("run", whole.ID, "attempt", whole.Attempt))
+}
+
+// partWorker passes the parts of a reader to the engine, one after the other.
+type partWorker struct {
+	role     *Role
+	repo     Repo
+	order    fsm.Order // of the whole run
+	progress Events
+
+	done division.Amount // of the earlier parts
+
+	// Parts share the throttle, since a new one would allow a burst at the start of each part.
+	throttle *Throttle
+	shares   int // for which the throttle was made
+}
+
+// work implements [parts.Worker]. It reports progress as the sum of all parts so far.
+func (w *partWorker) work(ctx context.Context, part division.Work, shares int) division.Result {
+	out, err := w.callEngine(ctx, Part(part), max(shares, 1), func(e Event) {
+		e.Files += w.done.Files
+		e.Bytes += w.done.Bytes
+		e.Uploaded += w.done.NewBytes
+		e.TotalFiles, e.TotalBytes = 0, 0
+
+		w.progress(e)
+	})
+
+	result := division.Result{
+		End:     endOf(ctx, out, err),
+		Failure: out.Failure,
+		Data:    out.Data,
+		Amount: division.Amount{
+			Files:    out.Files,
+			Bytes:    out.Bytes,
+			NewFiles: out.NewFiles,
+			NewBytes: out.NewBytes,
+		},
+	}
+	if err != nil {
+		result.Failure = cmp.Or(out.Failure, WithNodeName(err, w.role.node).Error())
+	}
+
+	if result.End.IsDone() {
+		w.done.Add(result.Amount)
+	}
+
+	return result
+}
+
+func (w *partWorker) callEngine(ctx context.Context, p Part, shares int, ev Events) (PartResult, error) {
+	o, engine := w.order, w.role.engine
+	switch {
+	case o.Kind == fsm.BackupOrder && o.Source != nil && o.Conduct != nil:
+		opt := w.role.backupOptions(o)
+		if err := w.shareLimits(&opt, shares); err != nil {
+			return PartResult{}, err
+		}
+
+		return engine.BackupPart(ctx, w.repo, *o.Source, p, opt, ev)
+	case o.Kind == fsm.RestoreOrder && o.Restore != nil:
+		return engine.RestorePart(ctx, w.repo, SnapshotID(o.Snapshot), o.Restore.Path, w.role.target(o), p, ev)
+	case o.Kind == fsm.VerifyOrder:
+		return engine.VerifyPart(ctx, w.repo, w.role.verifyOptions(o), p, ev)
+	}
+
+	return PartResult{}, fmt.Errorf("%w: parts of a %s", errUnknownKind, o.Kind)
+}
+
+// shareLimits gives a part its share of the limits of the source.
+func (w *partWorker) shareLimits(opt *BackupOptions, shares int) error {
+	if shares != w.shares {
+		limits := slices.Clone(w.order.Conduct.Bandwidth)
+		for i := range limits {
+			limits[i].Rate = max(limits[i].Rate/int64(shares), 1)
+		}
+
+		throttle, err := NewThrottle(limits)
+		if err != nil {
+			return err
+		}
+
+		w.throttle, w.shares = throttle, shares
+	}
+
+	opt.Throttle = w.throttle
+	if opt.MaxReads > 0 {
+		opt.MaxReads = max(opt.MaxReads/shares, 1)
+	}
+
+	return nil
+}
+
+// hopelessErrors are the errors of a part that another node would get as well.
+var hopelessErrors = []error{ErrCorrupt, ErrNotFound, ErrFenced, ErrQuota, ErrWrongKey}
+
+// endOf classifies what the engine has returned for a part.
+func endOf(ctx context.Context, out PartResult, err error) division.End {
+	switch {
+	case err == nil && out.Failure == "":
+		return division.Complete
+	case errors.Is(err, ErrOtherFiles):
+		return division.OtherFiles
+	case ctx.Err() != nil:
+		return division.Stopped
+	case err == nil, slices.ContainsFunc(hopelessErrors, func(target error) bool { return errors.Is(err, target) }):
+		return division.Hopeless
+	}
+
+	return division.Failed
+}
+
+// backupOptions returns the options that a backup and its parts have in common.
+func (r *Role) backupOptions(o fsm.Order) BackupOptions {
+	opt := BackupOptions{
+		Client:         o.Client,
+		Task:           o.Task,
+		Run:            o.ID,
+		Attempt:        o.Attempt,
+		Fence:          o.Fence,
+		Full:           o.Level == fsm.Full,
+		RecheckPercent: r.recheckPercent,
+		Commands:       runnerOf(o),
+		Warn:           r.warningLogger(o),
+	}
+	if o.Conduct != nil {
+		opt.MaxReads = o.Conduct.MaxReads
+	}
+
+	return opt
+}
+
+// target returns the target of a restore and of its parts.
+func (r *Role) target(o fsm.Order) Target {
+	target := Target{
+		Dir:          o.Restore.Target,
+		ToOrigin:     o.Restore.Origin,
+		Only:         o.Restore.Only,
+		Overwrite:    o.Restore.Overwrite,
+		Stamp:        o.Restore.At.Time().UTC().Format("20060102T150405Z"),
+		OwnersByName: o.Restore.Owners == fsm.OwnersByName,
+		Exact:        o.Restore.Exact,
+		DryRun:       o.Restore.DryRun,
+		Warn:         r.warningLogger(o),
+	}
+	if o.Restore.Confined {
+		target.Confinement = &r.confinement
+	}
+
+	return target
+}
+
+// verifyOptions returns the options that a verification and its parts have in common.
+func (r *Role) verifyOptions(o fsm.Order) VerifyOptions {
+	opt := VerifyOptions{Percent: float64(o.Percent), Warn: r.warningLogger(o)}
+	if o.Snapshot != "" {
+		opt.Snapshots = []SnapshotID{SnapshotID(o.Snapshot)}
+	}
+
+	return opt
+}

@@ -1,0 +1,85 @@
+package agent
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"bcm/backoff"
+	"bcm/fsm"
+)
+
+// LinkedRole is a role whose attempts exchange messages with the managers while they run.
+type LinkedRole interface {
+	Role
+	// DoLinked is like Do, and is called instead of it. The link is valid until it returns.
+	DoLinked(ctx context.Context, o fsm.Order, progress func(fsm.Progress), link Link) (fsm.Outcome, error)
+}
+
+// Link connects a running attempt to the managers. It is safe for concurrent use.
+type Link interface {
+	// Order returns the newest version of the attempt's order, and a channel that is closed when
+	// there may be a newer one.
+	Order() (fsm.Order, <-chan struct{})
+	// Report submits a command, and repeats it until a manager answers or ctx ends. The command may
+	// therefore be applied more than once.
+	Report(ctx context.Context, cmd fsm.Command) error
+}
+
+// Pauses between the tries of a linked report. They are short because other nodes wait for it.
+const (
+	minLinkPause = 50 * time.Millisecond
+	maxLinkPause = time.Second
+)
+
+// orderLink implements [Link].
+type orderLink struct {
+	cluster Cluster
+	node    string
+
+	mu      sync.Mutex
+	order   fsm.Order
+	changed chan struct{}
+}
+
+func newOrderLink(cluster Cluster, node string, o fsm.Order) *orderLink {
+	return &orderLink{
+		cluster: cluster,
+		node:    node,
+		order:   o,
+		changed: make(chan struct{}),
+	}
+}
+
+// update passes a newer version of the order to the attempt.
+func (l *orderLink) update(o fsm.Order) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	l.order = o
+	close(l.changed)
+	l.changed = make(chan struct{})
+}
+
+func (l *orderLink) Order() (fsm.Order, <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	return l.order, l.changed
+}
+
+func (l *orderLink) Report(ctx context.Context, cmd fsm.Command) error {
+	pauses := backoff.New(minLinkPause, maxLinkPause)
+	for {
+		callCtx, cancel := context.WithTimeout(ctx, reportTimeout)
+		err := l.cluster.Report(callCtx, l.node, cmd)
+		cancel()
+
+		if err == nil || IsFinalCode(fsm.CodeOf(err)) {
+			return err
+		}
+		if err := backoff.Sleep(ctx, jitter(pauses.Next())); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package parts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent"
+	"bcm/agent/panics"
+	"bcm/fsm/command/partcmd"
+	"bcm/fsm/division"
+)
+
+// Worker does the work of one part. shares is the number by which it must divide the limits of the
+// source. It returns soon after ctx ends, with [division.Stopped] unless the part is complete.
+type Worker func(ctx context.Context, part division.Work, shares int) division.Result
+
+// tryID identifies a part that a reader was given. It may get the same part again after it has
+// returned it.
+type tryID struct {
+	number int
+	try    int32
+}
+
+// reader works on the parts of one order.
+type reader struct {
+	order  partcmd.ReaderOrder
+	work   Worker
+	outbox *outbox
+	log    hclog.Logger
+
+	current tryID              // zero while the reader is idle
+	stop    context.CancelFunc // of the current part
+	results chan division.Result
+
+	reported map[tryID]bool
+	// failed is the last part if it has failed. While it is in the order, the managers have not
+	// decided whether the reader may go on.
+	failed tryID
+}
+
+// Read works on the parts in the order of a link, one at a time, until ctx ends. It begins the next
+// part while the result of the last one is still on its way. It returns nil if the cluster has
+// withdrawn the order of an idle reader, which is the usual end.
+func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) error {
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+
+	o, changed := link.Order()
+	r := &reader{
+		order:    partcmd.ReaderOrder{ID: o.ID, Attempt: o.Attempt},
+		work:     work,
+		outbox:   newOutbox(ctx, link, abort),
+		log:      log,
+		results:  make(chan division.Result, 1),
+		reported: make(map[tryID]bool),
+	}
+
+	defer r.outbox.close()
+
+	for ; ctx.Err() == nil; o, changed = link.Order() {
+		if o.Reading != nil {
+			r.follow(ctx, o.Reading)
+		}
+
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		case result := <-r.results:
+			r.finish(ctx, result)
+		}
+	}
+
+	cause := context.Cause(ctx)
+	if r.current != (tryID{}) {
+		r.finish(ctx, <-r.results)
+	} else if errors.Is(cause, agent.ErrWithdrawn) {
+		return nil
+	}
+
+	return cause
+}
+
+// follow starts, stops and returns parts as the order says.
+func (r *reader) follow(ctx context.Context, reading *division.Reading) {
+	mayStart := r.current == tryID{}
+	for _, p := range reading.Parts {
+		switch id := (tryID{p.Number, p.Try}); {
+		case id == r.current:
+			if p.Stop {
+				r.stop()
+			}
+		case id == r.failed:
+			mayStart = false
+		case r.reported[id]:
+		case p.Stop || p.Recalled:
+			r.report(id, division.Result{End: division.Returned})
+		case mayStart:
+			mayStart = false
+			r.start(ctx, p, reading.Shares)
+		}
+	}
+}
+
+func (r *reader) start(ctx context.Context, p division.HeldPart, shares int) {
+	ctx, r.stop = context.WithCancel(ctx)
+	r.current = tryID{p.Number, p.Try}
+	r.log.Debug("part started", "part", p.Number, "name", p.Name)
+
+	go func() {
+		begin := time.Now()
+		result, err := panics.Catch(func() (division.Result, error) { return r.work(ctx, p.Work, shares), nil })
+
+		if caught, ok := errors.AsType[*panics.Error](err); ok {
+			r.log.Error("part panicked", "part", p.Number, "panic", caught.Value, "stack", caught.Stack)
+			result = division.Result{End: division.Failed, Failure: err.Error()}
+		}
+
+		if len(result.Data) > division.MaxData {
+			failure := fmt.Sprintf("its result is larger than %d bytes", division.MaxData)
+			result = division.Result{End: division.Hopeless, Failure: failure}
+		}
+
+		result.Took = time.Since(begin)
+		r.results <- result
+	}()
+}
+
+// finish reports the result of the current part. If the end of the order has interrupted the part,
+// the cluster gives it to another reader instead.
+func (r *reader) finish(ctx context.Context, result division.Result) {
+	id := r.current
+	r.current = tryID{}
+	r.stop()
+
+	if ctx.Err() != nil && result.End != division.Complete {
+		return
+	}
+
+	if result.End.IsDone() {
+		r.log.Debug("part ended", "part", id.number, "end", result.End, "took", result.Took)
+	} else {
+		r.log.Warn("part failed", "part", id.number, "error", result.Failure)
+		r.failed = id
+	}
+
+	r.report(id, result)
+}
+
+func (r *reader) report(id tryID, result division.Result) {
+	r.reported[id] = true
+	r.outbox.send(&partcmd.FinishPart{
+		ReaderOrder: r.order,
+		Number:      id.number,
+		Try:         id.try,
+		Result:      result,
+	})
+}
