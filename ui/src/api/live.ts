@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from 'react'
 import { publicPath } from './base'
 import { localise } from './prose'
-import type { Progress } from './types'
+import type { DivisionSummary, Progress } from './types'
 
 /** Topics of the event stream, with the right that each one requires. */
 const topicRights = {
@@ -40,7 +40,7 @@ export interface StreamObject {
 export type Change =
   | { kind: 'changed'; topic: Topic; id: string; object: StreamObject }
   | { kind: 'removed'; topic: Topic; id: string }
-  | { kind: 'progress'; topic: Topic; id: string; progress: Progress }
+  | { kind: 'progress'; topic: Topic; id: string; progress: Progress; division?: DivisionSummary }
 
 /** State of the connection to the event stream. */
 export interface LiveState {
@@ -140,7 +140,7 @@ export class Live {
       on<StreamObject>(topic, (object) => this.take({ kind: 'changed', topic, id: object.id, object }))
     }
     on<{ topic: Topic; id: string }>('removed', (event) => this.take({ kind: 'removed', ...event }))
-    on<{ topic: Topic; id: string; progress: Progress }>('progress', (event) =>
+    on<{ topic: Topic; id: string; progress: Progress; division?: DivisionSummary }>('progress', (event) =>
       this.take({ kind: 'progress', ...event }),
     )
     on('ready', () => {})

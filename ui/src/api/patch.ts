@@ -64,7 +64,7 @@ export function patch<T extends StreamObject>(pages: Pages<T>, batch: Change[], 
 
 /** Applies one change to an object. Changes older than the object are ignored. */
 export function merge<T extends StreamObject>(row: T, change: Change): T {
-  if (change.kind === 'progress') return { ...row, progress: change.progress }
+  if (change.kind === 'progress') return { ...row, progress: change.progress, division: change.division }
   if (change.kind === 'removed') return row
   const after = change.object as T
   if (logIndexOf(after) < logIndexOf(row)) return row

@@ -13,6 +13,7 @@ import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
 import { AllWarnings } from './AllWarnings'
 import { changesOf, changeVerb, describePaths, destinationText, kindText, outcome, useCancelJob } from './jobs'
+import { partsText } from './readers'
 import { fraction, isActive, progressText, runDuration, waitText } from './run'
 import './job.css'
 
@@ -58,6 +59,7 @@ export function JobState({ job }: { job: Job }) {
         <span className="cell-muted">
           {progressText(job.progress) ||
             (job.status === 'running' ? 'Starting' : (waitText(job) ?? 'Waiting for a node'))}
+          {job.division && ` (${partsText(job.division)})`}
         </span>
         <Action
           onClick={stop}

@@ -14,6 +14,7 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Missing } from '../../components/page/Missing'
 import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
+import { partsText } from '../../components/runs/readers'
 import {
   fraction,
   isActive,
@@ -35,6 +36,7 @@ import { CancelDialog, DeleteDialog } from './dialogs'
 import { useBackup } from './hooks'
 import { LogCard } from './LogCard'
 import { keptText, ProtectActions } from './Protection'
+import { ReadersCard } from './ReadersCard'
 import { RestoreDialog } from './RestoreDialog'
 import './backups.css'
 
@@ -76,6 +78,7 @@ function BackupDetails({ backup }: { backup: Backup }) {
           </div>
           {isActive(backup.status) ? <Running backup={backup} /> : <Ended backup={backup} />}
         </section>
+        {!remote && <ReadersCard key={backup.id} backup={backup} />}
         <section className="card card-pad">
           <div className="card-head">
             <h2>Details</h2>
@@ -193,9 +196,14 @@ function Running({ backup }: { backup: Backup }) {
         <Figure name="Elapsed" value={runDuration(backup, now)} />
         <Figure name="Remaining" value={left ? duration(left) : '–'} />
       </dl>
-      <p className="cell-muted">{progress?.phase ? `Phase: ${progress.phase}` : 'Starting'}</p>
+      <p className="cell-muted">{phaseText(backup)}</p>
     </div>
   )
+}
+
+function phaseText({ progress, division }: Backup): string {
+  if (!progress?.phase) return 'Starting'
+  return division && progress.phase === 'parts' ? partsText(division) : `Phase: ${progress.phase}`
 }
 
 const waitingTexts: Record<string, string> = {

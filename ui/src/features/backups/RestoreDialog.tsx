@@ -11,6 +11,8 @@ import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { JobBadge, JobState } from '../../components/runs/JobView'
 import { changeText, useJob } from '../../components/runs/jobs'
+import { ReadersInput } from '../../components/runs/ReadersInput'
+import { readersProblem } from '../../components/runs/readers'
 import { isActive } from '../../components/runs/run'
 import { plural } from '../../text/format'
 import { useBackup } from './hooks'
@@ -190,6 +192,12 @@ function Form({ backup, paths, onClose, onStarted }: FormProps) {
         checked={options.byName}
         onChange={(e) => set({ byName: e.currentTarget.checked })}
       />
+      <ReadersInput
+        description="Backup managers that write the files together. Each needs the folder mounted at the same path."
+        value={options.readers}
+        onChange={(readers) => set({ readers })}
+        error={readersProblem(options.readers) ?? problem?.fields.readers}
+      />
       {problem && <ErrorPanel problem={problem} />}
       <div className="dialog-buttons">
         <Button
@@ -220,8 +228,8 @@ interface RestoreProgressProps extends Pick<FormProps, 'onStarted' | 'onClose'> 
 }
 
 /** Starts the exact restore that a dry run has previewed, on the same node. */
-function confirmExact({ id, backup, path, paths, node, origin, target, owners }: Job) {
-  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, exact: true }
+function confirmExact({ id, backup, path, paths, node, origin, target, owners, readers }: Job) {
+  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, readers, exact: true }
   const headers = { 'Bcm-Request-Id': `${id}-do` }
   return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
 }

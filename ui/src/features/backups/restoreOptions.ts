@@ -1,3 +1,5 @@
+import { readersBody, readersProblem } from '../../components/runs/readers'
+
 /** The form fields of a restore. */
 export interface RestoreOptions {
   origin: boolean
@@ -7,9 +9,18 @@ export interface RestoreOptions {
   overwrite: string
   /** Match file owners by name instead of numeric id. */
   byName: boolean
+  /** A number or "auto"; "" for one reader. */
+  readers: string
 }
 
-export const defaultOptions: RestoreOptions = { origin: false, node: '', target: '', overwrite: 'never', byName: false }
+export const defaultOptions: RestoreOptions = {
+  origin: false,
+  node: '',
+  target: '',
+  overwrite: 'never',
+  byName: false,
+  readers: '',
+}
 
 export const overwriteRules = [
   { value: 'never', label: 'Keep', note: 'Only missing files are restored.' },
@@ -21,6 +32,7 @@ export const overwriteRules = [
 
 /** Whether the form is complete. */
 export function isComplete(options: RestoreOptions): boolean {
+  if (readersProblem(options.readers)) return false
   return options.origin || (options.node !== '' && options.target.startsWith('/'))
 }
 
@@ -31,5 +43,6 @@ export function restoreBody(paths: string[], options: RestoreOptions, dry: boole
     ? { origin: true, ...(options.node && { node: options.node }) }
     : { node: options.node, target: options.target }
   const how = options.overwrite === 'exact' ? { exact: true } : { overwrite: options.overwrite }
-  return { ...what, ...where, ...how, ...(options.byName && { owners: 'name' }), ...(dry && { dry_run: true }) }
+  const owners = options.byName && { owners: 'name' }
+  return { ...what, ...where, ...how, ...owners, ...readersBody(options.readers), ...(dry && { dry_run: true }) }
 }

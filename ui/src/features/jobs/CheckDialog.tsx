@@ -10,6 +10,8 @@ import { useNodeNames, useTaskNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { useSend } from '../../components/form/useSend'
 import { useNow } from '../../components/hooks'
+import { ReadersInput } from '../../components/runs/ReadersInput'
+import { readersBody, readersProblem } from '../../components/runs/readers'
 import { bytes, relativeTime } from '../../text/format'
 
 interface Props {
@@ -48,16 +50,17 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
   const tasks = useTaskNames()
   const nodes = useNodeNames()
   const now = useNow()
-  const form = useDraft(`${kind}/new`, { task: '', node: '', size: '' })
-  const { task, node, size } = form.values
+  const form = useDraft(`${kind}/new`, { task: '', node: '', size: '', readers: '' })
+  const { task, node, size, readers } = form.values
   const newest = useNewest(task)
   const backup = newest?.[0]
   const { busy, problem, send } = useSend()
   const drill = kind === 'drills'
+  const badReaders = readersProblem(readers)
 
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (!backup) return
+    if (!backup || badReaders) return
     void send(async (requestKey) => {
       const rest = { params: { path: { backup: backup.id } }, headers: { 'Bcm-Request-Id': requestKey } }
       const where = node === '' ? {} : { node }
@@ -65,7 +68,10 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
       const job = drill
         ? await unwrap(api.POST('/v1/backups/{backup}/drill', { ...rest, body: { ...where, ...(n && { files: n }) } }))
         : await unwrap(
-            api.POST('/v1/backups/{backup}/verify', { ...rest, body: { ...where, ...(n && { percent: n }) } }),
+            api.POST('/v1/backups/{backup}/verify', {
+              ...rest,
+              body: { ...where, ...(n && { percent: n }), ...readersBody(readers) },
+            }),
           )
       await queries.invalidateQueries({ queryKey: keys.all(kind) })
       form.forget()
@@ -111,12 +117,20 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         onChange={(e) => form.set({ size: e.currentTarget.value.replace(/\D/g, '') })}
         error={problem?.fields[drill ? 'files' : 'percent']}
       />
+      {!drill && (
+        <ReadersInput
+          description="Backup managers that read the data together."
+          value={readers}
+          onChange={(text) => form.set({ readers: text })}
+          error={badReaders ?? problem?.fields.readers}
+        />
+      )}
       <FormFoot
         submitLabel={drill ? 'Run drill' : 'Verify'}
         busy={busy}
-        disabled={!backup}
+        disabled={!backup || badReaders !== undefined}
         problem={problem}
-        fields={['node', 'files', 'percent']}
+        fields={['node', 'files', 'percent', 'readers']}
         draft={form}
         onCancel={onClose}
       />

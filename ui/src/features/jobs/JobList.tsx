@@ -16,6 +16,7 @@ import { isActive } from '../../components/runs/run'
 import { lookOf, runStates } from '../../components/status/states'
 import { plural } from '../../text/format'
 import { JobCard } from './columns'
+import { JobReaders } from './JobReaders'
 import { jobSearch, statuses } from './search'
 
 type Noun = 'restores' | 'verifications' | 'drills'
@@ -147,6 +148,7 @@ function JobDrawer({ noun, id, onClose }: { noun: Noun; id: string; onClose: () 
         <div className="drawer">
           <JobState job={job} />
           <JobFacts job={job} />
+          {job.readers !== undefined && <JobReaders key={job.id} job={job} />}
         </div>
       )}
     </DetailsDrawer>

@@ -11,10 +11,11 @@ import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { newObject } from '../../components/page/search'
 import { NextRuns } from '../../components/runs/NextRuns'
+import { readersText } from '../../components/runs/readers'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
-import { bytes, zoneName } from '../../text/format'
+import { bytes, count, zoneName } from '../../text/format'
 import { LastResult, NextRun, SwitchBadge } from './columns'
 import { sourceText } from './draft'
 import { useRun, useSetEnabled } from './hooks'
@@ -176,6 +177,8 @@ function facts(task: Task): [string, ReactNode][] {
         .join(', '),
     ])
   }
+  if (task.readers !== 1) rows.push(['Readers', readersText(task.readers)])
+  if (task.max_reads > 0) rows.push(['Reads at once', `at most ${count(task.max_reads)}`])
   if (task.pre.length > 0) rows.push(['Pre-backup command', <code key="pre">{task.pre.join(' ')}</code>])
   if (task.post.length > 0) rows.push(['Post-backup command', <code key="post">{task.post.join(' ')}</code>])
   rows.push(['Task ID', <Code key="id">{task.id}</Code>])

@@ -2,6 +2,7 @@ import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/cor
 import { type ReactNode, useState } from 'react'
 import { useNodeNames, useScheduleNames } from '../../components/form/names'
 import { NextRuns, PreviewRuns } from '../../components/runs/NextRuns'
+import { ReadersInput } from '../../components/runs/ReadersInput'
 import { capitalise } from '../../text/format'
 import { hasTimedLimits, nightly } from './draft'
 import { KeptList } from './RetentionPreview'
@@ -148,10 +149,34 @@ export const advancedFields = [
   'max_age',
   'rate',
   'bandwidth',
+  'readers',
+  'max_reads',
   'pre',
   'post',
   'command_user',
 ]
+
+function ReadingFields({ draft, set, errors }: SectionProps) {
+  return (
+    <>
+      <ReadersInput
+        description="Backup managers that read a large share together. Each needs it mounted at the same path."
+        value={draft.readers}
+        onChange={(readers) => set({ readers })}
+        error={errors.readers}
+      />
+      <TextInput
+        label="Reads at once"
+        description="Most operations at once on the source, for all readers together. Protects a busy file server."
+        placeholder="Automatic"
+        inputMode="numeric"
+        value={draft.max_reads}
+        onChange={(e) => set({ max_reads: e.currentTarget.value.replace(/\D/g, '') })}
+        error={errors.max_reads}
+      />
+    </>
+  )
+}
 
 function AdvancedSection({ draft, set, errors, task }: SectionProps) {
   const nodes = useNodeNames()
@@ -187,6 +212,7 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
           searchable
           hidePickedOptions
         />
+        {draft.kind === 'paths' && <ReadingFields draft={draft} set={set} errors={errors} />}
         <div className="form-row">
           {entry('priority', 'Priority', '-100 to 100', errors.priority)}
           {entry('attempts', 'Attempts', '1', errors.retry)}

@@ -1,4 +1,5 @@
 import type { ScheduleInput, Task, TaskInput } from '../../api/types'
+import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
 import { apiDuration, shortDuration } from '../../text/durations'
 import { limitOf, limitProblem, limitText, mebibyte, zone } from '../../text/format'
 import { changedFields, lines } from '../../text/lines'
@@ -33,6 +34,10 @@ export interface Draft {
   max_age: string
   /** MiB per second; "" for no limit. */
   rate: string
+  /** A number or "auto"; "" for one reader. */
+  readers: string
+  /** "" for automatic. */
+  max_reads: string
   pre: string
   post: string
   command_user: string
@@ -65,6 +70,8 @@ export const emptyDraft: Draft = {
   max_runtime: '',
   max_age: '',
   rate: '',
+  readers: '',
+  max_reads: '',
   pre: '',
   post: '',
   command_user: '',
@@ -97,6 +104,8 @@ export function draftOf(task: Task): Draft {
     max_runtime: shortDuration(task.max_runtime),
     max_age: shortDuration(task.max_age),
     rate: limitText(constantRate, mebibyte),
+    readers: readersDraft(task.readers),
+    max_reads: task.max_reads ? String(task.max_reads) : '',
     pre: task.pre.join('\n'),
     post: task.post.join('\n'),
     command_user: task.command_user ?? '',
@@ -145,6 +154,8 @@ export function inputOf(draft: Draft): TaskInput {
     max_runtime: apiDuration(draft.max_runtime),
     max_age: apiDuration(draft.max_age),
     bandwidth: rate > 0 ? [{ rate }] : [],
+    readers: draft.kind === 'paths' ? readersOf(draft.readers) : 1, // a command has one output
+    max_reads: Number(draft.max_reads) || 0,
     pre: lines(draft.pre),
     post: lines(draft.post),
     command_user: draft.command_user.trim(),
@@ -183,6 +194,9 @@ export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>
     const origins = lines(draft.as)
     if (origins.some((path) => !path.startsWith('/'))) found.as = 'Paths must begin with /'
     else if (origins.length > 0 && origins.length !== paths.length) found.as = 'Enter one line for each path'
+
+    const badReaders = readersProblem(draft.readers)
+    if (badReaders) found.readers = badReaders
   } else if (lines(draft.command).length === 0) {
     found.command = 'Enter a command'
   }

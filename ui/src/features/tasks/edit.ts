@@ -32,6 +32,7 @@ export const fieldTexts: FieldTexts = {
   max_runtime: { label: 'Maximum runtime' },
   max_age: { label: 'Maximum backup age' },
   rate: { label: 'Bandwidth (MiB/s)' },
+  max_reads: { label: 'Reads at once' },
   pre: { label: 'Pre-backup command' },
   post: { label: 'Post-backup command' },
   command_user: { label: 'Run commands as' },
