@@ -14,6 +14,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage"
+	"bcm/fsm"
 )
 
 const testRangeBytes = 256 << 10
@@ -57,6 +58,11 @@ func TestHugeFileInRanges(t *testing.T) {
 
 	restored := d.withoutCache().restore(first.ID)
 	assertSameTree(t, dir, restored)
+
+	to := backup.Target{Dir: restored, Overwrite: fsm.Always}
+	if got := d.restoreTo(first.ID, "/", to); got.Unchanged != 1 {
+		t.Errorf("got %+v from a second restore, want the file recognised as equal", got)
+	}
 
 	steps := []struct {
 		name          string

@@ -85,13 +85,12 @@ func Plan(ctx context.Context, cfg Config) *Coordinator {
 
 	c := &Coordinator{Config: cfg, files: map[string]*hugeFile{}}
 	reason, divided := c.plan(ctx)
-	if cfg.Division.Explain != nil && ctx.Err() == nil {
-		cfg.Division.Explain(reason)
-	}
 	if !divided {
+		cfg.Division.Explain("The backup is not divided, because " + reason + ".")
 		return nil
 	}
 
+	cfg.Division.Explain("The backup is divided, because " + reason + ".")
 	return c
 }
 

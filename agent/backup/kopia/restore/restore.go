@@ -20,7 +20,6 @@ import (
 	"bcm/agent/backup/kopia/tree"
 
 	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/object"
 )
 
 // Request says what to restore, and where to.
@@ -89,7 +88,7 @@ type restorer struct {
 	meter      *backup.Meter
 	queue      chan job // files and links
 	fileReader *filedata.Reader
-	objectIDOf func(io.Reader) (object.ID, error)
+	objectIDOf source.ObjectIDFunc
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
 	dryRun     bool
 
@@ -158,7 +157,7 @@ func (r *restorer) targetFile(j job, link string) *target.File {
 		InNewDir:   j.inNewDir,
 		FirstLink:  j.firstLink,
 		HasContent: func(content io.Reader) bool { // compares the IDs, without downloading anything
-			id, err := r.objectIDOf(content)
+			id, err := r.objectIDOf(content, e)
 			return err == nil && id == e.ObjectID
 		},
 	}

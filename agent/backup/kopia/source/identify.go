@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 
+	"bcm/agent/backup/kopia/tree"
+
 	"github.com/kopia/kopia/repo"
 	kopiacompression "github.com/kopia/kopia/repo/compression"
 	"github.com/kopia/kopia/repo/content"
@@ -37,9 +39,12 @@ func (contentHasher[B]) PrefetchContents(context.Context, []content.ID, string) 
 	return nil
 }
 
-// NewObjectIDFunc returns a function that calculates the object ID that the content of a file has
-// in backups, without storing it.
-func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (func(io.Reader) (object.ID, error), error) {
+// ObjectIDFunc calculates the object ID that some content would have in place of an entry, without
+// storing it. For an entry that was stored in ranges, other content may also cause an error.
+type ObjectIDFunc func(content io.Reader, e *tree.Entry) (object.ID, error)
+
+// NewObjectIDFunc returns the function for a repository.
+func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (ObjectIDFunc, error) {
 	hash, err := hashing.CreateHashFunc(rep.ContentReader().ContentFormat())
 	if err != nil {
 		return nil, err
@@ -50,7 +55,7 @@ func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (func(io.Re
 		return nil, err
 	}
 
-	return func(r io.Reader) (object.ID, error) {
+	inOnePiece := func(r io.Reader) (object.ID, error) {
 		out := objects.NewWriter(ctx, fileOptions())
 		defer func() { _ = out.Close() }()
 		if _, err := io.Copy(out, r); err != nil {
@@ -58,5 +63,23 @@ func NewObjectIDFunc(ctx context.Context, rep repo.DirectRepository) (func(io.Re
 		}
 
 		return out.Result()
+	}
+
+	return func(r io.Reader, e *tree.Entry) (object.ID, error) {
+		var ids []object.ID
+		for at, size := int64(0), e.Attributes.RangeBytes; size > 0 && at+size < e.FileSize; at += size {
+			id, err := inOnePiece(io.LimitReader(r, size))
+			if err != nil {
+				return id, err
+			}
+			ids = append(ids, id)
+		}
+
+		last, err := inOnePiece(r)
+		if err != nil {
+			return last, err
+		}
+
+		return objects.Concatenate(ctx, append(ids, last), compression)
 	}, nil
 }
