@@ -324,7 +324,15 @@ func (b *backupRun) readSource(
 		b.op.OnStop(hook)
 	}
 
-	return u.Upload(ctx, provider.WithPanicRecovery(root), source.Policies(), b.info)
+	manifest, err := u.Upload(ctx, provider.WithPanicRecovery(root), source.Policies(), b.info)
+	if err != nil || manifest.IncompleteReason != "" {
+		return manifest, err
+	}
+	if err := b.src.CheckPresent(); err != nil {
+		return nil, err
+	}
+
+	return manifest, nil
 }
 
 // estimate sets the expected size of the backup: that of the previous one, or else the result
