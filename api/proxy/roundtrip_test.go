@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 // A request with a body of unknown length takes the way through httputil.ReverseProxy. Both
@@ -113,6 +114,7 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 		}
 		defer conn.Close()
 
+		_ = conn.SetDeadline(time.Now().Add(time.Minute)) // a failure must not hang the run
 		in := bufio.NewReader(conn)
 		_, err = io.WriteString(conn,
 			"POST /sesam/sesam-1/x HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n")
@@ -131,9 +133,12 @@ func TestAnswersBeforeTheEndOfTheRequest(t *testing.T) {
 			t.Error(err)
 		}
 
-		next, err := http.ReadResponse(in, nil)
-		if !resp.Close && (err != nil || next.StatusCode != 200) {
-			t.Errorf("the next request: %+v %v", next, err)
+		// After "Connection: close", net/http may wait for the client to close first.
+		if !resp.Close {
+			next, err := http.ReadResponse(in, nil)
+			if err != nil || next.StatusCode != http.StatusOK {
+				t.Errorf("the next request got %+v, %v; want status 200", next, err)
+			}
 		}
 
 		server.Close()
