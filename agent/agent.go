@@ -52,16 +52,16 @@ type Config struct {
 	Leave bool
 }
 
-// Periods of the agent's loops.
+// Pauses and time limits of the agent's loops.
 const (
 	minRetry             = 100 * time.Millisecond // after the first failed request for orders
 	maxRetry             = 3 * time.Second        // between failed requests, see [Config]
-	pollTimeout          = time.Minute            // for one request, at all managers together
+	pollTimeout          = time.Minute            // for one request for orders, including all managers that it tries
 	ignoreOlderOrdersFor = time.Minute            // how long answers older than the newest one are ignored
 	repeatResultAfter    = 15 * time.Second       // when to repeat a result whose order the cluster still sends
 	compactEvery         = 24 * time.Hour
 	stopGrace            = 10 * time.Second // for roles to stop
-	cleanupGrace         = time.Minute      // in addition, for their cleanups
+	cleanupGrace         = time.Minute      // additional time for the cleanups of roles
 	lastReportsGrace     = 5 * time.Second  // for the last reports
 )
 
@@ -85,7 +85,7 @@ type Agent struct {
 	journal        *journal
 	jobs           map[string]*job // running attempts by run id
 	newestOrders   fsm.Orders      // the newest answer that was accepted
-	newestOrdersAt time.Time       // when newest arrived
+	newestOrdersAt time.Time       // when newestOrders arrived
 	journalErr     chan error      // receives the first journal write error
 }
 
@@ -119,7 +119,7 @@ func New(cfg Config) (*Agent, error) {
 	a.journal = j
 	for _, leftover := range j.filter(func(at *attempt) bool { return at.Event == eventStarted }) {
 		if a.cleanerOf(leftover) != nil {
-			continue // Run cleans up first
+			continue // Run records the attempt after its cleanup
 		}
 
 		a.log.Warn("run interrupted by the end of the agent", "run", leftover.ID, "attempt", leftover.Number)
@@ -148,7 +148,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	reportCtx, endReporting := context.WithCancel(context.WithoutCancel(ctx))
 	defer endReporting()
 
-	for _, leftover := range a.unreported() { // new attempts report themselves
+	for _, leftover := range a.unreported() { // attempts of earlier processes; new ones report themselves
 		a.outbox.addResult(reportCtx, leftover)
 	}
 

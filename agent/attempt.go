@@ -16,7 +16,7 @@ type job struct {
 	cancel context.CancelCauseFunc
 	done   chan struct{} // closed once the result is in the journal
 
-	hasCleanup bool // it ends with a cleanup, see [Cleaner]
+	hasCleanup bool // the attempt ends with a cleanup, see [Cleaner]
 	awaited    bool // another order waits for its end; guarded by Agent.reconcileMu
 }
 

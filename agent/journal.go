@@ -24,10 +24,10 @@ type attempt struct {
 	Number  int32
 	Kind    fsm.OrderKind
 	Fence   fsm.Fence
-	Event   event        // the latest
+	Event   event        // the latest event
 	At      fsm.Time     // of the latest event
 	Outcome *fsm.Outcome // if finished
-	Reason  string       // if lost
+	Reason  string       // if interrupted
 	Refused fsm.Code     // if a manager refused the result
 
 	Cleanup       *fsm.Order      // while its cleanup is pending

@@ -33,11 +33,11 @@ type record struct {
 	Kind    fsm.OrderKind `cbor:"kind,omitempty"`    // accepted only
 	Fence   *fsm.Fence    `cbor:"fence,omitempty"`   // accepted only
 	Outcome *fsm.Outcome  `cbor:"outcome,omitempty"` // finished only
-	Reason  string        `cbor:"reason,omitempty"`  // lost only
+	Reason  string        `cbor:"reason,omitempty"`  // interrupted only
 	Refused fsm.Code      `cbor:"refused,omitempty"` // acknowledged only
 
 	Cleanup       *fsm.Order      `cbor:"cleanup,omitempty"` // started only, see [Cleaner]
-	CleanupResult *result.Cleanup `cbor:"cleaned,omitempty"` // finished and lost only
+	CleanupResult *result.Cleanup `cbor:"cleaned,omitempty"` // finished and interrupted only
 }
 
 // forDisk returns the record as it is written to disk.

@@ -32,7 +32,7 @@ type progressReporter struct {
 // runProgress is the latest progress of a run with its speed.
 type runProgress struct {
 	fsm.Progress
-	unsent       bool // not sent yet
+	unsent       bool // the managers lack this progress
 	measuredAt   time.Time
 	files, bytes rateMeter
 }

@@ -18,7 +18,7 @@ type hooks struct {
 	order   fsm.Order
 	options fsm.TaskOptions
 	runner  Runner
-	log     []string // their output and results
+	log     []string // the output and results of the commands
 }
 
 func hooksOf(o fsm.Order) *hooks {

@@ -42,8 +42,8 @@ type Target struct {
 type RestoreStats struct {
 	Files, Dirs, Links int64 // restored
 	Bytes              int64
-	Skipped            int64 // they exist and differ
-	Unchanged          int64 // they exist and are equal
+	Skipped            int64 // existing files that differ from the backup and were kept
+	Unchanged          int64 // existing files that equal those in the backup
 	Failed             int64
 	Changes            []Change  // by kind, without empty ones
 	Problems           []Warning // what failed or couldn't be restored exactly; limited in number

@@ -10,7 +10,7 @@ import (
 const (
 	// maxWarnings is how many warnings an outcome contains as text.
 	maxWarnings = 50
-	// maxWarningBytes is the maximum length of each of them.
+	// maxWarningBytes is the maximum length of each warning in an outcome.
 	maxWarningBytes = 300
 	// maxMissing is how many paths an outcome lists that are missing from a backup.
 	maxMissing = 5

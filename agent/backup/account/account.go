@@ -95,7 +95,7 @@ func (d Database) ID(name string) (uint32, error) {
 	return parseID(fields[idField])
 }
 
-// Names returns the names of those IDs for which it finds one.
+// Names returns the names of users or groups by ID. IDs without a name are left out.
 func (d Database) Names(ids []uint32) map[uint32]string {
 	names := map[uint32]string{}
 	var remote []string

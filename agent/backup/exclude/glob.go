@@ -116,7 +116,7 @@ var classes = map[string]string{
 
 // translateSet returns the expression for the text between the brackets of a set.
 func translateSet(text string) (string, error) {
-	set := `\x00` // no name contains it, and a set must not be empty
+	set := `\x00` // no file name contains a zero byte, and a set must not be empty
 	if len(text) > 1 && strings.ContainsAny(text[:1], "!^") {
 		set, text = "^/", text[1:]
 	}

@@ -17,16 +17,16 @@ var slashes = regexp.MustCompile(`//+`)
 type pattern struct {
 	original  string
 	text      string // without a leading ! and a trailing /
-	exception bool   // it includes files again
+	exception bool   // the pattern includes files again
 	dirOnly   bool
 
-	name              *glob                     // if it has no slash
-	relative          *glob                     // if it begins in each root
-	wholePaths        map[string][]prefixedGlob // if it is a whole path; by the path of the root
+	name              *glob                     // set if the pattern has no slash
+	relative          *glob                     // set if the pattern is relative to each root
+	wholePaths        map[string][]prefixedGlob // set for a whole path; by the path of the root
 	otherProgramsGlob *glob                     // as rsync, restic or borg read it; nil if that is the same
 
-	firstMatch atomic.Pointer[string] // the first path
-	firstMiss  atomic.Pointer[string] // the first path that only otherProgramsGlob matches
+	firstMatch atomic.Pointer[string] // first path that the pattern has matched
+	firstMiss  atomic.Pointer[string] // first path that only otherProgramsGlob matches
 }
 
 // prefixedGlob matches the paths below a root, each with a prefix.

@@ -41,7 +41,7 @@ func (e *Engine) Backup(
 	})
 }
 
-// sourceInfo returns kopia's key for the snapshots of the same data.
+// sourceInfo returns the key under which kopia groups the snapshots of one client and task.
 func sourceInfo(o backup.BackupOptions, src *source.Source) snapshot.SourceInfo {
 	info := snapshot.SourceInfo{
 		Host:     o.Client,

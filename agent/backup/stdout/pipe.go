@@ -38,7 +38,7 @@ func pipeHolders(pipe *os.File) (names string, busy bool) {
 	link := fmt.Sprintf("pipe:[%d]", info.Sys().(*syscall.Stat_t).Ino)
 
 	var found []string
-	all, _ := procfs.AllProcs() // without /proc, they stay unknown
+	all, _ := procfs.AllProcs() // without /proc, the processes stay unknown
 	for _, p := range all {
 		open, err := p.FileDescriptorTargets()
 		if err != nil || p.PID == os.Getpid() || !slices.Contains(open, link) {
@@ -56,7 +56,7 @@ func pipeHolders(pipe *os.File) (names string, busy bool) {
 
 // isBusy reports whether a thread of a process is computing or waiting for a disk.
 func isBusy(pid int) bool {
-	threads, _ := procfs.AllThreads(pid) // none if it has ended
+	threads, _ := procfs.AllThreads(pid) // none if the process has ended
 
 	return slices.ContainsFunc(threads, func(thread procfs.Proc) bool {
 		stat, err := thread.Stat()

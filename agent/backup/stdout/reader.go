@@ -15,7 +15,7 @@ const (
 	// slow storage nor a sleeping machine cuts the output short.
 	pollInterval  = 250 * time.Millisecond
 	idlePolls     = 20       // polls until the reader stops waiting for idle processes
-	activePolls   = 240      // the same for processes that may be producing the output
+	activePolls   = 240      // polls until it stops waiting for processes that may be writing
 	progressBytes = 64 << 10 // bytes after which the count of polls begins again
 )
 

@@ -64,7 +64,8 @@ type contentBuffer struct {
 // buffer is a buffer to which kopia can write.
 type buffer struct{ bytes.Buffer }
 
-// newBuffer returns a buffer with room for size bytes. Growing one would fill them with zeros.
+// newBuffer returns a buffer with room for size bytes. Growing a buffer later would first fill the
+// new bytes with zeros.
 func newBuffer(size int) buffer { return buffer{*bytes.NewBuffer(make([]byte, 0, size))} }
 
 // Length returns the number of bytes.

@@ -107,7 +107,7 @@ func IsDiskError(err error) bool {
 	return slices.ContainsFunc(diskErrors, func(e error) bool { return errors.Is(err, e) })
 }
 
-// mentionsDiskError does the same for errors of which kopia has kept only the text.
+// mentionsDiskError is like [IsDiskError], for errors of which kopia has kept only the text.
 func mentionsDiskError(err error) bool {
 	return slices.ContainsFunc(diskErrors, func(e error) bool { return strings.Contains(err.Error(), e.Error()) })
 }

@@ -59,7 +59,7 @@ func (f *flusher) count(ctx context.Context, n int) error {
 	f.pending = 0
 
 	err := f.Flush(ctx)
-	if now := f.uploaded(); now > f.flushed { // otherwise the repository had all of the data
+	if now := f.uploaded(); now > f.flushed { // no upload means that the repository had all the data
 		f.flushed = now
 		f.flushEveryBytes += f.flushEveryBytes / 4
 	}

@@ -68,7 +68,7 @@ func NewNamespace(r backup.Repo, opt blob.Options, cacheMiB int) (*Namespace, er
 	}, nil
 }
 
-// body lets the client read from kopia's buffer.
+// body lets the storage client read a blob from kopia's buffer.
 type body struct{ kopiablob.Bytes }
 
 func (b body) Open() io.ReadCloser { return b.Reader() }
@@ -185,7 +185,7 @@ func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 	return lost, nil
 }
 
-// DropCache empties the memory of packs, so that the next reads return what the storage has now.
+// DropCache empties the in-memory cache of packs, so that the next reads return what the storage has now.
 func (s *Namespace) DropCache() { s.segments.clear() }
 
 // Skew returns how far the storage's clock was ahead of this node's in the last response.

@@ -196,7 +196,7 @@ func (s *segmentCache) fetch(ctx context.Context, seg *segment) {
 	defer close(seg.done)
 
 	buf := &sinkBuffer{*bytes.NewBuffer(seg.data)}
-	buf.Grow(segmentSize + bytes.MinRead) // otherwise it would grow once more to find the end
+	buf.Grow(segmentSize + bytes.MinRead) // otherwise the buffer would grow once more to detect EOF
 	_, seg.err = s.client.GetUpTo(ctx, seg.id.blob, seg.id.index*segmentSize, segmentSize, buf)
 	seg.data = buf.Bytes()
 	if seg.err == nil {

@@ -179,7 +179,7 @@ type dirNode struct {
 	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
 
 	sourcePath         *sourcePath // the source path that it belongs to
-	relToSource        string      // relative to it
+	relToSource        string      // the directory's path relative to sourcePath
 	onlyForNestedPaths bool        // it is left out, except for the source paths below it
 
 	largeTicket tickets // see waitIfLarge

@@ -188,7 +188,7 @@ func (s *Source) open(t sourcePath) error {
 
 	realPath, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, os.ErrNotExist) {
-		// The original error may name a folder above.
+		// The error of EvalSymlinks may name a parent folder instead of the path.
 		return &os.PathError{
 			Op:   "open",
 			Path: path,
@@ -240,7 +240,7 @@ func RootEntryNames(paths []string) []string {
 	for i, path := range paths {
 		names[i] = filepath.Base(filepath.Clean(path))
 		if names[i] == tree.VirtualRoot {
-			names[i] = "root" // not tree.VirtualRoot
+			names[i] = "root" // the name "/" is reserved for tree.VirtualRoot
 		}
 		if path == "/" && len(paths) > 1 {
 			names[i] = "rootfs" // so that /root still means the folder of that name

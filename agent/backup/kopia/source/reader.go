@@ -89,7 +89,7 @@ func (s *reader) enterDir(d *dirNode) error {
 		return err
 	}
 
-	d.applyStat(&st) // if something is mounted here, these are its properties
+	d.applyStat(&st) // at a mount point, the properties of the mounted file system count
 	d.publish()
 	if d.parent != nil && st.Dev != d.parent.stat.Dev {
 		d.remote = inflight.IsRemote(int(d.opened.Fd()))

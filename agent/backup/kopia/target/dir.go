@@ -163,7 +163,7 @@ func hasModTime(file *os.File, modified time.Time) bool {
 // setDirAttributes sets all attributes of an open directory, and its time if that is known.
 func (t *Target) setDirAttributes(fd int, f *File) error {
 	calls := callsByFD(fd)
-	existing, _ := attributes.Xattrs(fd) // unreadable ones can't be removed either
+	existing, _ := attributes.Xattrs(fd) // attributes that can't be read can't be removed either
 	for name := range existing {
 		_, wanted := f.Attributes.Xattrs[name]
 		addedByUser := strings.HasPrefix(name, "user.")

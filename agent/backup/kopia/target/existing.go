@@ -35,7 +35,7 @@ func (t *Target) prepareExistingDir(f *File, existing os.FileInfo, whole bool) f
 		return finishAll
 	case whole && t.overwrite == fsm.Always && !unrelated:
 		return finishAll
-	case existing.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // as a partial restore leaves it
+	case existing.ModTime().Equal(f.Modified) && t.overwrite != fsm.Beside: // a partial restore leaves this time
 		return finishTime
 	}
 

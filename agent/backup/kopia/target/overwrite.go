@@ -99,7 +99,7 @@ func (t *Target) equal(f *File, existing os.FileInfo, rel string) bool {
 		return ok && st.Rdev == a.Device
 	}
 
-	// Anywhere but at the origin, the same inode may be that of another file system.
+	// Inode numbers prove something only at the origin. Another file system may use the same ones.
 	untouched := ok && t.origin && a.ChangeTime != 0 && st.Ino == a.Inode && st.Ctim.Nano() == a.ChangeTime
 	return untouched || t.overwrite != fsm.Always || t.sameContent(f, rel)
 }

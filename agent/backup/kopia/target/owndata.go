@@ -36,10 +36,10 @@ func checkNotOwnData(path string) error {
 }
 
 // isOwnData reports whether a path relative to an open directory is the data directory of a node.
-func isOwnData(in int, path string) bool {
+func isOwnData(dirFD int, path string) bool {
 	return folders.IsOwnData(func(name string) bool {
 		var st unix.Stat_t
-		return unix.Fstatat(in, filepath.Join(path, name), &st, unix.AT_SYMLINK_NOFOLLOW) == nil
+		return unix.Fstatat(dirFD, filepath.Join(path, name), &st, unix.AT_SYMLINK_NOFOLLOW) == nil
 	})
 }
 

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Folders has what a backup knows about a target and the directories above it, by their absolute
-// paths. A directory that is missing gets these attributes.
+// Folders has the stored attributes of a target and the directories above it, by absolute path. A
+// directory that is missing gets these attributes.
 type Folders map[string]*File
 
 // FoldersOf returns the folders for a restore to the origin.

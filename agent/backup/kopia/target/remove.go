@@ -121,29 +121,29 @@ type removal struct {
 	entries     int64
 }
 
-// remove removes an entry of the directory with the descriptor in, and reports whether it is gone.
-func (c *ExtraFileRemover) remove(ctx context.Context, in int, rel string) (removed removal, ok bool) {
+// remove removes an entry of the open directory dirFD, and reports whether it is gone.
+func (c *ExtraFileRemover) remove(ctx context.Context, dirFD int, rel string) (removed removal, ok bool) {
 	name := path.Base(rel)
 	if ctx.Err() != nil || strings.HasPrefix(name, temporaryPrefix) { // a running restore writes it
 		return removed, false
 	}
 
 	var st unix.Stat_t
-	if !c.succeeded(rel, unix.Fstatat(in, name, &st, unix.AT_SYMLINK_NOFOLLOW)) {
+	if !c.succeeded(rel, unix.Fstatat(dirFD, name, &st, unix.AT_SYMLINK_NOFOLLOW)) {
 		return removed, false
 	}
 
-	if c.mustKeep(in, rel, isDir(&st)) {
+	if c.mustKeep(dirFD, rel, isDir(&st)) {
 		c.keep(rel)
 		return removed, false
 	}
 
 	if !isDir(&st) {
-		return removal{c.Target.DisplayPath(rel), 1}, c.unlink(in, rel, 0)
+		return removal{c.Target.DisplayPath(rel), 1}, c.unlink(dirFD, rel, 0)
 	}
 
-	content, emptied := c.removeContent(ctx, in, rel)
-	if !emptied || !c.unlink(in, rel, unix.AT_REMOVEDIR) {
+	content, emptied := c.removeContent(ctx, dirFD, rel)
+	if !emptied || !c.unlink(dirFD, rel, unix.AT_REMOVEDIR) {
 		c.report(content...)
 		return removed, false
 	}
@@ -156,19 +156,19 @@ func (c *ExtraFileRemover) remove(ctx context.Context, in int, rel string) (remo
 	return removed, true
 }
 
-// mustKeep reports whether an entry of the open directory in is protected from removal.
-func (c *ExtraFileRemover) mustKeep(in int, rel string, dir bool) bool {
+// mustKeep reports whether an entry of the open directory dirFD is protected from removal.
+func (c *ExtraFileRemover) mustKeep(dirFD int, rel string, dir bool) bool {
 	name := path.Base(rel)
-	if c.LeftOut(rel, dir) || attributes.IsMount(in, name) {
+	if c.LeftOut(rel, dir) || attributes.IsMount(dirFD, name) {
 		return true
 	}
 
-	return dir && isOwnData(in, name)
+	return dir && isOwnData(dirFD, name)
 }
 
 // removeContent removes the content of a directory, and reports whether all of it is gone.
-func (c *ExtraFileRemover) removeContent(ctx context.Context, in int, rel string) (content []removal, emptied bool) {
-	dir, err := openDir(in, path.Base(rel))
+func (c *ExtraFileRemover) removeContent(ctx context.Context, dirFD int, rel string) (content []removal, emptied bool) {
+	dir, err := openDir(dirFD, path.Base(rel))
 	if !c.succeeded(rel, err) {
 		return nil, false
 	}
@@ -229,8 +229,8 @@ func typeChanged(dir *os.File, name string, wasDir bool) bool {
 
 func isDir(st *unix.Stat_t) bool { return st.Mode&unix.S_IFMT == unix.S_IFDIR }
 
-func openDir(in int, name string) (*os.File, error) {
-	fd, err := unix.Openat(in, name, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
+func openDir(dirFD int, name string) (*os.File, error) {
+	fd, err := unix.Openat(dirFD, name, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
 	}

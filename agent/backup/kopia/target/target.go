@@ -48,13 +48,13 @@ type Target struct {
 	// WasMountRead reports whether the backup has read a file system that was mounted at a path.
 	WasMountRead func(rel string) bool
 
-	root             *os.Root // nil if missing is set
+	root             *os.Root // nil if dirMissing is set
 	dir              string
-	origin           bool // the original place of the files; messages contain the full path
+	origin           bool // files return to their original paths, which messages show in full
 	overwrite        backup.Overwrite
 	besideStamp      string
 	exact            bool
-	dryRun           bool // dry run: nothing is written
+	dryRun           bool // nothing is written
 	dirMissing       bool // the directory doesn't exist in a dry run, so everything is new
 	wasEmpty         bool // it was created or empty: it gets the attributes of the restored directory
 	canChown         bool
