@@ -76,7 +76,7 @@ func (a *collector) adviseReplacement(p *problem, c *grid.Certificate) {
 		p.command = "bcm cert import " + name + " --cert FILE --key FILE"
 	case c != nil:
 		p.nextStep = "Replace the certificate"
-		p.command = "bcm cert rotate " + shellQuote(c.ID) // keeps its host names
+		p.command = "bcm cert rotate " + shellQuote(c.ID) // the new certificate keeps the host names
 		p.action = postAction("Replace certificate", access.CertificatesWrite, "/v1/certificates/"+c.ID+"/rotate", nil)
 	default:
 		p.nextStep = "Issue a new certificate"

@@ -20,7 +20,7 @@ type problem struct {
 	impact         Impact
 	object         naming.Object
 	since          fsm.Time
-	harm           string // the first thing that people read, also in the subject of e-mails
+	harm           string // what the problem means; begins the text and the subject of e-mails
 	cause          string
 	nextStep       string
 	command        string // for the next step

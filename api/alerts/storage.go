@@ -16,7 +16,7 @@ import (
 const (
 	minFreeShare     = 0.1 // free share of a storage
 	fullWarningDays  = 14  // days until a storage is full
-	fullCriticalDays = 3   // days
+	fullCriticalDays = 3   // days until it is full, for a critical alert
 )
 
 // freeSpaceAdvice is the next step for a full storage.

@@ -82,7 +82,7 @@ func (c *Cluster) View(ctx context.Context, f fsm.Freshness) (*fsm.View, error) 
 	return c.State.View(ctx, f.Index())
 }
 
-// Must makes changes that have to succeed, and returns the id of the last object.
+// Must applies commands and fails the test if one is refused. It returns the id of the last object.
 func (c *Cluster) Must(t testing.TB, by string, commands ...fsm.Command) (id string) {
 	t.Helper()
 	for _, cmd := range commands {

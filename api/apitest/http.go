@@ -31,7 +31,7 @@ func (r *Recorder) SetWriteDeadline(at time.Time) error {
 	return nil
 }
 
-// Pattern is an endless body that does not repeat itself soon.
+// Pattern is an endless stream of test data that does not repeat itself soon.
 type Pattern struct{ n uint32 }
 
 // Read fills b.

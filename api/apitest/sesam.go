@@ -85,7 +85,8 @@ func (c *Cluster) AddSesam(t testing.TB, key pki.Key, id, name string, handler h
 	return server
 }
 
-// Front serves HTTPS with s until the test ends. The client does not follow redirects.
+// Front serves HTTPS with s until the test ends, and returns the server and a client for it. The
+// client does not follow redirects.
 func Front(t testing.TB, s *http.Server) (*httptest.Server, *http.Client) {
 	t.Helper()
 	front := httptest.NewUnstartedServer(nil)
@@ -142,13 +143,13 @@ func OpenSocket(t testing.TB, address string, secure *tls.Config, path, token st
 	return s
 }
 
-// AssertEchoes fails the test unless the socket echoes what.
-func (s *Socket) AssertEchoes(t testing.TB, what string) {
+// AssertEchoes fails the test unless the socket echoes a line of text.
+func (s *Socket) AssertEchoes(t testing.TB, text string) {
 	t.Helper()
-	fmt.Fprintln(s, what)
+	fmt.Fprintln(s, text)
 	line, err := s.in.ReadString('\n')
-	if err != nil || line != what+"\n" {
-		t.Errorf("echo: got %q, %v; want %q", line, err, what+"\n")
+	if err != nil || line != text+"\n" {
+		t.Errorf("echo: got %q, %v; want %q", line, err, text+"\n")
 	}
 }
 

@@ -75,7 +75,7 @@ func restoreBackup(c *rest.Call, in *model.RestoreInput) (Job, error) {
 		}
 	}
 
-	if c.Sees(b) && b.Snapshot != "" { // the command refuses all others
+	if c.Sees(b) && b.Snapshot != "" { // CreateJob refuses hidden backups and those without data
 		if in.Node, err = placement.RestoreNode(c.View, b, in.Node, in.Origin); err != nil {
 			return Job{}, err
 		}

@@ -8,7 +8,7 @@ import (
 
 // hiddenIndex has the objects that are hidden from a user.
 type hiddenIndex struct {
-	lists         []*access.ACL   // that don't include the user
+	lists         []*access.ACL   // access lists that don't include the user
 	agents        map[string]bool // ids of the nodes of hidden clients
 	removedAgents map[string]bool // whether a removed node was an agent, as far as it has been looked up
 	names         map[objectName]bool

@@ -13,7 +13,7 @@ import (
 // The rows in this file contain texts that were stored when something happened. A row that mentions
 // a hidden object is hidden as a whole, because a search would find it by a redacted name, too.
 
-// The state has these phrases before names.
+// These phrases precede the names of objects in stored texts.
 const (
 	repositoryPhrase = "has data of repository " // in the reason of an approval
 	enrolmentPrefix  = "agent of "               // in the name of a token
@@ -68,7 +68,7 @@ func (f *Filter) seesEvent(e *audit.Event) bool {
 	case e.Action == removeNodeAction && strings.Contains(e.Detail, "repository "):
 		return false // the refusal lists data on the storage
 	case noun == "token" && strings.HasPrefix(e.Object.Name, enrolmentPrefix):
-		return false // as with other refused changes of clients
+		return false // a refused enrolment is hidden like other refused changes of clients
 	}
 
 	return f.Redact(e.Detail, "") == e.Detail

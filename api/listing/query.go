@@ -19,7 +19,7 @@ type Query[T any] struct {
 	table          fsm.Table[T]
 	meta           func(*T) *fsm.Meta
 	conditions     []Condition[T]
-	searchText     string // to search for, in lower case
+	searchText     string // in lower case
 	matchesRelated func(row *T) bool
 	hits           map[*T]bool // all rows of the table that the search finds; nil if unknown
 	foreign        []*T        // rows that are not in the table

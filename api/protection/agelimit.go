@@ -16,7 +16,7 @@ const missedSlotGrace = 24 * time.Hour
 // the same two slots, so it remembers the last answer.
 type ageLimit struct {
 	nextSlot              func(time.Time) *time.Time
-	cachedEnd, cachedSlot time.Time // there is no slot between them
+	cachedEnd, cachedSlot time.Time // no slot lies between these two times
 	cachedDeadline        fsm.Time
 }
 

@@ -34,7 +34,7 @@ func (p *Client) newestBackupAt(in Input) fsm.Time {
 		return newest
 	}
 
-	var damaged []string // snapshots
+	var damaged []string // ids of snapshots
 	if job := in.Last.Verified[p.Client.Repository]; job != nil {
 		damaged = job.DamagedSnapshots
 	}

@@ -51,7 +51,7 @@ type Client struct {
 	QuotaFull    bool   // new backups don't fit into the quota
 }
 
-// Task is the protection that a task gives.
+// Task says how well a task protects its client.
 type Task struct {
 	Task   *catalog.Task
 	Status Status

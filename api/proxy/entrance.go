@@ -59,7 +59,7 @@ type listeners struct {
 	running sync.WaitGroup // listeners and connections
 
 	mu   sync.Mutex
-	open map[endpoint]listener // nil after the end
+	open map[endpoint]listener // nil after closeAll
 }
 
 // Entrances opens the ports that the state lists for SEP sesam servers, and relays the

@@ -74,7 +74,7 @@ type counters struct {
 	total                          *prometheus.CounterVec // by status code
 	ok                             prometheus.Counter     // total for status 200
 	duration                       prometheus.Observer
-	bytesToServer, bytesFromServer prometheus.Counter // bytes
+	bytesToServer, bytesFromServer prometheus.Counter
 	inFlight                       prometheus.Gauge
 }
 

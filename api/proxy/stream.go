@@ -19,9 +19,9 @@ const (
 type streamBody struct {
 	io.ReadCloser
 	control    *http.ResponseController
-	bytesRead  atomic.Int64 // bytes read
+	bytesRead  atomic.Int64
 	failed     atomic.Bool
-	incomplete atomic.Bool // the client may still send a part of it
+	incomplete atomic.Bool // the client may still send more of the body
 
 	mu       sync.Mutex
 	released bool
@@ -71,7 +71,7 @@ type streamWriter struct {
 	http.ResponseWriter
 	control      *http.ResponseController
 	body         *streamBody
-	bytesWritten int64 // bytes written
+	bytesWritten int64
 }
 
 // WriteHeader begins the response. If the client is still sending its request, the connection
@@ -119,7 +119,7 @@ func startStreaming(to http.ResponseWriter, r *http.Request) (*streamWriter, *ht
 		return w, r, body
 	}
 
-	_ = control.EnableFullDuplex() // HTTP/2 always is, and returns an error
+	_ = control.EnableFullDuplex() // fails with HTTP/2, which is always full duplex
 	body.incomplete.Store(r.ProtoMajor == 1)
 	r = r.WithContext(r.Context())
 	r.Body = body

@@ -14,10 +14,10 @@ import (
 
 // Bounds of the limits.
 const (
-	minHashes    = 2 // at the same time; otherwise half of the processors
+	minHashes    = 2 // concurrent hashes; half of the processors if that is more
 	maxHashes    = 16
 	queuedHashes = 16
-	maxNetworks  = 20_000 // for which each limit keeps a token bucket
+	maxNetworks  = 20_000 // networks for which each limit keeps a token bucket
 )
 
 // Limits are the limits of one manager. They are safe for concurrent use.

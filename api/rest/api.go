@@ -55,7 +55,7 @@ type Managers func(id string) http.RoundTripper
 // Notify sends a message to a receiver of notifications.
 type Notify func(ctx context.Context, to notify.Target, m notify.Message) error
 
-// Contents returns the contents of a recovery kit, except the state and the proof.
+// Contents returns the contents of a recovery kit, except the state and [kit.Contents.Proof].
 type Contents func(v *fsm.View) (kit.Contents, error)
 
 // API serves the HTTP interface of one manager. It is safe for concurrent use.
@@ -195,7 +195,7 @@ func Server(h http.Handler) *http.Server {
 	return &http.Server{
 		Handler:           h,
 		ReadHeaderTimeout: 5 * time.Second,
-		ReadTimeout:       30 * time.Second, // readBody removes it
+		ReadTimeout:       30 * time.Second, // readBody lifts this timeout once the body has arrived
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    32 << 10,
 	}

@@ -50,7 +50,7 @@ func (c *Call) OnLeader(handle func() error) error {
 		return handle()
 	case status.LeaderAPI == "" || c.Request.Header.Get(proxy.ForwardedHeader) != "":
 		if _, err := c.LatestView(CallTimeout); err != nil {
-			return err // it says whether managers are missing
+			return err // this error says whether managers are missing
 		}
 		return ErrNoLeader
 	case !usesCookie(c.Request) || c.Managers == nil:

@@ -276,7 +276,7 @@ func (c *Call) readBody() error {
 		r.Body = io.NopCloser(bytes.NewReader(data))
 	}
 
-	// fails only in tests, which have no timeout
+	// This fails only in tests, whose connections have no deadlines.
 	_ = http.NewResponseController(c.Writer).SetReadDeadline(time.Time{})
 	return nil
 }

@@ -71,7 +71,7 @@ func (t *Trust) originalRequest(r *http.Request, peer netip.Addr) (*http.Request
 }
 
 // stripPathPrefix removes the configured path from a request, and returns it. A request for another
-// path has not come through the console's address; removePath returns "" for it.
+// path has not come through the console's address; stripPathPrefix returns "" for it.
 func (t *Trust) stripPathPrefix(r *http.Request) string {
 	rest, ok := strings.CutPrefix(r.URL.Path, t.pathPrefix)
 	endsSegment := rest == "" || rest[0] == '/'

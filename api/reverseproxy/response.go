@@ -31,7 +31,7 @@ func (w *writer) rewriteHeader() {
 	w.headerRewritten = true
 	h := w.Header()
 	if w.prefix != "" || w.plainHTTP {
-		h.Del("Strict-Transport-Security") // it would apply to everything else on the host
+		h.Del("Strict-Transport-Security") // the header would apply to everything else on the host
 	}
 	if w.prefix == "" {
 		return

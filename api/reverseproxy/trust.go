@@ -11,12 +11,12 @@ import (
 // Trust says which reverse proxies are trusted. Nil trusts none.
 type Trust struct {
 	proxies    []netip.Prefix
-	pathPrefix string // below which they serve the console, if they don't remove it from requests
+	pathPrefix string // path of the console, if the proxies don't remove it from requests
 }
 
-// New returns the trust in proxies, which are IP addresses or networks. path is the path below
-// which they serve the console if they pass it on unchanged; it is empty if they serve it at the
-// root or remove the path themselves.
+// New returns a [Trust] for proxies, which are given as IP addresses or networks. path is the path
+// below which they serve the console if they pass it on unchanged; it is empty if they serve it at
+// the root or remove the path themselves.
 func New(proxies []string, path string) (*Trust, error) {
 	t := &Trust{}
 	for _, text := range proxies {

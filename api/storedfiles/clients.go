@@ -35,7 +35,7 @@ type Search struct {
 	Files       backend.Files
 	View        *fsm.View
 	Open        func([]*catalog.Backup) ([]backend.Stored, error) // returns the access to the backups of a client
-	PartTimeout time.Duration                                     // how long a part takes
+	PartTimeout time.Duration                                     // time limit of one part
 
 	Found  []backend.ClientFile // newest backup first
 	Missed []backend.MissedClient
