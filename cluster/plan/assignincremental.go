@@ -74,8 +74,8 @@ func newAssignState(v *fsm.View) *assignState {
 	}
 }
 
-// changedClients returns the ids of the clients that have changed since the run that l describes. l
-// may be nil. It returns false if it cannot tell.
+// changedClients returns the ids of the clients that have changed since the plan's last run. It
+// returns false if it cannot tell. The receiver may be nil.
 func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 	if l == nil || v.Index < l.view.Index {
 		return nil, false
@@ -83,7 +83,7 @@ func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 
 	ids, shared := l.withCommands, make(map[string]bool)
 	ok := eachChange(l.view.Clients, v.Clients, func(before, after *catalog.Client) {
-		for c := range rowVersions(before, after) { // its constraints apply to all clients with the same repository
+		for c := range rowVersions(before, after) { // a client's constraints apply to its whole repository
 			shared[c.Repository] = true
 		}
 	}) &&

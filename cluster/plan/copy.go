@@ -46,7 +46,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
 					stayedUp := before != nil && after != nil && before.Up() && after.Up()
 					if stayedUp && before.Mode == after.Mode {
-						return // only a regular status report
+						return // the node has only sent a routine report
 					}
 
 					for r := range v.Repositories.By("storage", cmp.Or(after, before).ID) {

@@ -219,7 +219,7 @@ func (m *maintainPass) drill(t *catalog.Task) {
 	}
 
 	good := m.v.GoodBackups(t.ID)
-	if len(good) == 0 { // all of them are lost
+	if len(good) == 0 { // all backups of the task are lost
 		return
 	}
 

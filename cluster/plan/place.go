@@ -34,7 +34,7 @@ func placeWaiting(v *fsm.View, now time.Time, maxPause time.Duration) (cmds []fs
 		}
 
 		if w.windowPassed(now) {
-			continue // [Fail] ends it
+			continue // [Fail] ends the run
 		}
 		if cmd := p.place(w); cmd != nil {
 			cmds = append(cmds, cmd)

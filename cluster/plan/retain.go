@@ -37,7 +37,7 @@ var retainPlan = objectPlan{
 			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
 				touch(taskOf(old, v, cmp.Or(after, before)))
 			}) &&
-			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) { // their time zones matter
+			eachChange(old.Schedules, v.Schedules, func(before, after *catalog.Schedule) { // time zones matter
 				for t := range v.Tasks.By("schedule", cmp.Or(after, before).ID) {
 					touch(t.ID)
 				}

@@ -30,7 +30,7 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 		s.assignMonitor(server)
 		n, ok := v.Nodes.Get(server.ID)
 		if ok && n.Mode == grid.Maintenance {
-			continue // it is only monitored; changes follow after the maintenance
+			continue // the server is only monitored; changes follow after the maintenance
 		}
 
 		s.assignJobs(server)

@@ -41,7 +41,7 @@ func (w waitingRun) windowPassed(now time.Time) bool {
 // waitingRuns returns the runs to place, the most urgent first.
 func (p *placePass) waitingRuns() iter.Seq[waitingRun] {
 	return func(yield func(waitingRun) bool) {
-		var last *table.Position // last restore; they come first
+		var last *table.Position // position of the last restore, as restores come first
 		for key, j := range p.v.Jobs.Walk("waiting", false, nil) {
 			if j.Kind != catalog.RestoreJob {
 				break

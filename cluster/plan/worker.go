@@ -92,7 +92,7 @@ func (p *placePass) buildLoadHeap() {
 			continue
 		}
 
-		w := p.workers[n.ID] // it already includes the decisions of this pass
+		w := p.workers[n.ID] // this count already includes the decisions of this pass
 		if w == nil {
 			w = &worker{node: n, usedSlots: busy[n.ID]}
 			p.workers[n.ID] = w
