@@ -49,7 +49,7 @@ func readImport(cmd *cobra.Command, file string) ([]importedUser, error) {
 				file, n.line)
 		}
 
-		if n.Password != strings.TrimSpace(n.Password) { // as in the line: ada, secret
+		if n.Password != strings.TrimSpace(n.Password) { // such as the space after the comma in "ada, secret"
 			return nil, usage.Errorf(
 				"%s: line %d: the password begins or ends with a space; remove it; nothing was changed",
 				file, n.line)

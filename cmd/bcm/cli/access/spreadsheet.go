@@ -33,7 +33,7 @@ func readSheet(text []byte, known ...string) (rows []sheetRow, err error) {
 		return nil, err
 	}
 	if len(head) > 0 && head[0] == "name" {
-		r.Comment = '#' // a name can't contain it, but a password can
+		r.Comment = '#' // a name can't contain #, but a password can
 	}
 
 	for {

@@ -204,8 +204,8 @@ func userUpdate(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// originsText returns the origins of a row: the cluster or, for a row that only servers
-// have, the servers. Of more than three it names the first.
+// originsText returns the origins of a row: the cluster or, for a row that only servers have, the
+// servers. Of more than three origins it names only the first.
 func originsText(origin string, all []string) string {
 	const maxListed = 3
 	if slices.Contains(all, access.OriginCluster) || len(all) < 2 {

@@ -193,7 +193,7 @@ func (w *restoreFlags) preview(j progress.Run) string {
 	for _, c := range j.Changes {
 		text += fmt.Sprintf("\n%-9s %s", c.Kind, format.Count(c.Count))
 		if w.exact && c.Kind == string(result.SameFile) {
-			continue // they would push the removed files off the screen
+			continue // other changes would push the removed files off the screen
 		}
 
 		for _, p := range c.Paths {

@@ -200,7 +200,7 @@ func collectDiagnostics(
 			res, err := single.Open(ctx, "GET", q.path, q.query, nil)
 			r, ok := errors.AsType[*client.Refusal](err)
 			if ok && r.Text != "" {
-				b.add(name, []byte(r.Text), nil) // the reasons why it is not ready
+				b.add(name, []byte(r.Text), nil) // the reasons why the manager is not ready
 				return
 			}
 

@@ -70,7 +70,7 @@ func PrintError(w io.Writer, err error) {
 	}
 
 	text := format.Clean(err.Error())
-	if !strings.HasPrefix(text, "bcm ") { // already begins with the command
+	if !strings.HasPrefix(text, "bcm ") { // some errors already begin with the command
 		text = "bcm: " + text
 	}
 
