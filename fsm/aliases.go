@@ -45,7 +45,7 @@ type (
 	Stats = result.Stats
 	// CopyReport is the state of a storage after a copy or a scrub.
 	CopyReport = result.CopyReport
-	// Change counts the files and links with which a restore did the same.
+	// Change counts the files and links that a restore treated in the same way.
 	Change = result.Change
 	// ChangeKind is what a restore does with a file or a link.
 	ChangeKind = result.ChangeKind

@@ -89,7 +89,7 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 	case *catalog.Schedule:
 		return []audit.Object{{Noun: catalog.ScheduleSchema.Name, ID: r.ID}}
 	case *catalog.Backup:
-		if r.Repository == "" { // a server made it
+		if r.Repository == "" { // a SEP sesam server made the backup
 			return t.guardsOfServerRun(r.Node, r.Task)
 		}
 
@@ -111,7 +111,7 @@ func (t *Tables) GuardsOf(row any) []audit.Object {
 		noun, _, _ := strings.Cut(r.Action, ".")
 		refusedGuarded := r.Result != "" && slices.Contains(guardedNouns(), noun)
 		if r.Action == "server.launch" || refusedGuarded {
-			return t.allGuards() // its text may mention other objects
+			return t.allGuards() // the row's text may mention other objects
 		}
 		return t.guardsOfMentioned(r.Object)
 	}
@@ -155,7 +155,7 @@ func (t *Tables) guardsOfRemote(m *sesamstate.RemoteObject) []audit.Object {
 		return named(catalog.ScheduleSchema.Name + "/" + m.Name)
 	case ServerTask:
 		all := named(catalog.ClientSchema.Name + "/" + m.Parent)
-		if own, ok := t.Tasks.Find(m.Name); ok { // without its client, which may be another one
+		if own, ok := t.Tasks.Find(m.Name); ok { // its client doesn't count, as it may be another one
 			all = append(all, audit.Object{Noun: catalog.TaskSchema.Name, ID: own.ID})
 		}
 		return all
@@ -237,7 +237,7 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 	if b, ok := t.Backups.Get(j.Backup); ok {
 		return t.GuardsOf(b)
 	}
-	if j.Backup != "" || j.Snapshot != "" { // of one client, which is not known
+	if j.Backup != "" || j.Snapshot != "" { // the data belongs to one client, which is not known
 		return t.GuardsOfAllData(j.Repository)
 	}
 

@@ -107,7 +107,7 @@ type Order struct {
 	Conduct    *TaskOptions      `cbor:"conduct,omitempty"`  // of a backup
 	Commands   *CommandAccess    `cbor:"commands,omitempty"` // of a backup
 	Level      Level             `cbor:"level,omitempty"`    // of a backup that reads all files: full
-	Servers    []ServerAccess    `cbor:"servers,omitempty"`  // of a watch: all of them; of a sync or a certify: the one
+	Servers    []ServerAccess    `cbor:"servers,omitempty"`  // all monitored servers, or the one to sync or certify
 	Revision   uint64            `cbor:"revision,omitempty"`
 	Steps      []Step            `cbor:"steps,omitempty"`
 	Launch     *Launch           `cbor:"launch,omitempty"`

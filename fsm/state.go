@@ -11,7 +11,7 @@ import (
 // call Begin, Publish and Replace; any may read views.
 type State struct {
 	Writable   *Tables
-	newestView atomic.Pointer[View]     // the newest view
+	newestView atomic.Pointer[View]
 	prefetch   atomic.Pointer[prefetch] // a snapshot that will soon replace the state
 }
 

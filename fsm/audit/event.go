@@ -87,7 +87,7 @@ const (
 	// keep them longer.
 	MaxUserEvents = 250_000
 
-	TrimEvery = 16 // entries of the log
+	TrimEvery = 16 // old rows are dropped once in so many entries of the log
 )
 
 // Reach says how far back a part of the audit trail goes.

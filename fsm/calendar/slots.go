@@ -9,11 +9,10 @@ import (
 	"github.com/robfig/cron/v3"
 )
 
-// Slots are the times at which a schedule starts its tasks, in its time zone. Daylight
-// saving neither skips nor doubles a slot. A time of day that spring leaves out becomes the
-// first moment after the gap; one that autumn brings twice counts the first time. A
-// schedule that runs every hour instead follows elapsed time: it runs whenever the clock
-// shows its minute.
+// Slots are the times at which a schedule starts its tasks, in its time zone. Daylight saving
+// neither skips nor doubles a slot. A time of day that is skipped in spring becomes the first
+// moment after the gap. A time that occurs twice in autumn counts only the first time. A schedule
+// that runs every hour instead follows elapsed time: it runs whenever the clock shows its minute.
 type Slots struct {
 	spec          cron.Schedule
 	zone          *time.Location
@@ -108,7 +107,7 @@ func (s *Slots) Next(t time.Time) time.Time {
 // firstInstant returns the first moment at which the wall clock shows that time or a later
 // one.
 func (s *Slots) firstInstant(wall time.Time) time.Time {
-	at := wall.Add(-26 * time.Hour).In(s.zone) // before it in every zone
+	at := wall.Add(-26 * time.Hour).In(s.zone) // earlier than wall in every time zone
 	for {
 		begin, end := at.ZoneBounds()
 		_, offset := at.Zone()

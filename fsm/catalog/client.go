@@ -61,7 +61,7 @@ type NewClient struct {
 	Address          string            `cbor:"address,omitempty"`
 	Labels           map[string]string `cbor:"labels,omitempty"`
 	SharedRepository string            `cbor:"share,omitempty"` // id or name of an existing repository
-	Repository       NewRepository     `cbor:"repository"`      // used when Share is empty
+	Repository       NewRepository     `cbor:"repository"`      // used without SharedRepository
 	Copies           int               `cbor:"copies,omitempty"`
 	Placement        options.Placement `cbor:"placement,omitzero"`
 	Parallel         int               `cbor:"parallel,omitempty"`

@@ -16,7 +16,7 @@ type CopyPayload struct {
 	Repair bool `cbor:"repair,omitempty"` // copy only the blobs that the target storage has lost
 }
 
-// Trim is what a copy does with blobs that its source no longer has.
+// Trim is what a copy job does with blobs that its source no longer has.
 type Trim = options.Trim
 
 // The ways to trim.
@@ -48,7 +48,7 @@ type RestorePayload struct {
 
 // ScrubPayload has the fields that only scrubs need.
 type ScrubPayload struct {
-	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and no longer expects those that stay lost
+	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and accepts the loss of those still missing
 }
 
 // VerifyPayload has the fields that only verifications need.

@@ -60,7 +60,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 		}
 
 		if v.RepositoryCopies.Count("repository", g.Namespace) == 0 {
-			grants[i].Since = g.Fence // the state expects no data
+			grants[i].Since = g.Fence // the state expects no data in the namespace
 		}
 	}
 

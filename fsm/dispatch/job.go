@@ -124,7 +124,7 @@ func fillCertifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	toServer := setServer(o, v, j)
 	if c, ok := v.Certificates.Get(j.Certificate); ok {
 		if !toServer {
-			o.Role = grid.RoleManager // it is for the manager itself
+			o.Role = grid.RoleManager // the certificate is for the manager itself
 		}
 
 		o.Pair = &fsm.KeyPair{

@@ -75,7 +75,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 	sum := table.Digest(slices.Concat(table.MustEncode(o.Items), table.MustEncode(o.Managers),
 		table.MustEncode(o.Epoch)))
-	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero, with which a node asks for an answer at once
+	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero: a node sends zero to get an immediate answer
 
 	return o
 }
@@ -125,7 +125,7 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		taskOptions := t.TaskOptions
-		taskOptions.Commands = fsm.CommandOptions{} // they are in the order itself
+		taskOptions.Commands = fsm.CommandOptions{} // the order has a field of its own for them
 		o.Task = t.Name
 		o.Source = &t.Source
 		o.Conduct = &taskOptions

@@ -185,7 +185,7 @@ func (c *GrantApproval) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", fsm.Errorf(fsm.Internal, "approval %s: %v", a.ID, err)
 	}
-	if err := checkEffects(tx, cmd); err != nil { // for the user who grants it
+	if err := checkEffects(tx, cmd); err != nil { // the granting user needs the rights, too
 		return "", err
 	}
 

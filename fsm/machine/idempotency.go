@@ -8,7 +8,7 @@ import (
 
 const (
 	keepAnswersFor = 24 * time.Hour // by the time of the log
-	maxAnswers     = 100_000        // answers; the oldest are dropped first
+	maxAnswers     = 100_000        // the oldest are dropped first
 )
 
 func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused *fsm.Error) {

@@ -11,7 +11,7 @@ import (
 // CheckVersion returns an error when a command, one of its fields or one of its values is newer
 // than the active version.
 func CheckVersion(v *fsm.View, cmd fsm.Command) error {
-	if a, ok := cmd.(*CreateApproval); ok { // what it puts on hold must be permitted as well
+	if a, ok := cmd.(*CreateApproval); ok { // the command that awaits approval must be permitted as well
 		held, err := DecodeCommand(fsm.Entry{Kind: a.Kind, Body: a.Body})
 		if err != nil {
 			return errcode.InvalidField("kind", "%v", err)
@@ -21,7 +21,7 @@ func CheckVersion(v *fsm.View, cmd fsm.Command) error {
 
 	needed := max(kindsByType[reflect.TypeOf(cmd)].Since, versionedFields.Newest(cmd))
 	if _, raises := cmd.(*fsm.RaiseVersion); raises {
-		return nil // it activates its own version
+		return nil // this command activates its own version
 	}
 	if needed <= v.Version() {
 		return nil

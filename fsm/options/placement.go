@@ -44,7 +44,7 @@ func (c *Constraint) Unmet(site string, labels map[string]string) string {
 		return fmt.Sprintf("it is at site %q, not at %s", site, strings.Join(c.Sites, " or "))
 	}
 
-	first := "" // of the missing labels
+	first := "" // the missing label that sorts first
 	for key, value := range c.Labels {
 		has, ok := labels[key]
 		if (!ok || has != value) && (first == "" || key+"="+value < first) {
@@ -107,7 +107,7 @@ type ConstraintChange struct {
 	Labels *map[string]string `cbor:"labels,omitempty"`
 }
 
-// Of returns placement p after the change.
+// Of returns the placement p with the change applied.
 func (c *PlacementChange) Of(p Placement) Placement {
 	setIfGiven(&p.Managers.Sites, c.Managers.Sites)
 	setIfGiven(&p.Managers.Labels, c.Managers.Labels)

@@ -122,8 +122,9 @@ func (s *Source) Narrows(old *Source) bool {
 	return otherExcludes || dropsMounts || dropsSnapshots || !slices.Equal(s.Command, old.Command)
 }
 
-// Misread says what an agent that understands the given version of the stored formats does
-// wrong with the source, "" if nothing. harmful is set if restores are affected.
+// Misread describes the mistake that an older agent makes with the source, "" if it makes none.
+// understands is the agent's version of the stored formats. harmful is set if restores are
+// affected.
 func (s *Source) Misread(understands int) (mistake string, harmful bool) {
 	if understands >= SourceOptionsSince {
 		return "", false

@@ -83,7 +83,7 @@ func (f *Facts) Summary() string {
 // Observed is one object as a server has it.
 type Observed struct {
 	Name   string `cbor:"name"`
-	Remote string `cbor:"remote,omitempty"` // its id there
+	Remote string `cbor:"remote,omitempty"` // its id on the server
 	State  string `cbor:"state,omitempty"`  // in the terms of the cluster, for kinds that have one
 	// name of the object that it belongs to: the client of a task, the task of a result
 	Parent string `cbor:"parent,omitempty"`

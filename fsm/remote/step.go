@@ -135,8 +135,8 @@ func StepHashes(steps []Step) (all []uint64) {
 }
 
 // ContainsHash reports whether a result of [StepHashes] contains a hash.
-func ContainsHash(wishes []uint64, wanted uint64) bool {
-	_, among := slices.BinarySearch(wishes, wanted)
+func ContainsHash(hashes []uint64, wanted uint64) bool {
+	_, among := slices.BinarySearch(hashes, wanted)
 	return among
 }
 

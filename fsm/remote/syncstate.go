@@ -7,14 +7,14 @@ import (
 	"bcm/backoff"
 )
 
-// SyncState is how far a managed server is in step with the cluster.
+// SyncState is the progress of synchronising a managed server with the cluster.
 type SyncState struct {
-	Reached  uint64 `cbor:"reached,omitempty"`  // the revision that it has
-	At       Time   `cbor:"at,omitempty"`       // when it got that
+	Reached  uint64 `cbor:"reached,omitempty"`  // the revision that the server has
+	At       Time   `cbor:"at,omitempty"`       // when the server reached that revision
 	Failures int    `cbor:"failures,omitempty"` // in a row
 	RetryAt  Time   `cbor:"retry_at,omitempty"` // after a failure
 	Error    string `cbor:"error,omitempty"`    // of the last attempt
-	Anew     bool   `cbor:"anew,omitempty"`     // it has to be compared again, drift included
+	Anew     bool   `cbor:"anew,omitempty"`     // the server has to be compared again, drift included
 	Drift    []Step `cbor:"drift,omitempty"`    // differences that are left to a person
 	// the objects in the next report about the server are taken over, too; until then, the
 	// cluster changes nothing there

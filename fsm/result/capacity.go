@@ -7,7 +7,7 @@ type Capacity struct {
 	Total int64 `cbor:"total,omitempty"`
 	Used  int64 `cbor:"used,omitempty"` // by blobs
 	Free  int64 `cbor:"free,omitempty"`
-	Grows int64 `cbor:"grows,omitempty"` // a day, recently
+	Grows int64 `cbor:"grows,omitempty"` // recent growth per day
 	Lost  int64 `cbor:"lost,omitempty"`  // blobs that are damaged or missing
 
 	Files     int64 `cbor:"files,omitempty" since:"2"`      // inodes; 0 when the file system creates them as needed

@@ -2,7 +2,7 @@ package result
 
 import "bcm/fsm/check"
 
-// Change counts the files and links with which a restore did the same, or would do it.
+// Change counts the files and links that a restore treated, or would treat, in the same way.
 type Change struct {
 	Kind  ChangeKind `cbor:"kind"`
 	Count int64      `cbor:"count"`
@@ -30,7 +30,7 @@ func ChangeKinds() []ChangeKind {
 
 // Limits on the stored changes of a restore.
 const (
-	maxChangeKinds    = 5       // unless the restore is exact
+	maxChangeKinds    = 5       // kinds that are kept, unless the restore is exact
 	maxPathBytes      = 1 << 9  // bytes
 	maxTotalPathBytes = 8 << 10 // bytes of all paths
 )

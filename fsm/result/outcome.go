@@ -9,7 +9,7 @@ import (
 type Stats struct {
 	Files    int64 `cbor:"files,omitempty"`
 	Bytes    int64 `cbor:"bytes,omitempty"`
-	NewFiles int64 `cbor:"new_files,omitempty"` // that the last backup did not have
+	NewFiles int64 `cbor:"new_files,omitempty"` // files that the last backup did not have
 	NewBytes int64 `cbor:"new_bytes,omitempty"` // written to storage
 	Warnings int64 `cbor:"warnings,omitempty"`
 	Skipped  int64 `cbor:"skipped,omitempty"` // by a restore: files and links that existed

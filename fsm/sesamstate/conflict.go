@@ -21,7 +21,7 @@ type SyncConflict struct {
 type Side struct {
 	Origin     string        // id of the server, or [access.OriginCluster]
 	Facts      *remote.Facts // nil when it lacks the object
-	Changed    table.Time    // there; 0 when it is not known
+	Changed    table.Time    // time of the last change at the origin; 0 when it is not known
 	ChangedBy  string        // "" when it is not known
 	HasDrifted bool          // on a managed server, from what the cluster wants
 }

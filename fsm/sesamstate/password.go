@@ -11,7 +11,7 @@ import (
 // servers have the password.
 type Password struct {
 	table.Meta // ID is that of the user
-	// under "secret/ID"; empty after it has expired, when the user has to set the password again
+	// the password, sealed under "secret/ID"; empty after it has expired, when the user has to set the password again
 	Sealed  []byte     `cbor:"sealed"`
 	Waiting []string   `cbor:"waiting"` // ids of servers, sorted
 	Expires table.Time `cbor:"expires"`

@@ -67,7 +67,7 @@ func Differences(v *fsm.View, s *sesamstate.SesamServer) []fsm.Step {
 // wantedSums returns the checksums of everything that says what servers should have.
 func wantedSums(t *fsm.Tables) [8]table.Sum {
 	sums := [8]table.Sum{t.Users.Sum(), t.Groups.Sum(), t.ACLs.Sum(), t.Passwords.Sum(), t.Credentials.Sum()}
-	if t.ACLs.Len() > 0 { // they refer to their objects by name
+	if t.ACLs.Len() > 0 { // access lists on servers refer to their objects by name
 		sums[5] = t.Clients.Sum()
 		sums[6] = t.Tasks.Sum()
 		sums[7] = t.Schedules.Sum()

@@ -150,7 +150,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 		Was:    &m.Facts,
 	}
 
-	noun, _, _ := strings.Cut(m.Name, "/") // of an access list
+	noun, _, _ := strings.Cut(m.Name, "/") // only access lists have a noun in their name
 	switch {
 	case s.IsProtected(m.Kind, m.Name):
 		return nil
@@ -160,7 +160,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 		return step
 	case m.Kind == fsm.ServerACL: // the cluster has no list for its object
 		return nil
-	case m.Kind == fsm.ServerCredential: // the server's own
+	case m.Kind == fsm.ServerCredential: // the credential belongs to the server alone
 		return nil
 	case !m.Facts.Enabled:
 		return nil
@@ -222,7 +222,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 		}
 
 		rights := serverACLEntries(t, a)
-		if s.Lacks[sesamstate.CanUsers] != "" { // its users cannot be told apart
+		if s.Lacks[sesamstate.CanUsers] != "" { // the server's users are unknown, so only groups count
 			rights = slices.DeleteFunc(rights, func(r string) bool { return strings.HasPrefix(r, "USER/") })
 		}
 

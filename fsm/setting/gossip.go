@@ -18,7 +18,7 @@ type GossipRing struct {
 // GossipKey is a key for the gossip of the managers.
 type GossipKey struct {
 	ID     string `cbor:"id"`
-	Sealed []byte `cbor:"sealed"` // under "gossip/ID"
+	Sealed []byte `cbor:"sealed"` // the key, sealed under "gossip/ID"
 }
 
 // Changing reports whether a change of the key is in progress.

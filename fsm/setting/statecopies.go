@@ -57,7 +57,7 @@ type StateRehearsal struct {
 	Error   string `cbor:"error,omitempty"` // "" after a success
 }
 
-// Attempts says when something is tried next, and why the last attempt failed.
+// Attempts says when a copy or a rehearsal is tried next, and why the last attempt failed.
 type Attempts struct {
 	Wanted   bool   `cbor:"wanted"` // a user has requested it
 	Failures int    `cbor:"failures"`

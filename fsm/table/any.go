@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Any is a table of any noun, for loops over all tables.
+// Any is a table with any type of row, for loops over all tables.
 type Any interface {
 	// Name is the plural of the noun, as in routes and topics.
 	Name() string
@@ -28,7 +28,7 @@ type Any interface {
 	// AssignTo stores the table in a variable, given as a pointer to a [Table] of the same noun.
 	AssignTo(variable any)
 
-	// The tests of package machine need the following, and can't see inside a table.
+	// Fork and Verify are for the tests of package machine, which can't see inside a table.
 
 	// Fork returns a writable copy of a snapshot.
 	Fork() Any
@@ -126,7 +126,7 @@ func (t *store[T]) read(n int, next func() ([]byte, error)) error {
 		}
 
 		if t.schema.Canonical == nil {
-			t.sum.add(t.sumOf(data)) // data is what the row would be encoded to
+			t.sum.add(t.sumOf(data)) // data is the row's encoding already
 		} else {
 			t.sum.add(t.rowSum(row))
 		}

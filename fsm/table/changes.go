@@ -12,7 +12,7 @@ const keptRemovals = 1024
 // their index; removed rows have none.
 type removals struct {
 	origin  *byte    // shared by all copies of one table; a restored snapshot has a new one
-	dropped uint64   // how many were dropped from ids
+	dropped uint64   // number of old ids that were dropped from ids
 	ids     []string // append-only, so that older copies can share it
 }
 

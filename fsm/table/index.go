@@ -99,8 +99,8 @@ func ByPriority[T any](
 		})
 }
 
-// ByLabel is [SortedIndex]: by name regardless of case, and by the exact name among those
-// that differ only in case.
+// ByLabel returns the index [SortedIndex]. It orders by name regardless of case, and by the exact
+// name among those that differ only in case.
 func ByLabel[T any](label func(*T) *string) Index[T] {
 	return Index[T]{SortedIndex, func(meta func(*T) *Meta) sortedRows[T] {
 		return newOrdered(order[T, *T]{

@@ -19,7 +19,7 @@ func newTree[I any](less func(a, b I) bool) *tree[I] {
 func sortStable[I any, K cmp.Ordered](items []I, key func(I) K) []I {
 	type group struct {
 		key   K
-		count int // later: where its next item goes
+		count int // first the number of items, then the position of the next one
 	}
 
 	var groups []group
@@ -106,7 +106,7 @@ func (x *ordered[T, I]) update(old, row *T) {
 	}
 
 	if row != nil {
-		x.items(row, func(i I) { x.tree.Set(i) }) // in place of one that is equal
+		x.items(row, func(i I) { x.tree.Set(i) }) // replaces an equal item
 	}
 }
 

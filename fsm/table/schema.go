@@ -9,7 +9,7 @@ type Meta struct {
 	Index     uint64 `cbor:"index"` // applied index of the last change
 }
 
-// Schema describes one noun to its table.
+// Schema describes a type of row, called a noun, and the indexes of its table.
 type Schema[T any] struct {
 	Name        string
 	Meta        func(*T) *Meta

@@ -13,11 +13,11 @@ type Warning struct{ Path, Reason string }
 
 // List has all warnings of a run, as the node reports it.
 type List struct {
-	Count   int64    `cbor:"count"`             // in the list
+	Count   int64    `cbor:"count"`             // warnings in the list
 	More    int64    `cbor:"more,omitempty"`    // warnings that did not fit; they are only in the log of the node
 	Packed  []byte   `cbor:"packed,omitempty"`  // see [Pack]
 	Missing int64    `cbor:"missing,omitempty"` // files and folders that could not be read, and are not in the backup
-	Paths   []string `cbor:"paths,omitempty"`   // the first of them
+	Paths   []string `cbor:"paths,omitempty"`   // the first of the missing paths
 }
 
 // Bounds on lists.
@@ -35,7 +35,7 @@ func Pack(all []Warning) (List, error) {
 	}
 
 	var text bytes.Buffer
-	ends := make([]int, 0, len(all)) // of the warnings in text
+	ends := make([]int, 0, len(all)) // offsets in text at which the warnings end
 	for _, w := range all {
 		for _, part := range []string{w.Path, w.Reason} {
 			text.WriteString(strings.ReplaceAll(part, "\x00", "\uFFFD"))

@@ -241,7 +241,7 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		b.Storages = c.Storages
 		a, ok := tx.Assignments.Get(b.Client)
 		if ok && slices.Equal(a.Storages, c.Storages) {
-			b.Storages = a.Storages // shares the memory
+			b.Storages = a.Storages // shares the list, to save memory
 		}
 
 		markHasData(tx, b.Repository)

@@ -182,7 +182,7 @@ func (c *RemoveClient) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Drop(tx, tx.Assignments, row.ID)
 	r, ok := tx.Repositories.Get(row.Repository)
 	if ok && !r.HasData && tx.Clients.Count("repository", r.ID) == 0 {
-		fsm.Drop(tx, tx.Repositories, r.ID) // it never had data
+		fsm.Drop(tx, tx.Repositories, r.ID) // the repository never had data
 		tx.DropACL(audit.Object{Noun: catalog.RepositorySchema.Name, ID: r.ID})
 	}
 

@@ -18,7 +18,7 @@ func AssignRun(tx *fsm.Tx, r *fsm.Run, from fsm.Status, attempt int32, node stri
 		return errcode.Missing("node", node)
 	}
 
-	r.Node = n.ID // shares the memory
+	r.Node = n.ID // shares the string, to save memory
 	return nil
 }
 

@@ -154,7 +154,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&t.Enabled, c.Enabled)
 	c.TaskOptionsChange.Apply(&t.TaskOptions)
 
-	if c.Nodes != nil { // otherwise they stay, even if one is gone
+	if c.Nodes != nil { // otherwise the task keeps its nodes, even removed ones
 		nodes, err := backupManagers(tx, *c.Nodes)
 		if err != nil {
 			return "", err

@@ -36,7 +36,7 @@ type RecordACME struct {
 	Tokens         map[string]string `cbor:"tokens,omitempty"`
 	Certificate    *grid.Certificate `cbor:"certificate,omitempty"`
 	Error          string            `cbor:"error,omitempty"` // why there is no certificate
-	// with an error: the authority must not be asked before
+	// after an error: the earliest time at which the authority may be asked again
 	NotBefore fsm.Time `cbor:"not_before,omitempty"`
 }
 

@@ -64,7 +64,7 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", errcode.InvalidField("certificate", "it expired at %s", cert.NotAfter)
 	}
 
-	DropKeyPairs(tx, cert.Node, installed) // those that could not be installed
+	DropKeyPairs(tx, cert.Node, installed) // drops the certificates that could not be installed
 	cert.Kind = grid.HTTPSCertificate
 	cert.InstalledAt = 0
 	cert.Error = ""

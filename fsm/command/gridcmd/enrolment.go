@@ -69,7 +69,7 @@ func ApplyEnrolment(tx *fsm.Tx, e *catalog.Enrolment, node string) error {
 	fsm.Put(tx, tx.Clients, &c)
 
 	for _, pinned := range slices.Collect(tx.Tasks.By("client", id)) {
-		if len(pinned.Nodes) > 0 { // they name backup managers
+		if len(pinned.Nodes) > 0 { // backup managers no longer read the client
 			t := *pinned
 			t.Nodes = nil
 			fsm.Put(tx, tx.Tasks, &t)
@@ -93,7 +93,7 @@ func createEnrolmentTask(tx *fsm.Tx, e *catalog.Enrolment) error {
 	}
 
 	t := catalogcmd.CreateTask(*e.Task)
-	t.Source.Paths = slices.Clone(t.Source.Paths) // validation cleans them in place
+	t.Source.Paths = slices.Clone(t.Source.Paths) // validation cleans the paths in place
 	_, err := t.Apply(tx)
 
 	return err
@@ -105,7 +105,7 @@ func replaceNode(tx *fsm.Tx, old *grid.Node, by string) error {
 		return err
 	}
 
-	tx.Object = audit.Object{} // the audit row is about the new one
+	tx.Object = audit.Object{} // the audit row is about the new node
 	tx.AddAuditRow(audit.Object{
 		Noun: "nodes",
 		ID:   old.ID,

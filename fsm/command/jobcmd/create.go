@@ -114,7 +114,7 @@ func (c *CreateJob) checkReaders() error {
 // checkRight returns an error when the author lacks the right for the kind of job.
 func (c *CreateJob) checkRight(tx *fsm.Tx) error {
 	if by := tx.AuthorUser(); by != nil {
-		object := "" // it is about a server
+		object := "" // stays empty for a job about a server
 		switch {
 		case c.Backup != "":
 			object = "backup " + c.Backup
@@ -122,7 +122,7 @@ func (c *CreateJob) checkRight(tx *fsm.Tx) error {
 			object = "repository " + c.Repository
 		}
 
-		if c.Snapshot != "" { // it may be of any client
+		if c.Snapshot != "" { // the snapshot may belong to any client
 			if err := tx.Access(by).Need(access.DataWrite, object); err != nil {
 				return err
 			}

@@ -94,7 +94,7 @@ func recordCompletedStep(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.Step
 // recordPasswordDelivery records that a server has got the password with that ciphertext.
 func recordPasswordDelivery(tx *fsm.Tx, user, server string, sealed []byte) {
 	p, ok := tx.Passwords.Get(user)
-	if ok && slices.Equal(p.Sealed, sealed) { // otherwise it has been changed again since
+	if ok && slices.Equal(p.Sealed, sealed) { // otherwise the password has been changed again since
 		sesamcmd.RemovePasswordRecipient(tx, p, server)
 	}
 }

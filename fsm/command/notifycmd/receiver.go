@@ -27,7 +27,7 @@ type PutReceiver struct {
 	Type    receiver.Type `cbor:"type"`
 	To      []string      `cbor:"to,omitempty"`
 	Place   string        `cbor:"place,omitempty"`
-	Sealed  []byte        `cbor:"sealed,omitempty"` // absent to keep URL and place
+	Sealed  []byte        `cbor:"sealed,omitempty"` // the URL; absent to keep it and Place, its redacted form
 	Key     []byte        `cbor:"key,omitempty"`    // absent to keep the key
 	Rule    receiver.Rule `cbor:"rule"`
 }

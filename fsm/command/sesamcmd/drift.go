@@ -149,7 +149,7 @@ func importGroup(tx *fsm.Tx, m *sesamstate.RemoteObject, origin string) *access.
 		Description: check.Truncate(m.Facts.Comment, 255),
 		Origin:      origin,
 	}
-	if _, taken := tx.Groups.Get(g.ID); taken { // by a group that had this name before it was renamed
+	if _, taken := tx.Groups.Get(g.ID); taken { // a group had this name before it was renamed
 		g.ID += "." + strconv.FormatUint(tx.Index, 36)
 	}
 

@@ -45,7 +45,7 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	for i := range c.Objects {
 		o := &c.Objects[i]
 		if o.Name == "" || len(o.Name) > access.MaxRemoteName {
-			continue // it could not be shown, or found again
+			continue // the object could not be shown, or found again
 		}
 		if len(o.Doc) > access.MaxRemoteDoc {
 			o.Doc = nil

@@ -206,7 +206,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 	}
 
 	if s.Mode == sesamstate.Standalone {
-		CancelOrders(tx, s.ID, "sync") // there are none when it was standalone before
+		CancelOrders(tx, s.ID, "sync") // a server that was standalone has no orders
 		return nil
 	}
 
