@@ -86,7 +86,7 @@ func Unindent(text []byte) []byte {
 // otherFormat returns the name of the binary certificate or key format of data, and the
 // command that converts it to PEM. It returns "" if data has no such format.
 func otherFormat(data []byte) (format, convert string) {
-	var ( // what the formats begin with
+	var ( // the structures with which the formats begin
 		content   asn1.RawValue
 		versioned struct{ Version int } // 3: PKCS #12; 0 or 1: private keys in PKCS #8, PKCS #1 and SEC 1
 		signed    struct{ Kind asn1.ObjectIdentifier }
