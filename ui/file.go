@@ -19,7 +19,7 @@ const indexPage = "index.html"
 
 // file is a file of the console in all its encodings.
 type file struct {
-	contentType string            // Content-Type
+	contentType string
 	bodies      map[string][]byte // by encoding; at least one
 	etags       map[string]string // by encoding: ETag of the encoded bytes
 	encodings   []string          // encodings other than identity, best first
