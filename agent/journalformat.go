@@ -116,10 +116,12 @@ func parseFrame(b []byte) (payload []byte, size int, ok bool) {
 // damageError says where and why a journal can't be read.
 type damageError struct {
 	Offset int
-	Why    string
+	Reason string
 }
 
-func (e *damageError) Error() string { return fmt.Sprintf("damaged at byte %d: %s", e.Offset, e.Why) }
+func (e *damageError) Error() string {
+	return fmt.Sprintf("damaged at byte %d: %s", e.Offset, e.Reason)
+}
 
 // readJournal returns all records of a file and the length of its readable part. An incomplete
 // frame at the end is ignored: the process died while writing it and never acted on it. If a
@@ -144,7 +146,7 @@ func readJournal(data []byte) (records []record, validSize int, err error) {
 			if next := nextFrame(data[validSize:]); next > 0 {
 				return nil, validSize, &damageError{
 					Offset: validSize,
-					Why:    fmt.Sprintf("unreadable, though whole records follow at byte %d", validSize+next),
+					Reason: fmt.Sprintf("unreadable, though whole records follow at byte %d", validSize+next),
 				}
 			}
 

@@ -276,7 +276,7 @@ func TestAlertsOfDamage(t *testing.T) {
 		w.Must(t, "node:n1", &jobcmd.FinishJob{
 			ID:      id,
 			Attempt: 1,
-			Outcome: fsm.Outcome{Status: status, Error: "damaged", Hit: hit},
+			Outcome: fsm.Outcome{Status: status, Error: "damaged", DamagedSnapshots: hit},
 		})
 	}
 
@@ -372,7 +372,7 @@ func TestAlertsOfCopies(t *testing.T) {
 	expect("three failures", "warning copy_failed", "warning copy_missing")
 	finish("good", catalog.CopyJob, fsm.Outcome{
 		Status: fsm.Succeeded,
-		Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1},
+		Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
 	})
 
 	expect("the source differs from its copy", "critical copy_differs", "warning copy_untrimmed")
@@ -381,11 +381,11 @@ func TestAlertsOfCopies(t *testing.T) {
 	w.Must(t, "node:s9", &gridcmd.ReportNode{
 		ID: "s9",
 		Capacity: fsm.Capacity{
-			Total: 100,
-			Used:  50,
-			Free:  50,
-			Grows: 10,
-			Lost:  2,
+			Total:       100,
+			Used:        50,
+			Free:        50,
+			DailyGrowth: 10,
+			Lost:        2,
 		},
 	})
 

@@ -162,10 +162,10 @@ func nodeScenes() []scene {
 			name:  "a storage fills up",
 			kinds: []string{"storage_fills_up"},
 			do: full(fsm.Capacity{
-				Total: 100,
-				Used:  50,
-				Free:  50,
-				Grows: 10,
+				Total:       100,
+				Used:        50,
+				Free:        50,
+				DailyGrowth: 10,
 			}),
 		},
 		{
@@ -275,7 +275,7 @@ func taskScenes() []scene {
 			w.Must(t, "node:n1", &jobcmd.FinishJob{
 				ID:      "v1",
 				Attempt: 1,
-				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
+				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
 			})
 		}},
 	}

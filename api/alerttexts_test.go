@@ -221,7 +221,10 @@ func copyScenes() []scene {
 			do:    func(t *testing.T, w *testEnv) { twoStorages(t, w, failed, failed, failed) },
 		},
 		{"a copy differs and has more", []string{"copy_differs", "copy_untrimmed"}, func(t *testing.T, w *testEnv) {
-			twoStorages(t, w, fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 3, Extra: 9, Differ: 1}})
+			twoStorages(t, w, fsm.Outcome{
+				Status: fsm.Succeeded,
+				Copy:   &fsm.CopyReport{Blobs: 3, Extra: 9, Differing: 1},
+			})
 		}},
 		{
 			name:  "a storage was restored from an image, and another one has a copy",

@@ -170,7 +170,7 @@ func TestNamesInRenewedCertificates(t *testing.T) {
 
 		return clusterapi.RenewHTTPSCertificate(w.api, v, &certcmd.InstallKeyPair{
 			Job:         "job",
-			Renews:      "pair-1",
+			RenewedID:   "pair-1",
 			Certificate: grid.Certificate{Meta: fsm.Meta{ID: "pair-2"}, Node: "v1"},
 		})
 	}

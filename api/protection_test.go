@@ -120,7 +120,7 @@ func TestProtectionWithoutTask(t *testing.T) {
 	w.Must(t, "node:n1", &jobcmd.FinishJob{
 		ID:      "v1",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-1"}},
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-1"}},
 	})
 
 	expect("unprotected", "<nil>")

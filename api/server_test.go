@@ -50,9 +50,9 @@ func (w *testEnv) serve(t testing.TB, id, name string) {
 		t,
 		"node:"+manager.ID,
 		&sesamcmd.ObserveServer{
-			ID:      id,
-			Release: "5.2.0.3",
-			Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
+			ID:                  id,
+			Release:             "5.2.0.3",
+			MissingCapabilities: map[string]string{sesamstate.CanClusterMode: "not offered"},
 		},
 		&sesamcmd.ObserveObjects{
 			Server:   id,

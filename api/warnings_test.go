@@ -30,7 +30,7 @@ func (w *testEnv) warned(t *testing.T, id string, listed, more int) (texts []str
 		t.Fatal(err)
 	}
 
-	list.More = int64(more)
+	list.Omitted = int64(more)
 	w.job(t, id, &jobcmd.CreateJob{
 		Kind:    catalog.RestoreJob,
 		Node:    "backup-1",

@@ -23,10 +23,10 @@ type ClaimNode struct {
 // Header returns the claim as the value of [grid.InstanceHeader].
 func (c *ClaimNode) Header() string {
 	text, err := json.Marshal(grid.InstanceHeaderValue{
-		ID:     c.Instance,
-		Before: c.Before,
-		Ended:  c.Ended,
-		Place:  c.Place,
+		ID:         c.Instance,
+		PreviousID: c.Before,
+		Ended:      c.Ended,
+		Location:   c.Place,
 	})
 	if err != nil {
 		return ""
@@ -68,10 +68,10 @@ func (c *ClaimNode) Apply(tx *Tx) (string, error) {
 func InstancesAfterClaim(n *grid.Node, c *ClaimNode, now Time) (next instance.Instances, changed bool) {
 	offline := n.Status == grid.Left || n.Status == grid.Offline
 	claim := instance.Claim{
-		Instance: c.Instance,
-		Before:   c.Before,
-		Ended:    c.Ended,
-		Place:    c.Place,
+		Instance:   c.Instance,
+		PreviousID: c.Before,
+		Ended:      c.Ended,
+		Location:   c.Place,
 	}
 
 	return n.Instances.Claim(claim, offline, now)

@@ -263,8 +263,8 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 			Bytes:    report.ReadBytes,
 			Warnings: report.ProblemCount,
 		},
-		Warnings: warningTexts(report.Problems),
-		Hit:      hit,
+		Warnings:         warningTexts(report.Problems),
+		DamagedSnapshots: hit,
 	}
 
 	r.attachWarnings(&out, report.Problems)

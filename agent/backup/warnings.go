@@ -66,7 +66,7 @@ func (r *Role) attachWarnings(out *fsm.Outcome, all []Warning) {
 		return
 	}
 
-	packed.More = max(packed.More, out.Stats.Warnings-packed.Count)
+	packed.Omitted = max(packed.Omitted, out.Stats.Warnings-packed.Count)
 	packed.Missing = int64(len(missing))
 	packed.Paths = missing[:min(len(missing), maxMissing)]
 	out.AllWarnings = &packed

@@ -259,8 +259,8 @@ func TestOldServersAndAuthors(t *testing.T) {
 		sesamstate.ACLCapability("tasks"),
 		sesamstate.ACLCapability("schedules"),
 	} {
-		if sv.Lacks[what] == "" {
-			t.Errorf("the missing capability %s is not reported: %v", what, sv.Lacks)
+		if sv.MissingCapabilities[what] == "" {
+			t.Errorf("the missing capability %s is not reported: %v", what, sv.MissingCapabilities)
 		}
 	}
 

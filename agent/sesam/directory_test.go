@@ -259,8 +259,8 @@ func TestAccessListsOfAllKinds(t *testing.T) {
 
 			c.add("v1", s)
 			sv, _ := c.view().Servers.Get("v1")
-			if !strings.Contains(sv.Lacks[sesamstate.ACLCapability("locations")], "stay unchanged") {
-				t.Errorf("the missing capability is not reported: %v", sv.Lacks)
+			if !strings.Contains(sv.MissingCapabilities[sesamstate.ACLCapability("locations")], "stay unchanged") {
+				t.Errorf("the missing capability is not reported: %v", sv.MissingCapabilities)
 			}
 
 			c.do("user:chief", &catalogcmd.CreateClient{

@@ -298,7 +298,7 @@ func (c *cluster) inSync(id string) {
 		s, ok := v.Servers.Get(id)
 		return ok &&
 			s.Sync.At != 0 &&
-			s.Sync.Reached == sesamsync.Revision(v.Tables) &&
+			s.Sync.ReachedRevision == sesamsync.Revision(v.Tables) &&
 			len(sesamsync.Differences(v, s)) == 0 &&
 			v.Jobs.Count("sync", id) == 0
 	})

@@ -330,8 +330,8 @@ func TestMissingCapabilities(t *testing.T) {
 	c, s := newCluster(t), startServer(t, "--users=false")
 	c.add("v1", s)
 	sv, _ := c.view().Servers.Get("v1")
-	if sv.Lacks[sesamstate.CanUsers] == "" || sv.Lacks[sesamstate.CanGroups] != "" {
-		t.Errorf("lacks %v", sv.Lacks)
+	if sv.MissingCapabilities[sesamstate.CanUsers] == "" || sv.MissingCapabilities[sesamstate.CanGroups] != "" {
+		t.Errorf("lacks %v", sv.MissingCapabilities)
 	}
 
 	c.do("user:chief", &accesscmd.CreateGroup{ID: "g1", Name: "Night shift"})

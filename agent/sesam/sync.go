@@ -92,7 +92,7 @@ func outcomeOf(steps []fsm.Step, errs []error, responds bool) (fsm.Outcome, erro
 			continue
 		}
 
-		out.Undone = append(out.Undone, int32(i))
+		out.UndoneSteps = append(out.UndoneSteps, int32(i))
 		if s := &steps[i]; !errors.Is(err, errNotTried) {
 			failed = append(failed, fmt.Errorf("%s %s %s: %w", s.Do, s.Kind, s.Name, err))
 			out.Warnings = append(out.Warnings, failed[len(failed)-1].Error())

@@ -113,9 +113,9 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 	if failure != nil {
 		state.Error = failure.Error()
 	} else {
-		state.Release, state.Lacks = s.release, s.missingCapabilities
+		state.Release, state.MissingCapabilities = s.release, s.missingCapabilities
 		if why := w.cfg.Host.whyCannotInstall(); why != "" {
-			state.Lacks[sesamstate.CanCertificates] = why
+			state.MissingCapabilities[sesamstate.CanCertificates] = why
 		}
 
 		if err := w.reportObjects(ctx, s); err != nil {
@@ -246,5 +246,5 @@ func (w *watch) differsFromReported(state *sesamcmd.ObserveServer, readFailed bo
 		return false
 	}
 
-	return w.reported.Release != state.Release || !maps.Equal(w.reported.Lacks, state.Lacks)
+	return w.reported.Release != state.Release || !maps.Equal(w.reported.MissingCapabilities, state.MissingCapabilities)
 }

@@ -259,7 +259,7 @@ func (c *copyRun) resolveDifferences(ctx context.Context, differing []blob.Info)
 				return err
 			}
 		default:
-			c.report.Differ++
+			c.report.Differing++
 			c.addProblem(info.Name, "the source has different content under this name; the content here is kept")
 		}
 	}

@@ -213,7 +213,7 @@ func TestCopyFromDamagedSource(t *testing.T) {
 
 	put(t, a, "kopia.repository", []byte("another key"))
 	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
-	if err != nil || out.Copy.Differ != 1 || len(out.Warnings) != 1 {
+	if err != nil || out.Copy.Differing != 1 || len(out.Warnings) != 1 {
 		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
 	}
 

@@ -128,7 +128,7 @@ func (r *Role) doScrub(
 	out.Stats = fsm.Stats{
 		Files:    found.Blobs,
 		Bytes:    found.Bytes,
-		Warnings: found.Damaged + found.Strays,
+		Warnings: found.Damaged + found.StrayFiles,
 	}
 
 	out.Warnings = found.Problems
@@ -149,7 +149,8 @@ func (r *Role) doCopy(
 
 	ns := o.Repository.Namespace
 	if h := r.cfg.Housekeeper; h != nil {
-		// The repository may have moved back to this storage, so its existing blobs must not be purged.
+		// The repository may have moved back to this storage, so its existing blobs must not be
+		// purged.
 		if err := h.store.Retain(ns); err != nil {
 			return fsm.CopyReport{}, err
 		}

@@ -21,11 +21,11 @@ type conn struct {
 var _ net.Conn = (*conn)(nil)
 
 // traffic counts bytes in both directions.
-type traffic struct{ to, from atomic.Int64 }
+type traffic struct{ sent, received atomic.Int64 }
 
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.Stream.Read(p)
-	c.traffic.from.Add(int64(n))
+	c.traffic.received.Add(int64(n))
 
 	// Only a bare EOF is the regular end of the data. A wrapped one means that the tunnel is
 	// closed.
@@ -40,7 +40,7 @@ func (c *conn) Read(p []byte) (int, error) {
 
 func (c *conn) Write(p []byte) (int, error) {
 	n, err := c.Stream.Write(p)
-	c.traffic.to.Add(int64(n))
+	c.traffic.sent.Add(int64(n))
 	return n, err
 }
 

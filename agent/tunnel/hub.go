@@ -332,8 +332,8 @@ func (h *Hub) Stats() []Stat {
 			Node:    node,
 			Open:    l.session != nil,
 			Streams: l.users,
-			To:      l.traffic.to.Load(),
-			From:    l.traffic.from.Load(),
+			To:      l.traffic.sent.Load(),
+			From:    l.traffic.received.Load(),
 		})
 	}
 

@@ -233,7 +233,7 @@ func (a *collector) checkClonedNode(n *grid.Node, node naming.Object) {
 			since:    c.Since,
 			harm:     n.Name + " runs twice, and the second process is refused",
 			cause: fmt.Sprintf("One runs at %s. The other one runs at %s, with a copy of its directory",
-				n.Instance.Place, c.Place),
+				n.Instance.Location, c.Location),
 			nextStep: "If the second one is the copy, stop it, empty its directory, " +
 				"and let it join with its own token. " +
 				"If it is the original, stop the first one; the second one then takes over within minutes",

@@ -48,7 +48,7 @@ func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (rest.Li
 	all, err := readDirectory(c, stored)
 	for err == nil && all.Next != "" {
 		var page rest.List[backend.File]
-		page, err = all.More(all.Next)
+		page, err = all.NextPage(all.Next)
 		all.Items, all.Next = append(all.Items, page.Items...), page.Next
 	}
 
@@ -86,7 +86,7 @@ func readDirectory(c *rest.Call, stored func() (backend.Stored, error)) (list re
 	}
 
 	list.List, err = d.page(directoryCursor{from: first.from})
-	list.Total, list.More = len(list.Items), d.pageAt
+	list.Total, list.NextPage = len(list.Items), d.pageAt
 	return list, err
 }
 
@@ -110,7 +110,12 @@ func (d directoryReader) page(at directoryCursor) (rest.List[backend.File], erro
 	ctx, cancel := context.WithTimeout(d.call.Context(), browseTimeout)
 	defer cancel()
 
-	wanted := backend.FilePage{From: at.from, Limit: d.limit, Count: at.total < 0}
+	wanted := backend.FilePage{
+		From:  at.from,
+		Limit: d.limit,
+		Count: at.total < 0,
+	}
+
 	found, err := d.call.Files.List(ctx, d.stored, d.path, wanted)
 	if err != nil {
 		return rest.List[backend.File]{}, err

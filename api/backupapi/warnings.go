@@ -108,5 +108,5 @@ func allWarnings(v *fsm.View, id string, stats fsm.Stats) (all []warninglist.War
 	}
 
 	named, err := list.Warnings()
-	return append(all, named...), list.More, err
+	return append(all, named...), list.Omitted, err
 }

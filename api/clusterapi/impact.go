@@ -61,7 +61,7 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 	out := Impact{
 		Node:          n.Name,
 		Clients:       names(i.Clients),
-		WithoutRunner: names(i.Stranded),
+		WithoutRunner: names(i.StrandedClients),
 		Waiting:       names(i.Waiting),
 		OnlyCopies:    []OnlyCopies{},
 		Backups:       []string{},

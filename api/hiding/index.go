@@ -17,7 +17,7 @@ type hiddenIndex struct {
 
 // objectName is the name of an object in the table noun. With an empty noun, it stands for any
 // table.
-type objectName struct{ noun, text string }
+type objectName struct{ noun, name string }
 
 // hidden returns the index. Its cost depends on the number of access lists, not on that of objects.
 func (f *Filter) hidden() *hiddenIndex {

@@ -38,9 +38,9 @@ func Host(target sesamstate.CertificateTarget) string {
 func (i Issuer) Renew(v *fsm.View, cmd *certcmd.InstallKeyPair) fsm.Command {
 	if err := i.complete(v, cmd); err != nil {
 		return &certcmd.PostponeKeyPair{
-			Node:   cmd.Certificate.Node,
-			Renews: cmd.Renews,
-			Error:  "none could be made: " + err.Error(),
+			Node:      cmd.Certificate.Node,
+			RenewedID: cmd.RenewedID,
+			Error:     "none could be made: " + err.Error(),
 		}
 	}
 
@@ -52,9 +52,9 @@ func (i Issuer) complete(v *fsm.View, cmd *certcmd.InstallKeyPair) error {
 		return i.copyACMECertificate(v, &cmd.Certificate)
 	}
 
-	old, ok := v.Certificates.Find(cmd.Renews)
+	old, ok := v.Certificates.Find(cmd.RenewedID)
 	if !ok {
-		return fsm.Errorf(fsm.NotFound, "no certificate %q", cmd.Renews)
+		return fsm.Errorf(fsm.NotFound, "no certificate %q", cmd.RenewedID)
 	}
 
 	return i.Next(v, &cmd.Certificate, old)

@@ -207,7 +207,7 @@ func collectStorage(put emitFunc, n *grid.Node) {
 	}
 
 	put("bcm_storage_growth_bytes_per_day",
-		"Recent decrease of a storage's free space per day.", float64(n.Capacity.Grows), "node", n.Name)
+		"Recent decrease of a storage's free space per day.", float64(n.Capacity.DailyGrowth), "node", n.Name)
 	put("bcm_storage_lost_blobs", "Blobs that are damaged or missing.",
 		float64(n.Capacity.Lost), "node", n.Name)
 }

@@ -33,7 +33,7 @@ func CapacityOf(c fsm.Capacity) Capacity {
 		Total:     c.Total,
 		Used:      c.Used,
 		Free:      c.Free,
-		Grows:     c.Grows,
+		Grows:     c.DailyGrowth,
 		Lost:      c.Lost,
 		Files:     c.Files,
 		FreeFiles: c.FreeFiles,

@@ -236,7 +236,7 @@ func (e *evaluator) evaluateTask(t *catalog.Task) Task {
 
 // newestGoodBackup returns the newest backup of a task that is neither lost nor damaged, or nil.
 func (e *evaluator) newestGoodBackup(t *catalog.Task) *catalog.Backup {
-	b := e.Last.Good[t.ID]
+	b := e.Last.NewestGood[t.ID]
 	if b == nil {
 		return nil
 	}

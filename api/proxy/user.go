@@ -23,11 +23,11 @@ type User interface {
 }
 
 // Prepare finds the server and the account for a request of a user. route is the pattern
-// of the path, for example /v1/nodes/{node}/proxy/{path}, and from the client's IP address.
+// of the path, for example /v1/nodes/{node}/proxy/{path}.
 func (p *Proxy) Prepare(
 	w http.ResponseWriter,
 	r *http.Request,
-	route, from string,
+	route, clientIP string,
 	v *fsm.View,
 	user User,
 ) (*Request, error) {
@@ -35,7 +35,7 @@ func (p *Proxy) Prepare(
 		Proxy:    p,
 		w:        w,
 		r:        r,
-		clientIP: from,
+		clientIP: clientIP,
 		view:     v,
 		kind:     KindUser,
 		user:     user,

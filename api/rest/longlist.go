@@ -15,8 +15,8 @@ import (
 type LongList[D any] struct {
 	List[D]
 
-	// More returns the page with a cursor. If it is set, the answer contains all pages.
-	More func(next string) (List[D], error)
+	// NextPage returns the page with a cursor. If it is set, the answer contains all pages.
+	NextPage func(next string) (List[D], error)
 }
 
 // HandleLongList is [Handle] for a list that is sent while it is read. If a later page fails, it
@@ -40,7 +40,7 @@ func HandleLongList[D any](h func(c *Call) (LongList[D], error)) Binder {
 
 			c.setObjectHeaders(nil, "")
 			c.SetHeader("Content-Type", "application/json")
-			if list.More == nil || list.Next == "" {
+			if list.NextPage == nil || list.Next == "" {
 				_ = json.NewEncoder(c.Writer).Encode(list.List) // it fails only if the client is gone
 				return nil
 			}
@@ -76,7 +76,8 @@ func (l LongList[D]) writeAllPages(out *bufio.Writer) (err error) {
 			fmt.Fprintf(out, "],\"total\":%d}\n", total)
 			return out.Flush()
 		}
-		if page, err = l.More(page.Next); err != nil {
+
+		if page, err = l.NextPage(page.Next); err != nil {
 			return err
 		}
 	}

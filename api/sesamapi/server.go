@@ -72,7 +72,7 @@ func ShowServer(v *fsm.View, id string) (*string, *SesamServer) {
 		Entrances:   showEntrances(s),
 		Ways:        proxy.Routes(v, s),
 		Error:       s.Error,
-		Lacks:       model.Labels(s.Lacks),
+		Lacks:       model.Labels(s.MissingCapabilities),
 	}
 	if s.Via != "" {
 		out.Via = naming.Node(v, s.Via)

@@ -156,7 +156,7 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 		Node:    naming.Node(v, s.ID),
 		Mode:    string(s.Mode),
 		Status:  syncStatus(v, s),
-		Reached: s.Sync.Reached,
+		Reached: s.Sync.ReachedRevision,
 		At:      model.TimeOrNil(s.Sync.At),
 		Error:   s.Sync.Error,
 		RetryAt: model.TimeOrNil(s.Sync.RetryAt),

@@ -34,7 +34,7 @@ type Last struct {
 	Succeeded      map[Task]fsm.Time          // end of the last successful backup
 	Drills         map[Task]*catalog.Job      // last finished restore drill
 	DrillSucceeded map[Task]fsm.Time          // end of the last restore drill that succeeded
-	Good           map[string]*catalog.Backup // newest backup that can be restored, by task id
+	NewestGood     map[string]*catalog.Backup // newest backup that can be restored, by task id
 	Verified       map[string]*catalog.Job    // last full verification that has ended, by repository id
 }
 
@@ -57,7 +57,7 @@ func noResults() Last {
 		Succeeded:      make(map[Task]fsm.Time),
 		Drills:         make(map[Task]*catalog.Job),
 		DrillSucceeded: make(map[Task]fsm.Time),
-		Good:           make(map[string]*catalog.Backup),
+		NewestGood:     make(map[string]*catalog.Backup),
 		Verified:       make(map[string]*catalog.Job),
 	}
 }
@@ -95,7 +95,7 @@ func (r *Results) Read() (Last, error) {
 		Succeeded:      maps.Clone(r.last.Succeeded),
 		Drills:         maps.Clone(r.last.Drills),
 		DrillSucceeded: maps.Clone(r.last.DrillSucceeded),
-		Good:           maps.Clone(r.last.Good),
+		NewestGood:     maps.Clone(r.last.NewestGood),
 		Verified:       maps.Clone(r.last.Verified),
 	}, nil
 }
@@ -117,7 +117,7 @@ func (l *Last) dropRemoved(v *fsm.View) {
 	}
 
 	maps.DeleteFunc(l.Backups, unknown)
-	maps.DeleteFunc(l.Good, unknown)
+	maps.DeleteFunc(l.NewestGood, unknown)
 	maps.DeleteFunc(l.Verified, func(_ string, j *catalog.Job) bool {
 		_, ok := v.Jobs.Get(j.ID)
 		return !ok
@@ -158,16 +158,16 @@ func (r *Results) recordLastBackup(b *catalog.Backup) {
 
 // recordGoodBackup remembers the newest backup of a task that can be restored.
 func (r *Results) recordGoodBackup(v *fsm.View, b *catalog.Backup) {
-	old := r.last.Good[b.Task]
+	old := r.last.NewestGood[b.Task]
 	good := b.Snapshot != "" && (b.Status == fsm.Succeeded || b.Status == fsm.Warning)
 	switch {
 	case b.Task == "":
 	case good && (old == nil || old.ID == b.ID || b.FinishedAt >= old.FinishedAt):
-		r.last.Good[b.Task] = b
+		r.last.NewestGood[b.Task] = b
 	case !good && old != nil && old.ID == b.ID: // it was deleted
-		delete(r.last.Good, b.Task)
+		delete(r.last.NewestGood, b.Task)
 		if rest := v.GoodBackups(b.Task); len(rest) > 0 {
-			r.last.Good[b.Task] = rest[0]
+			r.last.NewestGood[b.Task] = rest[0]
 		}
 	}
 }

@@ -29,7 +29,7 @@ func (l *Limiter) Report(v *fsm.View) *clustercmd.RefuseLogins {
 		sums[key] = refusalCounts{s.wrongPassword + r.wrongPassword, s.rateLimited + r.rateLimited}
 	}
 
-	cmd := &clustercmd.RefuseLogins{More: more}
+	cmd := &clustercmd.RefuseLogins{Omitted: more}
 	for key, s := range sums {
 		cmd.Tries = append(cmd.Tries, audit.RefusedLogins{
 			User:           key.Account,

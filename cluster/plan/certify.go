@@ -62,7 +62,7 @@ func installCommand(target sesamstate.CertificateTarget, variant ...string) *cer
 	stamp := append([]string{target.Node.ID, installed.Certificate, strconv.Itoa(installed.Failures)}, variant...)
 	return &certcmd.InstallKeyPair{
 		Job:         deriveID(append(stamp, "job")...),
-		Renews:      installed.Certificate,
+		RenewedID:   installed.Certificate,
 		Certificate: grid.Certificate{Meta: fsm.Meta{ID: deriveID(append(stamp, "pair")...)}, Node: target.Node.ID},
 	}
 }

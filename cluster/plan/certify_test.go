@@ -215,7 +215,7 @@ func TestFailedSigningBlocksNoOthers(t *testing.T) {
 		for _, cmd := range do {
 			c, ok := cmd.(*certcmd.InstallKeyPair)
 			if ok && c.Certificate.Node == odd {
-				cmd = &certcmd.PostponeKeyPair{Node: odd, Renews: c.Renews, Error: "an odd name"}
+				cmd = &certcmd.PostponeKeyPair{Node: odd, RenewedID: c.RenewedID, Error: "an odd name"}
 				tries = tries + 1
 			}
 

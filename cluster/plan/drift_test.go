@@ -212,7 +212,7 @@ func TestChangeOverridesOlderDrift(t *testing.T) {
 
 	if m, _ := g.view().RemoteObject(id, fsm.ServerUser, "ada"); slices.Contains(m.Facts.Groups, "OPERATOR") {
 		t.Errorf("ada has no group in the cluster, and on the server %q; reached %d of %d",
-			m.Facts.Groups, g.server(id).Sync.Reached, sesamsync.Revision(g.view().Tables))
+			m.Facts.Groups, g.server(id).Sync.ReachedRevision, sesamsync.Revision(g.view().Tables))
 	}
 }
 

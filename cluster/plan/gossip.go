@@ -18,7 +18,7 @@ func Gossip(v *fsm.View, _ time.Time) (cmds []fsm.Command, next time.Time) {
 	}
 
 	for n := range v.Nodes.By("role", grid.RoleManager) {
-		if n.Up() && ring.Held[n.ID] < ring.Version {
+		if n.Up() && ring.VersionByManager[n.ID] < ring.Version {
 			return nil, next
 		}
 	}

@@ -29,7 +29,7 @@ func (g *testGrid) refuseSome(server string) (orders [][]string) {
 				names = append(names, s.Name)
 				if strings.Contains(s.Name, "@") {
 					outcome.Status, outcome.Error = fsm.Failed, "no such names"
-					outcome.Undone = append(outcome.Undone, int32(i))
+					outcome.UndoneSteps = append(outcome.UndoneSteps, int32(i))
 					outcome.AllTried = true
 					continue
 				}
@@ -143,7 +143,7 @@ func TestIneffectiveChangesAreDelayed(t *testing.T) {
 	g.do("user:admin", &accesscmd.RemoveUser{ID: "Ada"})
 	g.refuseSome(id)
 	s = g.server(id).Sync
-	if s.Failures != 0 || s.Error != "" || s.Reached != sesamsync.Revision(g.view().Tables) {
+	if s.Failures != 0 || s.Error != "" || s.ReachedRevision != sesamsync.Revision(g.view().Tables) {
 		t.Errorf("after the user was removed: %+v", s)
 	}
 }

@@ -144,7 +144,7 @@ func (s *syncPass) compare(server *sesamstate.SesamServer) {
 	if server.Mode != sesamstate.Managed || !server.Reachable() {
 		return
 	}
-	if server.Sync.Taking || s.v.Jobs.Count("sync", server.ID) > 0 {
+	if server.Sync.TakingOver || s.v.Jobs.Count("sync", server.ID) > 0 {
 		return // wait for the work in progress
 	}
 
@@ -216,11 +216,11 @@ func (s *syncPass) handleDrift(
 		})
 	default:
 		s.cmds = append(s.cmds, &sesamcmd.RecordDrift{
-			ID:       server.ID,
-			Drift:    drift,
-			Owed:     pendingChanges,
-			Revision: revision,
-			From:     server.Index,
+			ID:           server.ID,
+			Drift:        drift,
+			PendingSteps: pendingChanges,
+			Revision:     revision,
+			From:         server.Index,
 		})
 	}
 

@@ -52,7 +52,7 @@ func (m *manager) applyGossipKeys(ctx context.Context, applied *[]fsm.GossipKey)
 	}
 
 	same := slices.EqualFunc(ring.Keys, *applied, func(a, b fsm.GossipKey) bool { return a.ID == b.ID })
-	upToDate := same && ring.Held[me] == ring.Version
+	upToDate := same && ring.VersionByManager[me] == ring.Version
 	if len(ring.Keys) == 0 || upToDate {
 		return nil
 	}

@@ -103,18 +103,18 @@ func newVersion() *cobra.Command {
 
 // buildInfo describes the program's build.
 type buildInfo struct {
-	Version     string `json:"version"`
-	Go          string `json:"go"`
-	Platform    string `json:"platform"`
-	Understands int    `json:"understands"` // newest supported version of the stored formats
+	Version      string `json:"version"`
+	Go           string `json:"go"`
+	Platform     string `json:"platform"`
+	NewestFormat int    `json:"understands"` // newest supported version of the stored formats
 }
 
 func currentBuild() buildInfo {
 	return buildInfo{
-		Version:     version,
-		Go:          runtime.Version(),
-		Platform:    runtime.GOOS + "/" + runtime.GOARCH,
-		Understands: fsm.Version,
+		Version:      version,
+		Go:           runtime.Version(),
+		Platform:     runtime.GOOS + "/" + runtime.GOARCH,
+		NewestFormat: fsm.Version,
 	}
 }
 

@@ -155,15 +155,15 @@ func (p *roleComponents) capacity() fsm.Capacity {
 	}
 
 	return fsm.Capacity{
-		Total:     u.Capacity,
-		Used:      u.Used,
-		Free:      u.Free,
-		Lost:      int64(u.Lost),
-		Grows:     u.GrowthPerDay,
-		Files:     inodes.Total,
-		FreeFiles: inodes.Free,
-		Found:     fsm.At(mark.BeforeOpen),
-		Began:     fsm.At(mark.AtOpen),
-		Mark:      fsm.At(mark.Latest),
+		Total:       u.Capacity,
+		Used:        u.Used,
+		Free:        u.Free,
+		Lost:        int64(u.Lost),
+		DailyGrowth: u.GrowthPerDay,
+		Files:       inodes.Total,
+		FreeFiles:   inodes.Free,
+		Found:       fsm.At(mark.BeforeOpen),
+		Began:       fsm.At(mark.AtOpen),
+		Mark:        fsm.At(mark.Latest),
 	}
 }

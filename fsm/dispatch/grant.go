@@ -56,7 +56,7 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 	for i, g := range grants {
 		if r, ok := v.Repositories.Get(g.Namespace); ok {
 			grants[i].Quota = r.Quota
-			grants[i].Since = v.UsageOf(r.ID, storage.ID).Entered
+			grants[i].Since = v.UsageOf(r.ID, storage.ID).MovedHere
 		}
 
 		if v.RepositoryCopies.Count("repository", g.Namespace) == 0 {

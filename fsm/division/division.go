@@ -137,10 +137,10 @@ type Reader struct {
 	Refused  bool   `cbor:"refused,omitempty"`  // it gets no more parts
 	Reason   string `cbor:"reason,omitempty"`   // why it was lost or refused
 
-	Parts  int           `cbor:"parts,omitempty"` // that it has done
-	Done   Amount        `cbor:"done,omitzero"`   // in these parts
-	Busy   time.Duration `cbor:"busy,omitempty"`  // time for these parts
-	Before Amount        `cbor:"before,omitzero"` // Done when it got its current order
+	Parts           int           `cbor:"parts,omitempty"` // that it has done
+	Done            Amount        `cbor:"done,omitzero"`   // in these parts
+	Busy            time.Duration `cbor:"busy,omitempty"`  // time for these parts
+	DoneBeforeOrder Amount        `cbor:"before,omitzero"` // Done when it got its current order
 }
 
 // MaxHeld is how many parts a reader holds. It gets the next one in advance, so that it never waits

@@ -11,10 +11,10 @@ const InstanceHeader = "Bcm-Instance"
 // InstanceHeaderValue is the JSON in an [InstanceHeader]. Its fields are those of an
 // [instance.Claim].
 type InstanceHeaderValue struct {
-	ID     string `json:"id"`
-	Before string `json:"before,omitempty"`
-	Ended  bool   `json:"ended,omitempty"`
-	Place  string `json:"place,omitempty"`
+	ID         string `json:"id"`
+	PreviousID string `json:"before,omitempty"`
+	Ended      bool   `json:"ended,omitempty"`
+	Location   string `json:"place,omitempty"`
 }
 
 // CheckInstance returns why a process may not act for the node, nil when it may.
@@ -30,10 +30,10 @@ func (n *Node) CheckInstance(instance string) error {
 				"one directory is a copy of the other. "+
 				"If this one is the copy, stop it, empty its directory, and let it join with a token of its own. "+
 				"If it is the original, stop the other one: this one takes over after 10 minutes",
-			n.Name, n.Instance.Place, c.Place)
+			n.Name, n.Instance.Location, c.Location)
 	}
 
 	return errcode.Errorf(errcode.Unavailable,
 		"another process acted for node %s moments ago, at %s; this one takes over when the other one stays silent",
-		n.Name, n.Instance.Place)
+		n.Name, n.Instance.Location)
 }

@@ -21,7 +21,7 @@ type Instances struct {
 // acts for the node, and the other one is refused.
 type Instance struct {
 	ID          string `cbor:"id"`
-	Place       string `cbor:"place,omitempty"` // host, address and directory, for people
+	Location    string `cbor:"place,omitempty"` // host, address and directory, for people
 	Since       Time   `cbor:"since"`
 	LastContact Time   `cbor:"heard,omitempty"` // only recorded when it matters for detecting copies
 }
@@ -59,10 +59,10 @@ const (
 
 // Claim is the request of a process to act for its node.
 type Claim struct {
-	Instance string
-	Before   string // id of the instance that used the same data directory before
-	Ended    bool   // the previous instance has certainly ended
-	Place    string
+	Instance   string
+	PreviousID string // id of the instance that used the same data directory before
+	Ended      bool   // the previous instance has certainly ended
+	Location   string
 }
 
 // Claim returns who acts for the node after a claim, and whether that differs from before.
@@ -74,23 +74,23 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 		return next, changed
 	}
 
-	position := slices.IndexFunc(next.Copies, func(o Copy) bool { return o.ID == c.Instance || o.ID == c.Before })
+	position := slices.IndexFunc(next.Copies, func(o Copy) bool { return o.ID == c.Instance || o.ID == c.PreviousID })
 	var entry Copy
 	if position >= 0 {
 		entry = next.Copies[position]
 	}
 
 	gone := n.Instance != nil && offline && now.Sub(max(n.Instance.Since, n.Instance.LastContact)) > offlineMarkGrace
-	restarted := n.Instance != nil && c.Ended && c.Before == n.Instance.ID
+	restarted := n.Instance != nil && c.Ended && c.PreviousID == n.Instance.ID
 	if n.Instance == nil || restarted || entry.mayTakeOver(gone, now) {
 		if position >= 0 {
 			next.Copies = slices.Delete(next.Copies, position, position+1)
 		}
 
 		next.Instance = &Instance{
-			ID:    c.Instance,
-			Place: c.Place,
-			Since: now,
+			ID:       c.Instance,
+			Location: c.Location,
+			Since:    now,
 		}
 
 		return next, true
@@ -99,9 +99,9 @@ func (n Instances) Claim(c Claim, offline bool, now Time) (next Instances, chang
 	before := entry
 	if entry.ID != c.Instance {
 		entry.Instance = Instance{
-			ID:    c.Instance,
-			Place: c.Place,
-			Since: now,
+			ID:       c.Instance,
+			Location: c.Location,
+			Since:    now,
 		}
 	}
 

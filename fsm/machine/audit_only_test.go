@@ -73,7 +73,7 @@ func TestRefusedLogins(t *testing.T) {
 			{User: "u-op", From: "10.0.0.9", WrongPasswords: 1},
 			{From: "10.0.0.8", WrongPasswords: 4},
 		},
-		More: 7,
+		Omitted: 7,
 	})
 
 	e = l.lastEvent()

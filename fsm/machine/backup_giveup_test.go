@@ -77,7 +77,7 @@ func TestGiveUpLostData(t *testing.T) {
 	l.mustApply("node:b1", &jobcmd.FinishJob{
 		ID:      "look",
 		Attempt: 1,
-		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", Hit: []string{"snap-far"}},
+		Outcome: fsm.Outcome{Status: fsm.Failed, Error: "damaged", DamagedSnapshots: []string{"snap-far"}},
 	})
 
 	if _, err := l.try("user:bu", &giveUp); fsm.CodeOf(err) != fsm.Denied {

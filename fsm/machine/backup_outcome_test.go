@@ -34,7 +34,7 @@ func (l *testEnv) listWarnings() {
 			Warnings: []string{"a: permission denied"},
 			AllWarnings: &warninglist.List{
 				Count:   2,
-				More:    1,
+				Omitted: 1,
 				Packed:  []byte("packed"),
 				Missing: 3,
 				Paths:   []string{"a"},
@@ -106,9 +106,9 @@ func TestWarningLists(t *testing.T) {
 	}
 
 	l.run("large", "x")
-	end("large", 1, &warninglist.List{Count: 7, More: 2, Packed: make([]byte, warninglist.MaxPacked+1)})
+	end("large", 1, &warninglist.List{Count: 7, Omitted: 2, Packed: make([]byte, warninglist.MaxPacked+1)})
 	w, ok := l.view().WarningLists.Get("large")
-	if !ok || w.Count != 0 || w.More != 9 || len(w.Packed) != 0 {
+	if !ok || w.Count != 0 || w.Omitted != 9 || len(w.Packed) != 0 {
 		t.Errorf("%v %+v", ok, w)
 	}
 

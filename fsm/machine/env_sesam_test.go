@@ -41,9 +41,9 @@ func serverEnv(t testing.TB) *testEnv {
 
 	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{
-		ID:      "v1",
-		Release: "5.2.0.3",
-		Lacks:   map[string]string{sesamstate.CanClusterMode: "not offered"},
+		ID:                  "v1",
+		Release:             "5.2.0.3",
+		MissingCapabilities: map[string]string{sesamstate.CanClusterMode: "not offered"},
 	})
 
 	l.mustApply(
@@ -92,7 +92,11 @@ func (l *testEnv) useServer() {
 	l.mustApply("plan:sync", &sesamcmd.AssignMonitor{ID: "v1", To: "m1"})
 	l.mustApply(
 		"node:m1",
-		&sesamcmd.ObserveServer{ID: "v1", Release: "5.2", Lacks: map[string]string{sesamstate.CanACLs: "too old"}},
+		&sesamcmd.ObserveServer{
+			ID:                  "v1",
+			Release:             "5.2",
+			MissingCapabilities: map[string]string{sesamstate.CanACLs: "too old"},
+		},
 		&sesamcmd.ObserveObjects{
 			Server:   "v1",
 			Kind:     fsm.ServerUser,
@@ -150,7 +154,7 @@ func (l *testEnv) useServer() {
 	l.addAgent()
 	l.mustApply("user:root", l.pairFor("p1"))
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
-	l.mustApply("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", Renews: "p1", Error: "odd name"})
+	l.mustApply("plan:certify", &certcmd.PostponeKeyPair{Node: "v1", RenewedID: "p1", Error: "odd name"})
 }
 
 // useDirectories uses every command about directories.

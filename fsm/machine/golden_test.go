@@ -71,7 +71,7 @@ func eventfulEnv(t testing.TB) *testEnv {
 			},
 			{From: "10.0.0.9", WrongPasswords: 1},
 		},
-		More: 3,
+		Omitted: 3,
 	})
 
 	l.mustApply("user:op", &gridcmd.UpdateNode{ID: "m1", Mode: ptr(grid.Draining)})

@@ -162,8 +162,8 @@ func TestBadPairs(t *testing.T) {
 
 	l.addAgent()
 	l.mustApply("node:h1", &sesamcmd.ObserveServer{
-		ID:    "v1",
-		Lacks: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"},
+		ID:                  "v1",
+		MissingCapabilities: map[string]string{sesamstate.CanCertificates: "no sesam.ini_dir"},
 	})
 
 	_, err = l.try("user:adm", l.pairFor("p1"))
@@ -179,7 +179,7 @@ func TestBadPairs(t *testing.T) {
 		"no key":          func(c *certcmd.InstallKeyPair) { c.Certificate.Sealed = nil },
 		"odd fingerprint": func(c *certcmd.InstallKeyPair) { c.Certificate.Fingerprint = "AB" },
 		"it has ended":    func(c *certcmd.InstallKeyPair) { c.Certificate.NotAfter = l.now },
-		"renews none":     func(c *certcmd.InstallKeyPair) { c.Renews = "p0" },
+		"renews none":     func(c *certcmd.InstallKeyPair) { c.RenewedID = "p0" },
 		"an id in use":    func(c *certcmd.InstallKeyPair) { c.Certificate.ID = "cert-m1" },
 		"a job in use":    func(c *certcmd.InstallKeyPair) { c.Job = "verify" },
 	} {
@@ -204,7 +204,7 @@ func TestBadPairs(t *testing.T) {
 
 	l.install("p1", fsm.Outcome{Status: fsm.Succeeded})
 	for node, code := range map[string]fsm.Code{"v1": fsm.Conflict, "b1": fsm.Conflict, "nobody": fsm.NotFound} {
-		_, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, Renews: "p0"})
+		_, err := l.try("plan:certify", &certcmd.PostponeKeyPair{Node: node, RenewedID: "p0"})
 		if fsm.CodeOf(err) != code {
 			t.Errorf("%s with the renewal of another certificate: %v", node, err)
 		}

@@ -88,7 +88,7 @@ func TestCopiedDirectoryIsRefused(t *testing.T) {
 		t.Errorf("the first is answered %q, the second %q", first, second)
 	}
 	all := l.beside()
-	if len(all) != 1 || all[0].Place != "host of c1" {
+	if len(all) != 1 || all[0].Location != "host of c1" {
 		t.Errorf("told are %+v", all)
 	}
 

@@ -23,7 +23,7 @@ func TestImpact(t *testing.T) {
 	if !slices.Equal(i.OnlyCopies, []string{"r1"}) ||
 		!slices.Equal(i.Clients, []string{"c1"}) ||
 		!slices.Equal(i.Waiting, []string{"c1"}) ||
-		len(i.Stranded) != 0 {
+		len(i.StrandedClients) != 0 {
 		t.Errorf("of the storage: %+v", i)
 	}
 
@@ -31,12 +31,12 @@ func TestImpact(t *testing.T) {
 	if !slices.Equal(i.Backups, []string{"live"}) ||
 		len(i.Waiting) != 0 ||
 		len(i.OnlyCopies) != 0 ||
-		len(i.Stranded) != 0 {
+		len(i.StrandedClients) != 0 {
 		t.Errorf("of a backup manager: %+v", i)
 	}
 
 	i = impact("b2") // only b2 may run the task of c2
-	if !slices.Equal(i.Stranded, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
+	if !slices.Equal(i.StrandedClients, []string{"c2"}) || !slices.Equal(i.Jobs, []string{"restore"}) {
 		t.Errorf("of the only one that may: %+v", i)
 	}
 
@@ -49,7 +49,7 @@ func TestImpact(t *testing.T) {
 		&gridcmd.UpdateNode{ID: "b1", Site: new("fra")},
 	)
 
-	if i := impact("b1"); !slices.Equal(i.Stranded, []string{"c1"}) {
+	if i := impact("b1"); !slices.Equal(i.StrandedClients, []string{"c1"}) {
 		t.Errorf("of the only one at its site: %+v", i)
 	}
 }
@@ -70,7 +70,7 @@ func TestImpactOfOwnAgent(t *testing.T) {
 	l.Upgrade()
 	l.Enrol("db-1", "c2")
 	node, _ := l.View().Nodes.Get("db-1")
-	if i := placement.ImpactOf(l.View(), node); !slices.Equal(i.Stranded, []string{"c2"}) {
+	if i := placement.ImpactOf(l.View(), node); !slices.Equal(i.StrandedClients, []string{"c2"}) {
 		t.Errorf("%+v", i)
 	}
 }

@@ -130,7 +130,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	said := l.server().LoginIndex
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: ptr(sesamstate.Managed), TakeOver: true})
 	s := l.server()
-	if s.LoginIndex == said || !s.Sync.Taking {
+	if s.LoginIndex == said || !s.Sync.TakingOver {
 		t.Errorf("no new look at it is wanted: %+v", s)
 	}
 
@@ -141,7 +141,7 @@ func TestTakeOverOfNewObjects(t *testing.T) {
 	late, ok := l.view().Users.Named("late")
 
 	_, boss := l.view().Users.Named("boss")
-	if !ok || len(late.Groups) != 1 || boss || l.server().Sync.Taking {
+	if !ok || len(late.Groups) != 1 || boss || l.server().Sync.TakingOver {
 		t.Errorf("taken over: %+v; boss: %v; %+v", late, boss, l.server().Sync)
 	}
 

@@ -289,7 +289,7 @@ func TestDriftIsResolvedByObject(t *testing.T) {
 		t.Errorf("an outdated plan replaced a person's decision: %v", err)
 	}
 	s := l.server().Sync
-	if !s.Anew || len(s.Drift) != 6 {
+	if !s.NeedsComparison || len(s.Drift) != 6 {
 		t.Errorf("%+v", s)
 	}
 

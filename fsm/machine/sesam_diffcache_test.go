@@ -41,7 +41,11 @@ func TestDifferencesAreCached(t *testing.T) {
 		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("other")}, true},
 		{"user:adm", &catalogcmd.UpdateClient{ID: "c1", Name: ptr("web")}, true},
 		{"user:root", &accesscmd.UpdateUser{ID: "u-op", Password: ptr("hash"), Secret: []byte("sealed")}, true},
-		{"node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanGroups: "too old"}}, true},
+		{
+			"node:m1",
+			&sesamcmd.ObserveServer{ID: "v1", MissingCapabilities: map[string]string{sesamstate.CanGroups: "too old"}},
+			true,
+		},
 	}
 
 	first := func(steps []fsm.Step) *fsm.Step { return &steps[0] }

@@ -152,7 +152,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 		&sesamcmd.RecordDrift{ID: "v1", Revision: sesamsync.Revision(l.view().Tables)},
 	} {
 		_, err := l.try("plan:sync", stale)
-		if fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.Reached > 0 {
+		if fsm.CodeOf(err) != fsm.Conflict && l.server().Sync.ReachedRevision > 0 {
 			t.Errorf("%s: %v", KindOf(stale), err)
 		}
 	}
@@ -169,7 +169,7 @@ func TestManagedServerIsSynced(t *testing.T) {
 
 	l.mustApply("user:adm", &sesamcmd.UpdateServer{ID: "v1", Mode: &alone})
 	s := l.server()
-	if s.Sync.Reached != 0 || s.Mode != sesamstate.Standalone {
+	if s.Sync.ReachedRevision != 0 || s.Mode != sesamstate.Standalone {
 		t.Errorf("handed back: %+v", s)
 	}
 }
@@ -322,10 +322,10 @@ func TestServerFailuresBackOff(t *testing.T) {
 		t.Errorf("when some of it was done: %+v", s)
 	}
 
-	reached := l.server().Sync.Reached
+	reached := l.server().Sync.ReachedRevision
 	l.mustApply("user:adm", &sesamcmd.RetrySync{IDs: []string{"v1"}})
 	s = l.server().Sync
-	if s.RetryAt != 0 || !s.Anew || s.Reached != reached {
+	if s.RetryAt != 0 || !s.NeedsComparison || s.ReachedRevision != reached {
 		t.Errorf("%+v, and %d was reached", s, reached)
 	}
 }

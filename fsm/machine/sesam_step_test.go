@@ -230,8 +230,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	}
 
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{
-		ID:    "v1",
-		Lacks: map[string]string{sesamstate.ACLCapability("tasks"): "too old"},
+		ID:                  "v1",
+		MissingCapabilities: map[string]string{sesamstate.ACLCapability("tasks"): "too old"},
 	})
 
 	if got := l.steps(); len(got) != 2 {
@@ -239,8 +239,8 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 	}
 
 	l.mustApply("node:m1", &sesamcmd.ObserveServer{
-		ID:    "v1",
-		Lacks: map[string]string{sesamstate.CanUsers: "not offered"},
+		ID:                  "v1",
+		MissingCapabilities: map[string]string{sesamstate.CanUsers: "not offered"},
 	})
 
 	steps = sesamsync.Differences(l.view(), l.server())
@@ -248,7 +248,11 @@ func TestAccessListsOnServersGoByName(t *testing.T) {
 		t.Errorf("where users cannot be asked for: %+v", steps)
 	}
 
-	l.mustApply("node:m1", &sesamcmd.ObserveServer{ID: "v1", Lacks: map[string]string{sesamstate.CanACLs: "too old"}})
+	l.mustApply("node:m1", &sesamcmd.ObserveServer{
+		ID:                  "v1",
+		MissingCapabilities: map[string]string{sesamstate.CanACLs: "too old"},
+	})
+
 	if steps := l.steps(); len(steps) > 0 {
 		t.Errorf("steps for what the server lacks: %v", steps)
 	}

@@ -91,7 +91,7 @@ func TestFailedOrdersKeepTheirProgress(t *testing.T) {
 		l.mustApply("node:m1", &jobcmd.FinishJob{
 			ID:      order.id,
 			Attempt: 1,
-			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", Undone: order.undone},
+			Outcome: fsm.Outcome{Status: fsm.Failed, Error: "too simple", UndoneSteps: order.undone},
 		})
 
 		if got := l.steps(); !slices.Equal(got, order.left) {

@@ -12,13 +12,13 @@ import (
 
 // Impact is what depends on one node: what stops or is lost when the node fails.
 type Impact struct {
-	Clients    []string // ids of the clients that it is responsible for
-	Stranded   []string // ids of the clients with a task that no other node could run now
-	Waiting    []string // ids of the clients whose backups would wait, because their data is written here
-	OnlyCopies []string // ids of the repositories of which it has the only complete copy
-	Backups    []string // ids of the backups that it runs
-	Jobs       []string // ids of the jobs that it runs
-	Servers    []string // ids of the servers that are reached through it alone
+	Clients         []string // ids of the clients that it is responsible for
+	StrandedClients []string // ids of the clients with a task that no other node could run now
+	Waiting         []string // ids of the clients whose backups would wait, because their data is written here
+	OnlyCopies      []string // ids of the repositories of which it has the only complete copy
+	Backups         []string // ids of the backups that it runs
+	Jobs            []string // ids of the jobs that it runs
+	Servers         []string // ids of the servers that are reached through it alone
 }
 
 // ImpactOf returns what depends on a node.
@@ -41,7 +41,7 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 		}
 	}
 
-	i.Stranded = slices.Sorted(maps.Keys(stranded))
+	i.StrandedClients = slices.Sorted(maps.Keys(stranded))
 	for _, r := range v.RepositoriesOnlyOn(n) {
 		i.OnlyCopies = append(i.OnlyCopies, r.ID)
 	}

@@ -88,9 +88,9 @@ func ReaderProgress(d *division.Division, r *division.Reader, reported Reported)
 	}
 
 	// Results and progress travel separately, and either may be ahead.
-	sum.Files = max(sum.Files, r.Before.Files+p.Files)
-	sum.Bytes = max(sum.Bytes, r.Before.Bytes+p.Bytes)
-	sum.Uploaded = max(sum.Uploaded, r.Before.NewBytes+p.Uploaded)
+	sum.Files = max(sum.Files, r.DoneBeforeOrder.Files+p.Files)
+	sum.Bytes = max(sum.Bytes, r.DoneBeforeOrder.Bytes+p.Bytes)
+	sum.Uploaded = max(sum.Uploaded, r.DoneBeforeOrder.NewBytes+p.Uploaded)
 
 	sum.Phase = p.Phase
 	sum.Errors = p.Errors

@@ -9,30 +9,30 @@ import (
 
 // SyncState is the progress of synchronising a managed server with the cluster.
 type SyncState struct {
-	Reached  uint64 `cbor:"reached,omitempty"`  // the revision that the server has
-	At       Time   `cbor:"at,omitempty"`       // when the server reached that revision
-	Failures int    `cbor:"failures,omitempty"` // in a row
-	RetryAt  Time   `cbor:"retry_at,omitempty"` // after a failure
-	Error    string `cbor:"error,omitempty"`    // of the last attempt
-	Anew     bool   `cbor:"anew,omitempty"`     // the server has to be compared again, drift included
-	Drift    []Step `cbor:"drift,omitempty"`    // differences that are left to a person
+	ReachedRevision uint64 `cbor:"reached,omitempty"`  // the revision that the server has
+	At              Time   `cbor:"at,omitempty"`       // when the server reached that revision
+	Failures        int    `cbor:"failures,omitempty"` // in a row
+	RetryAt         Time   `cbor:"retry_at,omitempty"` // after a failure
+	Error           string `cbor:"error,omitempty"`    // of the last attempt
+	NeedsComparison bool   `cbor:"anew,omitempty"`     // the server has to be compared again, drift included
+	Drift           []Step `cbor:"drift,omitempty"`    // differences that are left to a person
 	// the objects in the next report about the server are taken over, too; until then, the
 	// cluster changes nothing there
-	Taking bool `cbor:"taking,omitempty"`
+	TakingOver bool `cbor:"taking,omitempty"`
 
 	// Refused has the hashes ([Step.Wish]) of the steps that the server rejects. Only those wait
 	// for RetryAt then; when there are none, all steps do.
 	Refused []uint64 `cbor:"refused,omitempty"`
 
-	// Owed has the hashes of the steps that the server still has to get after it was
+	// PendingSteps has the hashes of the steps that the server still has to get after it was
 	// compared. All other differences are drift.
-	Owed []uint64 `cbor:"owed,omitempty"`
+	PendingSteps []uint64 `cbor:"owed,omitempty"`
 }
 
 // Compared reports whether the server was compared with a revision, and does not have to be
 // compared again.
 func (s *SyncState) Compared(revision uint64) bool {
-	return s.Reached == revision && s.At != 0 && !s.Anew
+	return s.ReachedRevision == revision && s.At != 0 && !s.NeedsComparison
 }
 
 // Rejected returns the steps that are still to be done although an order has tried them.

@@ -4,11 +4,11 @@ import "bcm/fsm/table"
 
 // Capacity of a storage node, in bytes.
 type Capacity struct {
-	Total int64 `cbor:"total,omitempty"`
-	Used  int64 `cbor:"used,omitempty"` // by blobs
-	Free  int64 `cbor:"free,omitempty"`
-	Grows int64 `cbor:"grows,omitempty"` // recent growth per day
-	Lost  int64 `cbor:"lost,omitempty"`  // blobs that are damaged or missing
+	Total       int64 `cbor:"total,omitempty"`
+	Used        int64 `cbor:"used,omitempty"` // by blobs
+	Free        int64 `cbor:"free,omitempty"`
+	DailyGrowth int64 `cbor:"grows,omitempty"` // recent growth per day
+	Lost        int64 `cbor:"lost,omitempty"`  // blobs that are damaged or missing
 
 	Files     int64 `cbor:"files,omitempty" since:"2"`      // inodes; 0 when the file system creates them as needed
 	FreeFiles int64 `cbor:"free_files,omitempty" since:"2"` // inodes
@@ -31,10 +31,10 @@ func (c Capacity) InodesLeft() float64 {
 // FullIn returns in how many days the storage is full at its recent growth; ok is false
 // when it is not filling up.
 func (c Capacity) FullIn() (days int64, ok bool) {
-	if c.Grows <= 0 {
+	if c.DailyGrowth <= 0 {
 		return 0, false
 	}
-	return c.Free / c.Grows, true
+	return c.Free / c.DailyGrowth, true
 }
 
 // OlderThan reports whether a storage has started with a directory that is older than its

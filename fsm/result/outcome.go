@@ -28,13 +28,13 @@ type Outcome struct {
 	Warnings []string    `cbor:"warnings,omitempty"` // the first ones, for the run's log
 	Copy     *CopyReport `cbor:"copy,omitempty"`     // of a copy or a scrub
 	// other output of the run, such as that of the commands before and after a backup
-	Log     []string `cbor:"log,omitempty"`
-	Changes []Change `cbor:"changes,omitempty"` // of a restore
-	Report  *Report  `cbor:"report,omitempty"`  // of a drill
-	Hit     []string `cbor:"hit,omitempty"`     // of a verification: the damaged snapshots
+	Log              []string `cbor:"log,omitempty"`
+	Changes          []Change `cbor:"changes,omitempty"` // of a restore
+	Report           *Report  `cbor:"report,omitempty"`  // of a drill
+	DamagedSnapshots []string `cbor:"hit,omitempty"`     // of a verification: the damaged snapshots
 	// of a failed sync: indexes of the steps that were not carried out; empty when they are not
 	// known
-	Undone []int32 `cbor:"undone,omitempty"`
+	UndoneSteps []int32 `cbor:"undone,omitempty"`
 	// of a failed sync: the server answered to the end, so all steps were tried
 	AllTried bool `cbor:"spoken,omitempty"`
 
@@ -53,12 +53,12 @@ func (o *Outcome) Message() string {
 
 // CopyReport is the state of the storage after a copy or a scrub.
 type CopyReport struct {
-	Blobs   int64 `cbor:"blobs"` // of the repository on the storage
-	Bytes   int64 `cbor:"bytes"`
-	Lost    int64 `cbor:"lost,omitempty"`
-	Found   int64 `cbor:"found,omitempty"`   // damaged or missing blobs that this scrub found
-	Differ  int64 `cbor:"differ,omitempty"`  // blobs whose content differs from the source
-	Extra   int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has
-	Trimmed int64 `cbor:"trimmed,omitempty"` // deleted blobs
-	Refused int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
+	Blobs     int64 `cbor:"blobs"` // of the repository on the storage
+	Bytes     int64 `cbor:"bytes"`
+	Lost      int64 `cbor:"lost,omitempty"`
+	Found     int64 `cbor:"found,omitempty"`   // damaged or missing blobs that this scrub found
+	Differing int64 `cbor:"differ,omitempty"`  // blobs whose content differs from the source
+	Extra     int64 `cbor:"extra,omitempty"`   // blobs that the source no longer has
+	Trimmed   int64 `cbor:"trimmed,omitempty"` // deleted blobs
+	Refused   int64 `cbor:"refused,omitempty"` // blobs that the source sent with other content than it had announced
 }

@@ -57,5 +57,5 @@ func (s *SesamServer) WhyUncertifiable() string {
 		return "no agent on its host is known; run one there with the role " + grid.RoleSesam +
 			", and set it as the node that connects to the server (via)"
 	}
-	return s.Lacks[CanCertificates]
+	return s.MissingCapabilities[CanCertificates]
 }

@@ -50,8 +50,8 @@ type SesamServer struct {
 	Sync     remote.SyncState  `cbor:"sync"`               // of a managed server
 	KeyPair  grid.KeyPairState `cbor:"pair,omitzero"`      // the state of its HTTPS certificate
 
-	// Lacks has the capabilities that the server does not have, with the reasons.
-	Lacks map[string]string `cbor:"lacks,omitempty"`
+	// MissingCapabilities has the capabilities that the server does not have, with the reasons.
+	MissingCapabilities map[string]string `cbor:"lacks,omitempty"`
 
 	// SecretVersions has, by credential, the version of the secret that the server has.
 	SecretVersions map[string]uint64 `cbor:"secrets,omitempty"`
@@ -73,7 +73,7 @@ func (*SesamServer) NewTable() table.Any { return table.New(SesamServerSchema) }
 // Reachable reports whether the server could be read the last time.
 func (s *SesamServer) Reachable() bool { return s.Error == "" && s.Monitor != "" }
 
-// Capabilities of servers; [SesamServer.Lacks] has the missing ones.
+// Capabilities of servers; [SesamServer.MissingCapabilities] has the missing ones.
 const (
 	CanUsers       = "users"        // lists and changes users
 	CanGroups      = "groups"       // lists and changes groups

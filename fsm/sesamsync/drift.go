@@ -32,14 +32,16 @@ func ClusterChanges(t *fsm.Tables, s *sesamstate.SesamServer, steps []fsm.Step) 
 
 // changedOnServer reports whether a difference appeared on a server that was in step.
 func changedOnServer(t *fsm.Tables, s *sesamstate.SesamServer, step *fsm.Step) bool {
-	wasInStep := s.Sync.At != 0 && !s.Sync.Anew
-	fromCluster := len(step.Sealed) > 0 || step.Do == fsm.RemoveStep || remote.ContainsHash(s.Sync.Owed, step.Wish)
+	wasInStep := s.Sync.At != 0 && !s.Sync.NeedsComparison
+	fromCluster := len(step.Sealed) > 0 ||
+		step.Do == fsm.RemoveStep ||
+		remote.ContainsHash(s.Sync.PendingSteps, step.Wish)
 	if !wasInStep || fromCluster {
 		return false
 	}
 
 	_, index, _ := WantedObject(t, step.Kind, step.Name)
-	return step.Do == fsm.DisableStep || index <= s.Sync.Reached || s.Sync.Compared(Revision(t))
+	return step.Do == fsm.DisableStep || index <= s.Sync.ReachedRevision || s.Sync.Compared(Revision(t))
 }
 
 // CanTakeOver reports whether the cluster can take over an object that only a server has.

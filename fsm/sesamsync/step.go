@@ -85,7 +85,7 @@ func serverGroupNames(t *fsm.Tables, u *access.User) []string {
 func Compare(t *fsm.Tables, s *sesamstate.SesamServer) []fsm.Step {
 	var additions, removals []fsm.Step
 	for _, k := range sesamstate.SyncedKinds {
-		if s.Lacks[k.Capability] != "" {
+		if s.MissingCapabilities[k.Capability] != "" {
 			continue
 		}
 		b, c := compareKind(t, s, k.Kind)
@@ -154,7 +154,7 @@ func stepForUnwanted(s *sesamstate.SesamServer, m *sesamstate.RemoteObject) *fsm
 	switch {
 	case s.IsProtected(m.Kind, m.Name):
 		return nil
-	case m.Kind == fsm.ServerACL && s.Lacks[sesamstate.ACLCapability(noun)] != "":
+	case m.Kind == fsm.ServerACL && s.MissingCapabilities[sesamstate.ACLCapability(noun)] != "":
 		return nil
 	case m.Managed:
 		return step
@@ -209,7 +209,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 
 	for a := range t.ACLs.All() {
 		kind, ok := kinds[a.Noun]
-		if !ok || s.Lacks[sesamstate.ACLCapability(a.Noun)] != "" {
+		if !ok || s.MissingCapabilities[sesamstate.ACLCapability(a.Noun)] != "" {
 			continue
 		}
 
@@ -222,7 +222,7 @@ func wantedACLs(t *fsm.Tables, s *sesamstate.SesamServer) (lists []serverACL) {
 		}
 
 		rights := serverACLEntries(t, a)
-		if s.Lacks[sesamstate.CanUsers] != "" { // the server's users are unknown, so only groups count
+		if s.MissingCapabilities[sesamstate.CanUsers] != "" { // the server's users are unknown, so only groups count
 			rights = slices.DeleteFunc(rights, func(r string) bool { return strings.HasPrefix(r, "USER/") })
 		}
 

@@ -8,11 +8,11 @@ import "bcm/fsm/errcode"
 // gets a message that it cannot decrypt.
 type GossipRing struct {
 	// the first one encrypts, all of them decrypt; empty before the first change
-	Keys    []GossipKey       `cbor:"keys,omitempty"`
-	Next    string            `cbor:"next,omitempty"`    // id of the key that will stay, while there are two
-	Version uint64            `cbor:"version,omitempty"` // counts the changes of Keys
-	Held    map[string]uint64 `cbor:"held,omitempty"`    // the version that each manager uses, by its id
-	Known   bool              `cbor:"known,omitempty"`   // a removed manager knows the key
+	Keys             []GossipKey       `cbor:"keys,omitempty"`
+	Next             string            `cbor:"next,omitempty"`    // id of the key that will stay, while there are two
+	Version          uint64            `cbor:"version,omitempty"` // counts the changes of Keys
+	VersionByManager map[string]uint64 `cbor:"held,omitempty"`    // the version that each manager uses, by its id
+	Known            bool              `cbor:"known,omitempty"`   // a removed manager knows the key
 }
 
 // GossipKey is a key for the gossip of the managers.
@@ -41,10 +41,10 @@ func (r GossipRing) Rotate(key, old GossipKey) (GossipRing, error) {
 	}
 
 	return GossipRing{
-		Keys:    []GossipKey{r.Keys[0], key},
-		Next:    key.ID,
-		Version: r.Version + 1,
-		Held:    r.Held,
+		Keys:             []GossipKey{r.Keys[0], key},
+		Next:             key.ID,
+		Version:          r.Version + 1,
+		VersionByManager: r.VersionByManager,
 	}, nil
 }
 

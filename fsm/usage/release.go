@@ -71,7 +71,7 @@ func (c *Copy) MarkOld(now run.Fence, needsApproval bool) {
 // copy stays until the copy is compared with the primary storage.
 func (c *Copy) MarkCurrent(now run.Fence) {
 	c.CancelRelease(c.WhyKept(now.Epoch))
-	c.Entered = now
+	c.MovedHere = now
 	c.Old = false
 	c.Trend = Trend{}
 
@@ -104,5 +104,5 @@ func (c *Copy) MayBeFromOlderRepository() bool { return c.KeepReason != "" && c.
 // PurgedBeforeRestore reports whether the storage has deleted a copy that a restored state still
 // counts on.
 func (c *Copy) PurgedBeforeRestore(epoch uint64) bool {
-	return !c.Old && c.Purged.Epoch < epoch && c.Entered.Less(c.Purged)
+	return !c.Old && c.Purged.Epoch < epoch && c.MovedHere.Less(c.Purged)
 }

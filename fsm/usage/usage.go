@@ -45,7 +45,7 @@ type Copy struct {
 	ReportIndex uint64 `cbor:"reported,omitempty"` // index of the last report; 0 before the first
 	Trend       Trend  `cbor:"trend,omitzero"`
 
-	Entered    run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
+	MovedHere  run.Fence `cbor:"entered,omitzero"` // when the repository last moved here
 	Old        bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
 	Release    run.Fence `cbor:"release,omitzero"` // when the old copy was released for deletion
 	KeepReason Reason    `cbor:"keep,omitempty"`   // why only a user may release it

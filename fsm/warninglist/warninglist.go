@@ -14,7 +14,7 @@ type Warning struct{ Path, Reason string }
 // List has all warnings of a run, as the node reports it.
 type List struct {
 	Count   int64    `cbor:"count"`             // warnings in the list
-	More    int64    `cbor:"more,omitempty"`    // warnings that did not fit; they are only in the log of the node
+	Omitted int64    `cbor:"more,omitempty"`    // warnings that did not fit; they are only in the log of the node
 	Packed  []byte   `cbor:"packed,omitempty"`  // see [Pack]
 	Missing int64    `cbor:"missing,omitempty"` // files and folders that could not be read, and are not in the backup
 	Paths   []string `cbor:"paths,omitempty"`   // the first of the missing paths
@@ -53,16 +53,16 @@ func Pack(all []Warning) (List, error) {
 		packed := packer.EncodeAll(text.Bytes()[:ends[n-1]], nil)
 		if len(packed) <= MaxPacked {
 			return List{
-				Count:  int64(n),
-				More:   int64(len(all) - n),
-				Packed: packed,
+				Count:   int64(n),
+				Omitted: int64(len(all) - n),
+				Packed:  packed,
 			}, nil
 		}
 
 		n = n * MaxPacked / len(packed)
 	}
 
-	return List{More: int64(len(all))}, nil
+	return List{Omitted: int64(len(all))}, nil
 }
 
 // Warnings returns the warnings of a packed list.

@@ -47,9 +47,9 @@ func TestPack(t *testing.T) {
 
 			if !slices.Equal(got, c.all[:len(got)]) ||
 				int(packed.Count) != len(got) ||
-				int(packed.Count+packed.More) != len(c.all) {
+				int(packed.Count+packed.Omitted) != len(c.all) {
 				t.Errorf("%d of %d warnings came back; the list has %d and says that there are %d more",
-					len(got), len(c.all), packed.Count, packed.More)
+					len(got), len(c.all), packed.Count, packed.Omitted)
 			}
 
 			whole := len(got) == len(c.all)

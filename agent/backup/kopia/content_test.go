@@ -72,7 +72,7 @@ func contentSizes(algorithm string, by compression.Name) []int {
 
 	usual := algorithm == encryptionAlgorithm && by == "zstd-fastest"
 	if usual || testenv.All() {
-		return append(sizes, filedata.MaxPartSize+1, 3*filedata.MaxPartSize)
+		return append(sizes, filedata.MaxChunkSize+1, 3*filedata.MaxChunkSize)
 	}
 
 	return sizes

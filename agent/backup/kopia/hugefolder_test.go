@@ -117,6 +117,7 @@ func TestHugeFolderShrinks(t *testing.T) {
 
 	names, err := filepath.Glob(dir + "/*")
 	noError(t, err)
+
 	for i, name := range names {
 		if i%6 != 0 {
 			noError(t, os.Remove(name))
@@ -147,6 +148,7 @@ func (w *testEnv) unfinishedCounts() (counts []int) {
 
 			entries, err := kfs.GetAllEntries(ctx, snapshotfs.EntryFromDirEntry(rw, m.RootEntry).(kfs.Directory))
 			noError(w.t, err)
+
 			for _, e := range entries {
 				want = append(want, e.Name())
 			}
@@ -171,6 +173,7 @@ func TestUnfinishedHugeFolder(t *testing.T) {
 	const files, subdirs = 100, 3
 	dir := t.TempDir()
 	fillFolder(t, dir, 0, files-subdirs)
+
 	for i := range subdirs {
 		fillFolder(t, fmt.Sprintf("%s/%d", dir, i), 0, 1)
 	}
@@ -231,12 +234,16 @@ func TestHugeFolderWithoutTemporaryFiles(t *testing.T) {
 
 	var w *testEnv
 	var steps atomic.Int32
-	w = newRepository(t, Options{HugeFolder: 4, Parallel: 1, testHook: func() {
-		if steps.Add(1) == 1 {
-			noError(t, os.Rename(w.repo.CacheDir, filepath.Join(t.TempDir(), "gone")))
-			noError(t, os.WriteFile(w.repo.CacheDir, nil, 0o600))
-		}
-	}})
+	w = newRepository(t, Options{
+		HugeFolder: 4,
+		Parallel:   1,
+		testHook: func() {
+			if steps.Add(1) == 1 {
+				noError(t, os.Rename(w.repo.CacheDir, filepath.Join(t.TempDir(), "gone")))
+				noError(t, os.WriteFile(w.repo.CacheDir, nil, 0o600))
+			}
+		},
+	})
 
 	_, err := w.engine.Backup(t.Context(), w.repo, backup.Source{Paths: []string{dir}}, backup.BackupOptions{}, nil)
 	want(t, "the backup", err, backup.ErrDisk)

@@ -33,8 +33,8 @@ func (e *Engine) Browse(ctx context.Context, r backup.Repo, id backup.SnapshotID
 // craftLarge.
 const largeEntries = 1200
 
-// craftLarge stores a snapshot whose root is too large to be decoded as a whole. Every nth entry is a
-// directory, and each file has its own content. It returns the sorted names.
+// craftLarge stores a snapshot whose root is too large to be decoded as a whole. Every nth entry is
+// a directory, and each file has its own content. It returns the sorted names.
 func (w *testEnv) craftLarge(nth int, change func([]*snapshot.DirEntry)) (backup.SnapshotID, []string) {
 	w.t.Helper()
 	subdir := w.craftDir("", func(d *snapshot.DirManifest) {
@@ -49,6 +49,7 @@ func (w *testEnv) craftLarge(nth int, change func([]*snapshot.DirEntry)) (backup
 			e := subdir.Clone()
 			e.Name = fmt.Sprintf(`%05d},{"name":],"summary":%s`, i, strings.Repeat("\x01", 220+i%5)) // 6 bytes in JSON
 			names = append(names, e.Name)
+
 			if i%nth == nth-1 {
 				dirs = append(dirs, e)
 				continue

@@ -58,11 +58,11 @@ type Upload struct {
 
 // ScrubReport is the result of a scrub so far.
 type ScrubReport struct {
-	Blobs    int64    `json:"blobs"` // blobs read so far
-	Bytes    int64    `json:"bytes"`
-	Damaged  int64    `json:"found"`   // damaged or missing blobs
-	Strays   int64    `json:"strays"`  // files that aren't blobs
-	Problems []string `json:"problem"` // describes the first damaged blobs and stray files
+	Blobs      int64    `json:"blobs"` // blobs read so far
+	Bytes      int64    `json:"bytes"`
+	Damaged    int64    `json:"found"`   // damaged or missing blobs
+	StrayFiles int64    `json:"strays"`  // files that aren't blobs
+	Problems   []string `json:"problem"` // describes the first damaged blobs and stray files
 }
 
 // AddProblem describes a problem with a blob, unless the report has [MaxProblems] already.

@@ -316,7 +316,7 @@ func (sc *scrubRun) quarantineIfStray(path string) error {
 		return ignoreMissing(err)
 	}
 
-	sc.Report.Strays++
+	sc.Report.StrayFiles++
 	sc.Report.AddProblem(name, "is not a blob")
 	return s.quarantine(sc.ns, path)
 }

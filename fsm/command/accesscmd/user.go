@@ -279,7 +279,7 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	}
 
 	for s := range tx.Servers.All() {
-		if s.Lacks[sesamstate.CanUsers] == "" && !s.IsProtected(fsm.ServerUser, u.Name) {
+		if s.MissingCapabilities[sesamstate.CanUsers] == "" && !s.IsProtected(fsm.ServerUser, u.Name) {
 			p.Waiting = append(p.Waiting, s.ID)
 		}
 	}

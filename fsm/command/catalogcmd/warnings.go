@@ -68,7 +68,7 @@ func StoreWarningList(tx *fsm.Tx, run string, all *warninglist.List) {
 
 	w := &catalog.WarningList{Meta: fsm.Meta{ID: run}, List: *all}
 	if len(w.Packed) > warninglist.MaxPacked {
-		w.More += w.Count
+		w.Omitted += w.Count
 		w.Count = 0
 		w.Packed = nil
 	}

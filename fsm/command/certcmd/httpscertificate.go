@@ -22,7 +22,7 @@ type InstallKeyPair struct {
 	Job         string           `cbor:"job"`
 	Certificate grid.Certificate `cbor:"certificate"` // Node is the server or the manager
 	// id of the certificate that it renews automatically, as part of a wave
-	Renews string `cbor:"renews,omitempty"`
+	RenewedID string `cbor:"renews,omitempty"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -50,9 +50,10 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "%s cannot get a certificate: %s", target.Description(), why)
 	case tx.Jobs.Count("certify", cert.Node) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "%s is getting another certificate at the moment", target.Description())
-	case c.Renews != "" && c.Renews != installed:
-		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q", target.Description(), installed, c.Renews)
-	case c.Renews != "" && tx.CountInstallations(wave) >= tx.RenewalLimit(wave):
+	case c.RenewedID != "" && c.RenewedID != installed:
+		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q",
+			target.Description(), installed, c.RenewedID)
+	case c.RenewedID != "" && tx.CountInstallations(wave) >= tx.RenewalLimit(wave):
 		return "", fsm.Errorf(fsm.Conflict, "%d other certificates are being renewed at the moment, which is the limit",
 			tx.CountInstallations(wave))
 	}
@@ -93,9 +94,9 @@ func (c *InstallKeyPair) Apply(tx *fsm.Tx) (string, error) {
 // was due for renewal. It then waits like one whose installation failed, because one
 // failing server must not block the renewal of all others.
 type PostponeKeyPair struct {
-	Node   string `cbor:"node"`
-	Renews string `cbor:"renews,omitempty"` // id of the certificate that it has
-	Error  string `cbor:"error"`
+	Node      string `cbor:"node"`
+	RenewedID string `cbor:"renews,omitempty"` // id of the certificate that it has
+	Error     string `cbor:"error"`
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.
@@ -109,9 +110,9 @@ func (c *PostponeKeyPair) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	pair := target.KeyPair()
-	if pair.Certificate != c.Renews {
+	if pair.Certificate != c.RenewedID {
 		return "", fsm.Errorf(fsm.Conflict, "%s has certificate %q, not %q",
-			target.Description(), pair.Certificate, c.Renews)
+			target.Description(), pair.Certificate, c.RenewedID)
 	}
 
 	pair.Fail(tx.At, check.Truncate(c.Error, run.MaxMessage))

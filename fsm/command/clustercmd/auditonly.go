@@ -116,8 +116,8 @@ func setMemberObject(tx *fsm.Tx, id string) {
 // RefuseLogins records the refused logins of one minute in a single entry, so that nobody
 // can fill the log by trying passwords.
 type RefuseLogins struct {
-	Tries []audit.RefusedLogins `cbor:"tries"`
-	More  int                   `cbor:"more,omitempty"` // refused logins that are not in Tries
+	Tries   []audit.RefusedLogins `cbor:"tries"`
+	Omitted int                   `cbor:"more,omitempty"` // refused logins that are not in Tries
 }
 
 // MaxRefusedTries bounds the rows of one entry.
@@ -144,8 +144,8 @@ func (c *RefuseLogins) Apply(tx *fsm.Tx) (string, error) {
 			name, t.From, t.WrongPasswords, t.RateLimited))
 	}
 
-	if c.More > 0 {
-		details = append(details, fmt.Sprintf("%d others", c.More))
+	if c.Omitted > 0 {
+		details = append(details, fmt.Sprintf("%d others", c.Omitted))
 	}
 	if u, ok := tx.Users.Get(onlyUser); ok {
 		tx.SetObject(tx.Users.Name(), u.ID, u.Name)

@@ -55,12 +55,12 @@ func (c *ReportGossipVersion) Apply(tx *fsm.Tx) (string, error) {
 			r.Version, c.Version)
 	}
 
-	r.Held = maps.Clone(r.Held)
-	if r.Held == nil {
-		r.Held = make(map[string]uint64)
+	r.VersionByManager = maps.Clone(r.VersionByManager)
+	if r.VersionByManager == nil {
+		r.VersionByManager = make(map[string]uint64)
 	}
 
-	r.Held[n.ID] = c.Version
+	r.VersionByManager[n.ID] = c.Version
 	tx.PutGossipRing(r)
 	return fsm.GossipSetting, nil
 }

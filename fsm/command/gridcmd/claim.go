@@ -19,9 +19,9 @@ func ReadClaim(node, header string) *fsm.ClaimNode {
 	return &fsm.ClaimNode{
 		ID:       node,
 		Instance: text.ID,
-		Before:   text.Before,
+		Before:   text.PreviousID,
 		Ended:    text.Ended,
-		Place:    check.Truncate(text.Place, grid.MaxLocationBytes),
+		Place:    check.Truncate(text.Location, grid.MaxLocationBytes),
 	}
 }
 

@@ -141,8 +141,8 @@ func removeFromCredentials(tx *fsm.Tx, server string) {
 func markGossipKeyCompromised(tx *fsm.Tx, manager string) {
 	r := tx.GossipRing()
 	r.Known = true
-	r.Held = maps.Clone(r.Held)
-	delete(r.Held, manager)
+	r.VersionByManager = maps.Clone(r.VersionByManager)
+	delete(r.VersionByManager, manager)
 	tx.PutGossipRing(r)
 }
 

@@ -48,7 +48,7 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		}
 
 		c.AsOf = j.AssignedAt
-		c.DifferingBlobs = o.Copy.Differ
+		c.DifferingBlobs = o.Copy.Differing
 		c.Extra = o.Copy.Extra
 		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) {
 			u.RecordComparison(c.DifferingBlobs + c.Extra)

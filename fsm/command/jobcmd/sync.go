@@ -51,9 +51,9 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 
 	if !j.Cancel { // after a cancellation the server is standalone, and its progress does not matter
 		steps := sesamsync.Compare(tx.Tables, &s)
-		if len(s.Sync.Owed) > 0 {
+		if len(s.Sync.PendingSteps) > 0 {
 			remaining := remote.StepHashes(steps)
-			s.Sync.Owed = slices.DeleteFunc(slices.Clone(s.Sync.Owed), func(wish uint64) bool {
+			s.Sync.PendingSteps = slices.DeleteFunc(slices.Clone(s.Sync.PendingSteps), func(wish uint64) bool {
 				return !remote.ContainsHash(remaining, wish)
 			})
 		}
@@ -68,12 +68,12 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 
 // completedSteps returns the steps of an order that were carried out, as far as that is known.
 func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
-	if o.Status != fsm.Succeeded && len(o.Undone) == 0 {
+	if o.Status != fsm.Succeeded && len(o.UndoneSteps) == 0 {
 		return nil
 	}
 
 	for i := range steps {
-		if !slices.Contains(o.Undone, int32(i)) {
+		if !slices.Contains(o.UndoneSteps, int32(i)) {
 			done = append(done, steps[i])
 		}
 	}

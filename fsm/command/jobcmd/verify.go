@@ -26,7 +26,7 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 }
 
 func (verifyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
-	j.DamagedSnapshots = o.Hit[:min(len(o.Hit), maxDamagedSnapshots)]
+	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), maxDamagedSnapshots)]
 	if j.Status == fsm.Succeeded && j.Backup == "" {
 		catalogcmd.ChangeRepository(tx, j.Repository, func(r *catalog.Repository) { r.VerifiedAt = tx.At })
 	}

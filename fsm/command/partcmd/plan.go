@@ -89,7 +89,7 @@ func (c *change) enlist(node string) *division.Reader {
 	r.ChangedAt = c.tx.At
 	r.Lost = false
 	r.Reason = ""
-	r.Before = r.Done
+	r.DoneBeforeOrder = r.Done
 
 	return r
 }

@@ -19,11 +19,11 @@ import (
 
 // RecordDrift records the differences of a server that are left to a person.
 type RecordDrift struct {
-	ID       string     `cbor:"id"`
-	Revision uint64     `cbor:"revision"`       // the revision that the server has, apart from the drift
-	Drift    []fsm.Step `cbor:"drift"`          // see [remote.Drift]
-	Owed     []uint64   `cbor:"owed,omitempty"` // see [fsm.SyncState]
-	From     uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
+	ID           string     `cbor:"id"`
+	Revision     uint64     `cbor:"revision"`       // the revision that the server has, apart from the drift
+	Drift        []fsm.Step `cbor:"drift"`          // see [remote.Drift]
+	PendingSteps []uint64   `cbor:"owed,omitempty"` // see [fsm.SyncState]
+	From         uint64     `cbor:"from,omitempty"` // index of the server's row that the plan saw
 }
 
 // Apply implements [fsm.Command].
@@ -44,8 +44,8 @@ func (c *RecordDrift) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
-	s.Sync.Reached, s.Sync.Anew = c.Revision, false
-	recordDrift(tx, &s, c.Drift, c.Owed)
+	s.Sync.ReachedRevision, s.Sync.NeedsComparison = c.Revision, false
+	recordDrift(tx, &s, c.Drift, c.PendingSteps)
 	tx.Detail = "differs from what the cluster wants: " + remote.Summary(c.Drift)
 
 	return s.ID, nil
@@ -67,12 +67,12 @@ func checkServerUnchanged(s *sesamstate.SesamServer, from uint64) error {
 func recordDrift(tx *fsm.Tx, old *sesamstate.SesamServer, drift []fsm.Step, owed []uint64) {
 	s := *old
 	if len(owed) == 0 {
-		s.Sync = fsm.SyncState{Reached: old.Sync.Reached, Anew: old.Sync.Anew}
+		s.Sync = fsm.SyncState{ReachedRevision: old.Sync.ReachedRevision, NeedsComparison: old.Sync.NeedsComparison}
 	}
 
 	s.Sync.At = tx.At
 	s.Sync.Drift = remote.Drift(drift)
-	s.Sync.Owed = owed
+	s.Sync.PendingSteps = owed
 	fsm.Put(tx, tx.Servers, &s)
 	markAllManaged(tx, old)
 }

@@ -123,7 +123,7 @@ func recordResolution(tx *fsm.Tx, c *sesamstate.SyncConflict, origin string) {
 		s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), func(d fsm.Step) bool {
 			return d.Kind == c.Kind && d.Name == c.Name
 		})
-		s.Sync.Anew = true
+		s.Sync.NeedsComparison = true
 		s.Sync.RetryAt = 0
 		s.Sync.Failures = 0 // the server has to be compared again
 		fsm.Put(tx, tx.Servers, &s)

@@ -187,10 +187,10 @@ func (c *AssignMonitor) Apply(tx *fsm.Tx) (string, error) {
 // ObserveServer reports the state of a server. The node that monitors it sends it when the
 // state has changed.
 type ObserveServer struct {
-	ID      string            `cbor:"id"`
-	Release string            `cbor:"release,omitempty"`
-	Lacks   map[string]string `cbor:"lacks,omitempty"`
-	Error   string            `cbor:"error,omitempty"` // why it could not be read
+	ID                  string            `cbor:"id"`
+	Release             string            `cbor:"release,omitempty"`
+	MissingCapabilities map[string]string `cbor:"lacks,omitempty"`
+	Error               string            `cbor:"error,omitempty"` // why it could not be read
 }
 
 // Apply implements [fsm.Command].
@@ -203,13 +203,13 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	s := *old
 	s.Error = check.Truncate(c.Error, run.MaxMessage)
 	if c.Error == "" {
-		s.Lacks = maps.Clone(c.Lacks)
+		s.MissingCapabilities = maps.Clone(c.MissingCapabilities)
 		if old.Error != "" {
 			s.Sync.RetryAt = 0 // the server is back, so there is no reason to wait
 		}
 
-		if s.Sync.Taking {
-			s.Sync.Taking = false
+		if s.Sync.TakingOver {
+			s.Sync.TakingOver = false
 			if err := takeOver(tx, &s); err != nil {
 				return "", err
 			}

@@ -44,9 +44,9 @@ func (c *CreateSync) Apply(tx *fsm.Tx) (string, error) {
 	switch {
 	case s.Mode != sesamstate.Managed:
 		return "", fsm.Errorf(fsm.Conflict, "server %s is standalone", node.Name)
-	case c.Revision < s.Sync.Reached:
+	case c.Revision < s.Sync.ReachedRevision:
 		return "", fsm.Errorf(fsm.Conflict, "server %s has reached revision %d, which is above %d",
-			node.Name, s.Sync.Reached, c.Revision)
+			node.Name, s.Sync.ReachedRevision, c.Revision)
 	case tx.Jobs.Count("sync", s.ID) > 0:
 		return "", fsm.Errorf(fsm.Conflict, "server %s is being brought to another revision", node.Name)
 	case len(c.Steps) == 0 || len(c.Steps) > sesamstate.MaxSteps:
@@ -113,17 +113,21 @@ func (c *MarkInSync) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if old.Mode != sesamstate.Managed || c.Revision != sesamsync.Revision(tx.Tables) || c.Revision < old.Sync.Reached {
+
+	if old.Mode != sesamstate.Managed ||
+		c.Revision != sesamsync.Revision(tx.Tables) ||
+		c.Revision < old.Sync.ReachedRevision {
 		return "", fsm.Errorf(fsm.Conflict, "server %s is %s, and the revision is %d, not %d",
 			node.Name, old.Mode, sesamsync.Revision(tx.Tables), c.Revision)
 	}
+
 	if n := len(sesamsync.Compare(tx.Tables, old)); n > 0 {
 		return "", fsm.Errorf(fsm.Conflict, "server %s differs in %s", node.Name, fsm.Plural(n, "object"))
 	}
 
 	markAllManaged(tx, old)
 	s := *old
-	s.Sync = fsm.SyncState{Reached: c.Revision, At: tx.At}
+	s.Sync = fsm.SyncState{ReachedRevision: c.Revision, At: tx.At}
 	fsm.Put(tx, tx.Servers, &s)
 	tx.Detail = fmt.Sprintf("in step at revision %d", c.Revision)
 
@@ -158,7 +162,7 @@ func (c *RetrySync) Apply(tx *fsm.Tx) (string, error) {
 		s := *old
 		s.Sync.RetryAt = 0
 		s.Sync.Failures = 0
-		s.Sync.Anew = true
+		s.Sync.NeedsComparison = true
 		s.Sync.Drift = nil
 		fsm.Put(tx, tx.Servers, &s)
 	}

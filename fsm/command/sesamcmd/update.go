@@ -221,7 +221,7 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 	}
 
 	if c.TakeOver { // this requests a new report, which has the objects created since the last one
-		s.Sync.Taking, s.LoginIndex = true, tx.Index
+		s.Sync.TakingOver, s.LoginIndex = true, tx.Index
 		return takeOver(tx, s)
 	}
 

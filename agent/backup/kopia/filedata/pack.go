@@ -100,7 +100,7 @@ func (p *packReader) getBuffer(large bool) *contentBuffer {
 
 	unused, capacity := &p.small, LargeFileSize+bufferOverhead
 	if large {
-		unused, capacity = &p.large, MaxPartSize+bufferOverhead
+		unused, capacity = &p.large, MaxChunkSize+bufferOverhead
 	}
 
 	if n := len(*unused); n > 0 {
@@ -170,8 +170,8 @@ func (c *contentBuffer) decrypt(hash []byte) ([]byte, error) {
 }
 
 const (
-	// MaxPartSize is the size of the largest parts of files.
-	MaxPartSize    = 8 << 20
+	// MaxChunkSize is the size of the largest chunks of files.
+	MaxChunkSize   = 8 << 20
 	bufferOverhead = 1 << 10 // what encrypting adds, and [bytes.MinRead]
 )
 

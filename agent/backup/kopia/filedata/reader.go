@@ -34,7 +34,8 @@ func NewReader(rep repo.DirectRepository) *Reader {
 const LargeFileSize = 1 << 20
 
 // Reserve waits until a file of the given size may be read. The caller must call release after
-// reading it. Only large files wait, because each needs several times the size of a part in memory.
+// reading it. Only large files wait, because each needs several times the size of a chunk in
+// memory.
 func (r *Reader) Reserve(size int64) (release func()) {
 	if size < LargeFileSize {
 		return func() {}
@@ -43,32 +44,32 @@ func (r *Reader) Reserve(size int64) (release func()) {
 	return func() { <-r.largeSlots }
 }
 
-// Open opens the content of a file. kopia stores a large file in parts.
+// Open opens the content of a file. kopia stores a large file in chunks.
 func (r *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) {
 	list, ok := id.IndexObjectID()
 	if !ok {
-		part, compressed, ok := id.ContentID()
-		if ok && !compressed && !part.HasPrefix() && r.packs != nil {
-			return r.packs.open(ctx, part)
+		chunk, compressed, ok := id.ContentID()
+		if ok && !compressed && !chunk.HasPrefix() && r.packs != nil {
+			return r.packs.open(ctx, chunk)
 		}
 		return r.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
 
-	parts, err := r.readPartList(ctx, list)
+	chunks, err := r.readChunkList(ctx, list)
 	if err != nil {
 		return nil, err
 	}
 
-	return &multipartReader{
+	return &chunkReader{
 		ctx:    ctx,
 		reader: r,
-		parts:  parts,
+		chunks: chunks,
 	}, nil
 }
 
-// readPartList reads the list of the parts of a large file.
-func (r *Reader) readPartList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
-	encoded, err := r.Open(ctx, id) // a very long list has parts itself
+// readChunkList reads the list of the chunks of a large file.
+func (r *Reader) readChunkList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
+	encoded, err := r.Open(ctx, id) // a very long list has chunks itself
 	if err != nil {
 		return nil, err
 	}
@@ -77,93 +78,93 @@ func (r *Reader) readPartList(ctx context.Context, id object.ID) ([]object.Indir
 		Entries []object.IndirectObjectEntry `json:"entries"`
 	}
 	if err := errors.Join(json.NewDecoder(encoded).Decode(&list), encoded.Close()); err != nil {
-		return nil, fmt.Errorf("%w: read the list of parts: %w", backup.ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: read the list of chunks: %w", backup.ErrCorrupt, err)
 	}
 
 	return list.Entries, nil
 }
 
-// multipartReader reads a file that consists of parts.
-type multipartReader struct {
+// chunkReader reads a file that consists of chunks.
+type chunkReader struct {
 	ctx       context.Context
 	reader    *Reader
-	parts     []object.IndirectObjectEntry // not opened yet
-	part      io.ReadCloser                // nil between two parts
-	remaining int64                        // bytes left in the part
+	chunks    []object.IndirectObjectEntry // not opened yet
+	chunk     io.ReadCloser                // nil between two chunks
+	remaining int64                        // bytes left in the chunk
 }
 
 // Read implements [io.Reader].
-func (c *multipartReader) Read(p []byte) (n int, err error) {
+func (c *chunkReader) Read(p []byte) (n int, err error) {
 	for n == 0 && err == nil && len(p) > 0 {
-		if c.part == nil {
-			if len(c.parts) == 0 {
+		if c.chunk == nil {
+			if len(c.chunks) == 0 {
 				return 0, io.EOF
 			}
-			if err := c.openNextPart(); err != nil {
+			if err := c.openNextChunk(); err != nil {
 				return 0, err
 			}
 		}
 
-		n, err = c.part.Read(p)
+		n, err = c.chunk.Read(p)
 		c.remaining -= int64(n)
 		if errors.Is(err, io.EOF) {
-			err = c.closePart()
+			err = c.closeChunk()
 		}
 	}
 
 	return n, err
 }
 
-// WriteTo implements [io.WriterTo]. It saves copying the parts to a buffer.
-func (c *multipartReader) WriteTo(w io.Writer) (total int64, err error) {
-	for err == nil && (c.part != nil || len(c.parts) > 0) {
-		if c.part == nil {
-			if err := c.openNextPart(); err != nil {
+// WriteTo implements [io.WriterTo]. It saves copying the chunks to a buffer.
+func (c *chunkReader) WriteTo(w io.Writer) (total int64, err error) {
+	for err == nil && (c.chunk != nil || len(c.chunks) > 0) {
+		if c.chunk == nil {
+			if err := c.openNextChunk(); err != nil {
 				return total, err
 			}
 		}
 
 		var n int64
-		n, err = io.Copy(w, c.part)
+		n, err = io.Copy(w, c.chunk)
 		total += n
 		c.remaining -= n
 		if err == nil {
-			err = c.closePart()
+			err = c.closeChunk()
 		}
 	}
 
 	return total, err
 }
 
-// openNextPart opens the next part.
-func (c *multipartReader) openNextPart() error {
-	part, err := c.reader.Open(c.ctx, c.parts[0].Object)
+// openNextChunk opens the next chunk.
+func (c *chunkReader) openNextChunk() error {
+	chunk, err := c.reader.Open(c.ctx, c.chunks[0].Object)
 	if err != nil {
 		return err
 	}
 
-	c.part = part
-	c.remaining = c.parts[0].Length
-	c.parts = c.parts[1:]
+	c.chunk = chunk
+	c.remaining = c.chunks[0].Length
+	c.chunks = c.chunks[1:]
 
 	return nil
 }
 
-// closePart closes a part that was read to its end.
-func (c *multipartReader) closePart() error {
+// closeChunk closes a chunk that was read to its end.
+func (c *chunkReader) closeChunk() error {
 	if c.remaining != 0 {
-		return fmt.Errorf("%w: a part of the file has another length than expected", backup.ErrCorrupt)
+		return fmt.Errorf("%w: a chunk of the file has another length than expected", backup.ErrCorrupt)
 	}
 	return c.Close()
 }
 
 // Close implements [io.Closer].
-func (c *multipartReader) Close() error {
-	if c.part == nil {
+func (c *chunkReader) Close() error {
+	if c.chunk == nil {
 		return nil
 	}
 
-	err := c.part.Close()
-	c.part = nil
+	err := c.chunk.Close()
+	c.chunk = nil
 	return err
 }
