@@ -40,23 +40,11 @@ func directoryParams() []rest.Param {
 
 // listFiles lists a directory of a backup.
 func listFiles(c *rest.Call) (rest.LongList[backend.File], error) {
-	return readDirectory(c, func() (backend.Stored, error) { return storedBackup(c) })
+	return listDirectory(c, func() (backend.Stored, error) { return storedBackup(c) })
 }
 
-// listDirectory lists all of the directory in the query parameter path.
-func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (rest.List[backend.File], error) {
-	all, err := readDirectory(c, stored)
-	for err == nil && all.Next != "" {
-		var page rest.List[backend.File]
-		page, err = all.NextPage(all.Next)
-		all.Items, all.Next = append(all.Items, page.Items...), page.Next
-	}
-
-	return rest.List[backend.File]{Items: all.Items, Total: len(all.Items)}, err
-}
-
-// readDirectory lists the directory in the query parameter path.
-func readDirectory(c *rest.Call, stored func() (backend.Stored, error)) (list rest.LongList[backend.File], err error) {
+// listDirectory lists the directory in the query parameter path.
+func listDirectory(c *rest.Call, stored func() (backend.Stored, error)) (list rest.LongList[backend.File], err error) {
 	d := directoryReader{call: c, limit: entriesInMemory}
 	if d.path, err = queryPath(c); err != nil {
 		return list, err

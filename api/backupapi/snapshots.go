@@ -75,7 +75,8 @@ func SnapshotArea() rest.Area {
 		rest.Get("/v1/repositories/{repository}/snapshots", access.BackupsRead, "listSnapshots",
 			"List the snapshots in a repository", rest.Handle(listSnapshots), sourceParams...),
 		rest.Get("/v1/repositories/{repository}/snapshots/{snapshot}/files", access.DataWrite,
-			"listSnapshotFiles", "List a directory in a snapshot", rest.Handle(listSnapshotFiles), fileParams...),
+			"listSnapshotFiles", "List a directory in a snapshot", rest.HandleLongList(listSnapshotFiles),
+			append(fileParams, directoryParams()...)...),
 		rest.Post("/v1/repositories/{repository}/restore", access.BackupsRestore,
 			"restoreRepository", "Restore a snapshot from a repository",
 			rest.StartJob("/v1/restores/", restoreRepository)),
@@ -156,7 +157,7 @@ func listSnapshots(c *rest.Call) (rest.List[backend.Snapshot], error) {
 
 // listSnapshotFiles lists a directory of a snapshot. The snapshot may be of any client that shares
 // the repository, so the route needs the right to change all of them.
-func listSnapshotFiles(c *rest.Call) (rest.List[backend.File], error) {
+func listSnapshotFiles(c *rest.Call) (rest.LongList[backend.File], error) {
 	return listDirectory(c, func() (backend.Stored, error) {
 		s, err := storedRepository(c)
 		if err != nil {

@@ -24,3 +24,7 @@ it.each([
 ] as const)('in a backup of %s, %j was %j', (root, paths, want) => {
   expect(originalPaths([...paths], roots[root])).toEqual(want)
 })
+
+it('converts paths beyond the first page of a large top folder', () => {
+  expect(originalPaths(['/z/x', '/srv/data/z'], roots.folder, true)).toEqual(['/srv/data/z/x', '/srv/data/z'])
+})

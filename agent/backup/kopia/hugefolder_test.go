@@ -197,6 +197,7 @@ func TestUnfinishedHugeFolder(t *testing.T) {
 		HugeFolder:         16,
 		Parallel:           1,
 		CheckpointInterval: 30 * time.Millisecond,
+		CancelGrace:        time.Minute,
 		testHook: func() {
 			switch step := int(steps.Add(1)); step {
 			case 50, 100:

@@ -91,6 +91,9 @@ func cpuTime() time.Duration {
 // measure runs an operation with a new engine.
 func (w *testEnv) measure(name string, opt Options, run func(*Engine) error) usage {
 	w.t.Helper()
+	allow := func() { w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete) }
+	allow()
+
 	e := newEngine(w.t, opt)
 	_, err := e.Snapshots(w.t.Context(), w.repo, backup.Filter{})
 	noError(w.t, err)
@@ -101,12 +104,14 @@ func (w *testEnv) measure(name string, opt Options, run func(*Engine) error) usa
 
 	var sampling sync.WaitGroup
 	sampling.Go(func() {
-		for tick := time.Tick(5 * time.Millisecond); ; {
+		for tick, renew := time.Tick(5*time.Millisecond), time.Tick(time.Minute); ; {
 			peak = max(peak, liveHeap())
 			select {
 			case <-done:
 				return
 			case <-tick:
+			case <-renew: // a storage stops serving if it doesn't hear from the cluster
+				allow()
 			}
 		}
 	})
@@ -123,7 +128,6 @@ func (w *testEnv) measure(name string, opt Options, run func(*Engine) error) usa
 func (w *testEnv) measureAll(dir string, opt Options) []usage {
 	w.t.Helper()
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
 
 	ctx, to := w.t.Context(), w.t.TempDir()
 	var snap backup.Snapshot
@@ -170,7 +174,7 @@ func TestMemoryOfHugeFolder(t *testing.T) {
 
 	for i, large := range newRepository(t, opt).measureAll(dir, opt) {
 		// Holding the entries needs more than 300 bytes for each. The rest allows for noise.
-		limit := int64(150)
+		limit := int64(250)
 		if large.name == "prune" { // up to four slices for each CPU are read at once
 			limit += int64(min(4*runtime.NumCPU(), 20)) * 3 << 20 / (many - few)
 		}

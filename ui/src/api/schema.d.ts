@@ -12204,6 +12204,12 @@ export interface operations {
                 storage?: string;
                 /** @description Path in the snapshot; default: / */
                 path?: string;
+                /** @description Entries per page, at most 1000; default: all. With a limit, total is an estimate if the directory has more than 200,000 subdirectories. */
+                limit?: number;
+                /** @description Cursor: the value of next from the previous page */
+                next?: string;
+                /** @description Skip the names that sort before this text, byte by byte */
+                start?: string;
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */

@@ -32,6 +32,18 @@ func TestFiles(t *testing.T) {
 	}
 }
 
+// A listing that breaks off must not look complete.
+func TestTruncatedFiles(t *testing.T) {
+	for _, body := range []string{`{"items":[` + fileRow, `{"items":[` + fileRow + `,`, `{"items":[],"total":0`, ``} {
+		w := clitest.New(t).On("GET /v1/backups/b1/files", 200, body)
+		for _, flag := range []string{"--json", "-q", "--json=false"} {
+			if got := w.Run("backup", "files", "b1", flag); got.Code == 0 {
+				t.Errorf("%s with %q: got the exit code 0, want a failure", flag, body)
+			}
+		}
+	}
+}
+
 func TestGetFile(t *testing.T) {
 	w := clitest.New(t).On("GET /v1/backups/b1/files/content", 200, "line\x00\n")
 	got := w.Run("backup", "files", "b1", "/etc/hosts", "--get", "-")

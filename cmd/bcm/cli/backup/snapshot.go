@@ -100,12 +100,7 @@ func repositoryListCommand[T any](
 			}
 
 			path := request(args, query)
-			p, _, err := command.Decode[command.Page](g.Call(cmd.Context(), "GET", path, query, nil))
-			if err != nil {
-				return err
-			}
-
-			return l.Print(a, cmd, command.Output{JSON: asJSON}, p)
+			return l.PrintAll(a, cmd, g, path, query, command.Output{JSON: asJSON})
 		},
 	}
 
