@@ -15,6 +15,7 @@ import (
 
 	"bcm/cmd/bcmbench/benchgrid"
 	"bcm/cmd/bcmbench/chaos"
+	"bcm/cmd/bcmbench/nas"
 	"bcm/cmd/bcmbench/report"
 )
 
@@ -37,6 +38,7 @@ type options struct {
 	servers        int
 	users          int
 	seed           uint64
+	nas            nas.Options
 	rivalPaths
 }
 
@@ -78,6 +80,11 @@ func parts() []part {
 		{"unchanged", (*bench).measureUnchanged},
 		{"memory", (*bench).measureMemory},
 		{"scaleout", (*bench).measureScaleOut},
+		{"nas-readers", onNAS(nas.MeasureReaders)},
+		{"nas-reads", onNAS(nas.MeasureMaxReads)},
+		{"nas-restic", (*bench).measureResticOnNAS},
+		{"nas-busy", onNAS(nas.MeasureBusyServer)},
+		{"nas-uneven", onNAS(nas.MeasureUneven)},
 		{"chaos", (*bench).runChaos},
 	}
 }
@@ -118,6 +125,9 @@ func main() {
 	flag.IntVar(&b.servers, "servers", 50, "simulated SEP sesam servers to synchronise, at least 2")
 	flag.IntVar(&b.users, "users", 1000, "users to synchronise to a new server")
 	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random kills in the part chaos")
+	flag.IntVar(&b.nas.Files, "nas-files", 3000, "files of a first backup by several readers in the parts nas-*")
+	flag.DurationVar(&b.nas.Delay, "nas-delay", 15*time.Millisecond, "delay of each operation in the parts nas-*")
+	flag.StringVar(&b.nas.Host, "nas-host", "127.0.0.1", "loopback address of the grids in the parts nas-*")
 	flag.Parse()
 
 	chosen, err := b.selectParts()
@@ -146,11 +156,12 @@ func (b *bench) selectParts() ([]part, error) {
 	}
 
 	lowestCount := min(b.rounds, b.trials, b.objects, b.records, b.tasks, b.nodes, b.clients,
-		b.files, b.unchangedFiles, b.slots, b.users)
-	allPositive := lowestCount > 0 && b.mib > 0 && b.roundLength > 0
+		b.files, b.unchangedFiles, b.slots, b.users, b.nas.Files)
+	allPositive := lowestCount > 0 && b.mib > 0 && b.roundLength > 0 && b.nas.Delay > 0
 	if !allPositive || b.servers < 2 {
 		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, " +
-			"-files, -many, -mib, -slots, -users and -length must be positive, and -servers at least 2")
+			"-files, -many, -mib, -slots, -users, -length, -nas-files and -nas-delay must be positive, " +
+			"and -servers at least 2")
 	}
 
 	all := parts()

@@ -2,6 +2,7 @@ package benchgrid
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -23,8 +24,13 @@ import (
 	"bcm/cmd/bcmbench/process"
 )
 
-// Shape is the number of members of a grid by role. Servers are simulated SEP sesam servers.
-type Shape struct{ Managers, BackupManagers, Storages, Servers int }
+// Shape is the number of members of a grid by role, and their address.
+type Shape struct {
+	Managers, BackupManagers, Storages int
+
+	Servers int    // simulated SEP sesam servers
+	Host    string // a loopback address; 127.0.0.1 by default
+}
 
 // Grid is a running `bcm dev`.
 type Grid struct {
@@ -67,7 +73,8 @@ func Start(ctx context.Context, bcm string, shape Shape) (*Grid, error) {
 	g := &Grid{Dir: dir}
 	g.cmd = exec.CommandContext(ctx, bcm, "dev", "--data-dir", filepath.Join(dir, "grid"), "--api-port", "0",
 		"--managers", strconv.Itoa(shape.Managers), "--backup-managers", strconv.Itoa(shape.BackupManagers),
-		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false")
+		"--storages", strconv.Itoa(shape.Storages), "--sesam", strconv.Itoa(shape.Servers), "--demo=false",
+		"--host", cmp.Or(shape.Host, "127.0.0.1"))
 	g.cmd.Stdout, g.cmd.Stderr = &g.log, &g.log
 	g.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM} // it then stops its nodes
 	g.cmd.Cancel = func() error { return g.cmd.Process.Signal(syscall.SIGTERM) }

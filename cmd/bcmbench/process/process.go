@@ -87,16 +87,26 @@ func (p *Process) Alive() bool {
 }
 
 // Start starts the process again with the same command line.
-func (p *Process) Start() error {
+func (p *Process) Start() error { return p.start(p.args, 0) }
+
+// StartWithMount is like [Process.Start], but the process gets a mount namespace of its own, in
+// which it sees folder at mountPoint. It needs root.
+func (p *Process) StartWithMount(folder, mountPoint string) error {
+	const script = `mount --bind "$1" "$2" && shift 2 && exec "$@"`
+	return p.start(append([]string{"sh", "-c", script, "sh", folder, mountPoint}, p.args...), syscall.CLONE_NEWNS)
+}
+
+// start runs a command line as the process. unshare has the flags of its new namespaces.
+func (p *Process) start(args []string, unshare uintptr) error {
 	log, err := os.OpenFile(filepath.Join(p.Dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 
-	cmd := exec.CommandContext(context.Background(), p.args[0], p.args[1:]...)
+	cmd := exec.CommandContext(context.Background(), args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM, Unshareflags: unshare}
 	if err := cmd.Start(); err != nil {
 		return err
 	}

@@ -19,10 +19,14 @@ import (
 // Restic is restic with a repository on the same disk, its fastest case, or behind a
 // rest-server on the loopback interface without TLS.
 type Restic struct {
-	Binary    string
-	Server    string // the rest-server; "" for a local repository
-	Dir       string // for its repositories
-	Tree      string // to back up
+	Binary string
+	Server string // the rest-server; "" for a local repository
+	Dir    string // for its repositories
+	Tree   string // to back up
+
+	WorkDir     string   // restic's working directory; "" for that of this program
+	BackupFlags []string // further flags for backups
+
 	roundDir  string // directory of the round
 	url       string
 	serverCmd *exec.Cmd // the rest-server
@@ -107,6 +111,7 @@ func (r *Restic) cleanUp() error {
 func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
 	flags := []string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.roundDir, "cache")}
 	cmd := exec.CommandContext(ctx, r.Binary, append(flags, args...)...)
+	cmd.Dir = r.WorkDir
 
 	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=measured")
 	before, err := r.serverCPU()
@@ -133,7 +138,9 @@ func (r *Restic) serverCPU() (time.Duration, error) {
 }
 
 // Backup backs up the tree.
-func (r *Restic) Backup(ctx context.Context) (Cost, error) { return r.run(ctx, "backup", r.Tree) }
+func (r *Restic) Backup(ctx context.Context) (Cost, error) {
+	return r.run(ctx, append([]string{"backup", r.Tree}, r.BackupFlags...)...)
+}
 
 // Restore restores the tree to a directory.
 func (r *Restic) Restore(ctx context.Context, dir string) (Cost, error) {
