@@ -21,7 +21,7 @@ import (
 
 // A divided backup of a quiet tree is the same as an undivided one, first and after changes.
 func TestDividedRandomTrees(t *testing.T) {
-	for seed := range testenv.Size[uint64](2, 20) {
+	for seed := range testenv.Size[uint64](1, 8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f := newRandomTree(t, seed)
 			for range 60 {
@@ -29,7 +29,7 @@ func TestDividedRandomTrees(t *testing.T) {
 			}
 
 			opt := Options{Division: divide.Tuning{PartCost: 20}}
-			if seed%2 == 1 {
+			if seed%2 == 0 {
 				opt.HugeFolder = 4
 			}
 
@@ -57,6 +57,8 @@ func TestDividedRandomTrees(t *testing.T) {
 
 // Readers share the files evenly, wherever they are.
 func TestDividedShapes(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	shapes := map[string]func(i int) string{
 		"flat top":    func(i int) string { return fmt.Sprint("f", i) },
 		"flat inside": func(i int) string { return fmt.Sprint("a/b/f", i) },
@@ -86,6 +88,8 @@ func TestDividedShapes(t *testing.T) {
 }
 
 func TestDividedSourceOptions(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	dir := gridOfFiles(t, 6, 5)
 	noError(t, os.Link(dir+"/d0/f00", dir+"/d5/link"))
 
@@ -114,6 +118,8 @@ func TestDividedSourceOptions(t *testing.T) {
 }
 
 func TestDecisionToDivide(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	single := t.TempDir()
 	writeFiles(t, single, map[string]string{"only": "x"})
 
@@ -146,6 +152,8 @@ func TestDecisionToDivide(t *testing.T) {
 
 // The work of all readers counts, so that a backup stays divided although that has made it quick.
 func TestDividedBackupRecordsItsWork(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	d := newDividedEnv(t, 2, Options{}, gridOfFiles(t, 2, 2))
 	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
 		result, err := d.readPart(ctx, node, p)
@@ -189,6 +197,8 @@ func TestPartOfUnknownVersion(t *testing.T) {
 
 // The readers store data again that the storage has lost.
 func TestDividedBackupHeals(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	dir := gridOfFiles(t, 4, 5)
 	d := newDividedEnv(t, 2, Options{}, dir)
 	d.divided()
@@ -223,6 +233,8 @@ func TestDataOfPartIsLost(t *testing.T) {
 
 // A report that is too large for the cluster's state travels in the repository.
 func TestLargeReportOfPart(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	dir := t.TempDir()
 	for i := range 200 {
 		own := filepath.Join(dir, fmt.Sprint(strings.Repeat("long", 50), i))

@@ -18,6 +18,9 @@ import (
 	"github.com/kopia/kopia/repo/object"
 )
 
+// dividedIsLong is why most tests of divided backups are not part of the quick run.
+const dividedIsLong = "opens a repository on several nodes"
+
 // dividedEnv is a repository with an engine on each of the nodes n1, n2 and so on. n1 divides backups.
 type dividedEnv struct {
 	*testEnv

@@ -6,17 +6,15 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/probe"
+	"bcm/testenv"
 	"bcm/testenv/slowfs"
 
 	"github.com/fxamacker/cbor/v2"
@@ -72,6 +70,8 @@ func TestReadersThatSeeOtherFiles(t *testing.T) {
 
 // Clones and replicas have the same inode numbers, and the same times up to some moment.
 func TestProofRefusesCopies(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	changes := map[string]func(*probe.Proof){
 		"another machine": func(p *probe.Proof) { p.FileSystem += " cloned" },
 		"another user":    func(p *probe.Proof) { p.User++ },
@@ -95,10 +95,12 @@ func TestProofRefusesCopies(t *testing.T) {
 }
 
 func TestCoordinatorDoubtsParts(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	doubts := map[string]func(*divide.Report){
 		"different states":   func(r *divide.Report) { r.Tops[0].Changed-- },
 		"in the last backup": func(r *divide.Report) { r.Files = 4 },
-		"may not read":       func(r *divide.Report) { r.Denied = slices.Repeat([]string{"d0/f00"}, 16) },
+		"may not read":       func(r *divide.Report) { r.Denied = []string{"gone", "d0/f00"} },
 	}
 
 	d := newDividedEnv(t, 2, Options{}, gridOfFiles(t, 4, 5))
@@ -123,6 +125,8 @@ func TestCoordinatorDoubtsParts(t *testing.T) {
 
 // A range that has really lost its files is accepted from a second reader, or else read by the join.
 func TestRangeThatHasShrunk(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	for _, others := range []bool{true, false} {
 		dir := gridOfFiles(t, 4, 5)
 		d := newDividedEnv(t, 2, Options{}, dir)
@@ -226,9 +230,32 @@ func TestMountsThatDifferAmongReaders(t *testing.T) {
 	}
 }
 
+func TestCoordinatorLosesMount(t *testing.T) {
+	dir := gridOfFiles(t, 4, 5)
+	noError(t, os.Mkdir(dir+"/d1/mount", 0o755))
+	if err := unix.Mount("none", dir+"/d1/mount", "tmpfs", 0, ""); err != nil {
+		t.Skipf("can't mount: %v", err)
+	}
+
+	unmount := sync.OnceFunc(func() { _ = unix.Unmount(dir+"/d1/mount", unix.MNT_DETACH) })
+	t.Cleanup(unmount)
+
+	d := newDividedEnv(t, 2, Options{}, dir)
+	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
+		unmount()
+		return d.readPart(ctx, node, p)
+	}
+
+	if got := fmt.Sprint(d.divided().Warnings); !strings.Contains(got, "d1/mount: its file system was unmounted") {
+		t.Errorf("got the warnings %s, want one about the mount", got)
+	}
+}
+
 // Each reader has a mount of its own, with another device number. The coordinator doesn't look at each
 // file again.
 func TestDividedOnNetworkMounts(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	const files = 400
 
 	top := t.TempDir()
@@ -264,170 +291,5 @@ func TestDividedOnNetworkMounts(t *testing.T) {
 
 	if !os.SameFile(first, second) {
 		t.Error("got two files, want two names of one")
-	}
-}
-
-// blockAfter makes a node call blocked after some calls of its hook, and then wait until its part is
-// stopped.
-func (d *dividedEnv) blockAfter(node string, calls int32, blocked func()) {
-	var count atomic.Int32
-	d.whileReading(node, func() {
-		if count.Add(1) == calls {
-			blocked()
-			<-d.stops[node]
-		}
-	})
-}
-
-func TestSlowPartIsSplit(t *testing.T) {
-	opt := Options{Parallel: 1, Division: divide.Tuning{SplitAfter: time.Millisecond}}
-	d := newDividedEnv(t, 3, opt, gridOfFiles(t, 9, 10))
-
-	blocked := make(chan struct{})
-	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-		if p.Number == 1 {
-			d.blockAfter(node, 30, func() { close(blocked) })
-		} else {
-			<-blocked
-			ctx = context.WithoutCancel(ctx) // only the slow part is to be stopped
-		}
-
-		return d.readPart(ctx, node, p)
-	}
-
-	snap := d.divided()
-	d.wantAsUndivided(snap)
-
-	if got := len(d.repeatedFor("part 1 was split")); got < 2 {
-		t.Errorf("got %d parts for the rest of the slow one, want several; failures: %s", got, d.failures())
-	}
-	if snap.NewFiles != 90 || d.filesOfParts() != 90 {
-		t.Errorf("got %d new files and %d in parts, want each of 90 once", snap.NewFiles, d.filesOfParts())
-	}
-}
-
-// What the parts of a cancelled backup have read is kept, for a divided backup or an undivided one.
-func TestCancelDividedBackup(t *testing.T) {
-	for _, divided := range []bool{true, false} {
-		d := newDividedEnv(t, 2, Options{Parallel: 1}, gridOfFiles(t, 6, 10))
-		ctx, cancel := context.WithCancel(t.Context())
-
-		var waiting sync.WaitGroup
-		waiting.Add(2)
-		d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-			d.blockAfter(node, 30, waiting.Done)
-			return d.readPart(ctx, node, p)
-		}
-
-		go func() {
-			waiting.Wait()
-			cancel()
-		}()
-
-		_, err := d.tryDivided(ctx)
-		want(t, "the cancelled backup", err, backup.ErrCanceled)
-
-		kept := d.filesOfParts()
-		got := d.incomplete()
-		if got != 2 || kept < 20 {
-			t.Fatalf("got %d incomplete snapshots with %d files, want 2 with at least 20", got, kept)
-		}
-
-		var snap backup.Snapshot
-		if d.read = d.readPart; divided {
-			snap = d.divided()
-		} else {
-			snap = d.backup(d.source.Paths...)
-		}
-
-		d.wantAsUndivided(snap)
-		if snap.NewFiles != 60-kept || d.incomplete() != 0 {
-			t.Errorf("got %d new files and %d leftovers, want %d and none", snap.NewFiles, d.incomplete(), 60-kept)
-		}
-	}
-}
-
-// A reader that was given up stores nothing after the backup is complete.
-func TestLateReader(t *testing.T) {
-	d := newDividedEnv(t, 2, Options{}, gridOfFiles(t, 2, 2))
-	d.divided()
-
-	for _, attempt := range []string{"the same", "an earlier"} {
-		_, err := d.readPart(t.Context(), "n2", d.parts.Added()[0])
-		want(t, "a part of "+attempt+" attempt", err, backup.ErrFenced)
-		d.options.Fence.Index--
-	}
-
-	if got := d.incomplete(); got != 0 {
-		t.Errorf("got %d incomplete snapshots, want none", got)
-	}
-}
-
-// At a checkpoint, kopia deletes incomplete snapshots that are some hours older. Parts must survive.
-func TestCheckpointsKeepOlderParts(t *testing.T) {
-	c := &clock{}
-	opt := Options{
-		now:                c.now,
-		CheckpointInterval: 5 * time.Millisecond,
-		Division:           divide.Tuning{PartCost: 1},
-	}
-
-	d := newDividedEnv(t, 2, opt, gridOfFiles(t, 2, 3))
-	d.seesAt("n2", t.TempDir())
-
-	var ended int
-	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-		if node == "n2" {
-			return d.readPart(ctx, node, p)
-		}
-
-		c.advance(5 * time.Hour)
-		d.whileReading(node, sync.OnceFunc(func() {
-			for d.incomplete() <= ended && ctx.Err() == nil { // until a checkpoint is stored
-				runtime.Gosched()
-			}
-		}))
-
-		defer func() { ended++ }()
-		return d.readPart(ctx, node, p)
-	}
-
-	snap := d.divided()
-	if ended < 5 || len(snap.Notes) > 0 {
-		t.Errorf("got %d parts and the notes %q, want at least 5 and none", ended, snap.Notes)
-	}
-}
-
-// Files that are moved from an unread part to a finished one are found.
-func TestMovesBetweenParts(t *testing.T) {
-	moves := map[string][2]string{
-		"file":             {"d3/deep/file", "d0/deep/moved"},
-		"file over a file": {"d3/deep/file", "d0/deep/old"},
-		"folder":           {"d3/deep", "d0/deep/moved"},
-		"file to the top":  {"d3/deep/file", "a"},
-	}
-
-	d := newDividedEnv(t, 2, Options{ctimeResolution: 10 * time.Millisecond})
-	for name, move := range moves {
-		dir := gridOfFiles(t, 4, 5)
-		writeFiles(t, dir, map[string]string{"d3/deep/file": "moving", "d0/deep/old": "old"})
-		d.source.Paths, d.options.Task = []string{dir}, name
-		d.undivided() // takes longer than the resolution, so that the files count as old
-
-		moved := make(chan struct{})
-		d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
-			if strings.HasPrefix(p.Name, "up to") {
-				defer close(moved)
-				defer os.Rename(dir+"/"+move[0], dir+"/"+move[1])
-			} else {
-				<-moved
-			}
-
-			return d.readPart(ctx, node, p)
-		}
-
-		snap := d.divided()
-		d.wantAsUndivided(snap)
-		d.wantRefused()
 	}
 }

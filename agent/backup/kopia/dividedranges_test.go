@@ -15,6 +15,7 @@ import (
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/storage"
 	"bcm/fsm"
+	"bcm/testenv"
 )
 
 const testRangeBytes = 256 << 10
@@ -95,6 +96,8 @@ func TestHugeFileInRanges(t *testing.T) {
 
 // A full backup in ranges doesn't take the other object ID of a file for damage of the disk.
 func TestRangesAfterOnePiece(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	d, dir := newHugeFileEnv(t)
 	d.backup(dir)
 
@@ -108,6 +111,8 @@ func TestRangesAfterOnePiece(t *testing.T) {
 }
 
 func TestSparseFileInRanges(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	const mib = 1 << 20
 
 	file := t.TempDir() + "/sparse"
@@ -122,6 +127,8 @@ func TestSparseFileInRanges(t *testing.T) {
 }
 
 func TestHugeFileWithTrouble(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	// Each trouble happens before a range is read.
 	troubles := []struct {
 		name    string
@@ -192,6 +199,8 @@ func TestHugeFileWithTrouble(t *testing.T) {
 
 // A later attempt doesn't read the ranges again that an earlier one has stored.
 func TestRangesAreContinued(t *testing.T) {
+	testenv.Long(t, dividedIsLong)
+
 	d, dir := newHugeFileEnv(t)
 	ctx, cancel := context.WithCancel(t.Context())
 

@@ -88,9 +88,12 @@ func (b *backupRun) planParts(ctx context.Context, w repo.RepositoryWriter) (*di
 		Source:   b.src,
 		Repo:     w,
 		Meter:    b.meter,
-		Began:    time.Now().Add(-b.engine.opt.ctimeResolution),
 		Full:     b.opt.Full,
 		Repair:   b.repairWriter != nil,
+
+		Began:           time.Now(),
+		CtimeResolution: b.engine.opt.ctimeResolution,
+		OneFileSystem:   b.source.OneFileSystem,
 	}
 
 	last := lastComplete(stored)

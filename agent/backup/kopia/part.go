@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"bcm/agent"
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/agent/backup/kopia/manifests"
@@ -36,14 +37,45 @@ func (e *Engine) BackupPart(
 	defer meter.Stop()
 
 	meter.SetTotal(p.Files, p.Bytes)
+	patient, release := finishIfNearlyDone(ctx, p, meter)
+	defer release()
+
 	result, err := runAbandonable(ctx, e, "source", func() (backup.PartResult, error) {
-		return e.newBackupRun(r, s, o, meter).readPart(ctx, p)
+		return e.newBackupRun(r, s, o, meter).readPart(patient, p)
 	})
 
 	result.Number = p.Number
 	result.Files, result.Bytes = meter.Done()
 	result.NewBytes = meter.UploadedBytes()
 	return result, err
+}
+
+// maxFinishTime is the longest time for which a part goes on after it was asked to stop.
+const maxFinishTime = time.Second
+
+// finishIfNearlyDone returns a context that ends with ctx, or a moment later if the part is about to
+// end. Splitting its rest would take longer than reading it.
+func finishIfNearlyDone(ctx context.Context, p backup.Part, meter *backup.Meter) (_ context.Context, release func()) {
+	began := time.Now()
+	patient, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+
+	stop := context.AfterFunc(ctx, func() {
+		files, _ := meter.Done()
+		share := float64(files) / float64(max(p.Files, 1))
+		nearlyDone := share >= 0.75 && share <= 1.25 // beyond that, the estimate was wrong
+
+		cause := context.Cause(ctx)
+		if nearlyDone && !errors.Is(cause, agent.ErrWithdrawn) {
+			time.AfterFunc(min(time.Since(began)/3, maxFinishTime), func() { cancel(cause) })
+		} else {
+			cancel(cause)
+		}
+	})
+
+	return patient, func() {
+		stop()
+		cancel(nil)
+	}
 }
 
 // partRun is a running part of a divided backup.

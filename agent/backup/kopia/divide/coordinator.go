@@ -16,6 +16,8 @@ import (
 )
 
 const (
+	// idleShare lets readers be idle for this fraction of the time so far before a part is split.
+	idleShare = 10
 	// maxIdle is the longest time for which readers are idle before a running part is split.
 	maxIdle = 2 * time.Minute
 	// maxFailureNotes is how many failed parts the log of the run names.
@@ -33,12 +35,15 @@ type Coordinator struct {
 
 	queued   []*part // not yet given to the cluster
 	running  int     // given to the cluster, and not yet ended
-	nodes    []string
 	files    map[string]*hugeFile
 	accepted []*part
 	totals   backup.PartResult // of all results
 	failures int
 	notes    []string
+
+	firstParts map[string]int // by reader: the number of the first part that it has ended
+	firstWave  int            // how many parts may have begun at once
+	mounts     []string       // the coordinator's mount points when the backup began
 }
 
 // part is a part with what the coordinator knows about it.
@@ -49,6 +54,7 @@ type part struct {
 	base        *part     // the part that it continues
 	file        *hugeFile // of which it reads a range
 	filesBefore *int64    // in the previous snapshot; nil until that is known
+	repeats     bool      // it is the second reading of its range
 	canSplit    bool
 	splitInto   int // more than 0 after it was asked to stop
 	ended       bool
@@ -125,7 +131,7 @@ func (c *Coordinator) loop(ctx context.Context, w *waiter, stop <-chan struct{})
 		if c.idleReaders() == 0 {
 			split = nil
 		} else if split == nil {
-			split = time.After(max(min(time.Since(began)/6, maxIdle), c.SplitAfter))
+			split = time.After(max(min(time.Since(began)/idleShare, maxIdle), c.SplitAfter))
 		}
 
 		select {
@@ -217,14 +223,14 @@ func (c *Coordinator) handle(ctx context.Context, p *part) {
 	p.ended = true
 	c.totals.NewBytes += p.result.NewBytes
 
-	if p.report != nil && !slices.Contains(c.nodes, p.result.Node) {
-		c.nodes = append(c.nodes, p.result.Node)
+	if p.report != nil {
+		c.countReader(p)
 	}
 
 	switch {
 	case p.file != nil:
 		c.handleRange(p)
-	case p.problem != "" && p.NotOn == "":
+	case p.problem != "" && !p.repeats:
 		c.repeat(p, p.base, p.problem)
 	case p.problem != "":
 		c.noteFailure(p, p.problem)
@@ -249,7 +255,7 @@ func (c *Coordinator) accept(ctx context.Context, p *part) {
 		c.split(ctx, p)
 	case p.report.Stopped:
 		c.noteFailure(p, p.result.Failure)
-	case p.denied && p.NotOn == "":
+	case p.denied && !p.repeats:
 		c.repeat(p, c.baseAfter(p), "its reader may not read files that the backup's node can read")
 	}
 }
@@ -261,6 +267,7 @@ func (c *Coordinator) repeat(p, base *part, why string) {
 		spec:        p.spec,
 		base:        base,
 		filesBefore: p.filesBefore,
+		repeats:     true,
 	}
 
 	again.spec.Bases = nil
@@ -287,8 +294,8 @@ func (c *Coordinator) stopAll(ctx context.Context, w *waiter, grace time.Duratio
 
 	// The last ones go first. They still wait, and would otherwise get the readers that become free.
 	for _, p := range slices.Backward(c.parts) {
-		if !p.ended && c.Division.Parts.Stop(ctx, p.Number) != nil {
-			return
+		if !p.ended {
+			_ = c.Division.Parts.Stop(ctx, p.Number) // parts also end with the attempt
 		}
 	}
 

@@ -35,7 +35,9 @@ func (c *Coordinator) inspect(ctx context.Context, p *part) {
 		p.problem = c.checkShrinking(ctx, p)
 	}
 
-	p.denied = len(report.Denied) == maxDenied && c.view.CanOpen(report.Denied[0])
+	readable := make([]bool, len(report.Denied))
+	c.view.Each(len(readable), func(i int) { readable[i] = c.view.CanOpen(report.Denied[i]) })
+	p.denied = slices.Contains(readable, true)
 }
 
 // compareMarks returns a problem if the reader has seen entries in another state than the coordinator
@@ -55,7 +57,7 @@ func (c *Coordinator) compareMarks(p *part) (problem string) {
 		})
 	})
 
-	if err := c.view.Compare(marks, c.Began, false); err != nil {
+	if err := c.view.Compare(marks, c.spec.since(), false); err != nil {
 		return err.Error()
 	}
 
@@ -68,7 +70,7 @@ func (c *Coordinator) sharesMount(p *part, at string) bool {
 	entered := false
 	for ; p != nil; p = p.base {
 		for _, m := range p.report.Mounts {
-			if m.Path == at && !c.view.SeesMount(m, c.Began) {
+			if m.Path == at && !c.view.SeesMount(m, c.spec.since()) {
 				return false
 			}
 
@@ -82,7 +84,7 @@ func (c *Coordinator) sharesMount(p *part, at string) bool {
 // checkShrinking returns a problem if a part has less than half of the files that its range had in
 // the previous snapshot. If a second reader finds the same, it is true.
 func (c *Coordinator) checkShrinking(ctx context.Context, p *part) (problem string) {
-	if c.Previous == nil || p.report.Stopped || p.NotOn != "" {
+	if c.Previous == nil || p.report.Stopped || p.repeats {
 		return ""
 	}
 

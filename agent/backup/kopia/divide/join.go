@@ -79,12 +79,34 @@ func (c *Coordinator) Join(stored []*snapshot.Manifest) *Join {
 		}
 	}
 
+	j.Warnings = append(j.Warnings, c.lostMounts(mounts)...)
 	j.Notes = append(j.Notes, c.notes...)
 	if more := c.failures - maxFailureNotes; more > 0 {
 		j.Notes = append(j.Notes, fmt.Sprintf("%d more parts were left to the backup's own node", more))
 	}
 
 	return j
+}
+
+// lostMounts returns a warning for each file system that the coordinator has lost while the parts were
+// read. The join finds only the empty mount point. now are its current mount points.
+func (c *Coordinator) lostMounts(now []string) (warnings []backup.Warning) {
+	for _, at := range c.mounts {
+		if c.OneFileSystem || slices.Contains(now, at) || c.view.LeftOut(at, true) {
+			continue
+		}
+
+		// Opening the folder brings back a mount that has only expired.
+		if c.view.CanOpen(at) && !slices.Contains(c.view.Mounts(), at) {
+			warnings = append(warnings, backup.Warning{
+				Path:    at,
+				Reason:  "its file system was unmounted during the backup",
+				Missing: true,
+			})
+		}
+	}
+
+	return warnings
 }
 
 // isStored reports whether the snapshots of a part and of its bases exist.

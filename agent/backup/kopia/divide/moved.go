@@ -40,7 +40,8 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 	s := &search{
 		view:  c.view,
 		repo:  c.Repo,
-		since: c.Began,
+		began: c.Began,
+		since: c.spec.since(),
 	}
 
 	for _, r := range reports {
@@ -71,8 +72,9 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 type search struct {
 	view    *probe.View
 	repo    repo.Repository
-	since   time.Time
-	skipped []string // folders whose content was left out, sorted
+	began   time.Time
+	since   time.Time // see Spec.Since
+	skipped []string  // folders whose content was left out, sorted
 
 	mu               sync.Mutex
 	read             []uint64 // the IDs of all files and folders that were read
@@ -188,7 +190,7 @@ func (s *search) judge(
 ) (moved, suspected bool) {
 	isFolder := st.Mode&unix.S_IFMT == unix.S_IFDIR
 	_, read := slices.BinarySearch(s.read, fileID(s.view, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
-	isNew := hasTimes && probe.Nanoseconds(st.Btime) >= s.since.UnixNano()
+	isNew := hasTimes && probe.Nanoseconds(st.Btime) >= s.began.UnixNano()
 	if isNew || (read && !isFolder) {
 		return false, false
 	}

@@ -50,7 +50,7 @@ type Tuning struct {
 	// part; default 5,000.
 	PartCost int64
 	// SplitAfter is the least time for which readers are idle before a running part is split;
-	// default 1 second.
+	// default 200 ms.
 	SplitAfter time.Duration
 }
 
@@ -69,10 +69,14 @@ type Config struct {
 	Repo     repo.RepositoryWriter
 	Meter    *backup.Meter
 
+	Began           time.Time
+	CtimeResolution time.Duration
+
 	Previous *Previous // nil for a first backup
-	Began    time.Time // minus the resolution of the times of files
 	Full     bool      // unchanged files are read, too
 	Repair   bool      // the storage has lost data
+
+	OneFileSystem bool // the content of mounts is left out
 }
 
 // Plan decides whether to divide a backup, and cuts its source. It returns nil if the backup's own
@@ -81,9 +85,15 @@ func Plan(ctx context.Context, cfg Config) *Coordinator {
 	cfg.HugeFileBytes = cmp.Or(cfg.HugeFileBytes, 1<<30)
 	cfg.RangeBytes = cmp.Or(cfg.RangeBytes, 256<<20)
 	cfg.PartCost = cmp.Or(cfg.PartCost, 5000)
-	cfg.SplitAfter = cmp.Or(cfg.SplitAfter, time.Second)
+	cfg.SplitAfter = cmp.Or(cfg.SplitAfter, 200*time.Millisecond)
 
-	c := &Coordinator{Config: cfg, files: map[string]*hugeFile{}}
+	c := &Coordinator{
+		Config:     cfg,
+		files:      map[string]*hugeFile{},
+		firstParts: map[string]int{},
+		firstWave:  cfg.Division.Readers,
+	}
+
 	reason, divided := c.plan(ctx)
 	if !divided {
 		cfg.Division.Explain("The backup is not divided, because " + reason + ".")
@@ -110,7 +120,7 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 
 	c.spec = Spec{
 		Version: version,
-		Since:   c.Began.UnixNano(),
+		Since:   c.Began.Add(-c.CtimeResolution).UnixNano(),
 		Roots:   c.Source.ExcludeRoots(),
 		Repair:  c.Repair,
 	}
@@ -138,7 +148,8 @@ func (c *Coordinator) plan(ctx context.Context) (reason string, divided bool) {
 	}
 
 	c.Meter.SetTotal(total.Files, total.Bytes)
-	c.queuePieces(pieces, total, nil, "")
+	c.mounts = c.view.Mounts()
+	c.queuePieces(pieces, total, part{})
 	for _, p := range c.queued {
 		if bySnapshot {
 			p.filesBefore = &p.Files
@@ -249,18 +260,18 @@ func (c *Coordinator) shares(cost int64) (shares []int64) {
 	return shares
 }
 
-// queuePieces makes a part of each piece, the largest first. base is the part that they continue.
-func (c *Coordinator) queuePieces(pieces []cut.Piece, total cut.Size, base *part, reason string) {
+// queuePieces makes a part of each piece, the largest first. The parts are copies of model.
+func (c *Coordinator) queuePieces(pieces []cut.Piece, total cut.Size, model part) {
 	slices.SortStableFunc(pieces, func(a, b cut.Piece) int { return cmp.Compare(b.Cost, a.Cost) })
 
 	for _, piece := range pieces {
-		p := &part{spec: c.spec, base: base, canSplit: len(pieces) > 1}
+		p := model
+		p.spec, p.canSplit = c.spec, len(pieces) > 1
 		p.spec.Range = piece.Range
 		p.spec.HugeBytes = max(c.HugeFileBytes, total.Bytes/int64(4*c.Division.Readers))
 
 		p.Name = piece.String()
 		p.Files, p.Bytes = piece.Files, piece.Bytes
-		p.Reason = reason
-		c.queue(p)
+		c.queue(&p)
 	}
 }

@@ -101,7 +101,7 @@ func (r *Reader) SawFolder(at string, st *unix.Stat_t, isMount, changed bool) {
 	defer r.mu.Unlock()
 
 	r.report.Folders = append(r.report.Folders, id)
-	r.report.Active = r.report.Active || changed || probe.IsSince(st.Ctim.Nano(), r.spec.Began())
+	r.report.Active = r.report.Active || changed || probe.IsSince(st.Ctim.Nano(), r.spec.since())
 
 	switch {
 	case isMount:
@@ -174,7 +174,7 @@ func fileID(view *probe.View, device, inode uint64) uint64 {
 
 // Check returns [backup.ErrOtherFiles] unless this node sees the source of the part.
 func (s *Spec) Check(view *probe.View) error {
-	if err := view.Check(s.Proof, s.Began()); err != nil {
+	if err := view.Check(s.Proof, s.since()); err != nil {
 		return fmt.Errorf("%w: %w", backup.ErrOtherFiles, err)
 	}
 	return nil

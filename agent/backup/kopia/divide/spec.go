@@ -28,7 +28,7 @@ const version = 1
 type Spec struct {
 	Version int
 	Proof   probe.Proof
-	Since   int64          // when the backup began, in nanoseconds
+	Since   int64          // in nanoseconds: the least change time that a file gets during the backup
 	Roots   []exclude.Root // for the excludes, which must mean the same on all nodes
 	Repair  bool           // the storage has lost data
 
@@ -39,8 +39,7 @@ type Spec struct {
 	File *share.FileRange // replaces Range
 }
 
-// Began returns when the backup began.
-func (s *Spec) Began() time.Time { return time.Unix(0, s.Since) }
+func (s *Spec) since() time.Time { return time.Unix(0, s.Since) }
 
 // Report tells the coordinator what a reader has stored and found.
 type Report struct {

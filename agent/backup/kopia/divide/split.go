@@ -18,13 +18,52 @@ const (
 	sizeSample = 8
 )
 
-// idleReaders returns how many readers probably have nothing to do. Parts that outnumber the nodes
-// with results may still wait for a reader, because fewer nodes than allowed may take part.
+// countReader learns from a part how many readers there are. The cluster doesn't say that, and they
+// may be fewer than are allowed.
+func (c *Coordinator) countReader(p *part) {
+	if first, known := c.firstParts[p.result.Node]; known {
+		c.firstWave = min(c.firstWave, max(first, p.Number)-1)
+	} else {
+		c.firstParts[p.result.Node] = p.Number
+	}
+}
+
+// idleReaders returns how many readers probably have nothing to do. A reader has either ended a part,
+// or is still busy with one of the first wave.
 func (c *Coordinator) idleReaders() int {
-	if c.running > len(c.nodes) {
+	readers := len(c.firstParts)
+	if c.running > readers { // some of them may still wait for a reader
 		return 0
 	}
-	return max(min(c.Division.Readers, len(c.nodes)+c.running)-c.running, 0)
+
+	for _, p := range c.parts[:min(c.firstWave, len(c.parts))] {
+		if !p.ended {
+			readers++
+		}
+	}
+
+	return max(min(readers, c.Division.Readers)-c.running, 0)
+}
+
+// isSlow reports whether the reader of a part was less than half as fast as most others.
+func (c *Coordinator) isSlow(p *part) bool {
+	rate := func(p *part) float64 {
+		return float64(p.result.Files+p.result.Bytes>>20) / max(p.report.Took, 1).Seconds()
+	}
+
+	var others, faster int
+	for _, other := range c.accepted {
+		if other.result.Node == p.result.Node {
+			continue
+		}
+
+		others++
+		if rate(other) > 2*rate(p) {
+			faster++
+		}
+	}
+
+	return 2*faster > others
 }
 
 // stopLongest asks the oldest running parts to stop, so that the idle readers can share their rest.
@@ -77,13 +116,20 @@ func (c *Coordinator) split(ctx context.Context, p *part) {
 	_, fileBytes := c.view.Prove(survey.Sample(sizeSample), 0)
 	root := survey.Tree(fileBytes, c.Previous == nil || c.Full)
 
+	model := part{base: base}
+	model.Reason = fmt.Sprintf("part %d was split, because readers were idle", p.Number)
+
 	n := p.splitInto
-	if len(c.nodes) < 2 && p.report != nil { // the reader that seemed to be idle was its own
+	switch {
+	case p.report == nil:
+	case len(c.firstParts) < 2: // the reader that seemed to be idle was its own
 		n = 1
+	case n > 2 && c.isSlow(p): // the others would wait for it again
+		n, model.NotOn = n-1, p.result.Node
 	}
 
 	pieces, _ := cut.Divide(root, within, root.Cost, slices.Repeat([]int64{1}, n)) // a tree in memory has no errors
-	c.queuePieces(pieces, root.Size, base, fmt.Sprintf("part %d was split, because readers were idle", p.Number))
+	c.queuePieces(pieces, root.Size, model)
 }
 
 // finishedBy returns the entries that a part and its bases have finished. It leaves out snapshots

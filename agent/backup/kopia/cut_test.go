@@ -1,0 +1,127 @@
+package kopia
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"bcm/agent/backup/kopia/cut"
+)
+
+// surveyOf returns a survey of a tree in memory, and how many folders it has listed.
+func surveyOf(t *testing.T, readers int, content func(folder string) (files, folders []string)) (cut.Item, int) {
+	listed := 0
+	s := &cut.Survey{Readers: readers}
+	s.Each = func(n int, work func(int)) {
+		for i := range n {
+			work(i)
+		}
+	}
+
+	s.List = func(folder string, found func(string, bool) bool) {
+		listed++
+		files, folders := content(folder)
+		for i, name := range slices.Concat(files, folders) {
+			found(name, i >= len(files))
+		}
+	}
+
+	s.Run(t.Context(), 8)
+	return s.Tree(0, true), listed
+}
+
+func numbered(prefix string, n int) (all []string) {
+	for i := range n {
+		all = append(all, fmt.Sprint(prefix, i))
+	}
+	return all
+}
+
+// Each path belongs to exactly one piece, even if it didn't exist at the cut.
+func TestPiecesCoverAllPaths(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	names := []string{"a", "a b", "a.", "a0", "b", "ü", "!"}
+	randomPath := func() string {
+		at := "."
+		for range 1 + random.IntN(4) {
+			at = path.Join(at, names[random.IntN(len(names))])
+		}
+		return at
+	}
+
+	for readers := 2; readers < 12; readers++ {
+		root, _ := surveyOf(t, readers, func(folder string) (files, folders []string) {
+			if strings.Count(folder, "/") == 1 {
+				return names[:random.IntN(len(names))], nil
+			}
+			return names[2:4], names[:2]
+		})
+
+		pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, readers))
+		noError(t, err)
+
+		for range 200 {
+			at := randomPath()
+			var containing, overlapping int
+			for _, p := range pieces {
+				if p.Contains(at) {
+					containing++
+				}
+				if p.Overlaps(at) {
+					overlapping++
+				}
+			}
+
+			atLimit := slices.ContainsFunc(pieces, func(p cut.Piece) bool { return cut.IsBelow(p.From, at) })
+			whole, shared := containing == 1 && overlapping == 1, containing == 0 && overlapping > 1
+			if atLimit != shared || atLimit == whole {
+				t.Fatalf("%q: got %d pieces that contain it and %d that overlap it in %v, want one unless it is cut",
+					at, containing, overlapping, pieces)
+			}
+		}
+	}
+}
+
+// A short listing finds the size of a large tree, and cuts it evenly.
+func TestSurveyOfLargeTrees(t *testing.T) {
+	tests := []struct {
+		name              string
+		content           func(folder string) (files, folders []string)
+		files, mostListed int
+	}{
+		{"deep", func(folder string) (files, folders []string) {
+			if strings.Count(folder, "/") == 3 {
+				return numbered("f", 5), nil
+			}
+			return nil, numbered("d", 10)
+		}, 50_000, 850},
+		{"flat", func(string) (files, folders []string) { return numbered("f", 100_000), nil }, 100_000, 1},
+		{"wide", func(folder string) (files, folders []string) {
+			if folder == "." {
+				return nil, numbered("d", 20_000)
+			}
+			return numbered("f", 2), nil
+		}, 40_000, 850},
+	}
+
+	for _, test := range tests {
+		root, listed := surveyOf(t, 8, test.content)
+		pieces, err := cut.Divide(root, cut.Range{}, root.Cost, slices.Repeat([]int64{1}, 8))
+		noError(t, err)
+
+		if listed > test.mostListed || len(pieces) != 8 {
+			t.Errorf("%s: got %d listings and %d pieces, want at most %d and 8",
+				test.name, listed, len(pieces), test.mostListed)
+		}
+
+		for _, p := range pieces {
+			share := float64(p.Files) / float64(test.files/8)
+			if share < 0.9 || share > 1.1 {
+				t.Errorf("%s: got %d files %v, want about %d", test.name, p.Files, p.Range, test.files/8)
+			}
+		}
+	}
+}
