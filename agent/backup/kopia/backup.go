@@ -197,7 +197,8 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	previous := b.previousRoots(stored)
 	defer b.estimate(ctx, previous)()
 
-	manifest, err := b.readSource(ctx, w, b.sourceOptions(previous))
+	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: w}
+	manifest, err := b.readSource(ctx, checkpoints, b.sourceOptions(previous))
 	for pass := 1; err == nil && manifest.IncompleteReason == ""; pass++ {
 		folder, moved := b.findMoved(ctx, manifest)
 		if !moved {
@@ -215,7 +216,7 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		b.warnings.Reset(slices.Concat(b.src.Missing, b.join.warnings()))
 
 		roots := append([]*tree.Entry{tree.Root(manifest)}, previous...)
-		manifest, err = b.readSource(ctx, w, b.sourceOptions(roots))
+		manifest, err = b.readSource(ctx, checkpoints, b.sourceOptions(roots))
 	}
 
 	if err := b.explainFailure(ctx, manifest, err); err != nil {
@@ -236,6 +237,10 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 	}
 
 	b.meter.SetPhase("save")
+	if err := checkpoints.Finish(ctx); err != nil {
+		return nil, err
+	}
+
 	return manifest, b.save(ctx, w, manifest)
 }
 

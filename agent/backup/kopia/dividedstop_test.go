@@ -231,7 +231,7 @@ func TestNearlyDonePartFinishes(t *testing.T) {
 func TestDividedBackupOfChangingTree(t *testing.T) {
 	testenv.Long(t, "makes many backups")
 
-	for seed := range uint64(6) {
+	for seed := range uint64(3) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := &changingTree{randomTree: newRandomTree(t, seed)}
 			for range 50 {

@@ -163,7 +163,7 @@ func (p *partRun) store(ctx context.Context, direct repo.DirectRepositoryWriter)
 		read = p.readFileRange
 	}
 
-	checkpoints := &manifests.PartWriter{RepositoryWriter: p.flushEarly(w)}
+	checkpoints := &manifests.CheckpointWriter{RepositoryWriter: p.flushEarly(w), IsPart: true}
 	manifest, report, err := read(ctx, checkpoints, stored)
 	if p.op.Err() == nil { // a lost mount also explains an error of the source
 		err = cmp.Or(p.spec.Check(p.src.View()), err)

@@ -1,14 +1,10 @@
 package manifests
 
 import (
-	"context"
-	"sync"
 	"time"
 
 	"bcm/agent/backup/kopia/cut"
 
-	"github.com/kopia/kopia/repo"
-	"github.com/kopia/kopia/repo/manifest"
 	"github.com/kopia/kopia/snapshot"
 )
 
@@ -52,51 +48,4 @@ func MarkAsPart(m *snapshot.Manifest) {
 	if m.RootEntry != nil && m.RootEntry.DirSummary != nil {
 		m.RootEntry.DirSummary.IncompleteReason = partReason
 	}
-}
-
-// PartWriter is the writer for the checkpoints of a part. It keeps only the latest one.
-type PartWriter struct {
-	repo.RepositoryWriter
-
-	mu       sync.Mutex
-	latest   manifest.ID
-	finished bool
-}
-
-// PutManifest stores a checkpoint, and deletes the one before it.
-func (w *PartWriter) PutManifest(ctx context.Context, labels map[string]string, payload any) (manifest.ID, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-
-	if w.finished { // kopia doesn't wait for a running checkpoint
-		return "", nil
-	}
-	if m, ok := payload.(*snapshot.Manifest); ok {
-		MarkAsPart(m)
-	}
-
-	id, err := w.RepositoryWriter.PutManifest(ctx, labels, payload)
-	if err != nil {
-		return "", err
-	}
-
-	return id, w.replace(ctx, id)
-}
-
-// Finish deletes the last checkpoint. Call it before saving the snapshot of the part.
-func (w *PartWriter) Finish(ctx context.Context) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-
-	w.finished = true
-	return w.replace(ctx, "")
-}
-
-func (w *PartWriter) replace(ctx context.Context, id manifest.ID) error {
-	old := w.latest
-	if w.latest = id; old == "" {
-		return nil
-	}
-
-	return w.DeleteManifest(ctx, old)
 }
