@@ -134,9 +134,9 @@ func TestDivisionOfRunningBackup(t *testing.T) {
 	got := w.division(t, "/v1/backups/d1")
 	counts := []int{got.Parts, got.PartsDone, got.PartsRunning, got.PartsRepeated}
 	for want, part := range map[string]any{
-		`[4,1,1,1]`:     counts,
-		`"it is large"`: got.Reason,
-		`3`:             got.RequestedReaders,
+		`[4,1,1,1]`:      counts,
+		`"It is large."`: got.Reason,
+		`3`:              got.RequestedReaders,
 
 		`[{"node":"backup-4","reason":"the folder is empty"}]`:                            got.Refused,
 		`[{"number":2,"name":"projects","node":"backup-3","reason":"stale file handle"}]`: got.Repeated,

@@ -3,6 +3,7 @@ package divisionapi
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/api/model"
@@ -53,7 +54,7 @@ func (r *run) isDivided() bool { return r.division != nil && r.division.Parts > 
 func (r *run) show() Division {
 	out := Division{
 		Divided:          r.isDivided(),
-		Reason:           r.reason(),
+		Reason:           sentence(r.reason()),
 		RequestedReaders: model.ShowReaders(r.requested),
 		Node:             r.nodeName(r.Node),
 		Readers:          []Reader{},
@@ -90,6 +91,15 @@ func (r *run) reason() string {
 	}
 
 	return "it ended before its node had decided"
+}
+
+// sentence turns a clause of the cluster into a sentence, like those of the engine.
+func sentence(text string) string {
+	if text[0] >= 'a' && text[0] <= 'z' {
+		text = strings.ToUpper(text[:1]) + text[1:]
+	}
+
+	return strings.TrimSuffix(text, ".") + "."
 }
 
 func (r *run) addParts(out *Division) {
