@@ -13,6 +13,7 @@ import { looks } from './looks.mjs'
 import { nodes } from './nodes.mjs'
 import { operate } from './operate.mjs'
 import { protection } from './protection.mjs'
+import { readers } from './readers.mjs'
 import { Report } from './report.mjs'
 import { restores } from './restores.mjs'
 import { scroll } from './scroll.mjs'
@@ -42,6 +43,7 @@ try {
   await tasks(report, window, grid)
   await backups(report, window, grid)
   await restores(report, window, grid)
+  await readers(report, window, grid)
   await clients(report, window, grid)
   await protection(report, window, grid)
   await approvals(report, window, grid, browser, manager)

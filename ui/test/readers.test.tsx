@@ -80,12 +80,12 @@ describe('the readers of a backup', () => {
     await openPage('/backups', Page, '/backups', { 'GET /v1/backups/b1/division': division })
 
     const table = await screen.findByRole('table', { name: 'Readers' })
-    expect(table.textContent).toContain('backup-1501,2002.00 KiB1.00 KiB/sprojects/2024')
+    expect(table.textContent).toContain('backup-1501,2002.00 KiB1.00 KiB/sPart 85: projects/2024')
     expect(within(table).getByRole('progressbar').getAttribute('aria-valuenow')).toBe('25')
     screen.getByText('83 of 120 parts done, 1 running')
     expect(screen.getByRole('list', { name: 'Refused readers' }).textContent).toBe('backup-3: other files')
     expect(screen.getByRole('list', { name: 'Repeated parts' }).textContent).toBe(
-      'home (taken from backup-2): the reader was lostand 2 more',
+      'Part 7, home (taken from backup-2): the reader was lostand 2 more',
     )
   })
 

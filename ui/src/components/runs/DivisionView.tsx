@@ -4,9 +4,9 @@ import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Division, Reader } from '../../api/types'
-import { bytes, capitalise, count, duration, plural } from '../../text/format'
+import { bytes, count, duration, plural } from '../../text/format'
 import { Code, Details } from '../page/Details'
-import { Meter, Progress } from '../status/Meter'
+import { Progress } from '../status/Meter'
 import { isActive } from './run'
 import './division.css'
 
@@ -39,7 +39,7 @@ export function DivisionView({ division }: { division: Division }) {
 
   return (
     <div className="division">
-      {division.divided && <PartsMeter division={division} />}
+      {division.divided && <p>{partCountsText(division)}</p>}
       {readers.length > 0 && <ReaderTable readers={readers} running={division.parts_running > 0} />}
       <Details rows={facts(division)} />
       {refused.length > 0 && (
@@ -53,9 +53,11 @@ export function DivisionView({ division }: { division: Division }) {
       )}
       {repeated.length > 0 && (
         <Notes title="Repeated parts">
-          {repeated.map(({ name, node, reason }, at) => (
+          {repeated.map(({ number, name, node, reason }, at) => (
             <li key={at}>
-              <b>{name}</b>
+              <b>
+                Part {number}, {name}
+              </b>
               {node && ` (taken from ${node})`}: {reason}
             </li>
           ))}
@@ -66,30 +68,12 @@ export function DivisionView({ division }: { division: Division }) {
   )
 }
 
-function PartsMeter({ division }: { division: Division }) {
-  const { parts, parts_done: done, parts_running: running, parts_failed: failed } = division
-  const text = [
-    `${count(done)} of ${plural(parts, 'part')} done`,
-    running > 0 && `${count(running)} running`,
-    failed > 0 && `${count(failed)} not completed`,
-  ]
-    .filter(Boolean)
-    .join(', ')
+function partCountsText({ parts, parts_done: done, parts_running: running, parts_failed: failed }: Division): string {
+  const counts = [`${count(done)} of ${plural(parts, 'part')} done`]
+  if (running > 0) counts.push(`${count(running)} running`)
+  if (failed > 0) counts.push(`${count(failed)} not completed`)
 
-  return (
-    <div className="division-parts">
-      <Meter
-        label={text}
-        total={parts}
-        parts={[
-          { key: 'done', count: done, tone: 'green' },
-          { key: 'failed', count: failed, tone: 'amber' },
-          { key: 'running', count: running, tone: 'blue' },
-        ]}
-      />
-      <p className="cell-muted">{text}</p>
-    </div>
-  )
+  return counts.join(', ')
 }
 
 function ReaderTable({ readers, running }: { readers: Reader[]; running: boolean }) {
@@ -136,7 +120,9 @@ function CurrentPart({ reader: { node, current_part: part } }: { reader: Reader 
   const done = part.percent === undefined ? undefined : part.percent / 100
   return (
     <div className="reader-part">
-      <span title={part.name}>{part.name}</span>
+      <span title={part.name}>
+        Part {part.number}: {part.name}
+      </span>
       <Progress label={`Progress of the current part of ${node}`} value={done} />
     </div>
   )
@@ -154,7 +140,7 @@ function Notes({ title, children }: { title: string; children: ReactNode }) {
 }
 
 function facts({ divided, reason, node, times, further_reader: further }: Division): [string, ReactNode][] {
-  const rows: [string, ReactNode][] = [[divided ? 'Why divided' : 'Why not divided', capitalise(reason)]]
+  const rows: [string, ReactNode][] = [[divided ? 'Why divided' : 'Why not divided', reason]]
   const time = (seconds: number) => duration(seconds * 1000)
 
   if (times)

@@ -217,6 +217,8 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
           {entry('priority', 'Priority', '-100 to 100', errors.priority)}
           {entry('attempts', 'Attempts', '1', errors.retry)}
           {entry('pause', 'Retry delay', '1m')}
+        </div>
+        <div className="form-row">
           {entry('max_runtime', 'Maximum runtime', '6h', errors.max_runtime)}
           {entry('max_age', 'Maximum backup age', 'From schedule', errors.max_age)}
           {task && hasTimedLimits(task)
