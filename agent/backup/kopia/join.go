@@ -94,6 +94,7 @@ func (b *backupRun) planParts(ctx context.Context, w repo.RepositoryWriter) (*di
 		Began:           time.Now(),
 		CtimeResolution: b.engine.opt.ctimeResolution,
 		OneFileSystem:   b.source.OneFileSystem,
+		Throttled:       b.opt.Throttle != nil,
 	}
 
 	last := lastComplete(stored)

@@ -45,8 +45,11 @@ func (e *Engine) BackupPart(
 	})
 
 	result.Number = p.Number
-	result.Files, result.Bytes = meter.Done()
 	result.NewBytes = meter.UploadedBytes()
+	if result.Data != nil { // otherwise another part counts the same files
+		result.Files, result.Bytes = meter.Done()
+	}
+
 	return result, err
 }
 

@@ -77,6 +77,7 @@ type Config struct {
 	Repair   bool      // the storage has lost data
 
 	OneFileSystem bool // the content of mounts is left out
+	Throttled     bool // a stopped part would lack the time to upload what it has read
 }
 
 // Plan decides whether to divide a backup, and cuts its source. It returns nil if the backup's own
@@ -266,7 +267,7 @@ func (c *Coordinator) queuePieces(pieces []cut.Piece, total cut.Size, model part
 
 	for _, piece := range pieces {
 		p := model
-		p.spec, p.canSplit = c.spec, len(pieces) > 1
+		p.spec, p.canSplit = c.spec, len(pieces) > 1 && !c.Throttled
 		p.spec.Range = piece.Range
 		p.spec.HugeBytes = max(c.HugeFileBytes, total.Bytes/int64(4*c.Division.Readers))
 
