@@ -32,6 +32,7 @@ func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
 		return sum, known
 	}
 
+	var steadySum int64
 	for i := range d.Readers {
 		p := ReaderProgress(d, &d.Readers[i], reported)
 		sum.Files += p.Files
@@ -40,6 +41,7 @@ func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
 		sum.Errors += p.Errors
 
 		sum.Rate += p.Rate
+		steadySum += steadyRate(&d.Readers[i], p.Rate)
 
 		if sum.Item == "" {
 			sum.Item = p.Item
@@ -50,11 +52,21 @@ func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
 	sum.TotalBytes = total(sum.TotalBytes, d.EstimatedBytes, sum.Bytes)
 
 	sum.ETA = 0
-	if sum.Rate > 0 && sum.TotalBytes > sum.Bytes {
-		sum.ETA = (sum.TotalBytes-sum.Bytes)/sum.Rate + 1
+	if steadySum > 0 && sum.TotalBytes > sum.Bytes {
+		sum.ETA = (sum.TotalBytes-sum.Bytes)/steadySum + 1
 	}
 
 	return sum, true
+}
+
+// steadyRate returns a working reader's bytes per second in its finished parts, or else its current
+// rate. That one falls to nearly 0 at the end of each part, while the last pack is uploaded.
+func steadyRate(r *division.Reader, current int64) int64 {
+	if len(r.Held) == 0 || r.Busy <= 0 || r.Done.Bytes == 0 {
+		return current
+	}
+
+	return int64(float64(r.Done.Bytes) / r.Busy.Seconds())
 }
 
 // total returns the coordinator's total or else the estimate of the parts, but no less than is
