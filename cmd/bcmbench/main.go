@@ -125,7 +125,7 @@ func main() {
 	flag.IntVar(&b.servers, "servers", 50, "simulated SEP sesam servers to synchronise, at least 2")
 	flag.IntVar(&b.users, "users", 1000, "users to synchronise to a new server")
 	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random kills in the part chaos")
-	flag.IntVar(&b.nas.Files, "nas-files", 3000, "files of a first backup by several readers in the parts nas-*")
+	flag.IntVar(&b.nas.Files, "nas-files", 6000, "files of a first backup by several readers in the parts nas-*")
 	flag.DurationVar(&b.nas.Delay, "nas-delay", 15*time.Millisecond, "delay of each operation in the parts nas-*")
 	flag.StringVar(&b.nas.Host, "nas-host", "127.0.0.1", "loopback address of the grids in the parts nas-*")
 	flag.Parse()

@@ -16,8 +16,8 @@ const (
 
 	// These trees are smaller by a divisor, because their slowest variant makes only two operations at
 	// once.
-	maxReadsDivisor = 3
-	resticDivisor   = 15
+	maxReadsDivisor = 6
+	resticDivisor   = 30
 )
 
 // MeasureMaxReads compares first backups by one node with 2 and with 32 reads at once, on a mount

@@ -23,7 +23,7 @@ const (
 	// the CPU instead of the division, and needs a longer delay.
 	maxOneReaderLoad = 0.2
 	// unchangedFactor makes the unchanged tree larger, because its files need fewer operations.
-	unchangedFactor = 2
+	unchangedFactor = 1.5
 	// idleSample is how long the CPU time of the idle grid is measured.
 	idleSample = 5 * time.Second
 )
@@ -34,7 +34,7 @@ func MeasureReaders(ctx context.Context, o Options, r *report.Report) error {
 
 	return withSite(ctx, o, sh, func(s *site) error {
 		r.Note(fmt.Sprintf("readers: %v for each operation, %d at once for each mount; %d files, %d if unchanged",
-			o.Delay, operationsPerMount, o.Files, unchangedFactor*o.Files))
+			o.Delay, operationsPerMount, o.Files, o.unchangedFiles()))
 
 		first, err := s.measureFirst(ctx)
 		if err != nil {
@@ -59,6 +59,8 @@ func MeasureReaders(ctx context.Context, o Options, r *report.Report) error {
 	})
 }
 
+func (o Options) unchangedFiles() int { return int(unchangedFactor * float64(o.Files)) }
+
 func (s *site) measureFirst(ctx context.Context) ([]series, error) {
 	t, err := s.addTree("first", s.Files, evenFolders)
 	if err != nil {
@@ -69,7 +71,7 @@ func (s *site) measureFirst(ctx context.Context) ([]series, error) {
 }
 
 func (s *site) measureUnchanged(ctx context.Context) ([]series, error) {
-	t, err := s.addTree("unchanged", unchangedFactor*s.Files, evenFolders)
+	t, err := s.addTree("unchanged", s.unchangedFiles(), evenFolders)
 	if err != nil {
 		return nil, err
 	}
