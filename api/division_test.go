@@ -188,54 +188,67 @@ func TestFurtherReaderOfDividedBackup(t *testing.T) {
 	for _, c := range []struct {
 		name, options string
 		serial        time.Duration
-		minutes       [4]time.Duration // of the parts; n1 and n3 take turns
-		drain         bool             // the third backup manager
+		minutes       []time.Duration // of the parts; n1 and n3 take turns
+		drain         bool            // the third backup manager
 		text, command string
 	}{
 		{
 			name:    "even parts",
 			options: `{"readers":2}`,
-			minutes: [4]time.Duration{30, 30, 30, 30},
+			minutes: []time.Duration{30, 30, 30, 30},
 			text:    "At best, it would save 20m0s of 1h0m0s, if the file server and the storage keep up.",
 			command: "bcm task update files --readers 3",
 		},
 		{
+			name:    "one part for each reader",
+			options: `{"readers":2}`,
+			minutes: []time.Duration{60, 60},
+			text:    "At best, it would save 20m0s of 1h0m0s, if the file server and the storage keep up.",
+			command: "bcm task update files --readers 3",
+		},
+		{
+			name:    "one huge and one small part",
+			options: `{"readers":2}`,
+			minutes: []time.Duration{60, 20},
+			text:    "Little: the longest part alone took 1h0m0s of 1h0m0s.",
+		},
+		{
 			name:    "no spare node",
 			options: `{"readers":2}`,
-			minutes: [4]time.Duration{30, 30, 30, 30},
+			minutes: []time.Duration{30, 30, 30, 30},
 			drain:   true,
 			text:    "keep up. No other backup manager could be a reader now.",
 		},
 		{
 			name:    "allowed but unused",
 			options: `{"readers":"auto","max_reads":16}`,
-			minutes: [4]time.Duration{30, 30, 30, 30},
+			minutes: []time.Duration{30, 30, 30, 30},
 			text: "limit of 16 reads at once, so it may have to be raised too. " +
 				"Up to 4 readers are allowed already, but only 2 got parts.",
 		},
 		{
 			name:    "one huge part",
 			options: `{"readers":2}`,
-			minutes: [4]time.Duration{59, 30, 1, 20},
+			minutes: []time.Duration{59, 30, 1, 20},
 			text:    "Little: the longest part alone took 59m0s of 1h0m0s.",
 		},
 		{
 			name:    "idle readers",
 			options: `{"readers":2}`,
-			minutes: [4]time.Duration{30, 3, 30, 3},
+			minutes: []time.Duration{30, 3, 30, 3},
 			text:    "Little: the readers were idle for 45% of the time in parts.",
 		},
 		{
 			name:    "long join",
 			options: `{"readers":2}`,
 			serial:  9 * time.Hour,
-			minutes: [4]time.Duration{30, 30, 30, 30},
+			minutes: []time.Duration{30, 30, 30, 30},
 			text:    "Little: one node worked alone before and after the parts, for 90% of the time.",
 		},
 		{
 			name:    "bandwidth reached",
 			options: `{"readers":2,"bandwidth":[{"rate":1200000}]}`,
-			minutes: [4]time.Duration{30, 30, 30, 30},
+			minutes: []time.Duration{30, 30, 30, 30},
 			text:    "Nothing: the readers together already reach the task's bandwidth limit.",
 		},
 	} {
@@ -243,7 +256,7 @@ func TestFurtherReaderOfDividedBackup(t *testing.T) {
 			w := newDividingEnv(t)
 			w.want(t, 200, "PATCH", "/v1/tasks/files", c.options)
 			w.backup(t, "d1", "t1")
-			w.addParts(t, "d1", "a", "b", "c", "d")
+			w.addParts(t, "d1", []string{"a", "b", "c", "d"}[:len(c.minutes)]...)
 			w.Tick(time.Hour)
 
 			for i, minutes := range c.minutes {

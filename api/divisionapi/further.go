@@ -84,6 +84,7 @@ func (r *run) furtherReaderOfDivided() FurtherReader {
 		total:    r.totalTime(),
 		parts:    r.partsTime(),
 		longest:  d.LongestTime,
+		count:    d.Parts,
 		complete: d.Pending() == 0 && r.Status.Ended(),
 	}
 

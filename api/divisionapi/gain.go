@@ -9,6 +9,7 @@ import (
 const (
 	minGain = 0.05 // of the total time, for a further reader to be worthwhile
 	maxIdle = 0.4  // of the readers' time; with more, they lack work rather than help
+	minEven = 0.8  // of the longest part, for the average one, if the parts count as equal
 )
 
 // recordedTimes are the durations of a divided run.
@@ -18,6 +19,7 @@ type recordedTimes struct {
 	parts   time.Duration // from the start of the first part to the end of the last
 	busy    time.Duration // of all readers together
 	longest time.Duration // of one part
+	count   int           // of the parts
 
 	complete  bool // the run and all its parts have ended
 	disturbed bool // parts were repeated, so that time without a result need not have been idle
@@ -34,7 +36,14 @@ func (t recordedTimes) gain() (text string, worthwhile bool) {
 	}
 
 	readers := time.Duration(t.readers)
-	saved := min(t.busy/readers-t.busy/(readers+1), t.parts-t.longest)
+	saved := t.busy/readers - t.busy/(readers+1)
+
+	// If each reader had one equal part, the source would be cut into smaller ones for more readers.
+	isCutByReaders := t.count == t.readers && share(t.busy/readers, t.longest) >= minEven
+	if !isCutByReaders {
+		saved = min(saved, t.parts-t.longest)
+	}
+
 	idle := 1 - share(t.busy, readers*t.parts)
 	serial := share(t.total-t.parts, t.total)
 
@@ -48,7 +57,7 @@ func (t recordedTimes) gain() (text string, worthwhile bool) {
 	switch {
 	case serial >= 0.5:
 		cause = fmt.Sprintf("one node worked alone before and after the parts, for %.0f%% of the time", 100*serial)
-	case share(t.longest, t.parts) >= 0.8:
+	case !isCutByReaders && share(t.longest, t.parts) >= 0.8:
 		cause = fmt.Sprintf("the longest part alone took %s of %s", durationText(t.longest), durationText(t.total))
 	case isIdle:
 		cause = fmt.Sprintf("the readers were idle for %.0f%% of the time in parts", 100*idle)
