@@ -49,8 +49,8 @@ func (h *hugeDir) lookup(name string) *tree.Entry {
 		return nil
 	}
 
-	for e := range h.from(name) {
-		if e != nil && e.Name == name {
+	for e, err := range h.from(name) {
+		if err == nil && e.Name == name {
 			return e
 		}
 		break
