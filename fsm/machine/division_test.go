@@ -194,6 +194,28 @@ func TestEndsOfAPart(t *testing.T) {
 	}
 }
 
+// Idle readers make the coordinator stop the part of a dead reader before that counts as lost.
+func TestLossOfAReaderIsRecordedAfterAStop(t *testing.T) {
+	e := newDividedEnv(t, threeReaders)
+	e.assign(1, "d2")
+	e.mustApply("node:d1", &partcmd.StopParts{Coordinator: e.coordinator(), Numbers: []int{1}})
+	e.mustApply("plan:divide", &partcmd.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "offline"})
+
+	if got := e.part(1).Status; got != division.Ended {
+		t.Errorf("got the status %s, want %s", got, division.Ended)
+	}
+
+	want := []division.Repeat{{
+		Number: 1,
+		Name:   e.part(1).Name,
+		Node:   "d2",
+		Reason: "offline",
+	}}
+	if got := e.division().Repeats; !slices.Equal(got, want) {
+		t.Errorf("got the repeats %+v, want %+v", got, want)
+	}
+}
+
 func TestOnlyTheReaderReportsItsPart(t *testing.T) {
 	e := newDividedEnv(t, threeReaders)
 	e.assign(1, "d2")

@@ -79,7 +79,7 @@ func (c *change) requeue(p *division.Part) {
 func (c *change) failPart(p *division.Part, result division.Result) {
 	p.Failures++
 	p.FailedOn = p.Node
-	if p.Failures >= division.MaxFailures || p.StopAt != 0 {
+	if p.Failures >= division.MaxFailures {
 		c.endPart(p, result)
 		return
 	}
@@ -90,6 +90,11 @@ func (c *change) failPart(p *division.Part, result division.Result) {
 		Node:   p.Node,
 		Reason: result.Failure,
 	})
+
+	if p.StopAt != 0 { // the coordinator repeats its work in new parts
+		c.endPart(p, result)
+		return
+	}
 
 	c.requeue(p)
 }
