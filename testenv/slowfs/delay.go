@@ -16,6 +16,27 @@ type delayedFS struct {
 	fuse.RawFileSystem
 	own, shared *queue
 	delay       atomic.Pointer[delaySetting]
+	hold        atomic.Pointer[hold] // nil for none
+}
+
+// hold makes the operations of one kind wait, except for the first ones.
+type hold struct {
+	kind     string
+	passes   atomic.Int64 // operations that may still pass
+	released chan struct{}
+}
+
+// setHold releases the operations that wait, and begins a new hold unless kind is empty.
+func (d *delayedFS) setHold(kind string, after int) {
+	var next *hold
+	if kind != "" {
+		next = &hold{kind: kind, released: make(chan struct{})}
+		next.passes.Store(int64(after))
+	}
+
+	if old := d.hold.Swap(next); old != nil {
+		close(old.released)
+	}
 }
 
 type delaySetting struct {
@@ -39,6 +60,11 @@ func (d *delayedFS) setDelay(length time.Duration) {
 func (d *delayedFS) roundTrip(kind string) {
 	d.own.arrive(kind)
 	d.shared.arrive(kind)
+
+	h := d.hold.Load()
+	if h != nil && h.kind == kind && h.passes.Add(-1) < 0 {
+		<-h.released
+	}
 
 	d.own.wait()
 	defer d.own.leave()

@@ -27,6 +27,7 @@ const (
 	mountFolder action = iota
 	unmountFolder
 	setDelay
+	setHold
 	readCounters
 	resetCounters
 )
@@ -37,6 +38,8 @@ type request struct {
 	Dir     string // the mount point; empty for the counters of all mounts
 	Folder  string
 	Options Options
+	Kind    string // of the operations to hold
+	After   int
 }
 
 // reply is a line of the server's standard output.
@@ -108,6 +111,8 @@ func (s *serverState) handle(r request, answer *reply) error {
 		return s.unmount(r.Dir)
 	case setDelay:
 		m.setDelay(r.Options.Delay)
+	case setHold:
+		m.setHold(r.Kind, r.After)
 	case resetCounters:
 		counted.reset()
 	default:
@@ -160,6 +165,7 @@ func (s *serverState) mount(r request, answer *reply) error {
 func (s *serverState) unmount(dir string) error {
 	err := unix.Unmount(dir, unix.MNT_FORCE|unix.MNT_DETACH)
 	s.mounts[dir].setDelay(0) // frees the shared limit
+	s.mounts[dir].setHold("", 0)
 	delete(s.mounts, dir)
 
 	return err

@@ -142,5 +142,20 @@ func (m *Mount) SetDelay(delay time.Duration) error {
 	return m.server.do(request{Action: setDelay, Dir: m.Dir, Options: Options{Delay: delay}})
 }
 
+// Hold lets a number of further operations of one kind pass, and makes all later ones wait until
+// [Mount.Release]. The kinds are those of [Counters]. A test can so stop a program in the middle of
+// its work, however fast the machine is. A killed program doesn't end while it waits.
+func (m *Mount) Hold(kind string, after int) error {
+	return m.server.do(request{
+		Action: setHold,
+		Dir:    m.Dir,
+		Kind:   kind,
+		After:  after,
+	})
+}
+
+// Release ends a hold.
+func (m *Mount) Release() error { return m.Hold("", 0) }
+
 // Unmount removes the mount, even if it is in use. Operations in flight and on open files fail.
 func (m *Mount) Unmount() error { return m.server.do(request{Action: unmountFolder, Dir: m.Dir}) }
