@@ -14,6 +14,7 @@ import (
 type shownRun struct {
 	ID, Status, Node, Error string
 	Repository              string
+	Task, Snapshot          string
 	Attempt                 int
 	WaitsFor                json.RawMessage `json:"waits_for"`
 	Progress                struct{ Files, Bytes int64 }
