@@ -264,6 +264,8 @@ func (b *backupRun) explainFailure(ctx context.Context, manifest *snapshot.Manif
 		return provider.Classify(context.Cause(ctx))
 	case provider.IsDiskError(err):
 		return provider.Classify(err)
+	case errors.Is(err, backup.ErrSource):
+		return err
 	case err != nil: // all other errors come from the source
 		return fmt.Errorf("%w: %w", backup.ErrSource, err)
 	case manifest.IncompleteReason != "" && !b.op.Stopping():
