@@ -125,7 +125,10 @@ func TestCacheHasALimit(t *testing.T) {
 	}
 
 	for _, cache := range caches {
-		for kind, limit := range map[string]int64{"contents": most, "metadata": 4 * most, "index-blobs": 4 * most} {
+		// The caches of metadata grow with the index.
+		metadata := 4 * max(most, sizeBelow(t, filepath.Join(cache, "indexes")))
+
+		for kind, limit := range map[string]int64{"contents": most, "metadata": metadata, "index-blobs": metadata} {
 			if n := sizeBelow(t, filepath.Join(cache, kind)); n > limit+100 { // plus a small file of kopia's own
 				t.Errorf("%s has %d bytes, at most %d are allowed", kind, n, limit)
 			}
