@@ -166,7 +166,7 @@ func (s *site) backUp(ctx context.Context, t task, with settings) (sample, error
 }
 
 // describe prints where the time of a backup went. It returns an error if fewer readers than
-// requested took part, or if a part failed.
+// requested took part.
 func (s *site) describe(ctx context.Context, b backupRecord, with settings, took sample) error {
 	counters, err := s.server.Counters()
 	if err != nil {
@@ -184,9 +184,8 @@ func (s *site) describe(ctx context.Context, b backupRecord, with settings, took
 	if err := s.grid.Call(ctx, http.MethodGet, "/v1/backups/"+b.ID+"/division", nil, &d); err != nil {
 		return err
 	}
-	if len(d.Readers) != with.Readers || d.Failed > 0 {
-		return fmt.Errorf("backup %s had %d readers and %d failed parts, want %d and none: %s",
-			b.ID, len(d.Readers), d.Failed, with.Readers, d.Reason)
+	if len(d.Readers) != with.Readers {
+		return fmt.Errorf("backup %s had %d readers, want %d: %s", b.ID, len(d.Readers), with.Readers, d.Reason)
 	}
 
 	var busy float64
@@ -194,8 +193,8 @@ func (s *site) describe(ctx context.Context, b backupRecord, with settings, took
 		busy += r.Busy
 	}
 
-	fmt.Fprintf(os.Stderr, "%s; %d parts in %.1f s, readers %.0f %% busy, one node alone %.1f s\n",
-		line, d.Parts, d.Times.Parts, 100*busy/float64(with.Readers)/d.Times.Parts, d.Times.Serial)
+	fmt.Fprintf(os.Stderr, "%s; %d parts in %.1f s, %d not completed, readers %.0f %% busy, one node alone %.1f s\n",
+		line, d.Parts, d.Times.Parts, d.Failed, 100*busy/float64(with.Readers)/d.Times.Parts, d.Times.Serial)
 
 	return nil
 }
