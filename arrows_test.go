@@ -140,7 +140,7 @@ var libraryUsers = map[string][]string{
 	"github.com/hashicorp/raft-wal":   {"bcm/cluster/raftstore"},
 	"github.com/hashicorp/memberlist": {"bcm/cluster/gossip"},
 	"golang.org/x/crypto/acme":        {"bcm/agent/httpscert"},
-	"github.com/danielgtaylor/huma":   {"bcm/api/rest", "bcm/api/openapi"},
+	"github.com/danielgtaylor/huma":   {"bcm/api/rest", "bcm/api/openapi", "bcm/api/model"},
 	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/..."},
 	"github.com/tidwall/btree":        {"bcm/fsm/table"},
 	"github.com/wneessen/go-mail":     {"bcm/notify"},
@@ -175,6 +175,8 @@ func TestPackagesThatUseLibraries(t *testing.T) {
 var libraryFiles = map[string][]string{
 	"bcm/fsm/machine github.com/hashicorp/raft": {"fsm.go"},
 	"bcm/fsm/table github.com/tidwall/btree":    {"store.go", "ordered.go"},
+
+	"bcm/api/model github.com/danielgtaylor/huma/v2": {"readers.go"}, // a type with two forms in JSON
 
 	"bcm/cmd/bcmbench/benchgrid github.com/hashicorp/raft": {"grow.go"}, // writes snapshots of large states
 }

@@ -363,6 +363,7 @@ func TestPitfall10PinnedVersion(t *testing.T) {
 	for _, dir := range []string{
 		".", "batch", "cut", "divide", "filedata", "manifests", "previous", "provider", "restore", "share", "source",
 		"tree", "verify",
+		"../../../cmd/bcm/e2e", // its tests read repositories without the engine
 	} {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
