@@ -96,6 +96,25 @@ func main() {
 		fail(1, err)
 	}
 
+	b.defineFlags(self)
+	flag.Parse()
+
+	chosen, err := b.selectParts()
+	if err != nil {
+		fail(2, err)
+	}
+
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
+	if err := b.run(ctx, chosen); err != nil {
+		stop()
+		fail(1, err)
+	}
+}
+
+// defineFlags binds the flags to the settings. self is the path of this program.
+func (b *bench) defineFlags(self string) {
 	var names []string
 	for _, p := range parts() {
 		names = append(names, p.name)
@@ -128,20 +147,6 @@ func main() {
 	flag.IntVar(&b.nas.Files, "nas-files", 6000, "files of a first backup by several readers in the parts nas-*")
 	flag.DurationVar(&b.nas.Delay, "nas-delay", 15*time.Millisecond, "delay of each operation in the parts nas-*")
 	flag.StringVar(&b.nas.Host, "nas-host", "127.0.0.1", "loopback address of the grids in the parts nas-*")
-	flag.Parse()
-
-	chosen, err := b.selectParts()
-	if err != nil {
-		fail(2, err)
-	}
-
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-
-	if err := b.run(ctx, chosen); err != nil {
-		stop()
-		fail(1, err)
-	}
 }
 
 func fail(code int, err error) {
