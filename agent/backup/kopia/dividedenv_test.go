@@ -128,7 +128,8 @@ func (d *dividedEnv) divided() backup.Snapshot {
 		d.t.Fatalf("got %d parts because %s, want several", got, d.reason)
 	}
 	if got := d.incomplete(); got > 0 {
-		d.t.Errorf("got %d incomplete snapshots, want none", got)
+		all := d.list(backup.Filter{Task: d.options.Task, Incomplete: true})
+		d.t.Errorf("got %d incomplete snapshots, want none: %+v", got, all)
 	}
 
 	return snap

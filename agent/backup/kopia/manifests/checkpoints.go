@@ -47,6 +47,19 @@ func (w *CheckpointWriter) PutManifest(
 	return id, w.replace(ctx, id)
 }
 
+// Flush writes a checkpoint to the storage, unless Finish was called. Finish waits for it, because
+// kopia's search for manifests misses those that are being flushed.
+func (w *CheckpointWriter) Flush(ctx context.Context) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if w.finished {
+		return nil
+	}
+
+	return w.RepositoryWriter.Flush(ctx)
+}
+
 // Finish ends the checkpoints, and deletes the last one of a part. Call it before saving the snapshot.
 func (w *CheckpointWriter) Finish(ctx context.Context) error {
 	w.mu.Lock()
