@@ -211,15 +211,7 @@ func (l *Load) Compare(r *report.Report, etcd *Load) {
 	}
 
 	etcd.AddTo(r)
-	r.Add("  rate, of etcd's", "times", l.RateGoal, ratios(l.Rates, etcd.Rates)...)
-	r.Add("  p50, of etcd's", "times", l.LatencyGoal, ratios(l.p50s, etcd.p50s)...)
-	r.Add("  CPU of all members, of etcd's", "times", report.Goal{}, ratios(l.ServerCPU, etcd.ServerCPU)...)
-}
-
-func ratios(ours, theirs []float64) []float64 {
-	out := make([]float64, len(ours))
-	for i := range ours {
-		out[i] = ours[i] / theirs[i]
-	}
-	return out
+	r.Add("  rate, of etcd's", "times", l.RateGoal, report.Ratios(l.Rates, etcd.Rates)...)
+	r.Add("  p50, of etcd's", "times", l.LatencyGoal, report.Ratios(l.p50s, etcd.p50s)...)
+	r.Add("  CPU of all members, of etcd's", "times", report.Goal{}, report.Ratios(l.ServerCPU, etcd.ServerCPU)...)
 }

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// busyServerLimit is how many operations a server at its limit serves at once. Two mounts reach it.
+	// busyServerLimit is how many operations a server at its limit serves at once. Two mounts reach
+	// it.
 	busyServerLimit = 2 * operationsPerMount
 
 	unevenReaders = 4
@@ -22,7 +23,11 @@ const (
 // saturate.
 func MeasureBusyServer(ctx context.Context, o Options, r *report.Report) error {
 	const few, many = 2, 8
-	sh := shape{backupManagers: many, mountLimit: operationsPerMount, serverLimit: busyServerLimit}
+	sh := shape{
+		backupManagers: many,
+		mountLimit:     operationsPerMount,
+		serverLimit:    busyServerLimit,
+	}
 
 	return withSite(ctx, o, sh, func(s *site) error {
 		r.Note(fmt.Sprintf("busy server: %v for each operation, %d at once for all mounts; %d files",
@@ -41,7 +46,7 @@ func MeasureBusyServer(ctx context.Context, o Options, r *report.Report) error {
 
 		r.Add(fmt.Sprintf("busy server, readers: %d", few), "s", report.Goal{}, all[0].wall()...)
 		r.Add(fmt.Sprintf("busy server, readers: %d", many), "s", report.Goal{}, all[1].wall()...)
-		r.Add("  relative time", "x", report.Goal{Max: 1}, ratios(all[1].wall(), all[0].wall())...)
+		r.Add("  relative time", "x", report.Goal{Max: 1}, report.Ratios(all[1].wall(), all[0].wall())...)
 
 		return nil
 	})
@@ -81,7 +86,7 @@ func MeasureUneven(ctx context.Context, o Options, r *report.Report) error {
 
 		r.Add("even tree, equal readers", "s", report.Goal{}, all[0].wall()...)
 		r.Add("uneven tree, one slow reader", "s", report.Goal{}, all[1].wall()...)
-		r.Add("  relative time", "x", report.Goal{Max: unevenGoal}, ratios(all[1].wall(), all[0].wall())...)
+		r.Add("  relative time", "x", report.Goal{Max: unevenGoal}, report.Ratios(all[1].wall(), all[0].wall())...)
 
 		return nil
 	})

@@ -14,8 +14,8 @@ const (
 	manyReadsGoal       = 12 // throughput, relative to few reads
 	resticGoal          = 2  // throughput, relative to restic
 
-	// These trees are smaller by a divisor, because their slowest variant makes only two operations at
-	// once.
+	// These trees are smaller by a divisor, because their slowest variant makes only two operations
+	// at once.
 	maxReadsDivisor = 6
 	resticDivisor   = 30
 )
@@ -53,7 +53,7 @@ func MeasureMaxReads(ctx context.Context, o Options, r *report.Report) error {
 			few, many := all[0].wall(), all[1].wall()
 			r.Add(fmt.Sprintf("%s, %d reads at once", l.name, fewReads), "s", report.Goal{}, few...)
 			r.Add(fmt.Sprintf("%s, %d reads at once", l.name, manyReads), "s", report.Goal{}, many...)
-			r.Add("  relative throughput", "x", report.Goal{Min: manyReadsGoal}, ratios(few, many)...)
+			r.Add("  relative throughput", "x", report.Goal{Min: manyReadsGoal}, report.Ratios(few, many)...)
 		}
 
 		return nil
@@ -76,7 +76,8 @@ func MeasureRestic(ctx context.Context, o Options, restic string, r *report.Repo
 			return err
 		}
 
-		// The kernel caches no names here, so relative paths save restic a lookup for each operation.
+		// The kernel caches no names here, so relative paths save restic a lookup for each
+		// operation.
 		other := &rival.Restic{
 			Binary:  restic,
 			Dir:     s.dir,
@@ -94,7 +95,8 @@ func MeasureRestic(ctx context.Context, o Options, restic string, r *report.Repo
 		for i, variant := range []string{"restic", "restic " + raised} {
 			times := all[i+1].wall()
 			r.Add("slow source, "+variant, "s", report.Goal{}, times...)
-			r.Add("  throughput of bcm, relative", "x", report.Goal{Min: resticGoal}, ratios(times, all[0].wall())...)
+			r.Add("  throughput of bcm, relative", "x", report.Goal{Min: resticGoal},
+				report.Ratios(times, all[0].wall())...)
 		}
 
 		return nil

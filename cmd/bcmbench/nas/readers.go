@@ -133,13 +133,13 @@ func reportReaders(r *report.Report, what string, all []series, goals []float64,
 		r.Add(fmt.Sprintf("%s, readers: %d", what, readerCounts[i]), "s", report.Goal{}, s.wall()...)
 		if i == 0 {
 			r.Add("  CPU of all processes", "s", report.Goal{}, s.cpu()...)
-			r.Add("  load", "cores", report.Goal{Max: maxOneReaderLoad}, ratios(s.cpu(), s.wall())...)
+			r.Add("  load", "cores", report.Goal{Max: maxOneReaderLoad}, report.Ratios(s.cpu(), s.wall())...)
 			continue
 		}
 
-		r.Add("  throughput, relative to one", "x", report.Goal{Min: goals[i]}, ratios(one.wall(), s.wall())...)
-		r.Add("  CPU, relative to one", "x", report.Goal{Max: maxCPURatio}, ratios(s.cpu(), one.cpu())...)
+		r.Add("  throughput, relative to one", "x", report.Goal{Min: goals[i]}, report.Ratios(one.wall(), s.wall())...)
+		r.Add("  CPU, relative to one", "x", report.Goal{Max: maxCPURatio}, report.Ratios(s.cpu(), one.cpu())...)
 		r.Add("  the same without the idle load", "x", report.Goal{},
-			ratios(s.values(withoutIdle), one.values(withoutIdle))...)
+			report.Ratios(s.values(withoutIdle), one.values(withoutIdle))...)
 	}
 }

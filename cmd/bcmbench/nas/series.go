@@ -36,11 +36,3 @@ func (s series) wall() []float64 { return s.values(func(one sample) float64 { re
 
 // cpu returns the CPU seconds of each round.
 func (s series) cpu() []float64 { return s.values(func(one sample) float64 { return one.cpu }) }
-
-// ratios divides the figures of two variants round by round.
-func ratios(dividends, divisors []float64) (quotients []float64) {
-	for i := range dividends {
-		quotients = append(quotients, dividends[i]/divisors[i])
-	}
-	return quotients
-}

@@ -16,7 +16,8 @@ import (
 // ErrUnavailable means that this process may not mount the slow file system.
 var ErrUnavailable = slowfs.ErrUnavailable
 
-// operationsPerMount is how many operations a mount serves at once, like the client of a real server.
+// operationsPerMount is how many operations a mount serves at once, like the client of a real
+// server.
 const operationsPerMount = 8
 
 // Options are the settings of all measurements.

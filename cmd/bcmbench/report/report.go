@@ -146,3 +146,13 @@ func LoadAverage() string {
 	one, _, _ := strings.Cut(string(data), " ")
 	return one
 }
+
+// Ratios divides the figures of each round.
+func Ratios(dividends, divisors []float64) []float64 {
+	ratios := make([]float64, len(dividends))
+	for i := range dividends {
+		ratios[i] = dividends[i] / divisors[i]
+	}
+
+	return ratios
+}
