@@ -79,7 +79,7 @@ func TestReadsInFlight(t *testing.T) {
 			w := newRepository(t, Options{Parallel: 2})
 			source := newSlowSource(t, c.folders, files, slowfs.Options{Delay: 10 * time.Millisecond})
 
-			// Round trips for each file and folder. Those of a first backup include its count.
+			// Round trips for each file and folder. A first backup needs more, also to count the files.
 			for _, run := range []struct{ perFile, perFolder int }{{8, 15}, {2, 11}} {
 				snap, got := w.countedBackup(source.Mount, source.path, c.maxReads)
 				if got.MostInFlight < c.wantAtLeast || got.MostInFlight > c.wantNoMoreThan {

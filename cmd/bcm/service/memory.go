@@ -15,8 +15,8 @@ type garbageLimit struct {
 	divisor  uint64 // garbage may reach the live heap divided by this
 }
 
-// The garbage limits of managers and agents. That of agents is lower, because they share their host
-// with other programs.
+// The garbage limits of managers and agents. Agents have a lower limit, because they share their
+// host with other programs.
 var (
 	managerGarbage = garbageLimit{1 << 30, 2}
 	agentGarbage   = garbageLimit{160 << 20, 5}

@@ -16,8 +16,8 @@ import (
 	"github.com/kopia/kopia/repo"
 )
 
-// The sizes from which a backup is divided automatically. One that was divided stays so down to half
-// of them.
+// A backup is divided automatically if the last backup exceeded one of these thresholds. If the last
+// backup was divided, half of a threshold is enough, so that the decision doesn't change every day.
 const (
 	autoDuration = time.Hour
 	autoFiles    = 5_000_000

@@ -105,8 +105,8 @@ func (c *Coordinator) handleRange(p *part) {
 	}
 }
 
-// joined returns the ranges of the file for the join. Those that are missing are empty, and the join
-// reads them. isStored reports whether the snapshot of a part exists.
+// joined returns the ranges of the file for the join. A missing range is empty, and the join
+// reads it. isStored reports whether the snapshot of a part exists.
 func (f *hugeFile) joined(isStored func(manifest.ID) bool) *share.JoinedFile {
 	file := &share.JoinedFile{HugeFile: f.HugeFile, Ranges: make([]share.StoredRange, len(f.parts))}
 	for i, p := range f.parts {
