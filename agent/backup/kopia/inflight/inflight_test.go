@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"bcm/agent/backup/mounttable"
 )
 
 // server simulates a file server that serves a number of operations at once.
@@ -94,17 +96,17 @@ func TestLimitFollowsServer(t *testing.T) {
 }
 
 func TestRemoteMounts(t *testing.T) {
-	const table = `/dev/sda1 / ext4 rw 0 0
-systemd-1 /proc/sys/fs/binfmt_misc autofs rw 0 0
-lxcfs /var/lib/lxcfs fuse.lxcfs rw 0 0
-/dev/sdb1 /media/stick fuseblk rw 0 0
-fusectl /sys/fs/fuse/connections fusectl rw 0 0
-nas:/export /mnt/my\040nas nfs4 rw 0 0
-/etc/auto.home /home autofs rw 0 0
-gluster:/volume /mnt/gluster fuse.glusterfs rw 0 0
+	const table = `20 1 0:30 / / rw - ext4 /dev/sda1 rw
+21 1 0:31 / /proc/sys/fs/binfmt_misc rw - autofs systemd-1 rw
+22 1 0:32 / /var/lib/lxcfs rw - fuse.lxcfs lxcfs rw
+23 1 0:33 / /media/stick rw - fuseblk /dev/sdb1 rw
+24 1 0:34 / /sys/fs/fuse/connections rw - fusectl fusectl rw
+25 1 0:35 / /mnt/my\040nas rw - nfs4 nas:/export rw
+26 1 0:36 / /home rw - autofs /etc/auto.home rw
+27 1 0:37 / /mnt/gluster rw - fuse.glusterfs gluster:/volume rw
 `
 
-	got, want := remoteMountsIn(table), []string{"/mnt/my nas", "/home", "/mnt/gluster"}
+	got, want := remotePoints(mounttable.Parse(table)), []string{"/mnt/my nas", "/home", "/mnt/gluster"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

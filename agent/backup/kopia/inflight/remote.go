@@ -1,9 +1,10 @@
 package inflight
 
 import (
-	"os"
 	"slices"
 	"strings"
+
+	"bcm/agent/backup/mounttable"
 
 	"golang.org/x/sys/unix"
 )
@@ -54,17 +55,14 @@ func IsRemote(fd int) bool {
 // RemoteMounts returns the mount points of the file systems that may be remote, including those
 // that are mounted on demand. It touches none of them, so it returns even if a server is gone.
 func RemoteMounts() []string {
-	table, _ := os.ReadFile("/proc/self/mounts") // without it, none are known
-	return remoteMountsIn(string(table))
+	mounts, _ := mounttable.Read() // without the table, none are known
+	return remotePoints(mounts)
 }
 
-var unescapeMountPoint = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-
-func remoteMountsIn(table string) (points []string) {
-	for line := range strings.Lines(table) {
-		fields := strings.Split(line, " ")
-		if len(fields) > 2 && mayBeRemote(fields[1], fields[2]) {
-			points = append(points, unescapeMountPoint.Replace(fields[1]))
+func remotePoints(mounts []mounttable.Mount) (points []string) {
+	for _, m := range mounts {
+		if mayBeRemote(m.Point, m.Type) {
+			points = append(points, m.Point)
 		}
 	}
 

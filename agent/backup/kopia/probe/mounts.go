@@ -5,11 +5,10 @@ import (
 	"hash/fnv"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"bcm/agent/backup/mounttable"
 )
 
 // sharedTypes are the types of file systems that several machines can mount at once.
@@ -33,48 +32,18 @@ var bootID = sync.OnceValue(func() string {
 	return strings.TrimSpace(string(id))
 })
 
-// mount is a line of the kernel's table of mounts.
-type mount struct {
-	device             uint64
-	point, kind, share string
-}
-
-func (m mount) isShared() bool {
-	if subtype, ok := strings.CutPrefix(m.kind, "fuse."); ok {
+// isShared reports whether other machines can mount the same file system.
+func isShared(m mounttable.Mount) bool {
+	if subtype, ok := strings.CutPrefix(m.Type, "fuse."); ok {
 		return !slices.Contains(localFUSETypes, subtype)
 	}
-	return slices.Contains(sharedTypes, m.kind)
+	return slices.Contains(sharedTypes, m.Type)
 }
 
-// readMounts returns the mounts of this process. It asks no file system, so it can't block. Without
-// the table, all file systems count as local.
-func readMounts() (all []mount) {
-	table, _ := os.ReadFile("/proc/self/mountinfo")
-	for line := range strings.Lines(string(table)) {
-		before, after, _ := strings.Cut(line, " - ")
-		place, origin := strings.Split(before, " "), strings.Split(after, " ")
-		if len(place) < 5 || len(origin) < 2 {
-			continue
-		}
-
-		var major, minor uint32
-		if _, err := fmt.Sscanf(place[2], "%d:%d", &major, &minor); err == nil {
-			all = append(all, mount{unix.Mkdev(major, minor), unescape(place[4]), origin[0], origin[1]})
-		}
-	}
-
-	return all
-}
-
-// unescape decodes the octal escapes of the table of mounts.
-func unescape(field string) string {
-	plain, rest, found := strings.Cut(field, `\`)
-	if !found || len(rest) < 3 {
-		return field
-	}
-
-	code, _ := strconv.ParseUint(rest[:3], 8, 8) // the kernel escapes each backslash, too
-	return plain + string([]byte{byte(code)}) + unescape(rest[3:])
+// readMounts returns the mounts of this process. Without the table, all file systems count as local.
+func readMounts() []mounttable.Mount {
+	mounts, _ := mounttable.Read()
+	return mounts
 }
 
 // fileSystem describes a file system in terms that are equal on all nodes that see it.
@@ -94,12 +63,12 @@ func (v *View) fileSystemOf(device uint64) fileSystem {
 		return known
 	}
 
-	mounts := slices.DeleteFunc(readMounts(), func(m mount) bool { return m.device != device })
+	mounts := slices.DeleteFunc(readMounts(), func(m mounttable.Mount) bool { return m.Device != device })
 	f := fileSystem{identity: fmt.Sprintf("device %x of machine %s", device, bootID())}
 	place := f.identity
 
-	if len(mounts) > 0 && mounts[0].isShared() {
-		f.identity, f.share = mounts[0].kind, mounts[0].share
+	if len(mounts) > 0 && isShared(mounts[0]) {
+		f.identity, f.share = mounts[0].Type, mounts[0].Source
 		f.shared = true
 	}
 

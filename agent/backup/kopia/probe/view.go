@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/backup/mounttable"
 	"bcm/agent/panics"
 
 	"golang.org/x/sys/unix"
@@ -187,7 +188,7 @@ func (v *View) Each(n int, work func(i int)) {
 }
 
 // pathsOf returns the sorted paths in the snapshot of those mounts that are inside the source.
-func (v *View) pathsOf(mounts []mount) (paths []string) {
+func (v *View) pathsOf(mounts []mounttable.Mount) (paths []string) {
 	for _, t := range v.Tops {
 		resolved, err := os.Readlink(fmt.Sprint("/proc/self/fd/", t.Dir))
 		if err != nil || t.DiskName != "." {
@@ -195,7 +196,7 @@ func (v *View) pathsOf(mounts []mount) (paths []string) {
 		}
 
 		for _, m := range mounts {
-			rel, ok := strings.CutPrefix(m.point, strings.TrimSuffix(resolved, "/")+"/")
+			rel, ok := strings.CutPrefix(m.Point, strings.TrimSuffix(resolved, "/")+"/")
 			if ok && rel != "" {
 				paths = append(paths, path.Join(t.Name, tree.StoredName(rel)))
 			}

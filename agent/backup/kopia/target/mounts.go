@@ -2,18 +2,13 @@ package target
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
+	"bcm/agent/backup/mounttable"
+
 	"golang.org/x/sys/unix"
 )
-
-// mountPointField is the index of the mount point in a line of mountinfo.
-const mountPointField = 4
-
-// mountinfoEscapes decodes a path in mountinfo.
-var mountinfoEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 // FileSystem returns the type of the target's file system, or 0 if it is unknown.
 func (t *Target) FileSystem() uint32 {
@@ -33,20 +28,14 @@ func (t *Target) CheckNoMounts() error {
 		return err
 	}
 
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := mounttable.Read()
 	if err != nil {
 		return err
 	}
 
-	for line := range strings.Lines(string(mounts)) {
-		fields := strings.Split(line, " ")
-		if len(fields) <= mountPointField {
-			continue
-		}
-
-		point := mountinfoEscapes.Replace(fields[mountPointField])
-		if point != dir && strings.HasPrefix(point, strings.TrimSuffix(dir, "/")+"/") {
-			return fmt.Errorf("another file system is mounted at %s", point)
+	for _, m := range mounts {
+		if m.Point != dir && strings.HasPrefix(m.Point, strings.TrimSuffix(dir, "/")+"/") {
+			return fmt.Errorf("another file system is mounted at %s", m.Point)
 		}
 	}
 

@@ -1,0 +1,2 @@
+// Package mounttable reads the kernel's table of the mounts of this process.
+package mounttable

@@ -1,0 +1,56 @@
+package mounttable
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Mount is a mounted file system.
+type Mount struct {
+	Device uint64
+	Point  string
+	Type   string // such as nfs4 or fuse.glusterfs
+	Source string // such as server:/export
+}
+
+// Read returns the mounts of this process. It asks no file system, so it returns even if a server
+// is gone.
+func Read() ([]Mount, error) {
+	table, err := os.ReadFile("/proc/self/mountinfo")
+	if err != nil {
+		return nil, err
+	}
+
+	return Parse(string(table)), nil
+}
+
+// pathEscapes decodes the characters that the kernel escapes in paths.
+var pathEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+
+// Parse returns the mounts in a table in the format of mountinfo; see proc(5).
+func Parse(table string) (mounts []Mount) {
+	for line := range strings.Lines(table) {
+		before, after, _ := strings.Cut(line, " - ")
+		place, origin := strings.Split(before, " "), strings.Split(after, " ")
+		if len(place) < 5 || len(origin) < 2 {
+			continue
+		}
+
+		var major, minor uint32
+		if _, err := fmt.Sscanf(place[2], "%d:%d", &major, &minor); err != nil {
+			continue
+		}
+
+		mounts = append(mounts, Mount{
+			Device: unix.Mkdev(major, minor),
+			Point:  pathEscapes.Replace(place[4]),
+			Type:   origin[0],
+			Source: origin[1],
+		})
+	}
+
+	return mounts
+}
