@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/division"
 	"bcm/fsm/grant"
@@ -114,6 +115,8 @@ type Order struct {
 	Pair       *KeyPair          `cbor:"pair,omitempty"` // of a certify
 	// of a watch: managers that want a tunnel; added by the manager that sends the order
 	Tunnels []Peer `cbor:"tunnels,omitempty"`
+
+	Bucket *bucket.Ownership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
 	Division *division.Coordination `cbor:"division,omitempty"` // of a run that its node may divide
 	Reading  *division.Reading      `cbor:"reading,omitempty"`  // of an order for parts

@@ -27,7 +27,7 @@ import (
 )
 
 // version is set by the linker: the number in the file VERSION and the commit, as in
-// 0.4.0+328a9bce.
+// 0.5.0+328a9bce.
 var version = "unknown"
 
 func main() {

@@ -3,6 +3,7 @@ package usage
 import (
 	"time"
 
+	"bcm/fsm/bucket"
 	"bcm/fsm/run"
 	"bcm/fsm/table"
 )
@@ -24,6 +25,8 @@ type Report struct {
 	Refusal   Refusal   `cbor:"refusal,omitzero"`
 	Countdown Countdown `cbor:"countdown,omitzero"`
 	Purged    run.Fence `cbor:"purged,omitzero"` // the release under which all blobs were deleted
+
+	Bucket bucket.Share `cbor:"bucket,omitzero" since:"8"` // set by storages in a bucket
 }
 
 // Refusal is the last upload that did not fit into the quota.
