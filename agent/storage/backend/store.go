@@ -1,0 +1,47 @@
+package backend
+
+import (
+	"context"
+
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+)
+
+// Store is everything that a storage node needs from a disk or a bucket.
+type Store interface {
+	Backend
+	Purger
+
+	// Capacity returns the space and the state of the store as the node reports them to the cluster.
+	// After an error, the result has the parts that could be read.
+	Capacity() (fsm.Capacity, error)
+	// Namespaces returns the space that each namespace uses, sorted by name.
+	Namespaces() []NamespaceUsage
+	// Maintain does the store's background work until ctx ends.
+	Maintain(ctx context.Context) error
+	// Close releases the store. No other call may be in progress.
+	Close() error
+}
+
+// Unlimited is the capacity that a bucket without a configured limit reports: 1 EiB.
+const Unlimited = 1 << 60
+
+// Bucket is implemented by a backend that keeps its blobs in a bucket.
+type Bucket interface {
+	// Report returns the state of the bucket. It sends no request.
+	Report() bucket.Report
+	// SetOwnership sets or confirms the node's right to change the bucket; nil takes it away. It
+	// doesn't block. A right that isn't confirmed expires after a while.
+	SetOwnership(*bucket.Ownership)
+}
+
+// FullScrubber is implemented by a backend whose Scrub reads only a sample of the blobs.
+type FullScrubber interface {
+	// ScrubFully is like Scrub, but reads every blob.
+	ScrubFully(
+		ctx context.Context,
+		ns, run string,
+		t Throttle,
+		progress func(done, all ScrubReport),
+	) (ScrubReport, error)
+}
