@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm/audit"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/division"
 	"bcm/fsm/grid"
@@ -33,6 +34,78 @@ func (t *Tables) RepositoriesOnlyOn(n *grid.Node) (only []*catalog.Repository) {
 	}
 
 	return only
+}
+
+// RepositoryWithDataOn returns one of the repositories that have data on a storage, nil if there is
+// none.
+func (t *Tables) RepositoryWithDataOn(storage string) *catalog.Repository {
+	for r := range t.Repositories.By("storage", storage) {
+		if r.HasData {
+			return r
+		}
+	}
+
+	return nil
+}
+
+// BucketOf returns the bucket that a storage owns. The storage may have been removed.
+func (t *Tables) BucketOf(storage string) (*bucket.Bucket, bool) {
+	for b := range t.Buckets.By("owner", storage) {
+		return b, true
+	}
+
+	return nil, false
+}
+
+// AwaitsReplacement reports whether a storage was removed, but its data is still in a bucket and
+// waits for another node.
+func (t *Tables) AwaitsReplacement(storage string) bool {
+	b, ok := t.BucketOf(storage)
+	return ok && b.Removed != nil
+}
+
+// StorageNode finds a node by its id. For a removed storage that awaits its replacement, it returns
+// an offline node with the same settings.
+func (t *Tables) StorageNode(id string) (*grid.Node, bool) {
+	if n, ok := t.Nodes.Get(id); ok {
+		return n, true
+	}
+
+	b, ok := t.BucketOf(id)
+	if !ok || b.Removed == nil {
+		return nil, false
+	}
+
+	n := &grid.Node{
+		Meta:     Meta{ID: id},
+		Name:     b.Removed.Name,
+		Roles:    []string{grid.RoleStorage},
+		Status:   grid.Offline,
+		Mode:     grid.Active,
+		Site:     b.Removed.Site,
+		Labels:   b.Removed.Labels,
+		LastSeen: b.Removed.LastSeen,
+		Parallel: b.Removed.Parallel,
+		Bucket:   bucket.Attachment{StoreID: b.ID, Location: b.Report.Location, Owner: true},
+	}
+	if b.Removed.Draining {
+		n.Mode = grid.Draining
+	}
+
+	return n, true
+}
+
+// CurrentStorage returns the storage that now serves the data that was written to a storage: the
+// owner of its bucket if it was replaced, otherwise the storage itself.
+func (t *Tables) CurrentStorage(id string) string {
+	replaced := func(f bucket.FormerOwner) bool { return f.Node == id && f.Replaced }
+	for b := range t.Buckets.All() {
+		if b.Owner != "" && slices.ContainsFunc(b.Former, replaced) {
+			return b.Owner
+		}
+	}
+
+	return id
 }
 
 // Drained reports whether a draining node has nothing left: no active run, no client and no
@@ -88,3 +161,28 @@ func (v *View) JobRun(id string) *Run {
 
 // Voters maps the id of each voting manager to whether that manager works.
 type Voters map[string]bool
+
+// DiskInsteadOf returns a secondary storage on a disk that can be read in place of a storage in a
+// bucket, whose downloads cost money. It is online and has a complete and undamaged copy of the
+// repository. The result is "" if there is none, or if the given storage is not in a bucket.
+func (t *Tables) DiskInsteadOf(r *catalog.Repository, storage string) string {
+	_, inBucket := t.BucketOf(storage)
+	if !inBucket || len(r.Storages) == 0 {
+		return ""
+	}
+
+	for _, id := range r.Storages[1:] {
+		n, exists := t.Nodes.Get(id)
+		c, copied := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if !exists || !copied || n.InBucket() || !n.Serves() {
+			continue
+		}
+
+		damaged := c.Suspect || c.DifferingBlobs > 0 || t.UsageOf(r.ID, id).Lost > 0
+		if !damaged && c.AsOf != 0 && t.HasCompleteCopy(r, id) {
+			return id
+		}
+	}
+
+	return ""
+}

@@ -102,6 +102,7 @@ type Order struct {
 	Repair     bool              `cbor:"repair,omitempty"`
 	Doubted    bool              `cbor:"doubted,omitempty"` // of a copy: see [usage.Copy.MayBeFromOlderRepository]
 	GiveUp     bool              `cbor:"give_up,omitempty"` // of a scrub
+	Full       bool              `cbor:"full,omitempty"`    // of a scrub in a bucket: read all blobs
 	Repository *RepositoryAccess `cbor:"repository,omitempty"`
 	Grants     []Grant           `cbor:"grants,omitempty"`
 	Releases   []usage.Release   `cbor:"releases,omitempty"`

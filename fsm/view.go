@@ -11,6 +11,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/alerting"
 	"bcm/fsm/audit"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/division"
 	"bcm/fsm/grid"
@@ -54,6 +55,7 @@ type Tables struct {
 	Tombstones       Table[audit.Tombstone]
 	Divisions        Table[division.Division]
 	Parts            Table[division.Part]
+	Buckets          Table[bucket.Bucket]
 }
 
 // rowType is implemented by a pointer to each type of row.

@@ -32,7 +32,8 @@ func (u Use) Plus(other Use) Use {
 type Month struct {
 	Start table.Time `cbor:"start"`
 	Use
-	// AverageStored is the bytes in the bucket, averaged over the part of the month that has passed.
+	// AverageStored is the bytes in the bucket, averaged over the part of the month that has
+	// passed.
 	AverageStored int64 `cbor:"stored,omitempty"`
 }
 

@@ -9,6 +9,9 @@ import (
 // Since is the first version of the stored formats that knows buckets.
 const Since = 8
 
+// Unlimited is the capacity in bytes that a storage reports for a bucket without a limit.
+const Unlimited = 1 << 60
+
 // LockMode is the kind of object lock that a storage sets on its blobs.
 type LockMode string
 
@@ -21,8 +24,8 @@ const (
 
 // Report is what a storage says about its bucket.
 type Report struct {
-	// StoreID identifies the data under the prefix. It is kept in the bucket, so a node that replaces
-	// a lost one reports the same.
+	// StoreID identifies the data under the prefix. It is kept in the bucket, so a node that
+	// replaces a lost one reports the same.
 	StoreID  string   `cbor:"store"`
 	Location Location `cbor:"location"`
 	Prices   Prices   `cbor:"prices,omitzero"`

@@ -49,6 +49,9 @@ type RestorePayload struct {
 // ScrubPayload has the fields that only scrubs need.
 type ScrubPayload struct {
 	GiveUp bool `cbor:"give_up,omitempty"` // checks only the lost blobs, and accepts the loss of those still missing
+
+	// Full makes a storage in a bucket read all blobs instead of a sample. A disk always does.
+	Full bool `cbor:"full,omitempty" since:"8"`
 }
 
 // VerifyPayload has the fields that only verifications need.

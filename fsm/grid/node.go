@@ -1,6 +1,7 @@
 package grid
 
 import (
+	"bcm/fsm/bucket"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
 	"bcm/fsm/instance"
@@ -57,6 +58,8 @@ type Node struct {
 	// of a manager: the entrances that it could not open, with the reasons
 	FailedEntrances map[int]string `cbor:"closed,omitempty"`
 
+	Bucket bucket.Attachment `cbor:"bucket,omitzero" since:"8"` // of a storage in a bucket
+
 	instance.Instances // the processes that act for it, or have tried to
 }
 
@@ -84,6 +87,9 @@ var NodeSchema = table.Define(table.Schema[Node]{
 			}
 		}),
 		table.ByText("status", func(n *Node) *string { return (*string)(&n.Status) }, nil),
+		table.ByText("bucket", func(n *Node) *string { return &n.Bucket.StoreID }, func(n *Node) bool {
+			return n.Bucket.StoreID != ""
+		}),
 	},
 	Texts: func(n *Node, emit func(string)) {
 		emit(n.Site)
@@ -105,6 +111,10 @@ func (*Node) NewTable() table.Any { return table.New(NodeSchema) }
 // NearlyFull reports whether a storage has so little free space that it should get no new
 // repository.
 func (n *Node) NearlyFull() bool {
+	if n.Capacity == PendingBucket {
+		return false
+	}
+
 	return n.Capacity.Free*20 < n.Capacity.Total || n.Capacity.FreeFiles*20 < n.Capacity.Files
 }
 

@@ -102,7 +102,12 @@ func (n *Node) WhyUnready(role string) string {
 		return "it is in maintenance"
 	case !n.Up():
 		return "it is " + string(n.Status)
-	case role == RoleStorage && n.NearlyFull():
+	case role != RoleStorage:
+	case n.WhyBucketUnusable() != "":
+		return n.WhyBucketUnusable()
+	case n.Bucket.Problem != "":
+		return "its bucket has failed a check: " + n.Bucket.Problem
+	case n.NearlyFull():
 		return "less than 5 % of its space or inodes is free"
 	}
 

@@ -7,6 +7,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/bucketcmd"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/clustercmd"
@@ -71,6 +72,8 @@ func requirements(t *fsm.Tables, cmd fsm.Command) []requirement {
 		return managerRequirements(t, c.ID, "change")
 	case *gridcmd.RemoveNode:
 		return append(managerRequirements(t, c.ID, "remove"), lossRequirements(t, c)...)
+	case *bucketcmd.RemoveBucket:
+		return bucketRequirements(t, c.ID)
 	case *certcmd.InstallKeyPair:
 		return managerRequirements(t, c.Certificate.Node, "change the certificate of")
 	case *certcmd.RevokeCertificate:
@@ -110,6 +113,16 @@ func lossRequirements(t *fsm.Tables, c *gridcmd.RemoveNode) []requirement {
 			purpose: "remove storage " + n.Name + ", which has the only complete copy of backups",
 		},
 	}
+}
+
+// bucketRequirements returns what giving up a bucket needs if it has backups.
+func bucketRequirements(t *fsm.Tables, id string) []requirement {
+	b, ok := t.Buckets.Get(id)
+	if !ok || t.RepositoryWithDataOn(b.Owner) == nil {
+		return nil
+	}
+
+	return []requirement{{access.BackupsDelete, "give up bucket " + b.Name + ", which has backups"}}
 }
 
 // restoreRequirements returns what a restore needs if it could take over or damage its node. Agents

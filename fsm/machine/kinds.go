@@ -6,6 +6,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/bucketcmd"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/clustercmd"
@@ -21,6 +22,7 @@ import (
 // with the active version.
 var kinds = slices.Concat(
 	accesscmd.Kinds,
+	bucketcmd.Kinds,
 	catalogcmd.Kinds,
 	certcmd.Kinds,
 	clustercmd.Kinds,

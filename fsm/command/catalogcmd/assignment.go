@@ -45,7 +45,7 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, id := range slices.Concat(c.Managers, c.Storages) {
-		if _, ok := tx.Nodes.Get(id); !ok {
+		if _, ok := tx.StorageNode(id); !ok {
 			return "", errcode.Missing("node", id)
 		}
 	}
@@ -94,7 +94,7 @@ func checkMove(tx *fsm.Tx, r *catalog.Repository, to []string) error {
 	if len(to) > 0 && to[0] == r.Storages[0] {
 		return nil // the primary stays
 	}
-	if _, exists := tx.Nodes.Get(r.Storages[0]); exists {
+	if _, exists := tx.StorageNode(r.Storages[0]); exists {
 		return fsm.Errorf(fsm.Conflict, "repository %s has its data on %s and stays there", r.Name, r.Storages[0])
 	}
 	if next := tx.SuccessorStorage(r); next != "" {

@@ -68,6 +68,9 @@ func (c *JoinNode) Apply(tx *fsm.Tx) (string, error) {
 	if err := c.replaceLostManager(tx); err != nil {
 		return "", err
 	}
+	if err := c.replaceLostStorage(tx); err != nil {
+		return "", err
+	}
 
 	if t.Enrolment != nil {
 		if err := RemoveFormerAgent(tx, t.Enrolment, c.Node.ID); err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
@@ -25,16 +26,24 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity) {
+
+	n := *old
+	n.Capacity = c.Capacity
+
+	switch inBucket := old.Bucket.StoreID != ""; {
+	case inBucket && c.Capacity.Began != 0: // only disks have marks
+		ChangeStore(tx, old, c.Capacity.Found)
+		n.Bucket = bucket.Attachment{}
+	case inBucket:
+		n.Capacity = BucketCapacity(old, c.Capacity)
+	case tx.Version() >= 2 && c.Capacity.OlderThan(old.Capacity):
 		recordRollback(tx, old, c.Capacity.Found)
 	}
 
-	n := *old
 	n.Addresses = c.Addresses
 	n.Version = c.Version
 	n.Understands = c.Understands
 
-	n.Capacity = c.Capacity
 	if c.Slots > 0 && c.Slots <= 1024 {
 		n.Slots = c.Slots
 	}
@@ -99,13 +108,21 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 }
 
 // bestCopy returns the most recent copy of a repository on a storage other than except, nil
-// when there is none.
+// when there is none. A complete copy on a disk wins over one in a bucket, whose downloads cost money.
 func bestCopy(t *fsm.Tables, r *catalog.Repository, except string) (best *catalog.RepositoryCopy) {
 	for _, id := range r.Storages {
 		replica, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 		if ok && id != except && replica.AsOf != 0 && (best == nil || replica.AsOf > best.AsOf) {
 			best = replica
 		}
+	}
+
+	if best == nil {
+		return nil
+	}
+
+	if disk := t.DiskInsteadOf(r, best.Storage); disk != "" {
+		best, _ = t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, disk))
 	}
 
 	return best

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/errcode"
@@ -63,6 +64,20 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 
 		return true
 	})
+}
+
+// useCompleteSource makes a planned copy read the primary storage after all, if the copy that was to
+// spare a bucket's downloads has fallen behind. The target would count as complete without being so.
+func useCompleteSource(tx *fsm.Tx, j *catalog.Job) {
+	class, _ := fsm.SplitAuthor(j.By)
+	if j.Kind != catalog.CopyJob || class != "plan" || tx.Version() < bucket.Since {
+		return
+	}
+
+	r, ok := tx.Repositories.Get(j.Repository)
+	if ok && len(r.Storages) > 0 && j.RequestedNode != r.Storages[0] && !tx.HasCompleteCopy(r, j.Storage) {
+		j.Storage = r.Storages[0]
+	}
 }
 
 // repositoryOf returns the repository of a job that runs on a storage, which must have data

@@ -55,6 +55,7 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 			}
 		}
 
+		useCompleteSource(tx, j)
 		j.AssignedAt = tx.At
 		if err := catalogcmd.AssignRun(tx, &j.Run, c.From, c.Attempt, c.Node); err != nil {
 			return err
