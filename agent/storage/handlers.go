@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strconv"
@@ -33,10 +34,33 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		}
 	}()
 
+	if r.Method == http.MethodGet {
+		offset, length := requestedRange(r, b.Size)
+		err := b.Prepare(r.Context(), offset, length)
+		s.extendDeadline(w)
+
+		if err != nil {
+			s.fail(w, c, err, blob.Info{})
+			return
+		}
+	}
+
 	setBlobHeaders(w, b.Info)
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	http.ServeContent(&deadlineWriter{w, s, &s.traffic.Out}, r, "", time.Time{}, b)
+}
+
+// requestedRange returns the part of a blob that a request asks for in the way of [blob.Client]. For
+// any other request it returns the whole blob.
+func requestedRange(r *http.Request, size int64) (offset, length int64) {
+	var last int64
+	_, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-%d", &offset, &last)
+	if err != nil || offset < 0 || last < offset {
+		return 0, size
+	}
+
+	return offset, max(0, min(last, size-1)-offset+1)
 }
 
 // put stores a blob.
@@ -172,8 +196,19 @@ func (s *Server) refuseExisting(w http.ResponseWriter, status int, info blob.Inf
 
 // fail writes the response for an error of the store.
 func (s *Server) fail(w http.ResponseWriter, c blobRequest, err error, info blob.Info) {
-	var full *backend.NoRoomError
+	var (
+		full        *backend.NoRoomError
+		unavailable *backend.UnavailableError
+		refused     *backend.RefusedError
+	)
+
 	switch {
+	case errors.As(err, &unavailable):
+		w.Header().Set("Retry-After", "1")
+		s.refuse(w, http.StatusServiceUnavailable, blob.CodeFailed, unavailable.Error())
+	case errors.As(err, &refused):
+		s.cfg.Log.Warn("request refused", "peer", c.peer, "namespace", c.ns, "blob", c.name, "reason", refused)
+		s.refuse(w, http.StatusForbidden, blob.CodeForbidden, refused.Error())
 	case errors.Is(err, blob.ErrMissing):
 		s.refuse(w, http.StatusNotFound, blob.CodeMissing, err.Error())
 	case errors.Is(err, blob.ErrExists):

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"bcm/agent"
+	"bcm/agent/storage/backend"
 	"bcm/api/rest"
 )
 
@@ -66,22 +67,24 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 
-	u, err := m.components.store.Usage()
-	if err != nil {
-		m.components.log.Warn("reading the storage usage failed", "error", err)
+	c := m.components.capacity()
+	if c.Total == 0 {
 		return
 	}
 
-	gauge("bcm_storage_capacity_bytes", "Size of the disk.", float64(u.Capacity))
-	gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(u.Free))
-	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(u.Used))
-	inodes, err := m.components.store.Inodes()
-	if err == nil && inodes.Total > 0 {
-		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(inodes.Total))
-		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(inodes.Free))
+	if c.Total != backend.Unlimited {
+		gauge("bcm_storage_capacity_bytes", "Size of the disk, or the configured capacity of the bucket.",
+			float64(c.Total))
+		gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(c.Free))
 	}
 
-	for _, n := range u.Namespaces {
+	gauge("bcm_storage_used_bytes", "Space used by blobs.", float64(c.Used))
+	if c.Files > 0 {
+		gauge("bcm_storage_inodes", "Inodes of the file system.", float64(c.Files))
+		gauge("bcm_storage_free_inodes", "Free inodes of the file system.", float64(c.FreeFiles))
+	}
+
+	for _, n := range m.components.store.Namespaces() {
 		gauge("bcm_storage_namespace_used_bytes", "Space used by the blobs of a namespace.",
 			float64(n.Used), "namespace", n.Namespace)
 	}

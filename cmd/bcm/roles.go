@@ -14,7 +14,7 @@ import (
 	"bcm/agent/folders"
 	"bcm/agent/sesam"
 	"bcm/agent/storage"
-	"bcm/agent/storage/disk"
+	"bcm/agent/storage/backend"
 	"bcm/cmd/bcm/config"
 	"bcm/fsm"
 	"bcm/fsm/grid"
@@ -25,7 +25,7 @@ import (
 type roleComponents struct {
 	roles         []agent.Role
 	engine        backup.Engine
-	store         *disk.Store
+	store         backend.Store
 	storageServer *storage.Server
 	log           hclog.Logger
 
@@ -73,16 +73,7 @@ func newRoleComponents(
 
 			p.roles = append(p.roles, p.sesamRole)
 		case grid.RoleStorage:
-			dir := c.Storage.Dir
-			if dir == "" {
-				dir = filepath.Join(c.DataDir, "storage")
-			}
-
-			store, err := disk.Open(dir, disk.Options{
-				MinAge:      c.Storage.MinAge,
-				KeepFree:    c.Storage.Reserve,
-				KeepDeleted: c.Storage.KeepDeleted,
-			}, log.Named("storage"))
+			store, err := openStore(c, log.Named("storage"))
 			if err != nil {
 				return nil, errors.Join(err, p.close())
 			}
@@ -132,38 +123,16 @@ func peerID(c tls.ConnectionState) (string, error) {
 	return id.ID, err
 }
 
-// capacity returns the disk usage and the state of a storage.
+// capacity returns the space and the state of a storage.
 func (p *roleComponents) capacity() fsm.Capacity {
 	if p.store == nil {
 		return fsm.Capacity{}
 	}
 
-	u, err := p.store.Usage()
+	capacity, err := p.store.Capacity()
 	if err != nil {
-		p.log.Warn("reading the disk usage failed", "error", err)
-		return fsm.Capacity{}
+		p.log.Warn("reading the storage's capacity failed", "error", err)
 	}
 
-	inodes, err := p.store.Inodes()
-	if err != nil {
-		p.log.Warn("reading the free inodes failed", "error", err)
-	}
-
-	mark, err := p.store.Mark()
-	if err != nil {
-		p.log.Warn("writing the storage's mark failed", "error", err)
-	}
-
-	return fsm.Capacity{
-		Total:       u.Capacity,
-		Used:        u.Used,
-		Free:        u.Free,
-		Lost:        int64(u.Lost),
-		DailyGrowth: u.GrowthPerDay,
-		Files:       inodes.Total,
-		FreeFiles:   inodes.Free,
-		Found:       fsm.At(mark.BeforeOpen),
-		Began:       fsm.At(mark.AtOpen),
-		Mark:        fsm.At(mark.Latest),
-	}
+	return capacity
 }

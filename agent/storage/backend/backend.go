@@ -9,8 +9,8 @@ import (
 )
 
 // Backend stores blobs in namespaces. [storage.Server] and [storage.Role] reach blobs only through
-// this interface. [disk.Store] implements it with a directory; storagetest.TestBackend tests any
-// implementation.
+// this interface. [disk.Store] implements it with a directory and [bucket.Store] with an S3 bucket;
+// storagetest.TestBackend tests any implementation.
 //
 // A blob that Put has accepted is durable. It is visible as a whole or not at all, and never
 // changes, except for [Upload.Replace]. Errors wrap those of package blob. All methods are safe
@@ -33,9 +33,9 @@ type Backend interface {
 	// GiveUp accepts the loss of the named blobs, so that Lost no longer lists them. A blob whose
 	// file was restored is served again instead. GiveUp returns the number of blobs given up.
 	GiveUp(ctx context.Context, ns string, names []string, t Throttle) (int64, error)
-	// Scrub reads all blobs of a namespace and compares them with their checksums. Damaged and
-	// missing ones count as lost afterwards. An interrupted scrub continues where it stopped
-	// if it is started again for the same run.
+	// Scrub reads all blobs of a namespace, or a sample in a [FullScrubber], and compares them with
+	// their checksums. Damaged and missing ones count as lost afterwards. An interrupted scrub
+	// continues where it stopped if it is started again for the same run.
 	Scrub(ctx context.Context, ns, run string, t Throttle, progress func(done, all ScrubReport)) (ScrubReport, error)
 }
 
@@ -43,6 +43,20 @@ type Backend interface {
 type Reader struct {
 	io.ReadSeekCloser
 	blob.Info
+}
+
+// Prepare announces that length bytes from offset on will be read. A backend that fetches blobs from
+// elsewhere requests only those, and reports a failure before a response has begun. Reads after
+// Prepare end with ctx.
+func (r *Reader) Prepare(ctx context.Context, offset, length int64) error {
+	remote, ok := r.ReadSeekCloser.(interface {
+		Prepare(ctx context.Context, offset, length int64) error
+	})
+	if !ok {
+		return nil
+	}
+
+	return remote.Prepare(ctx, offset, length)
 }
 
 // Upload describes a blob to store.

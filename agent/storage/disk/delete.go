@@ -2,16 +2,15 @@ package disk
 
 import (
 	"fmt"
-	"time"
 
-	"bcm/agent/storage/blob"
+	"bcm/agent/storage/backend"
 )
 
 // Delete deletes a blob. The error wraps [blob.ErrTooYoung] if the blob hasn't reached the minimum
 // age and anyAge is false, and [blob.ErrMissing] if it doesn't exist. Deleting a lost blob
 // gives it up.
 func (s *Store) Delete(ns, name string, anyAge bool) error {
-	if err := checkNames(ns, name); err != nil {
+	if err := backend.CheckNames(ns, name); err != nil {
 		return err
 	}
 
@@ -26,8 +25,7 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 
 	age := s.clock.age(s.now(), e.created)
 	if age < s.opt.MinAge && !anyAge {
-		return fmt.Errorf("%w: %s is %v old and can be deleted when it is %v old",
-			blob.ErrTooYoung, name, age.Round(time.Second), s.opt.MinAge)
+		return backend.TooYoung(name, age, s.opt.MinAge)
 	}
 
 	s.ledger.record('-', ns, name)

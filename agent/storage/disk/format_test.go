@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"bcm/agent/storage/backend"
 )
 
 // A power loss can leave an incomplete last line in the ledger.
@@ -73,7 +75,7 @@ func TestStoreWithoutVersionIsOpened(t *testing.T) {
 
 	first, rest, _ := strings.Cut(string(ledger), "\n")
 	ns, name, _ := strings.Cut(first[1:], "/")
-	if first != "#bcm-ledger 1" || checkNames(ns, name) == nil {
+	if first != "#bcm-ledger 1" || backend.CheckNames(ns, name) == nil {
 		t.Errorf("the first line of the ledger is %q", first)
 	}
 

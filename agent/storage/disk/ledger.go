@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -79,7 +80,7 @@ func parseLine(text string) (sign byte, ns, name string) {
 	}
 
 	ns, name, _ = strings.Cut(text[1:], "/")
-	if checkNames(ns, name) != nil {
+	if backend.CheckNames(ns, name) != nil {
 		return 0, "", ""
 	}
 

@@ -16,7 +16,8 @@ import (
 	"bcm/agent"
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
-	"bcm/fsm"
+	"bcm/agent/storage/release"
+	"bcm/agent/storage/trend"
 	"bcm/fsm/usage"
 )
 
@@ -47,23 +48,22 @@ type Store struct {
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
 	inodes func(dir string) (Inodes, error)
 
+	releases *release.Set
+	trend    *trend.Samples
+
 	markState   markState
 	uploadCount atomic.Uint64 // blobs stored since the store was opened
 
 	commitLocks [64]sync.Mutex // by name; held while a blob appears or disappears
 	reapMu      sync.Mutex     // held by Reap
 
-	mu               sync.RWMutex
-	namespaces       map[string]*namespace
-	reserved         int64 // bytes of uploads in progress in all namespaces
-	ledger           *ledger
-	freeSpaceSamples []sample // of the free space, oldest first
+	mu         sync.RWMutex
+	namespaces map[string]*namespace
+	reserved   int64 // bytes of uploads in progress in all namespaces
+	ledger     *ledger
 }
 
-var (
-	_ backend.Backend = (*Store)(nil)
-	_ backend.Purger  = (*Store)(nil)
-)
+var _ backend.Store = (*Store)(nil)
 
 // namespace is what the store holds in memory about the blobs of one repository.
 type namespace struct {
@@ -74,8 +74,6 @@ type namespace struct {
 	deletedBytes     int64                    // bytes of the deleted blobs that are still kept
 	reserved         int64                    // bytes of uploads in progress
 	damagedFiles     int                      // files that aren't complete blobs
-	release          *release                 // set once the cluster allows the deletion of the namespace
-	tombstone        fsm.Fence
 	lastQuotaRefusal usage.Refusal
 }
 
@@ -112,7 +110,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	steps := []func() error{
-		s.makeDirs, s.load, s.loadTrash, s.loadTombstones, s.loadReleases,
+		s.makeDirs, s.load, s.loadTrash, s.loadReleases,
 		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
 	}
 	for _, step := range steps {
@@ -204,7 +202,7 @@ func (s *Store) Get(ns, name string) (*backend.Reader, error) {
 // GetAsOf opens a blob as it was at the given time, or as it is now if asOf is zero. Blobs
 // stored later are missing; blobs deleted later are available while deleted blobs are kept.
 func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error) {
-	if err := checkNames(ns, name); err != nil {
+	if err := backend.CheckNames(ns, name); err != nil {
 		return nil, err
 	}
 
@@ -276,11 +274,4 @@ func (s *Store) ensureNamespaceLocked(ns string) *namespace {
 	}
 
 	return space
-}
-
-func checkNames(ns, name string) error {
-	if err := blob.CheckNamespace(ns); err != nil {
-		return err
-	}
-	return blob.CheckName(name)
 }

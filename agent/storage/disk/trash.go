@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 )
 
@@ -110,7 +111,7 @@ func (s *Store) loadTrash() error {
 		for _, file := range files {
 			name, stamp, _ := strings.Cut(file.Name(), "~")
 			at, err := strconv.ParseInt(stamp, 10, 64)
-			if err != nil || checkNames(ns.Name(), name) != nil {
+			if err != nil || backend.CheckNames(ns.Name(), name) != nil {
 				s.log.Warn("ignoring a file in the trash that is not a deleted blob", "namespace",
 					ns.Name(), "file", file.Name())
 				continue

@@ -1,14 +1,10 @@
 package disk
 
 import (
-	"bufio"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
-	"syscall"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -21,11 +17,8 @@ import (
 // blob, [blob.ErrNoRoom], [blob.ErrName], and one that wraps io.ErrUnexpectedEOF if the body is
 // too short. After an error nothing has changed.
 func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
-	if err := checkNames(o.Namespace, o.Name); err != nil {
+	if err := o.Check(); err != nil {
 		return blob.Info{}, err
-	}
-	if o.Size < 0 {
-		return blob.Info{}, fmt.Errorf("%w: size %d", blob.ErrInvalid, o.Size)
 	}
 	if info, err := s.checkNameFree(o); err != nil {
 		return info, err
@@ -48,12 +41,12 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 
 	tmp, err := s.receive(h, body)
 	if err != nil {
-		return blob.Info{}, diskFullError(err)
+		return blob.Info{}, backend.WrapDiskFull(err)
 	}
 
 	info, err := s.publish(o, h, tmp)
 	if err != nil {
-		return info, diskFullError(errors.Join(err, ignoreMissing(os.Remove(tmp))))
+		return info, backend.WrapDiskFull(errors.Join(err, ignoreMissing(os.Remove(tmp))))
 	}
 
 	return info, nil
@@ -91,13 +84,9 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	defer s.mu.Unlock()
 
 	sp := s.ensureNamespaceLocked(o.Namespace)
-	newUsage := sp.used + sp.deletedBytes + sp.reserved + o.Size
-	if o.Quota > 0 && newUsage > o.Quota {
+	if err := o.CheckQuota(sp.usage(o.Namespace)); err != nil {
 		sp.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
-		return nil, &backend.NoRoomError{
-			Code:   blob.CodeQuota,
-			Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
-		}
+		return nil, err
 	}
 
 	if need := s.reserved + o.Size + headerSize; avail-need < s.opt.KeepFree {
@@ -136,7 +125,7 @@ func (s *Store) receive(h header, body io.Reader) (path string, err error) {
 	if _, err := out.Write(h.encode()); err != nil {
 		return "", fmt.Errorf("storage: %w", err)
 	}
-	if err := copyChecked(out, body, h, sha256.New()); err != nil {
+	if err := backend.CopyChecked(out, body, h.size, h.sum); err != nil {
 		return "", err
 	}
 	if err := f.Sync(); err != nil {
@@ -144,30 +133,6 @@ func (s *Store) receive(h header, body io.Reader) (path string, err error) {
 	}
 
 	return f.Name(), nil
-}
-
-// writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
-// once, and the kernel needs twice as long for pieces of that size.
-const writeBufferSize = 512 << 10
-
-// copyChecked copies exactly the number of bytes given in the header and verifies the checksum.
-func copyChecked(out io.Writer, body io.Reader, h header, sum hash.Hash) error {
-	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(h.size, writeBufferSize)))
-	n, err := io.Copy(to, io.LimitReader(body, h.size))
-	if err == nil {
-		err = to.Flush()
-	}
-	if err == nil && n < h.size {
-		err = io.ErrUnexpectedEOF
-	}
-	if err != nil {
-		return fmt.Errorf("storage: after %d of %d bytes: %w", n, h.size, err)
-	}
-	if [32]byte(sum.Sum(nil)) != h.sum {
-		return backend.ErrChecksum
-	}
-
-	return nil
 }
 
 // publish moves a received blob to its final name, durably, and adds it to the store. If the
@@ -182,7 +147,7 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	}
 	// A new blob cancels the namespace's release. Otherwise an early release would let a cluster
 	// delete new data without the waiting time.
-	if err := s.dropRelease(o.Namespace); err != nil {
+	if err := s.releases.Cancel(o.Namespace); err != nil {
 		return blob.Info{}, err
 	}
 
@@ -215,12 +180,4 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 		Created: h.created,
 		Sum:     h.sum,
 	}, nil
-}
-
-// diskFullError turns the error of a full disk or an exceeded disk quota into [blob.ErrNoRoom].
-func diskFullError(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return errors.Join(&backend.NoRoomError{Code: blob.CodeFull, Detail: "the storage's disk is full"}, err)
-	}
-	return err
 }

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,22 +40,59 @@ func (s *Store) Usage() (Usage, error) {
 	u := Usage{
 		Capacity:     capacity,
 		Free:         max(0, avail-s.reserved-s.opt.KeepFree),
-		GrowthPerDay: shrinkRate(s.freeSpaceSamples),
+		GrowthPerDay: s.trend.GrowthPerDay(),
 	}
 
-	for name, sp := range s.namespaces {
-		n := sp.usage(name)
+	u.Namespaces = s.namespacesLocked()
+	for _, n := range u.Namespaces {
 		u.Used += n.Used
 		u.Lost += n.Lost
-		u.Damaged += sp.damagedFiles
-		u.Namespaces = append(u.Namespaces, n)
+		u.Damaged += s.namespaces[n.Namespace].damagedFiles
 	}
 
-	slices.SortFunc(u.Namespaces, func(a, b backend.NamespaceUsage) int {
-		return cmp.Compare(a.Namespace, b.Namespace)
-	})
-
 	return u, nil
+}
+
+// Namespaces implements [backend.Store].
+func (s *Store) Namespaces() []backend.NamespaceUsage {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	return s.namespacesLocked()
+}
+
+func (s *Store) namespacesLocked() (all []backend.NamespaceUsage) {
+	for name, sp := range s.namespaces {
+		all = append(all, sp.usage(name))
+	}
+
+	slices.SortFunc(all, func(a, b backend.NamespaceUsage) int { return cmp.Compare(a.Namespace, b.Namespace) })
+
+	return all
+}
+
+// Capacity implements [backend.Store].
+func (s *Store) Capacity() (fsm.Capacity, error) {
+	u, err := s.Usage()
+	if err != nil {
+		return fsm.Capacity{}, err
+	}
+
+	inodes, errInodes := s.Inodes()
+	mark, errMark := s.Mark()
+
+	return fsm.Capacity{
+		Total:       u.Capacity,
+		Used:        u.Used,
+		Free:        u.Free,
+		Lost:        int64(u.Lost),
+		DailyGrowth: u.GrowthPerDay,
+		Files:       inodes.Total,
+		FreeFiles:   inodes.Free,
+		Found:       fsm.At(mark.BeforeOpen),
+		Began:       fsm.At(mark.AtOpen),
+		Mark:        fsm.At(mark.Latest),
+	}, errors.Join(errInodes, errMark)
 }
 
 // Stored implements [backend.Backend].
@@ -84,8 +122,6 @@ func (sp *namespace) usage(ns string) backend.NamespaceUsage {
 // Reports returns the usage reports of the repositories that wanted selects. wanted must not call
 // the store.
 func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
-	now := s.now()
-
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
@@ -97,8 +133,8 @@ func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
 			Deleted:    sp.deletedBytes,
 			Lost:       int64(len(sp.lost)),
 			Refusal:    sp.lastQuotaRefusal,
-			Countdown:  s.countdown(sp.release, now),
-			Purged:     sp.purged(),
+			Countdown:  s.releases.Countdown(ns),
+			Purged:     s.releases.Purged(ns, int64(len(sp.blobs))),
 		}
 		if ns != fsm.StateNamespace && wanted(r) {
 			all = append(all, r)

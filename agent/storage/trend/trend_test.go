@@ -1,4 +1,4 @@
-package disk
+package trend
 
 import (
 	"testing"
@@ -34,37 +34,26 @@ func TestShrinkRate(t *testing.T) {
 }
 
 func TestSamplesSurviveRestart(t *testing.T) {
-	dir := t.TempDir()
-	s := openStore(t, dir, Options{})
-	now := s.now()
-	for day := range 9 {
-		s.now = func() time.Time { return now.Add(time.Duration(day) * 24 * time.Hour) }
+	dir, now := t.TempDir(), time.Now()
+	s, err := Open(dir, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for daysAgo := 9; daysAgo > 0; daysAgo-- {
 		for range 2 {
-			if err := s.takeSample(); err != nil {
+			if err := s.Add(now.Add(-time.Duration(daysAgo)*24*time.Hour), int64(daysAgo)<<30); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 
-	if len(s.freeSpaceSamples) != 8 {
-		t.Errorf("%d samples", len(s.freeSpaceSamples))
-	}
-
-	for i := range s.freeSpaceSamples { // backdate the samples
-		s.freeSpaceSamples[i].At = s.freeSpaceSamples[i].At.Add(-9 * 24 * time.Hour)
-		s.freeSpaceSamples[i].Free = int64(8-i) << 30
-	}
-
-	if err := s.writeSamples(s.freeSpaceSamples); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Close(); err != nil {
+	if s, err = Open(dir, now); err != nil {
 		t.Fatal(err)
 	}
 
-	s = openStore(t, dir, Options{})
-	u, err := s.Usage()
-	if err != nil || u.GrowthPerDay>>20 != 1024 {
-		t.Errorf("the free space shrinks by %d MiB a day: %v", u.GrowthPerDay>>20, err)
+	got := s.GrowthPerDay() >> 20
+	if got != 1024 || len(s.samples) != 8 {
+		t.Errorf("got %d MiB a day from %d samples, want 1024 from 8", got, len(s.samples))
 	}
 }

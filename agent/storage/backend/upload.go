@@ -1,0 +1,69 @@
+package backend
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"fmt"
+	"io"
+
+	"bcm/agent/storage/blob"
+)
+
+// CheckNames returns an error unless both the namespace and the name of a blob are valid.
+func CheckNames(ns, name string) error {
+	if err := blob.CheckNamespace(ns); err != nil {
+		return err
+	}
+	return blob.CheckName(name)
+}
+
+// Check returns an error if a name or the size is invalid.
+func (o Upload) Check() error {
+	if err := CheckNames(o.Namespace, o.Name); err != nil {
+		return err
+	}
+	if o.Size < 0 {
+		return fmt.Errorf("%w: size %d", blob.ErrInvalid, o.Size)
+	}
+
+	return nil
+}
+
+// CheckQuota returns a [NoRoomError] if the upload doesn't fit into the quota of its namespace, which
+// uses the given space.
+func (o Upload) CheckQuota(u NamespaceUsage) error {
+	newUsage := u.Used + u.Reserved + o.Size
+	if o.Quota <= 0 || newUsage <= o.Quota {
+		return nil
+	}
+
+	return &NoRoomError{
+		Code:   blob.CodeQuota,
+		Detail: fmt.Sprintf("namespace %s would use %d bytes, its quota is %d", o.Namespace, newUsage, o.Quota),
+	}
+}
+
+// writeBufferSize is the number of bytes written at once. A connection returns at most 16 KiB at
+// once, and the kernel needs twice as long for pieces of that size.
+const writeBufferSize = 512 << 10
+
+// CopyChecked copies exactly size bytes. It returns [ErrChecksum] unless they have the given SHA-256.
+func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error {
+	sum := sha256.New()
+	to := bufio.NewWriterSize(io.MultiWriter(out, sum), int(min(size, writeBufferSize)))
+	n, err := io.Copy(to, io.LimitReader(body, size))
+	if err == nil {
+		err = to.Flush()
+	}
+	if err == nil && n < size {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
+		return fmt.Errorf("storage: after %d of %d bytes: %w", n, size, err)
+	}
+	if [32]byte(sum.Sum(nil)) != want {
+		return ErrChecksum
+	}
+
+	return nil
+}
