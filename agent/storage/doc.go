@@ -2,8 +2,14 @@
 // cluster authorises, over the protocol of package blob.
 //
 // [Server] serves the blobs, [Role] carries out the cluster's orders, and [Housekeeper] deletes old
-// copies. They reach the blobs only through the interfaces of package backend, which package disk
-// implements.
+// copies. They reach the blobs only through the interfaces of package backend, which the packages
+// disk and bucket implement.
+//
+// # Buckets
+//
+// A storage in a bucket reports it to the cluster, which elects one owner for each bucket and prefix.
+// Only the owner reports space and repositories. Each report is an entry in the replicated log, so
+// only trouble is reported at once. The costs of a run follow within a minute, other counters seldom.
 //
 // # Copies
 //

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"bcm/agent/storage/backend"
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/usage"
 )
 
@@ -23,19 +25,22 @@ const (
 )
 
 // Housekeeper tells the cluster how much space each repository takes in a store, and deletes the
-// old copies that the cluster has released; see package usage.
+// old copies that the cluster has released; see package usage. If the store is in a bucket, it also
+// reports the state of the bucket.
 type Housekeeper struct {
 	store    backend.Purger
 	log      hclog.Logger
 	send     func(context.Context, fsm.Command) error
 	released atomic.Pointer[releases]
 	wake     chan struct{}
+	bucket   *bucketReporter // nil for a disk
 
 	// Only Run uses these.
-	epoch      uint64
-	reported   map[string]usage.Report
-	reportedAt time.Time
-	failedAt   map[string]time.Time // of purges, by namespace
+	reportedUnder mandate
+	reported      map[string]usage.Report
+	reportedAt    time.Time
+	completeAt    time.Time            // of the last report that left out no change
+	failedAt      map[string]time.Time // of purges, by namespace
 }
 
 // releases lists the copies that the cluster allows the storage to delete.
@@ -51,7 +56,7 @@ func NewHousekeeper(
 	send func(context.Context, fsm.Command) error,
 	log hclog.Logger,
 ) *Housekeeper {
-	return &Housekeeper{
+	h := &Housekeeper{
 		store:    store,
 		log:      log,
 		send:     send,
@@ -59,6 +64,58 @@ func NewHousekeeper(
 		reported: map[string]usage.Report{},
 		failedAt: map[string]time.Time{},
 	}
+
+	if b, ok := store.(backend.Bucket); ok {
+		h.bucket = &bucketReporter{
+			store: b,
+			send:  h.sendWithTimeout,
+			log:   log,
+			wake:  make(chan struct{}, 1),
+		}
+	}
+
+	return h
+}
+
+// Capacity returns what the node reports as the capacity of its store. A storage in a bucket offers
+// no space until it is the owner, so that the cluster never takes it for a disk.
+func (h *Housekeeper) Capacity(ofStore fsm.Capacity) fsm.Capacity {
+	if h.bucket != nil && !h.bucket.mandate.Load().isOwner() {
+		return grid.PendingBucket
+	}
+
+	return ofStore
+}
+
+// keep takes the ownership and the releases from a standing order.
+func (h *Housekeeper) keep(o fsm.Order, epoch uint64) {
+	if h.bucket != nil {
+		h.bucket.setOwnership(o.Bucket, epoch)
+	}
+
+	h.setReleases(o.Releases, epoch)
+}
+
+// noteWork makes a bucket's costs be reported soon.
+func (h *Housekeeper) noteWork() {
+	if h.bucket != nil {
+		h.bucket.hadWork.Store(true)
+	}
+}
+
+// mandateIn returns the mandate under which the storage works in an epoch, and false if it has
+// none: the blobs of a bucket are only its owner's concern.
+func (h *Housekeeper) mandateIn(epoch uint64) (mandate, bool) {
+	if h.bucket == nil {
+		return mandate{epoch: epoch}, true
+	}
+
+	m := h.bucket.mandate.Load()
+	if !m.isOwner() {
+		return mandate{}, false
+	}
+
+	return *m, true
 }
 
 // setReleases replaces the releases.
@@ -68,14 +125,18 @@ func (h *Housekeeper) setReleases(items []usage.Release, epoch uint64) {
 		return
 	}
 
-	select {
-	case h.wake <- struct{}{}:
-	default:
-	}
+	notify(h.wake)
 }
 
 // Run works until ctx ends. It does nothing before the first standing order.
 func (h *Housekeeper) Run(ctx context.Context) error {
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+
+	if h.bucket != nil {
+		reporting.Go(func() { h.bucket.run(ctx) })
+	}
+
 	timer := time.NewTimer(checkEvery)
 	defer timer.Stop()
 
@@ -88,18 +149,31 @@ func (h *Housekeeper) Run(ctx context.Context) error {
 		}
 
 		pause := checkEvery
-		if orders := h.released.Load(); orders != nil {
-			h.updateCountdowns(orders.items)
-			h.purgeDue(ctx, orders.items)
-
-			if err := h.report(ctx, orders.epoch); err != nil {
-				h.log.Debug("could not report the sizes of repositories", "error", err)
-				pause = reportEvery
-			}
+		if err := h.check(ctx); err != nil {
+			h.log.Debug("could not report the sizes of repositories", "error", err)
+			pause = reportEvery
 		}
 
 		timer.Reset(pause)
 	}
+}
+
+// check acts on the releases once, and reports the sizes.
+func (h *Housekeeper) check(ctx context.Context) error {
+	orders := h.released.Load()
+	if orders == nil {
+		return nil
+	}
+
+	under, ok := h.mandateIn(orders.epoch)
+	if !ok {
+		return nil
+	}
+
+	h.updateCountdowns(orders.items)
+	h.purgeDue(ctx, orders.items)
+
+	return h.report(ctx, under)
 }
 
 // updateCountdowns starts the countdowns of released copies and stops all others.
@@ -157,14 +231,18 @@ func (h *Housekeeper) purgeDue(ctx context.Context, items []usage.Release) {
 	}
 }
 
-// report sends what has changed since the last report, and everything in a new epoch.
-func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
-	if epoch != h.epoch {
-		h.epoch, h.reportedAt = epoch, time.Time{}
+// report sends what has changed since the last report, and everything under a new mandate.
+func (h *Housekeeper) report(ctx context.Context, under mandate) error {
+	if under != h.reportedUnder {
+		h.reportedUnder, h.reportedAt = under, time.Time{}
 		clear(h.reported)
 	}
 
-	changed := h.store.Reports(func(r usage.Report) bool { return r != h.reported[r.Repository] })
+	complete := time.Since(h.completeAt) >= countersEvery
+	changed := h.store.Reports(func(r usage.Report) bool {
+		reported := h.reported[r.Repository]
+		return r != reported && (complete || differsBeyondUpkeep(r, reported))
+	})
 	if time.Since(h.reportedAt) < reportEvery && !slices.ContainsFunc(changed, h.isUrgent) {
 		return nil
 	}
@@ -175,9 +253,15 @@ func (h *Housekeeper) report(ctx context.Context, epoch uint64) error {
 		}
 
 		h.reportedAt = time.Now()
+		h.noteWork()
+
 		for _, r := range batch {
 			h.reported[r.Repository] = r
 		}
+	}
+
+	if complete {
+		h.completeAt = time.Now()
 	}
 
 	return nil

@@ -34,7 +34,7 @@ type RoleConfig struct {
 	SourceTimeout time.Duration // how long a copy waits for an unreachable source; 0 means 15 minutes
 	Log           hclog.Logger
 
-	Housekeeper *Housekeeper // deletes released copies from Store; if nil, they stay
+	Housekeeper *Housekeeper // deletes released copies from Store; required for a bucket
 }
 
 // Role implements the role backup-storage. Its standing order sets the grants, by which a
@@ -83,6 +83,10 @@ func (r *Role) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress))
 	r.setTotals(o.Repository.Namespace, &report)
 	out.Copy = &report
 
+	if h := r.cfg.Housekeeper; h != nil {
+		h.noteWork()
+	}
+
 	return out, err
 }
 
@@ -108,7 +112,13 @@ func (r *Role) doScrub(
 		return fsm.CopyReport{}, err
 	}
 
-	found, err := r.cfg.Store.Scrub(
+	scrub := r.cfg.Store.Scrub
+	full, samples := r.cfg.Store.(backend.FullScrubber)
+	if o.Full && samples {
+		scrub = full.ScrubFully
+	}
+
+	found, err := scrub(
 		ctx,
 		o.Repository.Namespace,
 		o.ID,
@@ -192,10 +202,10 @@ func (r *Role) doCopy(
 	return c.report, err
 }
 
-// Keep sets or confirms the grants and the releases.
+// Keep sets or confirms the grants, the releases and the ownership of a bucket.
 func (r *Role) Keep(o fsm.Order, at fsm.Fence) {
 	if h := r.cfg.Housekeeper; h != nil {
-		h.setReleases(o.Releases, at.Epoch)
+		h.keep(o, at.Epoch)
 	}
 
 	same := func(a, b fsm.Grant) bool {
