@@ -13,7 +13,9 @@ import (
 	"bcm/cluster/batching"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/machine"
+	"bcm/fsm/placement"
 	"bcm/pki"
 )
 
@@ -205,7 +207,8 @@ func addRequestID(e *fsm.Entry) {
 }
 
 // checkEntry refuses an entry before it gets into the log, if it is unreadable or too large,
-// if it names an object confusingly like another one, or if the disk is almost full.
+// if it names an object confusingly like another one, if it asks for a volume that no storage can
+// take, or if the disk is almost full.
 func (n *Node) checkEntry(e fsm.Entry) error {
 	if err := checkSize(e); err != nil {
 		return err
@@ -225,6 +228,10 @@ func (n *Node) checkEntry(e fsm.Entry) error {
 	v := n.state.Now()
 	if err := machine.CheckVersion(v, cmd); err != nil {
 		return err
+	}
+
+	if c, ok := cmd.(*catalogcmd.RequestVolume); ok {
+		return placement.CheckVolumeRequest(v, c.Backup, c.Full)
 	}
 
 	return machine.CheckLookalikeName(v, cmd)

@@ -57,11 +57,22 @@ func (t *Tables) HasCompleteCopy(r *catalog.Repository, storage string) bool {
 	return ok && replica.AsOf > primary.ChangedAt && replica.Lost == 0
 }
 
+// WholeRepository returns the id of the repository of which a namespace is a volume. For a first
+// volume, this is the namespace itself.
+func (t *Tables) WholeRepository(namespace string) string {
+	r, ok := t.Repositories.Get(namespace)
+	if ok && r.Parent != "" {
+		return r.Parent
+	}
+
+	return namespace
+}
+
 // WantedCopies returns on how many storages a repository should be. The greatest number
 // among its clients counts.
 func (t *Tables) WantedCopies(repository string) int {
 	wanted := 1
-	for c := range t.Clients.By("repository", repository) {
+	for c := range t.Clients.By("repository", t.WholeRepository(repository)) {
 		wanted = max(wanted, c.WantedCopies())
 	}
 	return wanted
@@ -126,13 +137,14 @@ func (t *Tables) TaskZone(task *catalog.Task) string {
 
 // HasWriter reports whether a backup, or a job that needs no lease, is writing to the repository.
 func (t *Tables) HasWriter(r *catalog.Repository) bool {
-	for j := range t.Jobs.By("open", r.ID) {
+	whole := cmp.Or(r.Parent, r.ID)
+	for j := range t.Jobs.By("open", whole) {
 		if j.Kind.Writes() && !j.Kind.NeedsLease() && j.Status.Live() {
 			return true
 		}
 	}
 
-	return t.Backups.Count("written", r.ID) > 0
+	return t.Backups.Count("written", whole) > 0
 }
 
 // HasCopy reports whether a storage has a copy of a repository that was complete at some
@@ -144,8 +156,8 @@ func (t *Tables) HasCopy(r *catalog.Repository, storage string) bool {
 
 // IsBeingChanged reports whether an active run changes the data of a repository, or may do so. No
 // other storage can become the primary until it has ended.
-func (v *View) IsBeingChanged(r *catalog.Repository) bool {
-	return v.Jobs.Count("lease", r.ID) > 0 || v.HasWriter(r)
+func (t *Tables) IsBeingChanged(r *catalog.Repository) bool {
+	return t.Jobs.Count("lease", cmp.Or(r.Parent, r.ID)) > 0 || t.HasWriter(r)
 }
 
 // IsBackupLost reports whether the data of a backup was lost when the primary storage of its

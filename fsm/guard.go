@@ -16,7 +16,10 @@ func (t *Tables) NamedObject(noun, ref string) (audit.Object, error) {
 	if !slices.Contains(access.ACLNouns(), noun) {
 		return audit.Object{Noun: noun}, errcode.NotOneOf("kind", noun, access.ACLNouns())
 	}
-	if o, ok := audit.ObjectIn(t.TableNamed(noun), ref); ok {
+
+	o, ok := audit.ObjectIn(t.TableNamed(noun), ref)
+	isVolume := noun == catalog.RepositorySchema.Name && t.WholeRepository(o.ID) != o.ID
+	if ok && !isVolume { // the lists of a repository apply to its volumes
 		return o, nil
 	}
 
@@ -209,6 +212,7 @@ func (t *Tables) guardsOfClient(id string) []audit.Object {
 // is that client's data and has its name, so that the client's list applies, too. A shared
 // one is visible to the users of each of its clients.
 func (t *Tables) guardsOfRepository(id string) []audit.Object {
+	id = t.WholeRepository(id)
 	all := []audit.Object{{Noun: catalog.RepositorySchema.Name, ID: id}}
 	if t.Clients.Count("repository", id) == 1 {
 		all = append(all, t.clientsOfRepository(id)...)
@@ -227,6 +231,7 @@ func (t *Tables) clientsOfRepository(repository string) (all []audit.Object) {
 
 // GuardsOfAllData returns the objects whose access lists apply to all data in a repository.
 func (t *Tables) GuardsOfAllData(repository string) []audit.Object {
+	repository = t.WholeRepository(repository)
 	return append(t.clientsOfRepository(repository), audit.Object{Noun: catalog.RepositorySchema.Name, ID: repository})
 }
 
@@ -247,6 +252,10 @@ func (t *Tables) guardsOfJob(j *catalog.Job) []audit.Object {
 // guardsOfMentioned returns the guards of an object that a row mentions. When the object is
 // gone, nobody knows whether a list would hide it, and all lists apply.
 func (t *Tables) guardsOfMentioned(o audit.Object) []audit.Object {
+	if o.Noun == catalog.RepositorySchema.Name {
+		o.ID = t.WholeRepository(o.ID)
+	}
+
 	switch o.Noun {
 	case catalog.ClientSchema.Name, catalog.TaskSchema.Name, catalog.ScheduleSchema.Name, catalog.RepositorySchema.Name:
 		found, err := t.NamedObject(o.Noun, o.ID)

@@ -38,10 +38,10 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
 				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
-					touch(cmp.Or(after, before).Repository)
+					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
 				eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
-					touch(cmp.Or(after, before).Repository)
+					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
 				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
 					stayedUp := before != nil && after != nil && before.Up() && after.Up()

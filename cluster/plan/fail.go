@@ -35,7 +35,11 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	}
 
 	for _, b := range v.Backups.Walk("active", false, nil) {
-		reason := cmp.Or(attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due), storageRemoved(v, b.Storages))
+		reason := cmp.Or(
+			attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due),
+			storageRemoved(v, b.Storages),
+			storageRemoved(v, volumePrimaries(v, b.Repository)),
+		)
 		if reason != "" {
 			cmds = append(cmds, &catalogcmd.InterruptBackup{
 				ID:      b.ID,
@@ -144,11 +148,11 @@ func storageRemoved(v *fsm.View, storages []string) string {
 	return ""
 }
 
-// storagesWrittenBy returns the storage to which a job of another node writes, if any.
+// storagesWrittenBy returns the storages to which a job of another node writes.
 func storagesWrittenBy(v *fsm.View, j *catalog.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && changesPrimary(j.Kind) && len(r.Storages) > 0 {
-		return r.Storages[:1]
+		return append(volumePrimaries(v, r.ID), r.Storages[0])
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ var maintainPlan = objectPlan{
 		settings := v.Maintenance()
 		return func(id string) ([]fsm.Command, time.Time) {
 			r, ok := v.Repositories.Get(id)
-			if !ok || !r.HasData {
+			if !ok || !r.HasData || r.Parent != "" { // a volume is maintained with its repository
 				return nil, time.Time{}
 			}
 

@@ -11,6 +11,8 @@ import (
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
+	"bcm/fsm/placement"
+	"bcm/fsm/volumes"
 )
 
 // Place assigns queued and interrupted runs to backup managers with free slots. Restores come
@@ -77,6 +79,8 @@ func samePlacementInput(last, v *fsm.View) bool {
 		v.Jobs.Same(last.Jobs) &&
 		v.Nodes.Same(last.Nodes) &&
 		v.Repositories.Same(last.Repositories) &&
+		v.RepositoryCopies.Same(last.RepositoryCopies) &&
+		v.Usages.Same(last.Usages) &&
 		v.Assignments.Same(last.Assignments) &&
 		onlyAdded(last.Clients, v.Clients) &&
 		onlyAdded(last.Tasks, v.Tasks)
@@ -132,6 +136,9 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 		return nil
 	}
 	if p.taskRunning(b.Task) || !p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client) {
+		return nil
+	}
+	if placement.VolumeWait(p.v, b.Repository, volumes.Change).Text != "" {
 		return nil
 	}
 
@@ -194,7 +201,7 @@ func cached[T any](known map[string]T, key string, find func() T) T {
 
 func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	leased := j.Kind.NeedsLease() && p.leaseTaken(j.Repository)
-	if leased || !p.dataAvailable(j) {
+	if leased || !p.dataAvailable(j) || placement.JobVolumeWait(p.v, j).Text != "" {
 		return nil
 	}
 
@@ -223,15 +230,21 @@ func (p *placePass) leaseTaken(repository string) bool {
 // workerForJob returns the node that the job requests or, without a request, the least busy one.
 func (p *placePass) workerForJob(j *catalog.Job) *worker {
 	if j.RequestedNode == "" {
-		return p.leastBusy(nil)
+		if capable, found := capableManagers(p.v, j.Repository, nil); found {
+			return p.leastBusy(capable)
+		}
+		return nil
 	}
 
 	w := p.worker(j.RequestedNode)
-	if w != nil && w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) && !w.full() {
-		return w
+	if w == nil || !w.node.Ready(w.node.EffectiveRole(j.Kind.Role())) || w.full() {
+		return nil
+	}
+	if j.Kind.Role() != grid.RoleStorage && !volumes.CanUse(p.v.Tables, w.node, j.Repository) {
+		return nil
 	}
 
-	return nil
+	return w
 }
 
 // workerForBackup returns a node for a backup. This is the client's own agent, if it has one.
@@ -246,7 +259,7 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 
 	if c.Node != "" {
 		w := p.worker(c.Node)
-		if w != nil && !w.full() {
+		if w != nil && !w.full() && volumes.CanUse(p.v.Tables, w.node, b.Repository) {
 			return w
 		}
 		return nil
@@ -259,6 +272,10 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 	var allowedNodes []string
 	if t, ok := p.v.Tasks.Get(b.Task); ok {
 		allowedNodes = t.Nodes
+	}
+
+	if allowedNodes, ok = capableManagers(p.v, b.Repository, allowedNodes); !ok {
+		return nil
 	}
 
 	for _, id := range a.Managers {

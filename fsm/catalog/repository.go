@@ -3,7 +3,7 @@ package catalog
 import "bcm/fsm/table"
 
 // Repository is one namespace on storage nodes, with one encryption password. All data in
-// it is deduplicated together.
+// it is deduplicated together. A row with a parent is a further volume; see package volumes.
 type Repository struct {
 	table.Meta        // ID is the namespace
 	Name       string `cbor:"name"`
@@ -19,6 +19,13 @@ type Repository struct {
 
 	// DividedAt is later than PrunedAt if a divided backup has stored a part since then.
 	DividedAt table.Time `cbor:"divided_at,omitempty" since:"7"`
+
+	Parent       string   `cbor:"parent,omitempty" since:"8"`         // of a further volume: id of its repository
+	Volumes      []string `cbor:"volumes,omitempty" since:"8"`        // ids of the further volumes, the oldest first
+	NoAutoExtend bool     `cbor:"no_auto_extend,omitempty" since:"8"` // only users add volumes
+
+	FullAt       table.Time `cbor:"full_at,omitempty" since:"8"`        // when its primary storage last refused data
+	VolumeLostAt table.Time `cbor:"volume_lost_at,omitempty" since:"8"` // when a further volume may have lost data
 }
 
 // RepositorySchema describes the table and its indexes.
@@ -40,6 +47,17 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 					emit(s)
 				}
 			}
+		}),
+		// further volumes by storage, and the repositories that have some
+		table.ByEach("volume", func(r *Repository, emit func(string)) {
+			if r.Parent != "" {
+				for _, s := range r.Storages {
+					emit(s)
+				}
+			}
+		}),
+		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
+			return len(r.Volumes) > 0
 		}),
 	},
 })

@@ -8,6 +8,7 @@ import (
 	"bcm/fsm/grant"
 	"bcm/fsm/grid"
 	"bcm/fsm/usage"
+	"bcm/fsm/volumes"
 )
 
 // Grants returns who may do what on a storage node. A node may use a repository of the
@@ -52,10 +53,12 @@ func Grants(v *fsm.View, storage *grid.Node) []fsm.Grant {
 		}
 	}
 
+	grantVolumes(given, v, storage.ID)
+
 	grants := given.Sorted()
 	for i, g := range grants {
 		if r, ok := v.Repositories.Get(g.Namespace); ok {
-			grants[i].Quota = r.Quota
+			grants[i].Quota = volumes.QuotaShare(v.Tables, r)
 			grants[i].Since = v.UsageOf(r.ID, storage.ID).MovedHere
 		}
 

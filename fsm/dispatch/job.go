@@ -6,6 +6,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
 )
 
 // JobOrder returns the order for the current attempt of a job.
@@ -34,6 +35,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		o.Repository.Sealed = nil // a storage never holds a key
 	}
 
+	o.Repository = withVolumes(v, o.Repository, volumes.UseOf(j.Kind), j.Storage)
 	addDivision(v, &o)
 	return o
 }

@@ -9,6 +9,7 @@ import (
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
 	"bcm/fsm/table"
+	"bcm/fsm/volumes"
 )
 
 // Orders returns what a node should be doing. It depends on nothing but the view.
@@ -117,7 +118,7 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		Cancel:     b.Cancel,
 		Source:     b.Source,
 		Commands:   b.Commands.Access(),
-		Repository: repositoryAccess(v, b.Repository, b.Storages),
+		Repository: withVolumes(v, repositoryAccess(v, b.Repository, b.Storages), volumes.Change, ""),
 	}
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full

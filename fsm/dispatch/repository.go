@@ -6,17 +6,20 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/volumes"
 )
 
 // BackupAccess returns what is needed to read the data of a backup.
 func BackupAccess(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
-	return repositoryAccess(v, b.Repository, readableStorages(v, b.Repository, ""))
+	return RepositoryAccess(v, b.Repository, "")
 }
 
 // RepositoryAccess returns what is needed to open a repository on one of its storages, or on any
 // when storage is "".
 func RepositoryAccess(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
-	return repositoryAccess(v, repository, readableStorages(v, repository, storage))
+	first := repositoryAccess(v, repository, readableStorages(v, repository, storage))
+
+	return withVolumes(v, first, volumes.Read, storage)
 }
 
 // repositoryAccess returns what a node needs to open a repository on the given storages.

@@ -49,4 +49,5 @@ func authorizeNode(tx *fsm.Tx, class, id string, k fsm.CommandKind) error {
 // clientAgentCommands are the commands that a client's own agent may use. They are about the node
 // itself and the runs that it has.
 var clientAgentCommands = []string{"node.report", "node.claim", "node.leave", "certificate.issue",
-	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt"}
+	"backup.start", "backup.finish", "backup.interrupt", "backup.cleanup", "job.start", "job.finish", "job.interrupt",
+	"repository.full"}

@@ -28,6 +28,20 @@ type RepositoryAccess struct {
 	Password  string `cbor:"password,omitempty"` // decrypted by the manager that sends the order; never written to disk
 	Storages  []Peer `cbor:"storages"`           // in the order of preference
 	AsOf      Time   `cbor:"as_of,omitempty"`    // the repository is read as it was then; 0 means as it is now
+
+	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
+}
+
+// VolumeAccess says where a node finds a further volume of a repository.
+type VolumeAccess struct {
+	Namespace  string `cbor:"namespace"`
+	Storage    Peer   `cbor:"storage"`              // zero if no storage has what the run needs
+	Incomplete bool   `cbor:"incomplete,omitempty"` // the storage may lack data that is not lost
+
+	// Epoch and Index are the fence of the volume's last change. A volume may be newer than the order,
+	// and its storage must not refuse the node before it has heard of the volume.
+	Epoch uint64 `cbor:"epoch,omitempty"`
+	Index uint64 `cbor:"index"`
 }
 
 // Peer is a node to connect to.

@@ -43,6 +43,10 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		}
 	}
 
+	if !markVolumes(old, v, nodes) {
+		return nil, true
+	}
+
 	for n := range v.Nodes.By("role", grid.RoleStorage) {
 		if !nodes[n.ID] && (!sameGrants(old, v, n) || !sameReleases(old, v, n)) {
 			nodes[n.ID] = true

@@ -37,6 +37,8 @@ type Chooser struct {
 	now      fsm.Time
 	managers candidates
 	storages candidates
+
+	refusedVolume string // id of a volume that is full, although the state doesn't say so yet
 }
 
 // New prepares choices among the nodes as they are now.
@@ -191,12 +193,20 @@ type requirements struct {
 	copies      int // 0 when backup managers are chosen, for which failure domains do not count
 	spread      string
 	constraints []*fsm.Constraint
+
+	accepts func(*grid.Node) bool // limits the nodes that may be added; nil accepts all
 }
 
 // requirementsOf combines what the clients of a repository require of its storages. The
 // greatest number of copies counts.
 func requirementsOf(v *fsm.View, repository string) requirements {
 	req := requirements{copies: 1}
+
+	r, ok := v.Repositories.Get(repository)
+	if ok && r.Parent != "" {
+		repository, req.accepts = r.Parent, fitsVolume(v, r)
+	}
+
 	for c := range v.Clients.By("repository", repository) {
 		req.copies = max(req.copies, c.WantedCopies())
 		if req.spread == "" {
@@ -271,7 +281,8 @@ func (pool *candidates) pick(
 func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*grid.Node) bool {
 	return (c.ready || slices.Contains(current, c.node.ID)) &&
 		!slices.Contains(taken, c.node) &&
-		req.whyUnmet(c.node) == ""
+		req.whyUnmet(c.node) == "" &&
+		(req.accepts == nil || req.accepts(c.node))
 }
 
 // best returns the node with the highest score for k among those that accept allows. It

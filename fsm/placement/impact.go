@@ -31,6 +31,8 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 		}
 	}
 
+	i.addClientsOfVolumes(v, n)
+
 	stranded := make(map[string]bool)
 	if n.Has(n.EffectiveRole(grid.RoleBackupManager)) {
 		for t := range v.Tasks.All() {
@@ -59,6 +61,20 @@ func ImpactOf(v *fsm.View, n *grid.Node) Impact {
 	}
 
 	return i
+}
+
+// addClientsOfVolumes adds the clients that have further volumes on a storage.
+func (i *Impact) addClientsOfVolumes(v *fsm.View, n *grid.Node) {
+	for volume := range v.Repositories.By("volume", n.ID) {
+		for c := range v.Clients.By("repository", volume.Parent) {
+			if !slices.Contains(i.Clients, c.ID) {
+				i.Clients = append(i.Clients, c.ID)
+			}
+			if volume.Storages[0] == n.ID && !slices.Contains(i.Waiting, c.ID) {
+				i.Waiting = append(i.Waiting, c.ID)
+			}
+		}
+	}
 }
 
 // runnableWithout reports whether a node other than without could run a task now. It also returns

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
 )
 
 // Wait says what a run waits for. The zero value means that a node gets the run in a moment.
@@ -38,6 +40,9 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	if w := unavailability(v, storage, DescribeData(v, b)); w.Text != "" {
 		return w
 	}
+	if w := VolumeWait(v, b.Repository, volumes.Change); w.Text != "" {
+		return w
+	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
 		return waitf("another backup of this task is running")
 	}
@@ -54,7 +59,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		return waitf("%s already has %s running, which is its limit", client.Name, backupCountText(client.Parallel))
 	}
 	if client.Node != "" {
-		return agentWait(v, client, &b.Run)
+		return cmp.Or(outdatedWait(v, client.Node, b.Repository), agentWait(v, client, &b.Run))
 	}
 
 	var only []string
@@ -66,7 +71,8 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	}
 
 	w := backupManagerWait(v, func(n *grid.Node) bool {
-		return (len(only) == 0 || slices.Contains(only, n.ID)) && n.WhyUnfit(&client.Placement.Managers) == ""
+		allowed := len(only) == 0 || slices.Contains(only, n.ID)
+		return allowed && n.WhyUnfit(&client.Placement.Managers) == "" && volumes.CanUse(v.Tables, n, b.Repository)
 	})
 	if w.Text == "" {
 		return retryWait(&b.Run)
@@ -117,13 +123,13 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	if b, ok := v.Backups.Get(j.Backup); ok {
 		what = DescribeData(v, b)
 	}
-	if w := WhyUnreadable(v, what, from); w.Text != "" {
+	if w := cmp.Or(WhyUnreadable(v, what, from), JobVolumeWait(v, j)); w.Text != "" {
 		return w
 	}
 
 	w := Wait{}
 	if j.RequestedNode == "" {
-		w = backupManagerWait(v, func(*grid.Node) bool { return true })
+		w = backupManagerWait(v, func(n *grid.Node) bool { return volumes.CanUse(v.Tables, n, r.ID) })
 	} else if w = unavailability(v, j.RequestedNode, ""); w.Text == "" {
 		n, ok := v.Nodes.Get(j.RequestedNode)
 		if ok && isBusy(v, n) {

@@ -8,6 +8,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/division"
 	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
 )
 
 // OfTask returns the backup managers that could be readers of a task's backups now. They may be
@@ -54,7 +55,9 @@ func OfJob(t *fsm.Tables, j *catalog.Job) []*grid.Node {
 func suitable(t *fsm.Tables, clients ...*catalog.Client) (nodes []*grid.Node) {
 	for n := range t.Nodes.By("role", grid.RoleBackupManager) {
 		ready := n.Ready(grid.RoleBackupManager) && n.CanActAs(grid.RoleBackupManager)
-		excludes := func(c *catalog.Client) bool { return n.WhyUnfit(&c.Placement.Managers) != "" }
+		excludes := func(c *catalog.Client) bool {
+			return n.WhyUnfit(&c.Placement.Managers) != "" || !volumes.CanUse(t, n, c.Repository)
+		}
 		if ready && n.Understands >= division.Since && !slices.ContainsFunc(clients, excludes) {
 			nodes = append(nodes, n)
 		}

@@ -22,6 +22,8 @@ type Maintenance struct {
 	DrillEvery    time.Duration `cbor:"drill_every"`    // a sample of a task's newest backup is restored
 	DrillFiles    int           `cbor:"drill_files"`    // files in such a sample
 	ScrubEvery    time.Duration `cbor:"scrub_every"`    // a storage checks all of its data
+
+	NoAutoExtend bool `cbor:"no_auto_extend,omitempty" since:"8"` // only users add volumes to repositories
 }
 
 // DefaultMaintenance returns the settings that apply until somebody changes them.
@@ -44,6 +46,7 @@ type MaintenanceChange struct {
 	DrillEvery    *time.Duration `cbor:"drill_every,omitempty"`
 	DrillFiles    *int           `cbor:"drill_files,omitempty"`
 	ScrubEvery    *time.Duration `cbor:"scrub_every,omitempty"`
+	NoAutoExtend  *bool          `cbor:"no_auto_extend,omitempty" since:"8"`
 }
 
 // Apply changes the settings in m and validates them.
@@ -54,6 +57,7 @@ func (c *MaintenanceChange) Apply(m *Maintenance) error {
 	setIfGiven(&m.DrillEvery, c.DrillEvery)
 	setIfGiven(&m.DrillFiles, c.DrillFiles)
 	setIfGiven(&m.ScrubEvery, c.ScrubEvery)
+	setIfGiven(&m.NoAutoExtend, c.NoAutoExtend)
 
 	return m.check()
 }

@@ -63,23 +63,28 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	fsm.Put(tx, tx.Assignments, &a)
 
 	if !slices.Equal(r.Storages, c.Storages) {
-		n := *r
-		n.Storages = c.Storages
-		fsm.Put(tx, tx.Repositories, &n)
-
-		if r.HasData {
-			recordMove(tx, r, n.Storages)
-		}
-
-		dropRepositoryCopies(tx, n.ID, n.Storages)
-		if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
-			resetCopies(tx, &n)
-		}
+		setStorages(tx, r, c.Storages)
 	}
 
 	tx.Detail = fmt.Sprintf("managers %s, storages %s",
 		nodeNames(tx.Tables, c.Managers), nodeNames(tx.Tables, c.Storages))
 	return c.Client, nil
+}
+
+// setStorages changes the storages of a repository or a volume, and the rows of its copies.
+func setStorages(tx *fsm.Tx, r *catalog.Repository, storages []string) {
+	n := *r
+	n.Storages = storages
+	fsm.Put(tx, tx.Repositories, &n)
+
+	if r.HasData {
+		recordMove(tx, r, n.Storages)
+	}
+
+	dropRepositoryCopies(tx, n.ID, n.Storages)
+	if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
+		resetCopies(tx, &n)
+	}
 }
 
 // checkMove returns an error when the new storages would leave the repository's data

@@ -203,6 +203,11 @@ func changeBackup(tx *fsm.Tx, id string, change func(b *catalog.Backup) error) (
 	fsm.Put(tx, tx.Backups, &b)
 	partcmd.CloseIfEnded(tx, id, &b.Run)
 
+	attemptEnded := old.Status.Live() && !b.Status.Live()
+	if attemptEnded || old.Snapshot == "" && b.Snapshot != "" {
+		markVolumesOfBackup(tx, &b)
+	}
+
 	return id, nil
 }
 

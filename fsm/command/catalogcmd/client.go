@@ -11,6 +11,7 @@ import (
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
 	"bcm/fsm/options"
+	"bcm/fsm/volumes"
 )
 
 var clientCommands = []fsm.CommandKind{
@@ -53,6 +54,9 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 			return "", errcode.InvalidField("repository", "no repository %q", c.SharedRepository)
 		}
 		if err := tx.CheckAccess(tx.GuardsOfAllData(r.ID)...); err != nil {
+			return "", err
+		}
+		if err := volumes.CheckWhole(tx.Tables, r); err != nil {
 			return "", err
 		}
 

@@ -28,8 +28,10 @@ func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 }
 
 // KeepCopiesAfterLoss keeps all copies of a repository, because they may have what its primary has
-// lost.
+// lost. For a further volume, it also asks for a verification, which finds the affected backups.
 func KeepCopiesAfterLoss(tx *fsm.Tx, r *catalog.Repository) {
+	markVolumeLost(tx, r.Parent)
+
 	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
 		ChangeUsage(tx, r.ID, u.Storage, func(u *usage.Copy) { u.CancelRelease(usage.AfterLoss) })
 	}

@@ -6,6 +6,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/check"
 	"bcm/fsm/errcode"
+	"bcm/fsm/volumes"
 )
 
 var repositoryCommands = []fsm.CommandKind{
@@ -44,6 +45,8 @@ type UpdateRepository struct {
 	IfIndex uint64          `cbor:"if_index,omitempty"`
 	Quota   fsm.Opt[int64]  `cbor:"quota,omitempty"`
 	Name    fsm.Opt[string] `cbor:"name,omitempty"`
+
+	NoAutoExtend fsm.Opt[bool] `cbor:"no_auto_extend,omitempty" since:"8"`
 }
 
 // Apply implements [fsm.Command].
@@ -52,10 +55,14 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := volumes.CheckWhole(tx.Tables, old); err != nil {
+		return "", err
+	}
 
 	n := *old
 	fsm.SetIfGiven(&n.Quota, c.Quota)
 	fsm.SetIfGiven(&n.Name, c.Name)
+	fsm.SetIfGiven(&n.NoAutoExtend, c.NoAutoExtend)
 
 	if n.Quota < 0 {
 		return "", errcode.InvalidField("quota", "must not be negative")
@@ -68,6 +75,8 @@ func (c *UpdateRepository) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Repositories, &n)
+	updateVolumes(tx, &n)
+
 	return n.ID, nil
 }
 

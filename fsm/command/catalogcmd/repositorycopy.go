@@ -78,7 +78,7 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	_, known := tx.Nodes.Get(old.Storages[0])
-	for range tx.Jobs.By("lease", old.ID) {
+	for range tx.Jobs.By("lease", tx.WholeRepository(old.ID)) {
 		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
 	}
 

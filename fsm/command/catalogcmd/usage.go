@@ -46,6 +46,8 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, report := range c.Reports {
+		rediscoverVolume(tx, storage, report)
+
 		r, ok := tx.Repositories.Get(report.Repository)
 		if !ok || !r.HasData {
 			continue // the state may be older than the data

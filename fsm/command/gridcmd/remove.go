@@ -159,7 +159,7 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 	var named []string
 	for _, r := range only[:min(len(only), maxNamedRepositories)] {
 		var clients []string
-		for c := range t.Clients.By("repository", r.ID) {
+		for c := range t.Clients.By("repository", t.WholeRepository(r.ID)) {
 			clients = append(clients, c.Name)
 		}
 		named = append(named, fmt.Sprintf("%s (of client %s)", r.Name, strings.Join(clients, ", ")))

@@ -10,6 +10,7 @@ import (
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
 	"bcm/fsm/options"
+	"bcm/fsm/volumes"
 )
 
 // CreateJob queues a job about a backup, or about a whole repository.
@@ -70,6 +71,9 @@ func (c *CreateJob) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 	if err := c.setPlacement(tx, j); err != nil {
+		return "", err
+	}
+	if err := checkVolumes(tx.Tables, j); err != nil {
 		return "", err
 	}
 	if err := jobHandlers[j.Kind].prepare(tx, c, j); err != nil {
@@ -205,6 +209,22 @@ func (c *CreateJob) setPlacement(tx *fsm.Tx, j *catalog.Job) error {
 	}
 
 	return nil
+}
+
+// checkVolumes returns an error if a job of a backup manager is about a single volume, or if its
+// node is too old for the volumes of the repository. Storages copy and scrub each volume by itself.
+func checkVolumes(t *fsm.Tables, j *catalog.Job) error {
+	r, ok := t.Repositories.Get(j.Repository)
+	if !ok || j.Kind.Role() == grid.RoleStorage {
+		return nil
+	}
+
+	n, ok := t.Nodes.Get(j.RequestedNode)
+	if ok && !volumes.CanUse(t, n, r.ID) {
+		return fsm.Errorf(fsm.Conflict, "%s", volumes.UpdateAdvice(n))
+	}
+
+	return volumes.CheckWhole(t, r)
 }
 
 // checkJobNode returns an error when the node is the agent of a client and the job is not for

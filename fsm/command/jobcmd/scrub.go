@@ -82,7 +82,8 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 		}
 	}
 
-	for v := range tx.Jobs.By("repository", r.ID) {
+	whole, _ := tx.Repositories.Get(tx.WholeRepository(r.ID))
+	for v := range tx.Jobs.By("repository", whole.ID) {
 		verifiesAll := v.Kind == catalog.VerifyJob && v.Backup == ""
 		hasResult := v.Status == fsm.Succeeded || v.Status == fsm.Failed
 		if verifiesAll && hasResult && v.FinishedAt > primary.ScrubbedAt {
@@ -90,5 +91,5 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 		}
 	}
 
-	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", r.Name)
+	return fsm.Errorf(fsm.Conflict, "verify repository %s first, to see which backups are damaged", whole.Name)
 }

@@ -1,0 +1,237 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/placement"
+	"bcm/fsm/volumes"
+)
+
+// Volumes continues a repository on further storages when a backup writes to a full one. It also
+// chooses the storages of further volumes, as [Assign] does for the first, and has a repository
+// verified after one of them may have lost data.
+func Volumes(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	return volumePlan.decideAll(v, now)
+}
+
+// volumePlan considers each repository that has further volumes or a running backup. Idle
+// repositories get no volumes, because a full storage may have thousands of them.
+var volumePlan = objectPlan{
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
+		ids := make(map[string]bool)
+		for _, r := range v.Repositories.Walk("extended", false, nil) {
+			ids[r.ID] = true
+		}
+
+		for _, b := range v.Backups.Walk("active", false, nil) {
+			ids[b.Repository] = true
+		}
+
+		return maps.Keys(ids)
+	},
+	reportChanged: reportChangedVolumes,
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
+		chooser := sync.OnceValue(func() *placement.Chooser { return placement.New(v, now) })
+
+		return func(id string) ([]fsm.Command, time.Time) {
+			r, ok := v.Repositories.Get(id)
+			if !ok {
+				return nil, time.Time{}
+			}
+
+			p := volumePass{v: v, now: fsm.At(now), chooser: chooser}
+			p.decide(r)
+
+			return p.cmds, p.next
+		}
+	},
+}
+
+// reportChangedVolumes calls touch with the whole repository of each row that has changed.
+func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
+	touchWhole := func(id string) { touch(v.WholeRepository(id)) }
+
+	return v.Nodes.Same(old.Nodes) && v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
+		eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+			touchWhole(cmp.Or(after, before).ID)
+		}) &&
+		eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+			touchWhole(cmp.Or(after, before).Repository)
+		}) &&
+		eachChange(old.Usages, v.Usages, func(before, after *catalog.Usage) {
+			touchWhole(cmp.Or(after, before).Repository)
+		}) &&
+		eachChange(old.Clients, v.Clients, func(before, after *catalog.Client) {
+			touch(cmp.Or(after, before).Repository)
+		}) &&
+		eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+			touch(cmp.Or(after, before).Repository)
+		}) &&
+		eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
+			touchWhole(cmp.Or(after, before).Repository)
+		})
+}
+
+// volumePass decides about one repository.
+type volumePass struct {
+	v       *fsm.View
+	now     fsm.Time
+	chooser func() *placement.Chooser
+	cmds    []fsm.Command
+	next    time.Time
+}
+
+func (p *volumePass) decide(r *catalog.Repository) {
+	p.extend(r)
+	p.verifyAfterLoss(r)
+
+	// Without clients, there are no requirements, and the data stays where it is.
+	if len(r.Volumes) > 0 && p.v.Clients.Count("repository", r.ID) > 0 {
+		p.next = earlier(p.next, p.chooser().NextChange())
+		for _, volume := range volumes.Further(p.v.Tables, r) {
+			if cmd := p.place(volume); cmd != nil {
+				p.cmds = append(p.cmds, cmd)
+			}
+		}
+	}
+}
+
+// extend adds a volume if a backup writes to a full one.
+func (p *volumePass) extend(r *catalog.Repository) {
+	if p.v.Backups.Count("written", r.ID) == 0 || p.v.Version() < volumes.Since {
+		return
+	}
+
+	reason := p.whyFull(volumes.Newest(p.v.Tables, r))
+	if reason == "" {
+		return
+	}
+
+	if storages, err := p.chooser().AutomaticVolume(r); err == nil {
+		p.cmds = append(p.cmds, &catalogcmd.ExtendRepository{
+			ID:       r.ID,
+			IfIndex:  r.Index,
+			Storages: storages,
+			Reason:   reason,
+		})
+	}
+}
+
+// whyFull returns why a volume should get no more data, "" if it may.
+func (p *volumePass) whyFull(volume *catalog.Repository) string {
+	if volumes.WasRefused(volume, p.now) {
+		return p.v.NodeName(volume.Storages[0]) + " is full"
+	}
+
+	for _, id := range volume.Storages {
+		n, ok := p.v.Nodes.Get(id)
+		if ok && volumes.IsFull(n) {
+			return n.Name + " is nearly full"
+		}
+	}
+
+	return ""
+}
+
+// place returns the next step that brings a volume onto the right storages, nil if there is none.
+func (p *volumePass) place(volume *catalog.Repository) fsm.Command {
+	busy := p.v.IsBeingChanged(volume)
+	successor := p.chooser().Replacement(volume)
+	if successor != "" && !busy && !p.isRefilling(volume) {
+		return &catalogcmd.PromoteCopy{Repository: volume.ID, From: volume.Index, Storage: successor}
+	}
+
+	cmd := &catalogcmd.PlaceVolume{ID: volume.ID, From: volume.Index}
+	if source := p.copyToMerge(volume); source != "" {
+		cmd.Storages, cmd.RefillFrom = append(slices.Clone(volume.Storages), source), source
+		return cmd
+	}
+
+	cmd.Storages = p.chooser().VolumeStorages(volume)
+	if len(cmd.Storages) == 0 || slices.Equal(cmd.Storages, volume.Storages) {
+		return nil
+	}
+	if busy && cmd.Storages[0] != volume.Storages[0] {
+		return nil // [Fail] interrupts the runs first
+	}
+
+	return cmd
+}
+
+func (p *volumePass) isRefilling(volume *catalog.Repository) bool {
+	return volumes.RefillSource(p.v.Tables, volume) != ""
+}
+
+// copyToMerge returns a storage whose packs the primary of a volume should fetch, "" if there is
+// none. After a restore of the state, nobody knows which copy is the newest. Packs never change and
+// have random names, so the union of all copies is always right.
+func (p *volumePass) copyToMerge(volume *catalog.Repository) string {
+	allKnown := !slices.ContainsFunc(volume.Storages, func(id string) bool { return !p.v.Nodes.Has(id) })
+	if !allKnown || p.isRefilling(volume) || placement.IsPrimaryEmptied(p.v, volume) {
+		return ""
+	}
+
+	return volumes.UnrecordedCopy(p.v.Tables, volume)
+}
+
+// verifyAfterLoss creates a verification, which finds the backups that needed the lost data of a
+// volume. It reads no files: it is enough to see which packs are missing.
+func (p *volumePass) verifyAfterLoss(r *catalog.Repository) {
+	if r.VolumeLostAt == 0 || r.VerifiedAt > r.VolumeLostAt {
+		return
+	}
+
+	if id := deriveID("verify loss", r.ID, fmt.Sprint(int64(r.VolumeLostAt))); !p.v.Jobs.Has(id) {
+		p.cmds = append(p.cmds, &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Repository: r.ID})
+	}
+}
+
+// volumePrimaries returns the storages on which the further volumes of a repository are written.
+func volumePrimaries(v *fsm.View, repository string) (storages []string) {
+	if r, ok := v.Repositories.Get(repository); ok {
+		for _, volume := range volumes.Further(v.Tables, r) {
+			storages = append(storages, volume.Storages[0])
+		}
+	}
+
+	return storages
+}
+
+// touchWithVolumes calls touch for a repository and for its further volumes.
+func touchWithVolumes(v *fsm.View, repository string, touch func(string)) {
+	touch(repository)
+
+	if r, ok := v.Repositories.Get(repository); ok {
+		for _, id := range r.Volumes {
+			touch(id)
+		}
+	}
+}
+
+// capableManagers narrows a list of allowed backup managers down to those whose programs can use a
+// repository. An empty list allows all. It returns false if none is left.
+func capableManagers(v *fsm.View, repository string, allowed []string) (capable []string, found bool) {
+	r, ok := v.Repositories.Get(repository)
+	if !ok || len(r.Volumes) == 0 {
+		return allowed, true
+	}
+
+	for n := range v.Nodes.By("role", grid.RoleBackupManager) {
+		if nodeAllowed(allowed, n.ID) && volumes.CanUse(v.Tables, n, repository) {
+			capable = append(capable, n.ID)
+		}
+	}
+
+	return capable, len(capable) > 0
+}

@@ -1,0 +1,197 @@
+package placement
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/errcode"
+	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
+)
+
+// VolumeStorages chooses the storages of a further volume, the primary first. It prefers storages
+// that are not full. It returns none if the volume is lost and no storage can take its place.
+func (c *Chooser) VolumeStorages(volume *catalog.Repository) []string {
+	source, refilling := c.v.Nodes.Get(volumes.RefillSource(c.v.Tables, volume))
+	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Storages[0]) {
+		return volume.Storages // the source may have the only copy of some data
+	}
+
+	req := requirementsOf(c.v, volume.ID)
+	fits := req.accepts
+	req.accepts = func(n *grid.Node) bool { return fits(n) && !volumes.IsFull(n) }
+
+	s := c.replicas(volume, req)
+	if s.storages == nil {
+		s.storages = c.storages.pick(volume.ID, nil, req, req.copies, nil)
+	}
+	if len(s.storages) > 0 && s.missing == 0 {
+		return s.storages
+	}
+
+	return c.Storages(volume)
+}
+
+// AutomaticVolume chooses the storages on which a repository continues by itself. The error says why
+// it can't. The new volume never gets fewer copies than the current one.
+func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
+	t := c.v.Tables
+	if r.NoAutoExtend || t.Maintenance().NoAutoExtend {
+		return nil, fsm.Errorf(fsm.Conflict, "automatic extension is switched off")
+	}
+	if r.Quota > 0 && volumes.TotalSize(t, r) >= r.Quota {
+		return nil, fsm.Errorf(fsm.Conflict, "the quota of repository %s is used up", r.Name)
+	}
+	if err := volumes.CheckExtensible(t, r); err != nil {
+		return nil, err
+	}
+
+	storages := c.storagesWithRoom(r, "")
+	if len(storages) == 0 || len(storages) < min(t.WantedCopies(r.ID), len(volumes.Newest(t, r).Storages)) {
+		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Name)
+	}
+
+	return storages, nil
+}
+
+// CheckVolumeRequest returns an error if the repository of a backup has a full volume and won't
+// continue on another storage. The backup then knows at once that it need not wait.
+func CheckVolumeRequest(v *fsm.View, backup, full string) error {
+	b, ok := v.Backups.Get(backup)
+	if !ok {
+		return nil
+	}
+
+	r, ok := v.Repositories.Get(b.Repository)
+	if !ok || volumes.Newest(v.Tables, r).ID != full {
+		return nil
+	}
+
+	c := New(v, v.At.Time())
+	c.refusedVolume = full
+	_, err := c.AutomaticVolume(r)
+
+	return err
+}
+
+// PlannedVolume returns the storages for a volume that a user adds. primary is the id or name of
+// the storage to write to, "" for any other one than now. Copies that find no storage with room are
+// left to the plan.
+func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string, error) {
+	if err := volumes.CheckExtensible(c.v.Tables, r); err != nil {
+		return nil, err
+	}
+
+	if primary == "" {
+		storages := c.storagesWithRoom(r, volumes.Newest(c.v.Tables, r).Storages[0])
+		if len(storages) == 0 {
+			return nil, fsm.Errorf(fsm.Conflict,
+				"no other suitable storage has room for repository %s; add one, or name the storage", r.Name)
+		}
+
+		return storages, nil
+	}
+
+	n, ok := c.v.Nodes.Find(primary)
+	if !ok || !n.Has(grid.RoleStorage) {
+		return nil, errcode.InvalidField("storage", "no storage %q", primary)
+	}
+	if why := n.WhyUnready(grid.RoleStorage); why != "" {
+		return nil, fsm.Errorf(fsm.Conflict, "storage %s can't take a new volume: %s", n.Name, why)
+	}
+
+	return c.withCopies(r, c.roomRequirements(r), n), nil
+}
+
+// storagesWithRoom chooses the storages for a new volume, with another primary than except. It
+// prefers a primary at the site to which backups are written now.
+func (c *Chooser) storagesWithRoom(r *catalog.Repository, except string) []string {
+	req := c.roomRequirements(r)
+	current, known := c.v.Nodes.Get(volumes.Newest(c.v.Tables, r).Storages[0])
+
+	for _, anySite := range []bool{false, true} {
+		primary := c.storages.best(hashOf(r.ID), func(one *candidate) bool {
+			near := anySite || known && one.node.Site == current.Site
+			return near && one.node.ID != except && c.storages.eligible(one, nil, &req, nil)
+		})
+		if primary != nil {
+			return c.withCopies(r, req, primary)
+		}
+	}
+
+	return nil
+}
+
+// withCopies returns the primary storage of a new volume, followed by storages for its copies.
+func (c *Chooser) withCopies(r *catalog.Repository, req requirements, primary *grid.Node) []string {
+	copies := c.storages.pick(r.ID, nil, req, req.copies-1, []*grid.Node{primary})
+
+	return append([]string{primary.ID}, copies...)
+}
+
+// roomRequirements returns the requirements for the storages of a new volume.
+func (c *Chooser) roomRequirements(r *catalog.Repository) requirements {
+	var refusing []string
+	for _, volume := range volumes.All(c.v.Tables, r) {
+		if volume.ID == c.refusedVolume || volumes.WasRefused(volume, c.now) {
+			refusing = append(refusing, volume.Storages[0])
+		}
+	}
+
+	req := requirementsOf(c.v, r.ID)
+	req.accepts = func(n *grid.Node) bool { return volumes.HasRoom(n) && !slices.Contains(refusing, n.ID) }
+
+	return req
+}
+
+// fitsVolume returns a function that reports whether a storage has the space for a copy of a volume.
+func fitsVolume(v *fsm.View, volume *catalog.Repository) func(*grid.Node) bool {
+	size := volumes.Size(v.Tables, volume)
+
+	return func(n *grid.Node) bool { return n.Capacity.Free+v.UsageOf(volume.ID, n.ID).Used() >= size }
+}
+
+// VolumeWait returns why a run can't use the further volumes of a repository now, or the zero value
+// if it can.
+func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
+	r, ok := v.Repositories.Get(repository)
+	if !ok || use == volumes.None {
+		return Wait{}
+	}
+
+	for _, volume := range volumes.Further(v.Tables, r) {
+		what := "volume " + volume.Name
+		sources := volumes.Sources(v.Tables, volume, use, "")
+		if len(sources) == 0 && v.Nodes.Has(volume.Storages[0]) {
+			return waitf("%s has not got all data of %s back yet", v.NodeName(volume.Storages[0]), what)
+		}
+		if w := WhyUnreadable(v, what, sources); w.Text != "" {
+			return w
+		}
+	}
+
+	return Wait{}
+}
+
+// JobVolumeWait is like [VolumeWait], for a job.
+func JobVolumeWait(v *fsm.View, j *catalog.Job) Wait {
+	r, ok := v.Repositories.Get(j.Repository)
+	if ok && j.Kind == catalog.PruneJob {
+		if why := volumes.WhyNoPrune(v.Tables, r); why != "" {
+			return Wait{Text: why}
+		}
+	}
+
+	return VolumeWait(v, j.Repository, volumes.UseOf(j.Kind))
+}
+
+// outdatedWait returns a reason if a node is too old for the volumes of a repository.
+func outdatedWait(v *fsm.View, node, repository string) Wait {
+	n, ok := v.Nodes.Get(node)
+	if !ok || volumes.CanUse(v.Tables, n, repository) {
+		return Wait{}
+	}
+
+	return Wait{Text: volumes.UpdateAdvice(n), Node: n.ID}
+}

@@ -1,0 +1,142 @@
+package volumes
+
+import (
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+// Use is what a run does with the further volumes of its repository.
+type Use int
+
+// The uses.
+const (
+	None   Use = iota // it needs no data packs
+	Read              // it can do its best with a copy that lacks the latest data
+	Check             // it would report the data that a copy lacks as lost
+	Change            // it needs the primary storages
+)
+
+// UseOf returns what a kind of job does with further volumes.
+func UseOf(kind catalog.JobKind) Use {
+	switch kind {
+	case catalog.RestoreJob:
+		return Read
+	case catalog.VerifyJob, catalog.DrillJob:
+		return Check
+	case catalog.PruneJob:
+		return Change
+	}
+
+	return None
+}
+
+// RefillSource returns the storage from which the primary of a volume still has to fetch data, "" if
+// there is none.
+func RefillSource(t *fsm.Tables, volume *catalog.Repository) string {
+	if len(volume.Storages) == 0 {
+		return ""
+	}
+
+	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(volume.ID, volume.Storages[0]))
+	if !ok || !slices.Contains(volume.Storages, primary.RefillFrom) || !t.Nodes.Has(primary.RefillFrom) {
+		return ""
+	}
+
+	return primary.RefillFrom
+}
+
+// UnrecordedCopy returns a storage that has data of a volume although a restored state doesn't
+// expect it there, "" if there is none. The volume may have been written there since the state was
+// saved.
+func UnrecordedCopy(t *fsm.Tables, volume *catalog.Repository) string {
+	for u := range t.Usages.By("repository", volume.ID) {
+		merged := u.MovedHere.Index > t.ReplacedAtIndex()
+		if u.Old && u.KeepReason == usage.Unrecorded && u.Blobs > 0 && !merged {
+			return u.Storage
+		}
+	}
+
+	return ""
+}
+
+// IsComplete reports whether a storage is known to have all data of a volume.
+func IsComplete(t *fsm.Tables, volume *catalog.Repository, storage string) bool {
+	emptied := len(volume.Storages) > 0 && t.UsageOf(volume.ID, volume.Storages[0]).PurgedBeforeRestore(t.Epoch())
+	if emptied || RefillSource(t, volume) != "" {
+		return false
+	}
+
+	return t.HasCompleteCopy(volume, storage)
+}
+
+// Sources returns the storages on which a run can use a volume, the best first. near is the storage
+// on which the run was asked to read the repository, "" for any.
+func Sources(t *fsm.Tables, volume *catalog.Repository, use Use, near string) []string {
+	var sources []string
+	for i, id := range volume.Storages {
+		hasData := i == 0 || use != Change && t.HasCopy(volume, id)
+		if hasData && (use == Read || IsComplete(t, volume, id)) {
+			sources = append(sources, id)
+		}
+	}
+
+	rank := func(id string) []int {
+		return []int{
+			rankOf(IsAvailable(t, id)),
+			rankOf(IsComplete(t, volume, id)),
+			rankOf(id == near),
+			rankOf(isSameSite(t, id, near)),
+		}
+	}
+
+	slices.SortStableFunc(sources, func(a, b string) int { return slices.Compare(rank(a), rank(b)) })
+	return sources
+}
+
+// rankOf sorts true before false.
+func rankOf(preferred bool) int {
+	if preferred {
+		return 0
+	}
+	return 1
+}
+
+func isSameSite(t *fsm.Tables, a, b string) bool {
+	first, knownFirst := t.Nodes.Get(a)
+	second, knownSecond := t.Nodes.Get(b)
+
+	return knownFirst && knownSecond && first.Site == second.Site
+}
+
+// IsAvailable reports whether runs can use a storage now.
+func IsAvailable(t *fsm.Tables, storage string) bool {
+	n, ok := t.Nodes.Get(storage)
+	return ok && n.Up() && n.Mode != grid.Maintenance
+}
+
+// WhyNoPrune returns why a repository with further volumes must not be pruned now, "" if it may. A
+// prune deletes the packs that the indexes on its primary storage don't name. If another storage
+// has newer indexes, their packs are in the same volumes, and would be deleted too.
+func WhyNoPrune(t *fsm.Tables, r *catalog.Repository) string {
+	if len(r.Volumes) == 0 || len(r.Storages) == 0 {
+		return ""
+	}
+	if !IsComplete(t, r, r.Storages[0]) {
+		return t.NodeName(r.Storages[0]) + " has not got all data of the repository back yet"
+	}
+
+	for u := range t.Usages.By("repository", r.ID) {
+		mayBeNewer := u.KeepReason == usage.Unrecorded || u.KeepReason == usage.AfterLoss
+		if u.Old && mayBeNewer && u.Blobs > 0 {
+			name := t.NodeName(u.Storage)
+			return "the old copy on " + name + " may have backups whose data a prune would delete; " +
+				"verify the repository, then run bcm node reclaim " + name
+		}
+	}
+
+	return ""
+}
