@@ -13,7 +13,7 @@ import (
 // VolumeStorages chooses the storages of a further volume, the primary first. It prefers storages
 // that are not full. It returns none if the volume is lost and no storage can take its place.
 func (c *Chooser) VolumeStorages(volume *catalog.Repository) []string {
-	source, refilling := c.v.Nodes.Get(volumes.RefillSource(c.v.Tables, volume))
+	source, refilling := c.v.StorageNode(volumes.RefillSource(c.v.Tables, volume))
 	if refilling && !c.offlineTooLong(source) && c.v.Nodes.Has(volume.Storages[0]) {
 		return volume.Storages // the source may have the only copy of some data
 	}
@@ -104,16 +104,20 @@ func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string
 	return c.withCopies(r, c.roomRequirements(r), n), nil
 }
 
-// storagesWithRoom chooses the storages for a new volume, with another primary than except. It
-// prefers a primary at the site to which backups are written now.
+// storagesWithRoom chooses the storages for a new volume, with another primary than except. As the
+// primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
+// come last, because they cost money.
 func (c *Chooser) storagesWithRoom(r *catalog.Repository, except string) []string {
 	req := c.roomRequirements(r)
 	current, known := c.v.Nodes.Get(volumes.Newest(c.v.Tables, r).Storages[0])
 
-	for _, anySite := range []bool{false, true} {
+	for _, preferred := range []func(n *grid.Node) bool{
+		func(n *grid.Node) bool { return !n.InBucket() && known && n.Site == current.Site },
+		func(n *grid.Node) bool { return !n.InBucket() },
+		func(*grid.Node) bool { return true },
+	} {
 		primary := c.storages.best(hashOf(r.ID), func(one *candidate) bool {
-			near := anySite || known && one.node.Site == current.Site
-			return near && one.node.ID != except && c.storages.eligible(one, nil, &req, nil)
+			return preferred(one.node) && one.node.ID != except && c.storages.eligible(one, nil, &req, nil)
 		})
 		if primary != nil {
 			return c.withCopies(r, req, primary)
@@ -149,7 +153,9 @@ func (c *Chooser) roomRequirements(r *catalog.Repository) requirements {
 func fitsVolume(v *fsm.View, volume *catalog.Repository) func(*grid.Node) bool {
 	size := volumes.Size(v.Tables, volume)
 
-	return func(n *grid.Node) bool { return n.Capacity.Free+v.UsageOf(volume.ID, n.ID).Used() >= size }
+	return func(n *grid.Node) bool {
+		return n.Capacity.Total == 0 || n.Capacity.Free+v.UsageOf(volume.ID, n.ID).Used() >= size
+	}
 }
 
 // VolumeWait returns why a run can't use the further volumes of a repository now, or the zero value

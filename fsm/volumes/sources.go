@@ -5,7 +5,6 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
-	"bcm/fsm/grid"
 	"bcm/fsm/usage"
 )
 
@@ -42,7 +41,10 @@ func RefillSource(t *fsm.Tables, volume *catalog.Repository) string {
 	}
 
 	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(volume.ID, volume.Storages[0]))
-	if !ok || !slices.Contains(volume.Storages, primary.RefillFrom) || !t.Nodes.Has(primary.RefillFrom) {
+	if !ok || !slices.Contains(volume.Storages, primary.RefillFrom) {
+		return ""
+	}
+	if _, exists := t.StorageNode(primary.RefillFrom); !exists {
 		return ""
 	}
 
@@ -115,7 +117,7 @@ func isSameSite(t *fsm.Tables, a, b string) bool {
 // IsAvailable reports whether runs can use a storage now.
 func IsAvailable(t *fsm.Tables, storage string) bool {
 	n, ok := t.Nodes.Get(storage)
-	return ok && n.Up() && n.Mode != grid.Maintenance
+	return ok && n.Serves()
 }
 
 // WhyNoPrune returns why a repository with further volumes must not be pruned now, "" if it may. A

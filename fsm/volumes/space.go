@@ -23,7 +23,12 @@ const (
 func IsFull(n *grid.Node) bool { return usedPercent(n) >= fullPercent }
 
 // HasRoom reports whether a storage has enough free space for a new volume.
-func HasRoom(n *grid.Node) bool { return n.Capacity.Total > 0 && usedPercent(n) <= roomyPercent }
+func HasRoom(n *grid.Node) bool {
+	if n.Capacity.Total == 0 {
+		return n.InBucket() // it has no limit; a disk has just not reported its size yet
+	}
+	return usedPercent(n) <= roomyPercent
+}
 
 // usedPercent returns how much of the space or of the inodes of a storage is used, whichever is more.
 func usedPercent(n *grid.Node) float64 {

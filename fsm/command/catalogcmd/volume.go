@@ -193,9 +193,16 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 	if volume.Index != c.From {
 		return "", fsm.Errorf(fsm.Conflict, "volume %s has changed", volume.Name)
 	}
-	if len(c.Storages) == 0 || slices.ContainsFunc(c.Storages, func(id string) bool { return !tx.Nodes.Has(id) }) {
-		return "", errcode.InvalidField("storages", "%v are not storages of the grid", c.Storages)
+	if len(c.Storages) == 0 {
+		return "", errcode.InvalidField("storages", "a volume needs a storage")
 	}
+
+	for _, id := range c.Storages {
+		if _, ok := tx.StorageNode(id); !ok {
+			return "", errcode.Missing("node", id)
+		}
+	}
+
 	if err := checkMove(tx, volume, c.Storages); err != nil {
 		return "", err
 	}
