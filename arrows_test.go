@@ -142,6 +142,7 @@ var libraryUsers = map[string][]string{
 	"golang.org/x/crypto/acme":        {"bcm/agent/httpscert"},
 	"github.com/danielgtaylor/huma":   {"bcm/api/rest", "bcm/api/openapi", "bcm/api/model"},
 	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/..."},
+	"github.com/minio/minio-go":       {"bcm/agent/storage/bucket/s3", "bcm/testenv/s3server"},
 	"github.com/tidwall/btree":        {"bcm/fsm/table"},
 	"github.com/wneessen/go-mail":     {"bcm/notify"},
 	"github.com/spf13/cobra": {

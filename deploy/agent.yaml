@@ -65,6 +65,37 @@ listen:
   #scrub_rate: 52428800  # bytes per second to read when checking for damage; 0: no limit
   #copy_rate: 104857600  # bytes per second to copy from other storages
 
+  # Keep the data in an S3 bucket; dir then holds only an index, uploads and a cache. The bucket
+  # must exist. bcm agent --check tries it. Changes need a restart.
+  #bucket:
+    #endpoint: https://s3.eu-central-1.amazonaws.com
+    #name: company-backups
+    #prefix: bcm/          # a folder in the bucket; none by default
+    #region: eu-central-1  # by default the one that the endpoint or the server names
+    #access_key: AKIAEXAMPLE
+    #secret_key_file: /etc/bcm/bucket-key # contains only the secret key
+    #ca_file: /etc/bcm/ca.pem             # for a server with a certificate from your own authority
+    #allow_http: false     # true allows an endpoint that begins with http://
+
+    # Object lock; none by default. With compliance, nobody can delete the data before its lock
+    # ends, not even the owner of the account. Try it with governance and a short time first.
+    #lock: compliance
+    #lock_for: 30d
+
+    #capacity: 0      # bytes that the storage may use, such as 20TB; 0: no limit
+    #max_requests: 0  # per second; 0: no limit
+    #upload_rate: 0   # bytes per second, such as 10MB/s; 0: no limit
+    #download_rate: 0
+
+    # The provider's prices, for estimates of the costs. None by default.
+    #prices:
+      #currency: USD
+      #storage: 23    # for 1 TB and a month
+      #download: 90   # for 1 TB
+      #writes: 0.005  # for 1,000 writes or lists
+      #reads: 0.0004  # for 1,000 reads
+      #minimum_duration: 90d # objects that are deleted sooner are charged this long
+
 # For nodes that read files: backup managers and clients.
 #backup:
   #recheck: 1 # percentage of unchanged files that each backup reads again anyway

@@ -84,17 +84,20 @@ func isPlainDomain(name string) bool {
 }
 
 // ReadCA reads the CA that signed the authority's own certificate. It returns nil without one.
-func (c ACME) ReadCA() ([]byte, error) {
-	if c.CAFile == "" {
+func (c ACME) ReadCA() ([]byte, error) { return readCA("https.acme.ca_file", c.CAFile) }
+
+// readCA reads the certificates in the file that a key names. It returns nil if path is empty.
+func readCA(key, path string) ([]byte, error) {
+	if path == "" {
 		return nil, nil
 	}
 
-	ca, err := textfile.ReadPEM(c.CAFile)
+	ca, err := textfile.ReadPEM(path)
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(ca) {
-		err = fmt.Errorf("%s has no certificate in PEM", c.CAFile)
+		err = fmt.Errorf("%s has no certificate in PEM", path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("https.acme.ca_file: %w", err)
+		return nil, fmt.Errorf("%s: %w", key, err)
 	}
 
 	return ca, nil

@@ -95,6 +95,8 @@ type Storage struct {
 	KeepDeleted time.Duration `yaml:"keep_deleted"`
 	ScrubRate   int64         `yaml:"scrub_rate"` // bytes per second that scrubs read; 0 for no limit
 	CopyRate    int64         `yaml:"copy_rate"`  // bytes per second that copies fetch; 0 for no limit
+
+	Bucket Bucket `yaml:"bucket"` // if it is set, Dir holds only the index, uploads and a cache
 }
 
 // Backup configures the role backup-manager.

@@ -91,14 +91,17 @@ func TestExampleDefaults(t *testing.T) {
 	var c Config
 	for _, example := range exampleConfigs {
 		full := allKeys(t, example)
-		if err := errors.Join(yaml.Unmarshal(full, &said), yaml.Unmarshal(full, &c)); err != nil {
+		complete := filepath.Join(t.TempDir(), "bcm.yaml")
+
+		err := errors.Join(yaml.Unmarshal(full, &said), os.WriteFile(complete, full, 0o600), c.readFile(complete))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
 	d := Default()
 	d.DataDir, d.Listen.Metrics = c.DataDir, c.Listen.Metrics // depends on the environment; an example value
-	d.Storage.Dir = c.Storage.Dir
+	d.Storage.Dir, d.Storage.Bucket = c.Storage.Dir, c.Storage.Bucket
 	d.Listen.Sesam = c.Listen.Sesam // examples
 	for name, pair := range map[string][2]any{
 		"raft":          {c.Raft, d.Raft},

@@ -14,7 +14,8 @@ import (
 
 // validate reports all errors at once.
 func (c *Config) validate() error {
-	return errors.Join(c.validatePaths(), c.validateNode(), c.validateRoles(), c.validateServices())
+	return errors.Join(c.validatePaths(), c.validateNode(), c.validateRoles(), c.validateServices(),
+		c.Storage.Bucket.validate())
 }
 
 // validateNode checks the settings that every node has.

@@ -118,6 +118,8 @@ func (c *Config) validatePaths() error {
 		{"https.acme.ca_file", c.HTTPS.ACME.CAFile},
 		{"sesam.ini_dir", c.Sesam.IniDir},
 		{"storage.dir", c.Storage.Dir},
+		{"storage.bucket.ca_file", c.Storage.Bucket.CAFile},
+		{"storage.bucket.secret_key_file", c.Storage.Bucket.SecretKeyFile},
 	}
 
 	for _, setting := range settings {

@@ -1,0 +1,143 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+// Folder is the folder below the prefix that holds the check's objects.
+const Folder = "check/"
+
+// maxSkew leaves a margin to the 15 minutes at which all requests fail.
+const maxSkew = 5 * time.Minute
+
+// Options say what the storage needs from the bucket.
+type Options struct {
+	Lock    bucket.LockMode
+	LockFor time.Duration
+
+	// Patience applies to all requests. If it is zero, a dead or silent endpoint fails the check
+	// within ten seconds.
+	Patience s3.Patience
+}
+
+var (
+	firstContact = s3.Patience{RetryFor: 2 * time.Second, Stall: 3500 * time.Millisecond}
+	afterContact = s3.Patience{RetryFor: 5 * time.Second, Stall: 4 * time.Second}
+)
+
+// Run checks the client's bucket and gives the client the capabilities of the result. It stores
+// nothing if the address, the keys, the clock or the bucket's settings are wrong.
+func Run(ctx context.Context, client *s3.Client, options Options) Result {
+	c := &checker{
+		client:  client.WithCapabilities(bucket.Capabilities{}),
+		options: options,
+		result:  Result{At: time.Now(), Capabilities: client.Capabilities()},
+	}
+
+	c.run(ctx)
+	client.SetCapabilities(c.result.Capabilities)
+
+	return c.result
+}
+
+// checker is the state of one check.
+type checker struct {
+	client  *s3.Client // uses no optional features
+	options Options
+	result  Result
+
+	leftovers   []s3.Object // of earlier checks
+	listDenied  error       // set if the keys may list objects, but not versions
+	rulesHidden bool        // the lifecycle rules couldn't be read
+}
+
+func (c *checker) run(ctx context.Context) {
+	var err error
+
+	impatient := s3.WithPatience(ctx, cmp.Or(c.options.Patience, firstContact))
+
+	c.leftovers, err = firstEntries(c.client.List(impatient, Folder))
+	if err != nil {
+		c.failed(err, Unusable, "list the objects", "s3:ListBucket")
+		return
+	}
+
+	ctx = s3.WithPatience(ctx, cmp.Or(c.options.Patience, afterContact))
+
+	c.checkClock()
+
+	for _, step := range []func(context.Context){c.listLeftovers, c.checkLockSettings, c.checkLifecycle} {
+		if c.result.Readable() {
+			step(ctx)
+		}
+	}
+
+	if len(c.result.Problems) == 0 {
+		c.probe(ctx)
+	}
+}
+
+func (c *checker) checkClock() {
+	if skew := c.client.Skew(); skew.Abs() > maxSkew {
+		c.problem(Unsafe, "%s", clockProblem(skew))
+	}
+}
+
+func (c *checker) listLeftovers(ctx context.Context) {
+	versioned := c.client.WithCapabilities(bucket.Capabilities{Versions: true})
+	versions, err := firstEntries(versioned.ListVersions(ctx, Folder))
+
+	switch {
+	case errors.Is(err, s3.ErrUnsupported):
+	case errors.Is(err, s3.ErrDenied): // only a problem if the bucket has versions
+		c.listDenied = err
+	case err != nil:
+		c.failed(err, Unusable, "list the versions of objects", "s3:ListBucketVersions")
+	default:
+		c.leftovers = versions
+
+		// Until a probe knows better: listing versions does no harm in a bucket without them, and
+		// finds the blobs that delete markers hide.
+		c.result.Capabilities.Versions = true
+	}
+}
+
+// maxLeftovers limits the work of one check.
+const maxLeftovers = 50
+
+func firstEntries(listing iter.Seq2[s3.Object, error]) ([]s3.Object, error) {
+	var objects []s3.Object
+
+	for object, err := range listing {
+		if err != nil {
+			return nil, err
+		}
+
+		objects = append(objects, object)
+		if len(objects) == maxLeftovers {
+			break
+		}
+	}
+
+	return objects, nil
+}
+
+func (c *checker) problem(kind Kind, format string, args ...any) {
+	problem := Problem{Kind: kind, Text: fmt.Sprintf(format, args...)}
+	if !slices.Contains(c.result.Problems, problem) {
+		c.result.Problems = append(c.result.Problems, problem)
+	}
+}
+
+func (c *checker) note(format string, args ...any) {
+	c.result.Notes = append(c.result.Notes, fmt.Sprintf(format, args...))
+}

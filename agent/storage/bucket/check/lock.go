@@ -1,0 +1,96 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"bcm/agent/storage/bucket/s3"
+	"bcm/backoff"
+)
+
+const (
+	lockedSuffix = "-locked"
+	probeLock    = time.Minute
+	lockRight    = "s3:PutObjectRetention"
+
+	// settleTime is how long after an upload some providers refuse to change its lock.
+	settleTime = 1500 * time.Millisecond
+)
+
+// tryLock stores a locked object, extends its lock, and tries to delete it.
+func (p *probe) tryLock(ctx context.Context) {
+	if !p.found.Versions {
+		p.lacksLock("the bucket keeps no versions")
+		return
+	}
+
+	start := time.Now().Add(max(p.client.Skew(), 0))
+	upload := s3.NewUpload(p.key+lockedSuffix, probeData)
+	upload.Lock = s3.Lock{Mode: p.options.Lock, Until: start.Add(min(cmp.Or(p.options.LockFor, probeLock), probeLock))}
+
+	object, err := p.putLocked(ctx, upload)
+	if err == nil {
+		err = p.extend(ctx, object)
+	}
+
+	failure, _ := errors.AsType[*s3.Error](err)
+
+	switch {
+	case err == nil:
+		p.tryDelete(ctx, object)
+	case isHidden(err) && !errors.Is(err, s3.ErrDenied):
+		p.lacksLock(failure.Detail())
+	default:
+		p.failed(err, Unsafe, "lock objects", lockRight)
+	}
+}
+
+// putLocked falls back to MD5, which some servers demand for locked objects.
+func (p *probe) putLocked(ctx context.Context, upload s3.Upload) (s3.Object, error) {
+	object, err := p.client.WithCapabilities(p.found).Put(ctx, upload)
+	if errors.Is(err, s3.ErrRefused) && p.found.SHA256 {
+		p.found.SHA256 = false
+		return p.putLocked(ctx, upload)
+	}
+
+	return object, err
+}
+
+func (p *probe) extend(ctx context.Context, object s3.Object) error {
+	longer := s3.Lock{Mode: object.Lock.Mode, Until: object.Lock.Until.Add(time.Second)}
+
+	err := p.client.ExtendLock(ctx, object.Key, object.VersionID, longer)
+	if !isHidden(err) {
+		return err
+	}
+
+	if err := backoff.Sleep(ctx, settleTime); err != nil {
+		return err
+	}
+
+	longer.Until = longer.Until.Add(2 * settleTime)
+
+	return p.client.ExtendLock(ctx, object.Key, object.VersionID, longer)
+}
+
+// tryDelete makes sure that the server enforces the lock. Some accept locks and ignore them.
+func (p *probe) tryDelete(ctx context.Context, object s3.Object) {
+	err := p.client.Delete(ctx, object.Key, object.VersionID)
+
+	switch {
+	case err == nil && p.client.Now().Before(object.Lock.Until):
+		p.lacksLock("the server deleted a locked object")
+	case err != nil && !isHidden(err):
+		p.failed(err, Unsafe, "delete objects", "s3:DeleteObjectVersion")
+	default:
+		p.found.ObjectLock = true
+	}
+
+	_, err = p.client.GetLock(ctx, object.Key, object.VersionID)
+	if errors.Is(err, s3.ErrDenied) {
+		p.note("the keys may not read locks, so a node that replaces this one renews all of them; " +
+			"allow s3:GetObjectRetention")
+	}
+}

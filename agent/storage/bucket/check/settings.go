@@ -1,0 +1,119 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+// isHidden reports whether the server works, but doesn't show a setting.
+func isHidden(err error) bool {
+	_, isAnswer := errors.AsType[*s3.Error](err)
+
+	return isAnswer && (!s3.IsOutage(err) || errors.Is(err, s3.ErrNotS3))
+}
+
+func (c *checker) checkLockSettings(ctx context.Context) {
+	const action, right = "read the settings of object lock", "s3:GetBucketObjectLockConfiguration"
+
+	settings, err := c.client.LockSettings(ctx)
+
+	switch {
+	case errors.Is(err, s3.ErrDenied):
+		c.note("the keys may not %s, so a default retention may go unnoticed; allow %s", action, right)
+	case isHidden(err): // the probe finds out whether locks work
+	case err != nil:
+		c.failed(err, Unusable, action, right)
+	case settings.DefaultDays > 0:
+		c.defaultRetention()
+	case !settings.Enabled && c.options.Lock != bucket.NoLock:
+		c.lacksLock("it is not enabled")
+	case settings.Enabled && c.options.Lock == bucket.NoLock:
+		c.note("the bucket has object lock, but the storage doesn't use it; set lock to protect the backups")
+	}
+
+	if err == nil {
+		c.result.Capabilities.ObjectLock = settings.Enabled
+	}
+}
+
+func (c *checker) defaultRetention() {
+	c.problem(Unsafe, "the bucket %s has a default retention, which would also lock temporary objects; "+
+		"remove it at the provider and leave object lock on: bcm locks the backups itself", c.client.Location().Name)
+}
+
+func (c *checker) lacksLock(reason string) {
+	c.problem(Unsafe, "lock is %s, but object lock doesn't work in the bucket %s (%s); "+
+		"create a bucket with object lock, or remove lock and lock_for",
+		c.options.Lock, c.client.Location().Name, reason)
+}
+
+func (c *checker) checkLifecycle(ctx context.Context) {
+	const action, right = "read the lifecycle rules", "s3:GetLifecycleConfiguration"
+
+	rules, err := c.client.LifecycleRules(ctx)
+	c.rulesHidden = err != nil
+
+	switch {
+	case errors.Is(err, s3.ErrDenied):
+		c.note("the keys may not %s, so rules that delete or archive backups may go unnoticed; allow %s", action, right)
+	case isHidden(err):
+		c.note("the server doesn't show lifecycle rules; make sure that none deletes or archives the backups")
+	case err != nil:
+		c.failed(err, Unusable, action, right)
+	}
+
+	for _, rule := range rules {
+		if touchesData(rule, c.client.Location().Prefix) {
+			c.checkRule(rule)
+		}
+	}
+}
+
+// dataKeys are the beginnings of the keys that a storage needs, below its prefix.
+var dataKeys = []string{"blobs/", "index/", "owner", "store"}
+
+// touchesData reports whether a rule applies to a storage's objects, which have no tags.
+func touchesData(rule s3.LifecycleRule, prefix string) bool {
+	return !rule.Tagged && slices.ContainsFunc(dataKeys, func(key string) bool {
+		return strings.HasPrefix(prefix+key, rule.Prefix) || strings.HasPrefix(rule.Prefix, prefix+key)
+	})
+}
+
+const removeRule = "remove the rule, or limit it to other folders"
+
+// checkRule also judges rules for noncurrent versions: anybody who may write can make a blob
+// noncurrent.
+func (c *checker) checkRule(rule s3.LifecycleRule) {
+	archive := slices.IndexFunc(rule.Transitions, isArchiveClass)
+
+	switch {
+	case rule.DeletesCurrent:
+		c.problem(Unsafe, "the lifecycle rule %q deletes objects in %s, which would destroy backups; %s",
+			rule.ID, c.place(), removeRule)
+	case archive >= 0:
+		c.problem(Unsafe, "the lifecycle rule %q moves objects in %s to the archive class %s, "+
+			"where they can't be read; %s", rule.ID, c.place(), rule.Transitions[archive], removeRule)
+	case rule.DeletesNoncurrent && c.options.Lock == bucket.NoLock:
+		c.problem(Unsafe, "the lifecycle rule %q deletes noncurrent versions in %s, "+
+			"which would destroy backups that somebody has overwritten or hidden; %s", rule.ID, c.place(), removeRule)
+	case rule.DeletesNoncurrent:
+		c.note("the lifecycle rule %q deletes noncurrent versions; "+
+			"only their locks protect backups that somebody has overwritten or hidden", rule.ID)
+	case len(rule.Transitions) > 0:
+		c.note("the lifecycle rule %q moves objects to the class %s, where reading and early deletion may cost extra",
+			rule.ID, rule.Transitions[0])
+	}
+}
+
+// isArchiveClass reports whether objects of a storage class must be restored before they can be
+// read.
+func isArchiveClass(class string) bool {
+	class = strings.ToUpper(class)
+
+	return class != "GLACIER_IR" && (strings.Contains(class, "GLACIER") || strings.Contains(class, "ARCHIVE"))
+}

@@ -1,0 +1,212 @@
+package s3
+
+import (
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+
+	"github.com/minio/minio-go/v7/pkg/signer"
+
+	"bcm/fsm/bucket"
+)
+
+const (
+	payloadHeader = "X-Amz-Content-Sha256"
+	emptySHA256   = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+	// Larger bodies wait for the server's consent. Otherwise a refusal looks like a cut connection.
+	maxUnannouncedBytes = 1 << 20
+	maxDocumentBytes    = 32 << 20
+)
+
+// request describes a request, which may be sent many times.
+type request struct {
+	operation string
+	method    string
+	key       string // empty for the bucket
+	query     url.Values
+	header    http.Header
+	body      io.ReaderAt
+	size      int64
+	cost      bucket.Use
+}
+
+// fail returns an error about the request that the server didn't report itself.
+func (r request) fail(kind, cause error) *Error {
+	return &Error{
+		Kind:      kind,
+		Operation: r.operation,
+		Key:       r.key,
+		Cause:     cause,
+	}
+}
+
+// send makes one attempt. It returns only successful answers, whose body the caller must close.
+func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
+	region := *c.region.Load()
+	response, err := c.sendInRegion(ctx, r, region)
+
+	if named := regionNamedBy(err); c.config.Region == "" && named != "" {
+		c.region.Store(&named)
+		response, err = c.sendInRegion(ctx, r, named)
+	}
+
+	if ctx.Err() == nil {
+		c.outage.observe(err)
+	}
+
+	return response, err
+}
+
+// regionNamedBy returns the right region if err says that the signature had a wrong one.
+func regionNamedBy(err error) string {
+	failure, ok := errors.AsType[*Error](err)
+	if !ok || !errors.Is(err, ErrRegion) {
+		return ""
+	}
+
+	return failure.Region
+}
+
+// sendInRegion applies the limits. A turn ends with the answer's header, so that a caller who reads
+// slowly doesn't block other requests.
+func (c *Client) sendInRegion(ctx context.Context, r request, region string) (*http.Response, error) {
+	turn, err := c.parallel.acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	slowDown := false
+	defer func() { c.parallel.release(turn, slowDown) }()
+
+	if err := waitFor(ctx, c.requests, 1); err != nil {
+		return nil, err
+	}
+
+	response, failure := c.exchange(ctx, r, region)
+	if failure == nil {
+		return response, nil
+	}
+
+	slowDown = isSlowDown(failure)
+	failure.Operation, failure.Key = r.operation, r.key
+
+	if proxy, _ := c.transport.Proxy(&http.Request{URL: c.address(r.key, nil)}); proxy != nil {
+		failure.Proxy = proxy.Host
+	}
+
+	return nil, failure
+}
+
+func (c *Client) exchange(ctx context.Context, r request, region string) (*http.Response, *Error) {
+	watch := newWatchdog(ctx, c.patience(ctx).Stall)
+	signed := c.sign(r, region).WithContext(watch.ctx)
+
+	body := &uploadBody{
+		source: io.NewSectionReader(r.body, 0, r.size),
+		watch:  watch,
+		limit:  c.upload,
+	}
+	if r.size > 0 {
+		signed.Body, signed.ContentLength = io.NopCloser(body), r.size
+	}
+
+	response, err := c.transport.RoundTrip(signed)
+	sent, sourceErr := body.finish()
+	watch.pause()
+
+	c.count(ctx, r.cost.Plus(bucket.Use{Uploaded: sent}))
+
+	if err != nil {
+		defer watch.stop()
+
+		if sourceErr != nil {
+			return nil, r.fail(ErrChecksum, sourceErr)
+		}
+
+		return nil, r.fail(kindOfFailure(err), watch.explain(err))
+	}
+
+	c.clock.observe(response.Header)
+
+	response.Body = &downloadBody{
+		source:  response.Body,
+		watch:   watch,
+		limit:   c.download,
+		onClose: func(received int64) { c.count(ctx, bucket.Use{Downloaded: received}) },
+	}
+
+	if response.StatusCode >= http.StatusMultipleChoices {
+		defer response.Body.Close()
+
+		return nil, readError(response)
+	}
+
+	return response, nil
+}
+
+func (c *Client) sign(r request, region string) *http.Request {
+	header := http.Header{payloadHeader: {emptySHA256}, "User-Agent": {"bcm"}}
+	maps.Copy(header, r.header)
+
+	address := c.address(r.key, r.query)
+	unsigned := http.Request{
+		Method: r.method,
+		URL:    address,
+		Host:   address.Host,
+		Header: header,
+	}
+
+	signed := signer.SignV4(unsigned, c.config.AccessKey, string(c.config.SecretKey), "", region)
+	if r.size > maxUnannouncedBytes {
+		signed.Header.Set("Expect", "100-continue") // not signed, because proxies remove it
+	}
+
+	return signed
+}
+
+func (c *Client) count(ctx context.Context, use bucket.Use) {
+	if c.config.OnUse != nil && use != (bucket.Use{}) {
+		account, _ := ctx.Value(accountKey{}).(string)
+		c.config.OnUse(account, use)
+	}
+}
+
+// sendForHeader makes one attempt and returns the header of a successful answer.
+func (c *Client) sendForHeader(ctx context.Context, r request) (http.Header, error) {
+	response, err := c.send(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+
+	return response.Header, nil
+}
+
+// sendForDocument makes one attempt and decodes the XML of a successful answer.
+func (c *Client) sendForDocument(ctx context.Context, r request, document any) error {
+	response, err := c.send(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+
+	data, err := io.ReadAll(io.LimitReader(response.Body, maxDocumentBytes))
+	if err != nil {
+		return r.fail(ErrUnavailable, err)
+	}
+
+	if err := xml.Unmarshal(data, document); err != nil {
+		return r.fail(ErrUnavailable, fmt.Errorf("%w: %s", ErrNotS3, printable(err.Error())))
+	}
+
+	return nil
+}
+
+// ErrNotS3 is the cause of an error if a successful answer isn't what an S3 server would send.
+var ErrNotS3 = errors.New("the answer is not that of an S3 server")

@@ -1,0 +1,71 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"bcm/backoff"
+)
+
+const (
+	firstPause   = 100 * time.Millisecond
+	longestPause = 20 * time.Second
+)
+
+func (c *Client) patience(ctx context.Context) Patience {
+	own, _ := ctx.Value(patienceKey{}).(Patience)
+
+	return Patience{
+		RetryFor: cmp.Or(own.RetryFor, c.config.Patience.RetryFor, defaultRetryFor),
+		Stall:    cmp.Or(own.Stall, c.config.Patience.Stall, defaultStall),
+	}
+}
+
+// retry calls attempt until it succeeds, fails for good, or has failed for too long. If the context
+// ends, the error wraps both the context's error and the last failure.
+func (c *Client) retry(ctx context.Context, attempt func() error) error {
+	var (
+		pauses   = backoff.New(firstPause, longestPause)
+		deadline time.Time
+		last     error
+	)
+
+	for {
+		err := attempt()
+
+		switch {
+		case err != nil && ctx.Err() != nil:
+			return interrupted(ctx, last)
+		case !errors.Is(err, ErrUnavailable):
+			return err
+		case last == nil:
+			deadline = time.Now().Add(c.patience(ctx).RetryFor)
+		}
+
+		last = err
+
+		remaining := time.Until(deadline)
+		if remaining <= 0 {
+			return err
+		}
+
+		pause := pauses.Next()
+		pause -= rand.N(pause / 2) // requests that failed together must not return together
+
+		if backoff.Sleep(ctx, min(pause, remaining)) != nil {
+			return interrupted(ctx, last)
+		}
+	}
+}
+
+func interrupted(ctx context.Context, last error) error {
+	if last == nil {
+		return ctx.Err()
+	}
+
+	return fmt.Errorf("%w; %w", last, ctx.Err())
+}
