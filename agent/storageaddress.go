@@ -26,3 +26,25 @@ func storageMoved(running, newer fsm.Order) bool {
 
 	return false
 }
+
+// volumeMoved reports whether an attempt may be waiting in vain for a further volume, because a newer
+// version of its order has another address for it. Attempts that only read may switch to another copy.
+func volumeMoved(previous, newer fsm.Order) bool {
+	if previous.Repository == nil || newer.Repository == nil {
+		return false
+	}
+
+	writes := newer.Kind == fsm.BackupOrder || newer.Kind == fsm.PruneOrder
+	for i, volume := range previous.Repository.Volumes {
+		if i >= len(newer.Repository.Volumes) {
+			break
+		}
+
+		before, after := volume.Storage, newer.Repository.Volumes[i].Storage
+		if before != after && (before.ID == after.ID || writes) {
+			return true
+		}
+	}
+
+	return false
+}

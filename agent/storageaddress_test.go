@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/order"
 )
 
 func TestRunIsInterruptedWhenItsStorageGetsANewAddress(t *testing.T) {
@@ -44,4 +45,33 @@ func TestRunIsInterruptedWhenItsStorageGetsANewAddress(t *testing.T) {
 			t.Errorf("the run ended with %+v, want an interruption", ends)
 		}
 	})
+}
+
+func TestVolumeMoved(t *testing.T) {
+	orderWith := func(kind fsm.OrderKind, storages ...fsm.Peer) fsm.Order {
+		access := &fsm.RepositoryAccess{}
+		for _, s := range storages {
+			access.Volumes = append(access.Volumes, order.VolumeAccess{Storage: s})
+		}
+
+		return fsm.Order{Kind: kind, Repository: access}
+	}
+
+	used := fsm.Peer{ID: "s1", Address: "a"}
+	other := fsm.Peer{ID: "s2", Address: "b"}
+
+	for name, c := range map[string]struct {
+		newer fsm.Order
+		want  bool
+	}{
+		"unchanged":                   {orderWith(fsm.BackupOrder, used), false},
+		"a further volume":            {orderWith(fsm.BackupOrder, used, other), false},
+		"a new address":               {orderWith(fsm.RestoreOrder, fsm.Peer{ID: "s1", Address: "c"}), true},
+		"another copy for a restore":  {orderWith(fsm.RestoreOrder, other), false},
+		"another storage for backups": {orderWith(fsm.BackupOrder, other), true},
+	} {
+		if got := volumeMoved(orderWith(c.newer.Kind, used), c.newer); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
 }

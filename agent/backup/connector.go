@@ -1,11 +1,15 @@
 package backup
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
 	"bcm/agent"
+	"bcm/agent/backup/volume"
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/pki"
 )
 
@@ -42,10 +46,49 @@ func (r Connector) Repo(a fsm.RepositoryAccess) (Repo, error) {
 		HTTP:      r.peers.Client(storage.ID),
 		Password:  a.Password,
 		CacheDir:  r.cacheDir,
+		Volumes:   volume.Fixed(r.locations(&a)...),
 	}
 	if !a.AsOf.IsZero() {
 		repo.AsOf = a.AsOf.Time()
 	}
 
 	return repo, nil
+}
+
+// locations returns where the further volumes of a repository are found.
+func (r Connector) locations(a *fsm.RepositoryAccess) (all []volume.Location) {
+	for _, v := range a.Volumes {
+		location := volume.Location{Namespace: v.Namespace, Incomplete: v.Incomplete}
+		location.Fence.Epoch, location.Fence.Index = v.Epoch, v.Index
+
+		if v.Storage.Address != "" {
+			location.URL, location.HTTP = "https://"+v.Storage.Address, r.peers.Client(v.Storage.ID)
+		}
+
+		all = append(all, location)
+	}
+
+	return all
+}
+
+// linkedVolumes returns the volumes that the newest version of an order names. Backups and their
+// readers may ask for more.
+func (r Connector) linkedVolumes(link agent.Link, o fsm.Order) volume.Set {
+	set := volume.Set{Current: func() ([]volume.Location, <-chan struct{}) {
+		newest, changed := link.Order()
+		return r.locations(cmp.Or(newest.Repository, o.Repository)), changed
+	}}
+
+	run, kind := o.ID, o.Kind
+	if o.Reading != nil {
+		run, kind = o.Reading.Run, fsm.OrderKind(o.Reading.Kind)
+	}
+
+	if kind == fsm.BackupOrder {
+		set.Request = func(ctx context.Context, full string) error {
+			return link.Report(ctx, &catalogcmd.RequestVolume{Backup: run, Full: full})
+		}
+	}
+
+	return set
 }

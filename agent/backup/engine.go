@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"bcm/agent/backup/volume"
 	"bcm/fsm"
 )
 
@@ -118,6 +119,8 @@ type Repo struct {
 	CacheDir string    // cache directory shared by all repositories; empty disables the cache
 	Fence    Fence     // of the order being executed; zero if there is none
 	AsOf     time.Time // if set, the repository is read as it was at this time
+
+	Volumes volume.Set // the further volumes; Namespace and URLs are those of the first
 }
 
 // Format prints the repository without its password.

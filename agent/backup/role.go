@@ -102,6 +102,10 @@ func (r *Role) DoLinked(
 	}
 
 	repo.Fence = o.Fence
+	if link != nil {
+		repo.Volumes = r.connector.linkedVolumes(link, o)
+	}
+
 	out, err := execute(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
 	return out, WithNodeName(err, r.node)
 }

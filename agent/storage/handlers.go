@@ -70,6 +70,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		Namespace: c.ns,
 		Name:      c.name,
 		Size:      r.ContentLength,
+		Headroom:  r.Header.Get(blob.HeaderHeadroom) != "",
 	}
 
 	switch {

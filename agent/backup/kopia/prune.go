@@ -61,7 +61,12 @@ func (e *Engine) prune(
 		if err := checkExpected(all, expected); err != nil {
 			return err
 		}
-		if skew := h.store.Skew().Abs(); skew > maxSkew {
+
+		skew, err := h.store.Skew(ctx)
+		if err != nil {
+			return err
+		}
+		if skew > maxSkew {
 			return fmt.Errorf("%w: the node and the storage differ by %v, more than the allowed %v",
 				backup.ErrClock, skew, maxSkew)
 		}

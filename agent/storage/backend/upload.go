@@ -67,3 +67,20 @@ func CopyChecked(out io.Writer, body io.Reader, size int64, want [32]byte) error
 
 	return nil
 }
+
+// headroomDivisor is the share (1/headroomDivisor) of a storage that uploads with Headroom leave free.
+const headroomDivisor = 10
+
+// CheckHeadroom returns a [*NoRoomError] if the upload asks for headroom, and too little of the
+// storage would stay free. That space is for indexes, which must be in the first volume of their
+// repository. total is 0 for a storage without a limit.
+func (o Upload) CheckHeadroom(total, free int64) error {
+	if !o.Headroom || total == 0 || free-o.Size >= total/headroomDivisor {
+		return nil
+	}
+
+	return &NoRoomError{
+		Code:   blob.CodeFull,
+		Detail: fmt.Sprintf("%d of %d bytes are free, so the data should go to another storage", free, total),
+	}
+}

@@ -99,6 +99,14 @@ func WithFence(ctx context.Context, f Fence) context.Context {
 	return context.WithValue(ctx, fenceKey{}, f)
 }
 
+type headroomKey struct{}
+
+// WithHeadroom returns a context whose uploads fail with [ErrNoRoom] if they would leave less than a
+// tenth of the storage free. Storages of older versions accept them as long as they fit.
+func WithHeadroom(ctx context.Context) context.Context {
+	return context.WithValue(ctx, headroomKey{}, true)
+}
+
 // Sink receives a blob's content. Reset discards what was written when a transfer is repeated.
 type Sink interface {
 	io.Writer
@@ -248,6 +256,9 @@ func (c *Client) put(ctx context.Context, base, name string, body Body, sum [32]
 	req.Header.Set(HeaderSum, hex.EncodeToString(sum[:]))
 	if !replace {
 		req.Header.Set("If-None-Match", "*")
+	}
+	if ctx.Value(headroomKey{}) != nil {
+		req.Header.Set(HeaderHeadroom, "1")
 	}
 
 	var info Info

@@ -19,6 +19,9 @@
 // The only exception is the name for which [IsReplaceable] is true: a peer with the right to
 // delete may replace it.
 //
+// A PUT with the header [HeaderHeadroom] is refused as full if less than a tenth of the storage
+// would stay free.
+//
 // The last line of a listing has the number of names. A listing without it is incomplete and
 // must be discarded. With as_of, the listing has only blobs stored at or before that time.
 //

@@ -18,6 +18,8 @@ const (
 	HeaderError = "Bcm-Error"
 	// HeaderFence is the fence of the client's order, in the format of [Fence.String].
 	HeaderFence = "Bcm-Fence"
+	// HeaderHeadroom asks the storage to refuse an upload as full if it is nearly full.
+	HeaderHeadroom = "Bcm-Headroom"
 )
 
 // Error codes.

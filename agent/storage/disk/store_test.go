@@ -337,6 +337,16 @@ func TestStoreRealFullDisk(t *testing.T) {
 	}
 
 	mustPut(t, s, "ns", "p1", make([]byte, 2<<20))
+
+	// This blob fits, but leaves less than a tenth of the disk.
+	last := make([]byte, 1800<<10)
+	o = offer("ns", "p2", last)
+	o.Headroom = true
+	if _, err := s.Put(o, unreadableBody{t}); !errors.Is(err, blob.ErrNoRoom) {
+		t.Errorf("with headroom: %v, want %v", err, blob.ErrNoRoom)
+	}
+
+	mustPut(t, s, "ns", "p2", last)
 }
 
 func TestStoreReserve(t *testing.T) {

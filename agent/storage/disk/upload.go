@@ -72,7 +72,7 @@ func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 
 // reserve reserves space for an upload and returns the function that releases it.
 func (s *Store) reserve(o backend.Upload) (free func(), err error) {
-	_, avail, err := s.diskSpace()
+	total, avail, err := s.diskSpace()
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +95,10 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 			Detail: fmt.Sprintf("the disk has %d free bytes; %d must stay free and %d are needed",
 				avail, s.opt.KeepFree, need),
 		}
+	}
+
+	if err := o.CheckHeadroom(total, avail-s.reserved-s.opt.KeepFree); err != nil {
+		return nil, err
 	}
 
 	sp.reserved += o.Size

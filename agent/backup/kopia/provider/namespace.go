@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"bcm/agent/backup"
+	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 
 	kopiablob "github.com/kopia/kopia/repo/blob"
@@ -40,10 +41,10 @@ func WithStorage(ctx context.Context, st kopiablob.Storage) context.Context {
 	return context.WithValue(ctx, storageKey{}, st)
 }
 
-// Namespace makes a namespace of the storage usable as kopia's storage.
+// Namespace makes the volumes of a repository usable as kopia's storage.
 type Namespace struct {
 	kopiablob.DefaultProviderImplementation
-	client   *blob.Client
+	client   *volume.Router
 	name     string
 	segments *segmentCache
 	readOnly bool
@@ -55,10 +56,12 @@ var _ kopiablob.Storage = (*Namespace)(nil)
 // the packs that were read last in memory.
 func NewNamespace(r backup.Repo, opt blob.Options, cacheMiB int) (*Namespace, error) {
 	opt.AsOf = r.AsOf
-	client, err := blob.NewClient(r.HTTP, r.URLs, r.Namespace, opt)
+	first, err := blob.NewClient(r.HTTP, r.URLs, r.Namespace, opt)
 	if err != nil {
 		return nil, err
 	}
+
+	client := volume.NewRouter(first, r.Namespace, opt)
 
 	return &Namespace{
 		client:   client,
@@ -188,8 +191,8 @@ func (s *Namespace) LostPacks(ctx context.Context) ([]kopiablob.ID, error) {
 // DropCache empties the in-memory cache of packs, so that the next reads return what the storage has now.
 func (s *Namespace) DropCache() { s.segments.clear() }
 
-// Skew returns how far the storage's clock was ahead of this node's in the last response.
-func (s *Namespace) Skew() time.Duration { return s.client.Skew() }
+// Skew returns the greatest difference between this node's clock and that of a storage.
+func (s *Namespace) Skew(ctx context.Context) (time.Duration, error) { return s.client.Skew(ctx) }
 
 // ConnectionInfo returns only the storage type, because kopia writes it to a file.
 func (s *Namespace) ConnectionInfo() kopiablob.ConnectionInfo {

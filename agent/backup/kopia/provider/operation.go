@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/backup"
+	"bcm/agent/backup/volume"
 	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
 )
@@ -36,6 +37,7 @@ type operationKey struct{}
 func Start(ctx context.Context, r backup.Repo, grace time.Duration) (*Operation, context.Context, func()) {
 	o := &Operation{}
 	inner := blob.WithFence(context.WithoutCancel(ctx), blob.Fence(r.Fence))
+	inner = volume.WithSet(inner, r.Volumes, blob.Fence(r.Fence))
 	inner, o.cancel = context.WithCancelCause(context.WithValue(inner, operationKey{}, o))
 	done := make(chan struct{})
 	var watcher sync.WaitGroup

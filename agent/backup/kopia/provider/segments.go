@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"bcm/agent/backup/volume"
 	"bcm/agent/storage/blob"
 )
 
@@ -19,7 +20,7 @@ const segmentSize = 1 << 20
 // on its own costs the storage eight times as much work. Packs never change, so cached segments
 // are always valid.
 type segmentCache struct {
-	client   *blob.Client
+	client   *volume.Router
 	capacity int // maximum number of cached segments
 
 	mu     sync.Mutex
@@ -46,7 +47,7 @@ type segment struct {
 	cached bool
 }
 
-func newSegmentCache(c *blob.Client, capacity int) *segmentCache {
+func newSegmentCache(c *volume.Router, capacity int) *segmentCache {
 	return &segmentCache{
 		client:   c,
 		capacity: capacity,

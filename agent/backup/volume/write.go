@@ -1,0 +1,164 @@
+package volume
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"bcm/agent/storage/blob"
+)
+
+// requestTimeout is how long an upload waits for the cluster to answer a request for a volume. A
+// backup must go on when there is no leader.
+const requestTimeout = 10 * time.Second
+
+// Put is like [blob.Client.Put]. If the storage of the newest volume is full, it asks for a further
+// volume, and stores the pack there.
+func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace bool) (blob.Info, error) {
+	if !isPack(name) {
+		return r.putInFirst(ctx, name, body, replace)
+	}
+
+	o := operationOf(ctx)
+	for {
+		further, _ := o.current()
+		newest := r.withFirst(further)[len(further)]
+
+		// A storage that is filled to the brim couldn't take the indexes any more. So the last of its
+		// space is used only if there is no other storage.
+		_, isLast := o.lastOnes.Load(newest.Namespace)
+		headroom := o.set.Request != nil && !isLast
+
+		info, err := r.putPack(ctx, newest, name, body, headroom)
+		if !isFull(err) || errors.As(err, new(*firstFullError)) {
+			return info, err
+		}
+
+		if extended := o.extend(ctx, newest.Namespace, len(further), headroom); !extended && !headroom {
+			return info, err
+		}
+	}
+}
+
+// isFull reports whether an upload has failed for a lack of space. A further volume doesn't help
+// against a quota.
+func isFull(err error) bool { return errors.Is(err, blob.ErrNoRoom) && !errors.Is(err, blob.ErrQuota) }
+
+// firstFullError is the refusal of a blob that no further volume can take.
+type firstFullError struct{ refusal error }
+
+func (e *firstFullError) Error() string {
+	return "the storage of the first volume has no room for indexes and directories; " +
+		"free some space there, or drain it: " + e.refusal.Error()
+}
+
+func (e *firstFullError) Unwrap() error { return e.refusal }
+
+func (r *Router) putInFirst(ctx context.Context, name string, body blob.Body, replace bool) (blob.Info, error) {
+	info, err := r.first.Put(ctx, name, body, replace)
+	if !isFull(err) {
+		return info, err
+	}
+
+	if further, _ := operationOf(ctx).current(); len(further) > 0 {
+		err = &firstFullError{err}
+	}
+
+	return info, err
+}
+
+// putPack stores a pack in a volume, after its marker.
+func (r *Router) putPack(
+	ctx context.Context,
+	volume Location,
+	name string,
+	body blob.Body,
+	headroom bool,
+) (info blob.Info, err error) {
+	if err := r.mark(ctx, volume); err != nil {
+		return blob.Info{}, err
+	}
+	if headroom {
+		ctx = blob.WithHeadroom(ctx)
+	}
+
+	err = r.send(ctx, volume, func(ctx context.Context, c *blob.Client) (err error) {
+		info, err = c.Put(ctx, name, body, false)
+		return err
+	})
+
+	return info, err
+}
+
+// mark stores the marker of a further volume, once in each operation.
+func (r *Router) mark(ctx context.Context, volume Location) error {
+	marked := &operationOf(ctx).marked
+	if _, done := marked.Load(volume.Namespace); done || volume.Namespace == r.namespace {
+		return nil
+	}
+
+	// The content must never change, because a blob can be stored again only with the same one.
+	content := text("This repository has further data packs in the namespace " + volume.Namespace + ".\n")
+	if _, err := r.putInFirst(ctx, markerPrefix+volume.Namespace, content, false); err != nil {
+		return err
+	}
+
+	marked.Store(volume.Namespace, true)
+	return nil
+}
+
+// text is the content of a small blob.
+type text string
+
+func (t text) Length() int         { return len(t) }
+func (t text) Open() io.ReadCloser { return io.NopCloser(strings.NewReader(string(t))) }
+
+// extend asks for a volume after a full one, and reports whether the set now has more than the given
+// number of further volumes. hadHeadroom says that the storage may not be completely full yet.
+func (o *operation) extend(ctx context.Context, full string, count int, hadHeadroom bool) bool {
+	o.requestMu.Lock()
+	defer o.requestMu.Unlock()
+
+	hasGrown := func(further []Location) bool { return len(further) > count }
+	if further, _ := o.current(); hasGrown(further) {
+		return true
+	}
+
+	_, refusedMeanwhile := o.lastOnes.Load(full)
+	if o.set.Request == nil || hadHeadroom && refusedMeanwhile {
+		return false
+	}
+
+	requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	if o.set.Request(requestCtx, full) == nil {
+		if _, grown := o.await(ctx, hasGrown); grown {
+			return true
+		}
+	}
+
+	o.lastOnes.Store(full, true)
+	return false
+}
+
+// Delete is like [blob.Client.Delete]. It deletes a pack in all volumes, because a storage doesn't
+// find a pack that it has lost, but has to forget it.
+func (r *Router) Delete(ctx context.Context, name string) error {
+	if !isPack(name) {
+		return r.first.Delete(ctx, name)
+	}
+
+	further, _ := operationOf(ctx).current()
+	for _, volume := range r.withFirst(further) {
+		err := r.send(ctx, volume, func(ctx context.Context, c *blob.Client) error { return c.Delete(ctx, name) })
+		if err != nil {
+			return err
+		}
+	}
+
+	r.forget(name)
+	return nil
+}
