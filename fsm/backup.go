@@ -28,7 +28,7 @@ func (v *View) LastBackupDeletedAt(client string) (at Time) {
 // has a copy, "" when there is none and all data is lost.
 func (t *Tables) SuccessorStorage(r *catalog.Repository) string {
 	for _, id := range r.Storages {
-		_, exists := t.Nodes.Get(id)
+		_, exists := t.StorageNode(id)
 		if exists && t.HasCopy(r, id) {
 			return id
 		}
@@ -106,6 +106,8 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 		switch {
 		case !known || !n.Up():
 			return t.NodeName(id) + " is not online"
+		case n.WhyBucketUnusable() != "":
+			return n.Name + " can't use its bucket"
 		case !copied || !t.HasCompleteCopy(r, id) || c.RefillFrom != "":
 			return "the copy on " + n.Name + " is not complete"
 		case c.Lost > 0 || c.DifferingBlobs > 0 || c.Suspect || u.Lost > 0:

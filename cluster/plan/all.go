@@ -27,6 +27,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"copy":     copyPlan(maxPause).incremental(),
 		"divide":   Divide,
 		"drain":    Drain,
+		"elect":    Elect,
 		"fail":     Fail,
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),

@@ -45,7 +45,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				}) &&
 				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
 					stayedUp := before != nil && after != nil && before.Up() && after.Up()
-					if stayedUp && before.Mode == after.Mode {
+					if stayedUp && before.Mode == after.Mode && sameBucket(before, after) {
 						return // the node has only sent a routine report
 					}
 
@@ -122,14 +122,34 @@ func (c *copyPass) decide(r *catalog.Repository) {
 			continue
 		}
 
-		job := jobcmd.CreateJob{Node: id, Storage: first}
-		if trim {
-			job.Trim = catalog.TrimBounded
-		}
-
-		c.createJob(r, have, job, primary)
+		c.createJob(r, have, c.updateJob(r, id, have, trim), primary)
 	}
 }
+
+// updateJob returns the job that brings a secondary copy up to date. If the primary is in a bucket, a
+// new or damaged copy gets its data from a disk. Only the primary shows what to trim.
+func (c *copyPass) updateJob(
+	r *catalog.Repository,
+	storage string,
+	have *catalog.RepositoryCopy,
+	trim bool,
+) jobcmd.CreateJob {
+	job := jobcmd.CreateJob{Node: storage, Storage: r.Storages[0]}
+	disk := c.v.DiskInsteadOf(r, job.Storage)
+	lacksMuch := have.AsOf == 0 || have.Lost > 0
+
+	switch {
+	case lacksMuch && have.Failures == 0 && disk != "" && copyOf(c.v, r.ID, disk).Extra == 0:
+		job.Storage = disk
+	case trim:
+		job.Trim = catalog.TrimBounded
+	}
+
+	return job
+}
+
+// sameBucket reports whether two rows of a node agree about its bucket.
+func sameBucket(a, b *grid.Node) bool { return a.Bucket == b.Bucket && a.InBucket() == b.InBucket() }
 
 // createJob creates a job that gives a storage the missing data, unless such a job is unfinished
 // or has just failed. Its id depends on the state that the plan saw.
@@ -139,7 +159,7 @@ func (c *copyPass) createJob(
 	job jobcmd.CreateJob,
 	primary *catalog.RepositoryCopy,
 ) {
-	if c.hasOpenCopyJob(r.ID, job.Node) || !storageUsable(c.v, job.Node) {
+	if c.hasOpenCopyJob(r.ID, job.Node) || !storageUsable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
 		return
 	}
 
@@ -157,7 +177,7 @@ func (c *copyPass) createJob(
 // if there is none. After each failure it returns the next one.
 func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
 	var all []string
-	for _, id := range r.Storages[1:] {
+	for _, id := range disksFirst(c.v, r.Storages[1:]) {
 		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 		if ok && repoCopy.AsOf != 0 && storageUsable(c.v, id) {
 			all = append(all, id)
@@ -175,20 +195,13 @@ func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.Reposito
 // storage. It returns nil if the storage is neither, or if no copy is suitable. An incomplete copy
 // is suitable only if the primary storage was removed.
 func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
-	first, known := c.v.Nodes.Get(r.Storages[0])
-	if known && first.Mode != grid.Draining {
-		if first.Up() || first.Mode == grid.Maintenance {
-			return nil
-		}
-
-		if back := max(first.LastSeen, first.UpdatedAt).Add(promoteAfter).Time(); back.After(c.now) {
-			c.next = earlier(c.next, back)
-			return nil
-		}
+	first, known := c.v.StorageNode(r.Storages[0])
+	if known && !c.needsSuccessor(r, first) {
+		return nil
 	}
 
 	var best *catalog.RepositoryCopy
-	for _, id := range r.Storages[1:] {
+	for _, id := range disksFirst(c.v, r.Storages[1:]) {
 		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 		if !ok || repoCopy.AsOf == 0 || !storageUsable(c.v, id) {
 			continue
@@ -197,12 +210,12 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 			continue
 		}
 
-		if best == nil || repoCopy.AsOf > best.AsOf {
+		if best == nil || repoCopy.AsOf > best.AsOf && !c.sparesBucket(r, best.Storage, id) {
 			best = repoCopy
 		}
 	}
 
-	if best == nil || c.v.IsBeingChanged(r) {
+	if best == nil || c.v.IsBeingChanged(r) || c.bucketHasMore(r, best) {
 		return nil
 	}
 
@@ -213,11 +226,76 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 	}
 }
 
-// storageUsable reports whether jobs can use a storage. Draining storages get no new repositories,
-// but still serve those that they have.
+// needsSuccessor reports whether a complete copy should replace the primary storage of a repository.
+func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) bool {
+	since := max(primary.LastSeen, primary.UpdatedAt)
+	if primary.Up() {
+		since = primary.Bucket.Outage.Since
+	}
+
+	switch {
+	case primary.Mode == grid.Draining:
+		return true
+	case primary.Mode == grid.Maintenance || since == 0:
+		return false
+	case c.v.AwaitsReplacement(primary.ID) && hasWaitingBackup(c.v, r):
+		return true
+	}
+
+	back := since.Add(promoteAfter).Time()
+	if back.After(c.now) {
+		c.next = earlier(c.next, back)
+	}
+
+	return !back.After(c.now)
+}
+
+func hasWaitingBackup(v *fsm.View, r *catalog.Repository) bool {
+	for _, b := range v.Backups.Walk("waiting", false, nil) {
+		if b.Repository == cmp.Or(r.Parent, r.ID) {
+			return true
+		}
+	}
+
+	return false
+}
+
+// sparesBucket reports whether a storage on a disk has all data, while the other one is in a bucket.
+func (c *copyPass) sparesBucket(r *catalog.Repository, storage, other string) bool {
+	return !ownsBucket(c.v, storage) && ownsBucket(c.v, other) && c.v.HasCompleteCopy(r, storage)
+}
+
+// bucketHasMore reports whether a bucket that can't be used now has backups that a copy lacks. They
+// would be lost if that copy became the primary.
+func (c *copyPass) bucketHasMore(r *catalog.Repository, than *catalog.RepositoryCopy) bool {
+	return !c.v.HasCompleteCopy(r, than.Storage) && slices.ContainsFunc(r.Storages[1:], func(id string) bool {
+		return ownsBucket(c.v, id) && copyOf(c.v, r.ID, id).AsOf > than.AsOf
+	})
+}
+
+func ownsBucket(v *fsm.View, storage string) bool {
+	_, ok := v.BucketOf(storage)
+	return ok
+}
+
+// disksFirst returns the storages with those in buckets at the end, because their downloads cost money.
+func disksFirst(v *fsm.View, storages []string) []string {
+	var disks, buckets []string
+	for _, id := range storages {
+		if ownsBucket(v, id) {
+			buckets = append(buckets, id)
+		} else {
+			disks = append(disks, id)
+		}
+	}
+
+	return append(disks, buckets...)
+}
+
+// storageUsable reports whether jobs can use a storage.
 func storageUsable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
-	return ok && n.Up() && n.Mode != grid.Maintenance
+	return ok && n.Serves()
 }
 
 // hasOpenCopyJob reports whether there is an unfinished copy job to a storage.

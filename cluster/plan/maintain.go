@@ -8,6 +8,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
 )
 
 // pruneWindowAfterForget is how long a repository is still pruned after the last snapshot was
@@ -202,7 +203,7 @@ func (m *maintainPass) verify(r *catalog.Repository) {
 			ID:         id,
 			Kind:       catalog.VerifyJob,
 			Repository: r.ID,
-			Percent:    m.settings.VerifyPercent,
+			Percent:    dispatch.PlannedPercent(m.v, r, m.settings.VerifyPercent),
 		})
 	}
 }

@@ -322,6 +322,8 @@ func (p *placePass) dataAvailable(j *catalog.Job) bool {
 	switch {
 	case !ok || len(r.Storages) == 0:
 		return false
+	case j.Kind.Role() == grid.RoleStorage && !storageUsable(p.v, j.RequestedNode):
+		return false
 	case j.Storage != "":
 		return storageUsable(p.v, j.Storage)
 	case changesPrimary(j.Kind):

@@ -11,18 +11,27 @@ import (
 // bucket. At common prices, 5 % a week would cost as much as the storage itself.
 const maxBucketPercent = 1
 
-// PlannedPercent returns the share of the data that a scheduled verification reads from a storage.
-func PlannedPercent(v *fsm.View, storage string, wanted int) int {
-	if _, inBucket := v.BucketOf(storage); inBucket {
+// PlannedPercent returns the share of the data that a scheduled verification of a repository reads.
+func PlannedPercent(v *fsm.View, r *catalog.Repository, wanted int) int {
+	return percentFrom(v, cheapestStorages(v, r), wanted)
+}
+
+// percentFrom limits the share of the data to read if the first of the storages is in a bucket.
+func percentFrom(v *fsm.View, storages []string, wanted int) int {
+	if len(storages) == 0 {
+		return wanted
+	}
+
+	if _, inBucket := v.BucketOf(storages[0]); inBucket {
 		return min(wanted, maxBucketPercent)
 	}
 
 	return wanted
 }
 
-// CheapestStorages returns the storages to read a repository from. A complete copy on a disk comes
+// cheapestStorages returns the storages to read a repository from. A complete copy on a disk comes
 // before a bucket.
-func CheapestStorages(v *fsm.View, r *catalog.Repository) []string {
+func cheapestStorages(v *fsm.View, r *catalog.Repository) []string {
 	ids := readableStorages(v, r.ID, "")
 	if len(ids) == 0 {
 		return nil
@@ -40,7 +49,7 @@ func CheapestStorages(v *fsm.View, r *catalog.Repository) []string {
 func jobStorages(v *fsm.View, j *catalog.Job) []string {
 	r, ok := v.Repositories.Get(j.Repository)
 	if ok && mayReadCopy(j) {
-		return CheapestStorages(v, r)
+		return cheapestStorages(v, r)
 	}
 
 	return readableStorages(v, j.Repository, j.Storage)

@@ -18,7 +18,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		Attempt:    j.Attempt,
 		Fence:      j.Fence,
 		Cancel:     j.Cancel,
-		Repository: repositoryAccess(v, j.Repository, readableStorages(v, j.Repository, j.Storage)),
+		Repository: repositoryAccess(v, j.Repository, jobStorages(v, j)),
 	}
 
 	if b, ok := v.Backups.Get(j.Backup); ok {
@@ -79,10 +79,13 @@ func fillRestoreOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) {
 	}
 }
 
-func fillScrubOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.GiveUp = j.GiveUp }
+func fillScrubOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.GiveUp, o.Full = j.GiveUp, j.Full }
 
 func fillVerifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
+	if isPlanned(j) {
+		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
+	}
 }
 
 // expectedSnapshots returns the snapshots that a repository should have, for a verification of all

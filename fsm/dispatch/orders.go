@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/grid"
 	"bcm/fsm/sesamstate"
@@ -56,6 +57,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 
 		store.Grants = Grants(v, n)
 		store.Releases = Releases(v, n.ID)
+		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
 	}
 
@@ -79,6 +81,15 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 	o.Version = binary.BigEndian.Uint64(sum) | 1 // never zero: a node sends zero to get an immediate answer
 
 	return o
+}
+
+// Ownership returns a storage's mandate to change its bucket, nil if it owns none.
+func Ownership(v *fsm.View, storage string) *bucket.Ownership {
+	if b, ok := v.BucketOf(storage); ok {
+		return b.Ownership(v.Epoch())
+	}
+
+	return nil
 }
 
 // monitoredServers returns the servers that a node monitors.

@@ -41,7 +41,7 @@ func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.Re
 }
 
 // readableStorages returns the storages to read a repository from: the wanted one, or all that have
-// it, those that are online first.
+// it, those that are available first.
 func readableStorages(v *fsm.View, repository, wanted string) []string {
 	if wanted != "" {
 		return []string{wanted}
@@ -65,10 +65,10 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 	})
 }
 
-// offlineRank returns 0 for an online node and 1 for any other, to sort by.
+// offlineRank returns 0 for an online node that reaches its data and 1 for any other, to sort by.
 func offlineRank(v *fsm.View, node string) int {
 	n, ok := v.Nodes.Get(node)
-	if ok && n.Up() {
+	if ok && n.Up() && n.WhyBucketUnusable() == "" {
 		return 0
 	}
 	return 1

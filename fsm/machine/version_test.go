@@ -223,7 +223,7 @@ func listFields(t *testing.T, what, path string, of reflect.Type, since int, emi
 		if name == "" {
 			name = f.Name
 		}
-		if came > since && options != "omitempty" {
+		if came > since && options != "omitempty" && options != "omitzero" {
 			t.Errorf("%s %s%s is newer than the type that contains it, and needs omitempty", what, path, name)
 		}
 

@@ -47,6 +47,8 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 		return nil, true
 	}
 
+	markOwners(old, v, nodes)
+
 	for n := range v.Nodes.By("role", grid.RoleStorage) {
 		if !nodes[n.ID] && (!sameGrants(old, v, n) || !sameReleases(old, v, n)) {
 			nodes[n.ID] = true
@@ -54,6 +56,20 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	}
 
 	return nodes, false
+}
+
+// markOwners adds the nodes that have won or lost a bucket, or own it under another fence.
+func markOwners(old, v *fsm.View, nodes map[string]bool) {
+	if v.Buckets.Same(old.Buckets) {
+		return
+	}
+
+	for n := range v.Nodes.By("role", grid.RoleStorage) {
+		before, after := dispatch.Ownership(old, n.ID), dispatch.Ownership(v, n.ID)
+		if (before == nil) != (after == nil) || before != nil && *before != *after {
+			nodes[n.ID] = true
+		}
+	}
 }
 
 // markDivisions adds the coordinators and readers of divided runs, whose orders depend on many rows.

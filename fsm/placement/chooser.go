@@ -53,6 +53,8 @@ type candidates struct {
 	all       []candidate
 	hashes    []uint64 // of their ids, in the same order; separate because each choice reads all of them
 	maxWeight float64
+
+	hasBuckets bool // some of them are storages in a bucket
 }
 
 // candidate is a node that may be chosen.
@@ -78,6 +80,7 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 			pool.all = append(pool.all, one)
 			pool.hashes = append(pool.hashes, hashOf(n.ID))
 			pool.maxWeight = max(pool.maxWeight, one.weight)
+			pool.hasBuckets = pool.hasBuckets || role == grid.RoleStorage && n.InBucket()
 		}
 	}
 
@@ -85,11 +88,16 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 }
 
 // weightOf returns the relative share of work that a node should get: its slots, or its
-// free space rounded down to a power of two, so that ordinary writes move nothing.
+// free space rounded down to a power of two, so that ordinary writes move nothing. Buckets
+// get equal shares.
 func weightOf(n *grid.Node, role string) float64 {
 	if role == grid.RoleBackupManager {
 		return float64(max(1, n.Slots))
 	}
+	if n.InBucket() {
+		return 1
+	}
+
 	return float64(uint64(1) << max(0, bits.Len64(uint64(max(0, n.Capacity.Free)>>30))-1))
 }
 
@@ -104,9 +112,9 @@ func (c *Chooser) NextChange() (next time.Time) {
 		}
 	}
 
-	for n := range c.v.Nodes.By("status", string(grid.Offline)) {
+	for n := range offlineStorages(c.v) {
 		at := max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace)
-		if n.Has(grid.RoleStorage) && at > c.now && (next.IsZero() || at.Time().Before(next)) {
+		if at > c.now && (next.IsZero() || at.Time().Before(next)) {
 			next = at.Time()
 		}
 	}
@@ -126,10 +134,14 @@ func (c *Chooser) Fingerprint() uint64 {
 	}
 
 	for n := range c.v.Nodes.All() {
-		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, c.offlineTooLong(n))
+		fmt.Fprintln(h, n.ID, n.Roles, n.Mode, n.Site, n.Bucket.StoreID, n.Bucket.Owner, n.WhyBucketUnusable() == "")
 		if len(n.Labels) > 0 {
 			h.Write(table.MustEncode(n.Labels))
 		}
+	}
+
+	for n := range offlineStorages(c.v) {
+		fmt.Fprintln(h, n.ID, c.offlineTooLong(n))
 	}
 
 	return h.Sum64()
@@ -262,11 +274,11 @@ func (pool *candidates) pick(
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
-		best := pool.best(k, func(c *candidate) bool {
+		best := pool.bestStorage(k, taken, func(c *candidate) bool {
 			return pool.eligible(c, current, &req, taken) && (req.copies == 0 || req.sameDomain(taken, c.node) == nil)
 		})
 		if best == nil && req.copies > 0 && req.spread == "" {
-			best = pool.best(k, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
+			best = pool.bestStorage(k, taken, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
 		}
 		if best == nil {
 			break

@@ -32,7 +32,7 @@ func MovedTo(v *fsm.View, r *catalog.Repository) (storage string) {
 // whatever the requirements are. From there, the data moves like any other.
 func (c *Chooser) replicasAfterLostMove(r *catalog.Repository, storage string) replicas {
 	list := slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
-		_, known := c.v.Nodes.Get(id)
+		_, known := c.v.StorageNode(id)
 		return !known
 	})
 

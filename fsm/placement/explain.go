@@ -31,7 +31,7 @@ const (
 	ReasonLeaving    = "leaving"    // still has data, until other storages have all of it
 	ReasonRole       = "role"       // it lacks the role
 	ReasonMode       = "mode"       // it is draining or in maintenance
-	ReasonStatus     = "status"     // it is not online
+	ReasonStatus     = "status"     // it is not online, or can't use its bucket
 	ReasonFull       = "full"       // it is nearly full
 	ReasonConstraint = "constraint" // it does not meet the client's requirements
 	ReasonDomain     = "domain"     // it shares a failure domain with a chosen node
@@ -122,7 +122,7 @@ func (c *Chooser) whyNotChosen(
 			return ReasonRole, why
 		case n.Mode != grid.Active:
 			return ReasonMode, why
-		case !n.Up():
+		case !n.Serves() || n.Bucket.Problem != "":
 			return ReasonStatus, why
 		}
 
@@ -147,6 +147,10 @@ func (c *Chooser) whyNotChosen(
 	other := w.sameDomain(others, n)
 	if w.copies > 1 && other != nil {
 		return ReasonDomain, "it is in the failure domain of " + other.Name
+	}
+
+	if role == grid.RoleStorage && n.InBucket() && !slices.ContainsFunc(others, (*grid.Node).InBucket) {
+		return ReasonScore, "disks come first; a bucket gets the second copy, or data that labels send there"
 	}
 
 	return ReasonScore, "others have higher scores"

@@ -20,7 +20,8 @@ type replicas struct {
 // replicas returns where the data of a repository should be. Its storages keep their order.
 // When one cannot stay, another one is added, and the old one is dropped as soon as all
 // that stay are complete. The primary is dropped only after a complete copy has replaced
-// it.
+// it. A bucket without a working node stays, because its data is intact; after a while, it no longer
+// counts as a copy.
 func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	if IsPrimaryEmptied(c.v, r) {
 		if storage := MovedTo(c.v, r); storage != "" {
@@ -32,7 +33,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	var stay []*grid.Node
 	var list []string
 	for i, id := range r.Storages {
-		n, exists := c.v.Nodes.Get(id)
+		n, exists := c.v.StorageNode(id)
 		if !exists {
 			if i == 0 && c.v.SuccessorStorage(r) != "" {
 				s.storages = r.Storages // first, the successor has to become the primary
@@ -44,7 +45,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 		list = append(list, id)
 		if why := c.whyLeaving(n, &w, stay); why != "" {
 			s.leaving[id] = why
-		} else {
+		} else if !c.offlineTooLong(n) {
 			stay = append(stay, n)
 		}
 	}
@@ -69,14 +70,22 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 
 	s.storages = list
 	if s.leaving[list[0]] != "" {
-		for _, n := range stay {
-			if s.successor == "" && n.Up() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
-				s.successor = n.ID
-			}
-		}
+		s.successor = c.successorAmong(r, stay)
 	}
 
 	return s
+}
+
+// successorAmong returns the first of the storages that can become the primary of a repository now, ""
+// if none can.
+func (c *Chooser) successorAmong(r *catalog.Repository, storages []*grid.Node) string {
+	for _, n := range storages {
+		if n.Serves() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
+			return n.ID
+		}
+	}
+
+	return ""
 }
 
 // Replacement returns the storage that should replace the primary of a repository, because the
@@ -123,7 +132,9 @@ func (c *Chooser) whyLeaving(n *grid.Node, w *requirements, stay []*grid.Node) s
 		return "it is no " + grid.RoleStorage
 	case n.Mode == grid.Draining:
 		return "it is draining"
-	case c.offlineTooLong(n):
+	case isStandby(c.v, n):
+		return n.WhyBucketUnusable()
+	case c.offlineTooLong(n) && !n.Bucket.Owner:
 		return "it is " + string(n.Status) + " for more than " + copyOfflineGrace.String()
 	case w.whyUnmet(n) != "":
 		return w.whyUnmet(n)

@@ -169,6 +169,9 @@ func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
 	for _, volume := range volumes.Further(v.Tables, r) {
 		what := "volume " + volume.Name
 		sources := volumes.Sources(v.Tables, volume, use, "")
+		if len(sources) == 0 && v.AwaitsReplacement(volume.Storages[0]) {
+			return bucketWait(v, volume.Storages[0], what)
+		}
 		if len(sources) == 0 && v.Nodes.Has(volume.Storages[0]) {
 			return waitf("%s has not got all data of %s back yet", v.NodeName(volume.Storages[0]), what)
 		}

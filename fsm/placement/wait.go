@@ -127,6 +127,12 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 		return w
 	}
 
+	if j.Kind.Role() == grid.RoleStorage {
+		if w := bucketWait(v, j.RequestedNode, what); w.Text != "" {
+			return w
+		}
+	}
+
 	w := Wait{}
 	if j.RequestedNode == "" {
 		w = backupManagerWait(v, func(n *grid.Node) bool { return volumes.CanUse(v.Tables, n, r.ID) })
@@ -158,7 +164,7 @@ func WhyUnreadable(v *fsm.View, what string, storages []string) Wait {
 	var names []string
 	var last Wait
 	for _, id := range storages {
-		n, ok := v.Nodes.Get(id)
+		n, ok := v.StorageNode(id)
 		if !ok {
 			continue
 		}
@@ -182,6 +188,12 @@ func WhyUnreadable(v *fsm.View, what string, storages []string) Wait {
 // unavailability returns why a node is not available now. data names what the run needs from a
 // storage; it is "" for other nodes.
 func unavailability(v *fsm.View, id, data string) Wait {
+	if data != "" {
+		if w := bucketWait(v, id, data); w.Text != "" {
+			return w
+		}
+	}
+
 	n, ok := v.Nodes.Get(id)
 	if !ok && data != "" {
 		return waitf("the storage that had %s has been removed", data)

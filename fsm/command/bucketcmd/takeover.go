@@ -24,15 +24,13 @@ type takeover struct {
 func (t *takeover) apply(moved bool) error {
 	tx := t.tx
 	repositories := slices.Collect(tx.Repositories.By("storage", t.from))
-	if err := t.interruptBackups(); err != nil {
-		return err
-	}
 
 	for _, r := range repositories {
-		if err := t.redirectJobs(r); err != nil {
+		if err := t.interruptRuns(r); err != nil {
 			return err
 		}
 
+		t.redirectJobs(r)
 		t.moveCopy(r)
 		catalogcmd.ChangeRepository(tx, r.ID, func(r *catalog.Repository) { r.Storages = t.replaceIn(r.Storages) })
 		t.compareAgain(r.ID, moved)
@@ -73,17 +71,31 @@ func (t *takeover) replaceIn(storages []string) (replaced []string) {
 	return replaced
 }
 
-func (t *takeover) reason() string { return "storage " + t.tx.NodeName(t.from) + " was replaced" }
+// interruptRuns ends the attempts that depend on the previous owner's copy of a repository or a
+// volume. Other readers may use another copy, and go on.
+func (t *takeover) interruptRuns(r *catalog.Repository) error {
+	tx, whole := t.tx, t.tx.WholeRepository(r.ID)
+	reason := "storage " + tx.NodeName(t.from) + " was replaced"
+	isPrimary := r.Storages[0] == t.from
 
-// interruptBackups ends the attempts that still write to the previous owner.
-func (t *takeover) interruptBackups() error {
-	for _, b := range slices.Collect(t.tx.Backups.By("writing", t.from)) {
-		interrupt := catalogcmd.InterruptBackup{
-			ID:      b.ID,
-			Attempt: b.Attempt,
-			Reason:  t.reason(),
+	var interrupts []fsm.Command
+	for b := range tx.Backups.By("written", whole) {
+		if isPrimary {
+			interrupts = append(interrupts, &catalogcmd.InterruptBackup{ID: b.ID, Attempt: b.Attempt, Reason: reason})
 		}
-		if _, err := interrupt.Apply(t.tx); err != nil {
+	}
+
+	for _, repository := range slices.Compact([]string{r.ID, whole}) {
+		for j := range tx.Jobs.By("open", repository) {
+			needsPrimary := j.Kind.Role() != grid.RoleStorage && (j.Kind.Writes() || len(r.Storages) == 1)
+			if j.Status.Live() && (isPrimary && needsPrimary || j.Storage == t.from || t.runsOnPrevious(j)) {
+				interrupts = append(interrupts, &jobcmd.InterruptJob{ID: j.ID, Attempt: j.Attempt, Reason: reason})
+			}
+		}
+	}
+
+	for _, interrupt := range interrupts {
+		if _, err := interrupt.Apply(tx); err != nil {
 			return err
 		}
 	}
@@ -91,41 +103,26 @@ func (t *takeover) interruptBackups() error {
 	return nil
 }
 
-// redirectJobs makes the unfinished jobs of a repository use the new owner, and ends the attempts
-// that depend on the previous one.
-func (t *takeover) redirectJobs(r *catalog.Repository) error {
-	tx := t.tx
-	for _, j := range slices.Collect(tx.Jobs.By("open", r.ID)) {
-		runsThere := j.RequestedNode == t.from && j.Kind.Role() == grid.RoleStorage
-		needsPrimary := j.Storage == "" && r.Storages[0] == t.from && (j.Kind.Writes() || len(r.Storages) == 1)
-		if !runsThere && !needsPrimary && j.Storage != t.from {
-			continue
+// runsOnPrevious reports whether a job is the work of the previous owner as a storage.
+func (t *takeover) runsOnPrevious(j *catalog.Job) bool {
+	return j.RequestedNode == t.from && j.Kind.Role() == grid.RoleStorage
+}
+
+// redirectJobs makes the unfinished jobs of a repository use the new owner.
+func (t *takeover) redirectJobs(r *catalog.Repository) {
+	for _, old := range slices.Collect(t.tx.Jobs.By("open", r.ID)) {
+		j := *old
+		if t.runsOnPrevious(old) {
+			j.RequestedNode = t.to
+		}
+		if j.Storage == t.from {
+			j.Storage = t.to
 		}
 
-		if j.Status.Live() {
-			interrupt := jobcmd.InterruptJob{
-				ID:      j.ID,
-				Attempt: j.Attempt,
-				Reason:  t.reason(),
-			}
-			if _, err := interrupt.Apply(tx); err != nil {
-				return err
-			}
+		if j.RequestedNode != old.RequestedNode || j.Storage != old.Storage {
+			fsm.Put(t.tx, t.tx.Jobs, &j)
 		}
-
-		current, _ := tx.Jobs.Get(j.ID)
-		next := *current
-		if runsThere {
-			next.RequestedNode = t.to
-		}
-		if next.Storage == t.from {
-			next.Storage = t.to
-		}
-
-		fsm.Put(tx, tx.Jobs, &next)
 	}
-
-	return nil
 }
 
 // moveCopy gives the new owner the previous one's row for a repository.

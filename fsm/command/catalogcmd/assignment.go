@@ -8,6 +8,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/access"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/errcode"
 	"bcm/fsm/table"
@@ -45,7 +46,10 @@ func (c *PutAssignment) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, id := range slices.Concat(c.Managers, c.Storages) {
-		if _, ok := tx.StorageNode(id); !ok {
+		// A removed storage stays while its repository waits for the node of a bucket.
+		stays := tx.Version() >= bucket.Since && slices.Contains(a.Storages, id) && slices.Equal(a.Storages, c.Storages)
+		_, known := tx.StorageNode(id)
+		if !known && !stays {
 			return "", errcode.Missing("node", id)
 		}
 	}

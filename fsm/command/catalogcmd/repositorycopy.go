@@ -77,7 +77,7 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "storage %s has no copy of repository %s", c.Storage, old.Name)
 	}
 
-	_, known := tx.Nodes.Get(old.Storages[0])
+	_, known := tx.StorageNode(old.Storages[0])
 	for range tx.Jobs.By("lease", tx.WholeRepository(old.ID)) {
 		return "", fsm.Errorf(fsm.Conflict, "a job maintains repository %s", old.Name)
 	}
@@ -105,12 +105,12 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // makePrimary makes a storage the primary of a repository. Storages that have left
-// the grid are dropped, and the copies have to be compared again.
+// the grid are dropped, unless their data is in a bucket. The copies have to be compared again.
 func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 	r := *old
 	r.Storages = []string{first}
 	for _, id := range old.Storages {
-		_, ok := tx.Nodes.Get(id)
+		_, ok := tx.StorageNode(id)
 		if ok && id != first {
 			r.Storages = append(r.Storages, id)
 		}
@@ -126,8 +126,37 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 		}
 	}
 
+	inBuckets := bucketCopyTimes(tx, old)
 	dropRepositoryCopies(tx, r.ID, r.Storages)
 	resetCopies(tx, &r)
+
+	for _, id := range r.Storages[1:] {
+		if asOf := inBuckets[id]; asOf != 0 {
+			ChangeRepositoryCopy(tx, r.ID, id, func(c *catalog.RepositoryCopy) { c.AsOf = asOf })
+		}
+	}
+}
+
+// bucketCopyTimes returns, for each storage in a bucket, until when it has all data of a repository.
+// The state must not forget that with a new primary: the bucket may be without a node for long, and
+// be all that is left afterwards.
+func bucketCopyTimes(tx *fsm.Tx, r *catalog.Repository) map[string]fsm.Time {
+	times := make(map[string]fsm.Time)
+	for c := range tx.RepositoryCopies.By("repository", r.ID) {
+		if _, ok := tx.BucketOf(c.Storage); !ok {
+			continue
+		}
+
+		purged := tx.UsageOf(r.ID, c.Storage).PurgedBeforeRestore(tx.Epoch())
+		switch {
+		case c.Storage != r.Storages[0]:
+			times[c.Storage] = c.AsOf
+		case c.RefillFrom == "" && !purged:
+			times[c.Storage] = tx.At
+		}
+	}
+
+	return times
 }
 
 // resetCopies makes the first storage of a repository the one with which the copies are

@@ -18,7 +18,7 @@ var usageCommands = []fsm.CommandKind{
 
 // ChangeUsage changes the row of a repository on a storage, and creates it when there is none.
 func ChangeUsage(tx *fsm.Tx, repository, storage string, change func(c *usage.Copy)) {
-	_, known := tx.Nodes.Get(storage)
+	_, known := tx.StorageNode(storage)
 	if !known || tx.Version() < usage.Since {
 		return
 	}
@@ -43,6 +43,10 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	n, ok := tx.Nodes.Get(storage)
 	if !ok || !slices.Contains(n.Allowed, grid.RoleStorage) {
 		return "", fsm.Errorf(fsm.Denied, "node %s is not a storage", tx.NodeName(storage))
+	}
+	if n.Bucket.StoreID != "" && !n.Bucket.Owner {
+		// The owner's data would look like old copies, which may be deleted.
+		return "", fsm.Errorf(fsm.Conflict, "storage %s is not the owner of its bucket", n.Name)
 	}
 
 	for _, report := range c.Reports {

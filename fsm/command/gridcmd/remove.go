@@ -62,12 +62,14 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 		markGossipKeyCompromised(tx, n.ID)
 	}
 
+	if !keepBucket(tx, n) {
+		for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
+			fsm.Drop(tx, tx.Usages, u.ID)
+		}
+	}
+
 	tx.Object = audit.Object{}
 	fsm.Drop(tx, tx.Nodes, n.ID)
-
-	for _, u := range slices.Collect(tx.Usages.By("storage", n.ID)) {
-		fsm.Drop(tx, tx.Usages, u.ID)
-	}
 
 	tx.WriteTombstone(audit.Object{
 		Noun: grid.NodeSchema.Name,
@@ -85,10 +87,8 @@ func (c *RemoveNode) DestructiveReason(tx *fsm.Tx) string {
 		return ""
 	}
 
-	for r := range tx.Repositories.By("storage", n.ID) {
-		if r.HasData {
-			return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
-		}
+	if r := tx.RepositoryWithDataOn(n.ID); r != nil {
+		return fmt.Sprintf("it removes storage %s, which has data of repository %s", n.Name, r.Name)
 	}
 
 	return ""
@@ -170,10 +170,13 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 		more = fmt.Sprintf(" and %d more", len(only)-maxNamedRepositories)
 	}
 
-	return fsm.Errorf(fsm.Conflict,
-		"node %s holds the only complete copy of repository %s%s; "+
-			"drain it first, or use force if that data may be lost",
-		n.Name, strings.Join(named, ", "), more)
+	force := "use force if that data may be lost"
+	if n.Bucket.Owner {
+		force = "use force and start another storage on its bucket"
+	}
+
+	return fsm.Errorf(fsm.Conflict, "node %s holds the only complete copy of repository %s%s; drain it first, or %s",
+		n.Name, strings.Join(named, ", "), more, force)
 }
 
 // rerouteServers lets managers connect to the servers that were reached through a removed

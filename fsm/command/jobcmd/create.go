@@ -31,6 +31,7 @@ type CreateJob struct {
 	AsOf       fsm.Time        `cbor:"as_of,omitempty"`
 
 	Readers options.Readers `cbor:"readers,omitempty" since:"7"` // of a restore or a verification
+	Full    bool            `cbor:"full,omitempty" since:"8"`    // of a scrub
 }
 
 // AuditObject returns the object that the audit row names when the command is refused.

@@ -14,7 +14,11 @@ func (scrubHandler) copyFields(_ *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	if c.GiveUp && c.Kind != catalog.ScrubJob {
 		return errcode.InvalidField("give_up", "a %s cannot give up lost data; use a scrub", c.Kind)
 	}
-	j.GiveUp = c.GiveUp
+	if c.Full && (c.Kind != catalog.ScrubJob || c.GiveUp) {
+		return errcode.InvalidField("full", "only a scrub that gives up nothing can read all data; leave out full")
+	}
+
+	j.GiveUp, j.Full = c.GiveUp, c.Full
 	return nil
 }
 

@@ -1,0 +1,308 @@
+package plan_test
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/cluster/plan"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/bucket"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/bucketcmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/command/tokencmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+	"bcm/fsm/orderdiff"
+	"bcm/fsm/placement"
+)
+
+// bucketGrid is a grid in which all plans run, and whose nodes carry out their orders. It knows which
+// backups each disk and bucket really has, whatever the state says.
+type bucketGrid struct {
+	*testGrid
+	plans   map[string]plan.Func
+	stores  map[string]string          // the disk or bucket, by node
+	content map[string]map[string]bool // the backups, by disk or bucket
+	copies  []string                   // the finished copy jobs, as "from>to"
+	seen    *fsm.View                  // the view whose orders were checked last
+	backups int
+}
+
+// newBucketGrid creates a grid without storages, and a client that wants a number of copies.
+func newBucketGrid(t *testing.T, copies int) *bucketGrid {
+	g := &bucketGrid{
+		testGrid: newEmptyGrid(t),
+		plans:    plan.All(),
+		stores:   make(map[string]string),
+		content:  make(map[string]map[string]bool),
+	}
+
+	g.do("node:m1", &gridcmd.ReportNode{ID: "m1", Understands: fsm.Version})
+	g.do("plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	g.node("b1", grid.RoleBackupManager)
+	g.do("node:b1", &gridcmd.ReportNode{ID: "b1", Understands: fsm.Version})
+	g.client("c1")
+	g.task("t1", "c1")
+	g.do("user:admin", &catalogcmd.UpdateClient{ID: "c1", Copies: &copies})
+
+	never := time.Duration(0)
+	g.do("user:admin", &clustercmd.ChangeSettings{Maintenance: fsm.MaintenanceChange{
+		PruneEvery:  &never,
+		VerifyEvery: &never,
+		DrillEvery:  &never,
+		ScrubEvery:  &never,
+	}})
+
+	return g
+}
+
+// tryJoin admits a storage under a name.
+func (g *bucketGrid) tryJoin(id, name string) error {
+	roles := []string{grid.RoleStorage}
+	token := &tokencmd.CreateToken{
+		ID:    fmt.Sprint("token-", g.index),
+		Kind:  access.JoinToken,
+		Hash:  fmt.Append(nil, g.index),
+		Roles: roles,
+		Uses:  1,
+		TTL:   time.Hour,
+	}
+	g.do("system:test", token)
+
+	return g.try("system:join", &gridcmd.JoinNode{
+		Token:       token.ID,
+		Secret:      token.Hash,
+		Key:         []byte(id),
+		Node:        grid.NewNode{ID: id, Name: name, Roles: roles},
+		Certificate: grid.Certificate{Meta: fsm.Meta{ID: "cert-" + id}},
+	})
+}
+
+// add starts a new storage on a bucket, or on a disk if the bucket is "".
+func (g *bucketGrid) add(id, name, store string) {
+	g.t.Helper()
+	if err := g.tryJoin(id, name); err != nil {
+		g.t.Fatal(err)
+	}
+
+	g.settle()
+	g.start(id, store)
+}
+
+// start lets a storage report as its process does at the start.
+func (g *bucketGrid) start(id, store string) {
+	g.t.Helper()
+	g.stores[id] = store
+	capacity := grid.PendingBucket
+	if store == "" {
+		g.stores[id] = "disk of " + id
+		capacity = fsm.Capacity{Total: 1 << 40, Free: 1 << 39}
+		capacity.Began, capacity.Mark = fsm.At(g.now), fsm.At(g.now)
+	}
+
+	if g.content[g.stores[id]] == nil {
+		g.content[g.stores[id]] = make(map[string]bool)
+	}
+
+	g.do("node:"+id, &gridcmd.ReportNode{
+		ID:          id,
+		Addresses:   grid.Addresses{Storage: id + ":7446"},
+		Understands: fsm.Version,
+		Capacity:    capacity,
+	})
+
+	g.mark(id, grid.Online)
+	if store != "" {
+		g.report(id, func(*bucket.Report) {})
+	}
+
+	g.settle()
+}
+
+func (g *bucketGrid) report(id string, change func(*bucket.Report)) {
+	g.t.Helper()
+	r := bucket.Report{StoreID: g.stores[id], Location: bucket.Location{Name: g.stores[id]}}
+	change(&r)
+	g.do("node:"+id, &bucketcmd.ReportBucket{Report: r})
+}
+
+func (g *bucketGrid) remove(id string) {
+	g.t.Helper()
+	g.do("user:admin", &gridcmd.RemoveNode{ID: id, Force: true})
+	g.settle()
+}
+
+// wait lets time pass.
+func (g *bucketGrid) wait(d time.Duration) {
+	g.t.Helper()
+	g.settle()
+	g.now = g.now.Add(d)
+	g.settle()
+}
+
+// backUp starts a backup, which finishes if it can, and returns its id.
+func (g *bucketGrid) backUp() string {
+	g.t.Helper()
+	g.backups++
+	id := fmt.Sprint("backup-", g.backups)
+	g.queue(id, "t1")
+	g.settle()
+
+	return id
+}
+
+// decide runs the plans, and checks that each node whose orders have changed is told.
+func (g *bucketGrid) decide() {
+	g.t.Helper()
+	g.now = g.now.Add(time.Second)
+	runPlans(g.testGrid, g.plans)
+
+	old, v := g.seen, g.view()
+	g.seen = v
+	if old == nil {
+		return
+	}
+
+	told, all := orderdiff.Changed(old, v)
+	for n := range v.Nodes.All() {
+		same := reflect.DeepEqual(dispatch.Orders(old, n.ID).Items, dispatch.Orders(v, n.ID).Items)
+		if !same && !all && !told[n.ID] {
+			g.t.Errorf("got changed nodes %v, want %s among them", told, n.ID)
+		}
+	}
+}
+
+// settle runs the plans and the orders until nothing is left to do.
+func (g *bucketGrid) settle() {
+	g.t.Helper()
+	for range 20 {
+		g.decide()
+		if !g.work() {
+			return
+		}
+	}
+
+	g.t.Fatal("got more orders after 20 rounds, want none")
+}
+
+// work finishes all active runs, and reports whether there were any.
+func (g *bucketGrid) work() (worked bool) {
+	v := g.view()
+	for _, b := range v.Backups.Walk("active", false, nil) {
+		g.content[g.stores[b.Storages[0]]][b.ID], worked = true, true
+		g.do("node:"+b.Node, &catalogcmd.FinishBackup{
+			ID:      b.ID,
+			Attempt: b.Attempt,
+			Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID},
+		})
+	}
+
+	for _, j := range v.Jobs.Walk("active", false, nil) {
+		if j.Kind == catalog.CopyJob {
+			g.copies = append(g.copies, j.Storage+">"+j.Node)
+			for backup := range g.content[g.stores[j.Storage]] {
+				g.content[g.stores[j.Node]][backup] = true
+			}
+		}
+
+		worked = true
+		g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: copySucceeded(fsm.CopyReport{})})
+	}
+
+	return worked
+}
+
+func (g *bucketGrid) repository() *catalog.Repository {
+	r, _ := g.view().Repositories.Get("repo-c1")
+	return r
+}
+
+func (g *bucketGrid) wantStorages(want ...string) {
+	g.t.Helper()
+	a, _ := g.view().Assignments.Get("c1")
+	got := g.repository().Storages
+	if !slices.Equal(got, want) || !slices.Equal(a.Storages, want) {
+		g.t.Fatalf("got storages %v and assignment %v, want %v", got, a.Storages, want)
+	}
+}
+
+// wantIntact checks that the repository is on these storages, and that each has all backups, in
+// the state and in fact.
+func (g *bucketGrid) wantIntact(storages ...string) {
+	g.t.Helper()
+	g.wantStorages(storages...)
+
+	v := g.view()
+	for b := range v.Backups.All() {
+		if !b.IsGood() || v.IsBackupLost(b) {
+			g.t.Errorf("got %s %s, lost: %v; want a good backup", b.ID, b.Status, v.IsBackupLost(b))
+		}
+
+		for _, id := range storages {
+			has, complete := g.content[g.stores[id]][b.ID], v.HasCompleteCopy(g.repository(), id)
+			if !has || !complete {
+				g.t.Errorf("%s has %s: got %v, complete in the state: %v; want both", id, b.ID, has, complete)
+			}
+		}
+	}
+}
+
+func (g *bucketGrid) wantWaiting(backup, reason string) {
+	g.t.Helper()
+	b, _ := g.view().Backups.Get(backup)
+	got := placement.BackupWait(g.view(), b).Text
+	if !b.Status.Waits() || !strings.Contains(got, reason) {
+		g.t.Errorf("got a backup that is %s because %q, want it to wait because %q", b.Status, got, reason)
+	}
+}
+
+func (g *bucketGrid) wantOwner(store, want string) {
+	g.t.Helper()
+	got := ""
+	for n := range g.view().Nodes.By("bucket", store) {
+		for _, o := range dispatch.Orders(g.view(), n.ID).Items {
+			if o.Bucket != nil {
+				got += n.ID
+			}
+		}
+	}
+
+	if got != want {
+		g.t.Errorf("got an ownership of %s for %q, want it for %q", store, got, want)
+	}
+}
+
+// newBucketPrimary creates a grid whose first backup is in bucket A of k1, and on further disks.
+func newBucketPrimary(t *testing.T, disks ...string) *bucketGrid {
+	g := newBucketGrid(t, 1+len(disks))
+	g.add("k1", "cloud", "A")
+	g.backUp()
+
+	for _, id := range disks {
+		g.add(id, id, "")
+	}
+
+	g.wantIntact(append([]string{"k1"}, disks...)...)
+
+	return g
+}
+
+// newBucketCopy creates a grid whose first backup is on the disk of s1, with a copy in bucket A of k1.
+func newBucketCopy(t *testing.T) *bucketGrid {
+	g := newBucketGrid(t, 2)
+	g.add("k1", "cloud", "A")
+	g.add("s1", "s1", "")
+	g.backUp()
+	g.wantIntact("s1", "k1")
+
+	return g
+}

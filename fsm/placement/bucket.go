@@ -1,0 +1,79 @@
+package placement
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+)
+
+// prefersBucket reports whether the next storage of a repository should be in a bucket. People add a
+// bucket as the copy off site and pay for what they read from it. So the primary storage is a disk if
+// one fits, and the second copy goes into a bucket.
+func prefersBucket(chosen []*grid.Node) bool {
+	return len(chosen) > 0 && !slices.ContainsFunc(chosen, (*grid.Node).InBucket)
+}
+
+// bestStorage is like best, but takes a storage of the other kind only if none of the preferred kind
+// is acceptable.
+func (pool *candidates) bestStorage(k uint64, chosen []*grid.Node, accept func(*candidate) bool) *grid.Node {
+	if pool.hasBuckets {
+		inBucket := prefersBucket(chosen)
+		if n := pool.best(k, func(c *candidate) bool { return c.node.InBucket() == inBucket && accept(c) }); n != nil {
+			return n
+		}
+	}
+
+	return pool.best(k, accept)
+}
+
+// offlineStorages yields the storages that are offline, and the removed ones whose buckets await a
+// replacement.
+func offlineStorages(v *fsm.View) iter.Seq[*grid.Node] {
+	return func(yield func(*grid.Node) bool) {
+		for n := range v.Nodes.By("status", string(grid.Offline)) {
+			if n.Has(grid.RoleStorage) && !yield(n) {
+				return
+			}
+		}
+
+		for b := range v.Buckets.All() {
+			n, ok := v.StorageNode(b.Owner)
+			if ok && b.Removed != nil && !yield(n) {
+				return
+			}
+		}
+	}
+}
+
+// isStandby reports whether a storage uses a bucket that another node of the grid owns.
+func isStandby(v *fsm.View, n *grid.Node) bool {
+	b, ok := v.Buckets.Get(n.Bucket.StoreID)
+	return ok && b.Owner != n.ID && v.Nodes.Has(b.Owner)
+}
+
+// bucketWait returns why the bucket of a storage can't be used now, or the zero value. data names what
+// the run needs from it.
+func bucketWait(v *fsm.View, storage, data string) Wait {
+	b, owns := v.BucketOf(storage)
+	if owns && b.Removed != nil {
+		return Wait{
+			Text: fmt.Sprintf("%s was removed, but its bucket %s still has %s; "+
+				"start a new storage on that bucket, or give it up: bcm bucket remove %s",
+				b.Removed.Name, b.Name, data, b.ID),
+			Since: b.Removed.LastSeen,
+		}
+	}
+
+	n, ok := v.Nodes.Get(storage)
+	if !ok || !n.Up() || n.WhyBucketUnusable() == "" {
+		return Wait{}
+	}
+
+	return Wait{
+		Text: fmt.Sprintf("%s can't serve %s, because %s", n.Name, data, n.WhyBucketUnusable()),
+		Node: n.ID,
+	}
+}
