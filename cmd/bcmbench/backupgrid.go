@@ -24,11 +24,15 @@ type backupGrid struct {
 const operationTimeout = 30 * time.Minute // for one backup, restore or verification
 
 func (b *bench) startBackupGrid(ctx context.Context, backupManagers int) (*backupGrid, error) {
-	g, err := benchgrid.Start(ctx, b.bcm, benchgrid.Shape{
+	return b.startBackupGridOf(ctx, benchgrid.Shape{
 		Managers:       1,
 		BackupManagers: backupManagers,
 		Storages:       1,
 	})
+}
+
+func (b *bench) startBackupGridOf(ctx context.Context, shape benchgrid.Shape) (*backupGrid, error) {
+	g, err := benchgrid.Start(ctx, b.bcm, shape)
 	if err != nil {
 		return nil, err
 	}

@@ -22,8 +22,11 @@ type contender interface {
 	Verify(ctx context.Context) (rival.Cost, error)
 }
 
-// stepChanged is the name of the step before which 1 % of the files are changed.
-const stepChanged = "1 % changed"
+// Names of steps.
+const (
+	stepUnchanged = "unchanged"
+	stepChanged   = "1 % changed" // the files are changed before it
+)
 
 // step is one operation. All contenders complete it before the next one begins.
 type step struct {
@@ -125,6 +128,9 @@ func (b *bench) compareContenders(ctx context.Context, t *tree, contenders []con
 
 	for i, s := range steps {
 		b.reportCosts(s.name, contenders, costs[i])
+		if _, counted := contenders[0].(inBucket); counted {
+			b.reportRequests(s.name, contenders, costs[i])
+		}
 	}
 
 	return nil
@@ -135,7 +141,7 @@ func roundSteps(t *tree, to string) []step {
 	backup := func(ctx context.Context, c contender) (rival.Cost, error) { return c.Backup(ctx) }
 	return []step{
 		{"first backup", backup},
-		{"unchanged", backup},
+		{stepUnchanged, backup},
 		{stepChanged, backup},
 		{"restore", func(ctx context.Context, c contender) (rival.Cost, error) {
 			costs, err := c.Restore(ctx, to)

@@ -77,6 +77,7 @@ func parts() []part {
 		{"scale", (*bench).measureScale},
 		{"clients", (*bench).measureClients},
 		{"restic", (*bench).measureRestic},
+		{"bucket", (*bench).measureBucket},
 		{"unchanged", (*bench).measureUnchanged},
 		{"memory", (*bench).measureMemory},
 		{"scaleout", (*bench).measureScaleOut},

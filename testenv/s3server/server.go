@@ -202,6 +202,7 @@ func (s *Server) command(program, address string) *exec.Cmd {
 		"MINIO_ROOT_USER=" + s.AccessKey,
 		"MINIO_ROOT_PASSWORD=" + s.SecretKey,
 		"MINIO_SITE_REGION=" + Region,
+		"MINIO_PROMETHEUS_AUTH_TYPE=public",
 		"MINIO_BROWSER=off",
 		"MINIO_UPDATE=off",
 		"MINIO_CALLHOME_ENABLE=off",

@@ -40,6 +40,12 @@ func Find(pid int, dir string) (*Process, error) {
 	}, nil
 }
 
+// Launch runs a command line as a new process, with its log in dir.
+func Launch(dir string, args ...string) (*Process, error) {
+	p := &Process{Dir: dir, args: args}
+	return p, p.Start()
+}
+
 // Kill kills the process and waits until it has released its resources.
 func (p *Process) Kill(ctx context.Context) error {
 	if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil {

@@ -6,8 +6,12 @@ import (
 	"time"
 )
 
-// Cost is the CPU time of all processes that move data, and the elapsed time.
-type Cost struct{ CPU, Wall time.Duration }
+// Cost is what an operation takes.
+type Cost struct {
+	CPU      time.Duration // of all processes that move data, except an S3 server
+	Wall     time.Duration
+	Requests int // to a bucket
+}
 
 // runTimed runs a program and returns its cost.
 func runTimed(cmd *exec.Cmd) (Cost, error) {
@@ -17,5 +21,5 @@ func runTimed(cmd *exec.Cmd) (Cost, error) {
 		return Cost{}, fmt.Errorf("%q: %w\n%s", cmd.Args, err, out)
 	}
 
-	return Cost{cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), time.Since(begin)}, nil
+	return Cost{CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), Wall: time.Since(begin)}, nil
 }

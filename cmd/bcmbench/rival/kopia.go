@@ -6,15 +6,20 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"bcm/testenv/s3server"
 )
 
-// Kopia is kopia's own program with a repository on the same disk, in the format that bcm
-// uses.
+// Kopia is kopia's own program with a repository on the same disk or in a bucket, in the format
+// that bcm uses.
 type Kopia struct {
 	Binary   string
-	Dir      string // for its repositories
-	Tree     string // to back up
-	roundDir string // directory of the round
+	Bucket   *s3server.Bucket // nil for a local repository
+	Dir      string           // for its repositories
+	Tree     string           // to back up
+	roundDir string           // directory of the round
 }
 
 // Name returns the name for the report.
@@ -32,13 +37,27 @@ func (k *Kopia) Reset(ctx context.Context, round int) error {
 	if err := os.MkdirAll(k.roundDir, 0o700); err != nil {
 		return err
 	}
-	if _, err := k.run(ctx, "repository", "create", "filesystem", "--path", filepath.Join(k.roundDir, "repository"),
-		"--cache-directory", filepath.Join(k.roundDir, "cache"), "--block-hash", "BLAKE3-256-128"); err != nil {
+
+	create := slices.Concat([]string{"repository", "create"}, k.location(round),
+		[]string{"--cache-directory", filepath.Join(k.roundDir, "cache"), "--block-hash", "BLAKE3-256-128"})
+	if _, err := k.run(ctx, create...); err != nil {
 		return err
 	}
 
 	_, err := k.run(ctx, "policy", "set", "--global", "--compression", "zstd-fastest")
 	return err
+}
+
+// location returns the arguments that say where the repository of a round is.
+func (k *Kopia) location(round int) []string {
+	if k.Bucket == nil {
+		return []string{"filesystem", "--path", filepath.Join(k.roundDir, "repository")}
+	}
+
+	return []string{
+		"s3", "--endpoint", strings.TrimPrefix(k.Bucket.Endpoint, "https://"), "--root-ca-pem-path", k.Bucket.CAFile,
+		"--region", s3server.Region, "--bucket", k.Bucket.Name, "--prefix", fmt.Sprintf("%d/", round),
+	}
 }
 
 // run runs kopia and returns its cost.
@@ -52,6 +71,8 @@ func (k *Kopia) run(ctx context.Context, args ...string) (Cost, error) {
 	cmd := exec.CommandContext(ctx, k.Binary, append(flags, args...)...)
 
 	cmd.Env = append(os.Environ(), "KOPIA_PASSWORD=measured", "KOPIA_CHECK_FOR_UPDATES=false", "HOME="+k.roundDir)
+	cmd.Env = append(cmd.Env, keyVariables(k.Bucket)...)
+
 	return runTimed(cmd)
 }
 

@@ -8,21 +8,24 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"bcm/backoff"
 	"bcm/cmd/bcmbench/process"
+	"bcm/testenv/s3server"
 )
 
-// Restic is restic with a repository on the same disk, its fastest case, or behind a
-// rest-server on the loopback interface without TLS.
+// Restic is restic with a repository on the same disk, its fastest case, behind a rest-server on
+// the loopback interface without TLS, or in a bucket.
 type Restic struct {
 	Binary string
-	Server string // the rest-server; "" for a local repository
-	Dir    string // for its repositories
-	Tree   string // to back up
+	Server string           // the rest-server; "" for a local repository
+	Bucket *s3server.Bucket // nil for a local repository
+	Dir    string           // for its repositories
+	Tree   string           // to back up
 
 	WorkDir     string   // restic's working directory; "" for that of this program
 	BackupFlags []string // further flags for backups
@@ -52,6 +55,10 @@ func (r *Restic) Reset(ctx context.Context, round int) error {
 	}
 
 	r.url = filepath.Join(r.roundDir, "repository")
+	if r.Bucket != nil {
+		r.url = fmt.Sprintf("s3:%s/%s/%d", r.Bucket.Endpoint, r.Bucket.Name, round)
+	}
+
 	if r.Server != "" {
 		if err := r.serve(ctx); err != nil {
 			return err
@@ -110,10 +117,14 @@ func (r *Restic) cleanUp() error {
 // run runs restic and returns its cost, including that of the server.
 func (r *Restic) run(ctx context.Context, args ...string) (Cost, error) {
 	flags := []string{"-q", "--repo", r.url, "--cache-dir", filepath.Join(r.roundDir, "cache")}
+	if r.Bucket != nil {
+		flags = append(flags, "--cacert", r.Bucket.CAFile, "-o", "s3.region="+s3server.Region)
+	}
+
 	cmd := exec.CommandContext(ctx, r.Binary, append(flags, args...)...)
 	cmd.Dir = r.WorkDir
 
-	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=measured")
+	cmd.Env = slices.Concat(os.Environ(), keyVariables(r.Bucket), []string{"RESTIC_PASSWORD=measured"})
 	before, err := r.serverCPU()
 	if err != nil {
 		return Cost{}, err
