@@ -66,7 +66,7 @@ func (k *Keeper) writeCopy(v *fsm.View, s fsm.StateCopies) (file fileBody, state
 	}
 
 	c.Proof = key.Proof()
-	stateCopy = fsm.StateCopy{Name: copyName(c.CreatedAt, c.Index), Index: c.Index}
+	stateCopy = fsm.StateCopy{Name: Name(c.CreatedAt, c.Index), Index: c.Index}
 	f, err := os.CreateTemp(k.cfg.Dir, "copy-*")
 	if err != nil {
 		return file, stateCopy, err
@@ -97,8 +97,8 @@ func (k *Keeper) openKey(s fsm.StateCopies) (*kit.Key, error) {
 	return kit.Lock{Recipient: s.Key.Recipient, Identity: s.Key.Identity}.WithSecret(string(secret))
 }
 
-// send stores a copy on copiesWanted storages. It returns the storages that have the copy, and an
-// error if they are too few.
+// send stores a copy in every bucket, and on further storages until copiesWanted have it. It returns
+// the storages that have the copy, and an error if they are too few or a bucket is not among them.
 func (k *Keeper) send(
 	ctx context.Context,
 	v *fsm.View,
@@ -106,14 +106,23 @@ func (k *Keeper) send(
 	file fileBody,
 	name string,
 ) (storageIDs []string, err error) {
-	const maxTries = 2 * copiesWanted
+	const maxDiskTries = 2 * copiesWanted
 	all, online := storagesOf(v)
 	if len(all) == 0 {
 		return nil, errors.New("the grid has no storage; copies of the state need at least one, preferably two")
 	}
 
 	var errs []error
-	for _, n := range rankStorages(online, s.Copy.Storages)[:min(len(online), maxTries)] {
+	diskTries := 0
+
+	for _, n := range rankStorages(online, s.Copy.Storages) {
+		if !n.InBucket() {
+			diskTries++
+			if diskTries > maxDiskTries || len(storageIDs) >= copiesWanted {
+				break
+			}
+		}
+
 		ctx, c, err := k.client(ctx, v, n)
 		if err == nil {
 			_, err = c.Put(ctx, name, file, false)
@@ -124,28 +133,43 @@ func (k *Keeper) send(
 			continue
 		}
 
-		if storageIDs = append(storageIDs, n.ID); len(storageIDs) == copiesWanted {
-			return storageIDs, nil
-		}
+		storageIDs = append(storageIDs, n.ID)
 	}
 
-	if want := min(copiesWanted, len(all)); len(storageIDs) < want {
-		tooFew := fmt.Errorf("%d of %d storages have the copy; %d are online", len(storageIDs), want, len(online))
-		return storageIDs, errors.Join(slices.Insert(errs, 0, tooFew)...)
+	if err := checkReached(all, online, storageIDs); err != nil {
+		return storageIDs, errors.Join(slices.Insert(errs, 0, err)...)
 	}
 
 	return storageIDs, nil
 }
 
-// storagesOf returns the storages in active use, and those of them that are online.
+// checkReached returns an error unless enough storages and all buckets have a copy.
+func checkReached(all, online []*grid.Node, storageIDs []string) error {
+	if want := min(copiesWanted, len(all)); len(storageIDs) < want {
+		return fmt.Errorf("%d of %d storages have the copy; %d are online", len(storageIDs), want, len(online))
+	}
+
+	for _, n := range all {
+		if n.InBucket() && !slices.Contains(storageIDs, n.ID) {
+			return fmt.Errorf("the copy did not reach the bucket of storage %s", n.Name)
+		}
+	}
+
+	return nil
+}
+
+// storagesOf returns the storages in active use, and those of them that can take a copy now.
 func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 	for n := range v.Nodes.By("role", grid.RoleStorage) {
 		if n.Mode != grid.Active || n.Status == grid.Left || n.Addresses.Storage == "" {
 			continue
 		}
+		if n.InBucket() && !n.Bucket.Owner {
+			continue
+		}
 
 		all = append(all, n)
-		if n.Up() {
+		if n.Serves() {
 			online = append(online, n)
 		}
 	}
@@ -153,8 +177,9 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 	return all, online
 }
 
-// rankStorages orders storages by how suitable they are for a copy. Those with enough free space
-// come first, then those on a site without a copy, then those that have the last copy.
+// rankStorages orders storages by how suitable they are for a copy. Buckets come first, then
+// storages with enough free space, then those on a site without a copy, then those that have the
+// last copy.
 func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 	const nearlyFull = 20 // a storage is nearly full with less than 1/20 of its space free
 	rest := slices.Clone(nodes)
@@ -162,6 +187,9 @@ func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 	sites := make(map[string]bool)
 
 	points := func(n *grid.Node) (p int) {
+		if n.InBucket() {
+			p += 8
+		}
 		if n.Capacity.Free >= n.Capacity.Total/nearlyFull {
 			p += 4
 		}
@@ -232,12 +260,13 @@ const nameTimeFormat = "20060102T150405Z"
 // Suffix is the suffix of the copies' names. The names sort by time of creation.
 const Suffix = ".bcmkit"
 
-func copyName(at time.Time, index uint64) string {
+// Name returns the name of the copy of a state.
+func Name(at time.Time, index uint64) string {
 	return at.UTC().Format(nameTimeFormat) + "-" + strconv.FormatUint(index, 10) + Suffix
 }
 
-// creationTime reads the time in the name of a copy.
-func creationTime(name string) (time.Time, bool) {
+// CreationTime reads the time in the name of a copy. It returns false for other names.
+func CreationTime(name string) (time.Time, bool) {
 	begin, _, _ := strings.Cut(name, "-")
 	t, err := time.Parse(nameTimeFormat, begin)
 	return t, err == nil
@@ -251,9 +280,12 @@ func expiredCopies(names []string, s fsm.StateCopies, current bool, now time.Tim
 	days := make(map[string]bool)
 	kept := 0
 	for _, name := range names {
-		at, ok := creationTime(name)
+		at, ok := CreationTime(name)
 		if !ok {
 			continue // not a copy of the state
+		}
+		if at.After(now) {
+			continue // names that somebody has put into a bucket must not displace the newest copies
 		}
 
 		day := at.Format(time.DateOnly)

@@ -230,7 +230,7 @@ func TestOldCopiesAreDeleted(t *testing.T) {
 	now := time.Date(2026, 3, 31, 23, 30, 0, 0, time.UTC)
 	var names []string
 	for h := range 40 * 24 {
-		names = append(names, copyName(now.Add(-time.Duration(h)*time.Hour), uint64(10_000-h)))
+		names = append(names, Name(now.Add(-time.Duration(h)*time.Hour), uint64(10_000-h)))
 	}
 
 	names = append(names, "of somebody else")

@@ -68,7 +68,7 @@ func (k *Keeper) recoverFromCopy(ctx context.Context, v *fsm.View, s fsm.StateCo
 // rehearsal last, so that all of them are tested in turn.
 func (k *Keeper) fetch(ctx context.Context, v *fsm.View, s fsm.StateCopies, file string) (storage string, err error) {
 	var errs []error
-	ids := slices.Clone(s.Copy.Storages)
+	ids := rehearsalSources(v, s.Copy.Storages)
 	slices.SortStableFunc(ids, func(a, b string) int {
 		switch s.Rehearsal.Storage {
 		case a:
@@ -99,6 +99,20 @@ func (k *Keeper) fetch(ctx context.Context, v *fsm.View, s fsm.StateCopies, file
 
 	notFound := fmt.Errorf("no storage returned the copy %s", s.Copy.Name)
 	return "", errors.Join(slices.Insert(errs, 0, notFound)...)
+}
+
+// rehearsalSources returns the storages in buckets, or all if there is none. After the loss of a site
+// only the bucket is left, so a good copy on a disk must not hide that the bucket has none.
+func rehearsalSources(v *fsm.View, storageIDs []string) []string {
+	buckets := slices.DeleteFunc(slices.Clone(storageIDs), func(id string) bool {
+		n, ok := v.Nodes.Get(id)
+		return !ok || !n.InBucket()
+	})
+	if len(buckets) > 0 {
+		return buckets
+	}
+
+	return slices.Clone(storageIDs)
 }
 
 func fetchFrom(ctx context.Context, c *blob.Client, name, file string) error {

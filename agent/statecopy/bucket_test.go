@@ -1,0 +1,119 @@
+package statecopy
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+	"bcm/fsm/command/bucketcmd"
+	"bcm/kit"
+)
+
+// reportBucket makes a storage report a bucket. The first one to report it becomes its owner.
+func (w *testEnv) reportBucket(node, name string, outage bucket.Outage) {
+	w.t.Helper()
+
+	w.do("node:"+node, &bucketcmd.ReportBucket{Report: bucket.Report{
+		StoreID:  name,
+		Location: bucket.Location{Endpoint: "https://s3.example.org", Name: name},
+		Outage:   outage,
+	}})
+
+	if b, _ := w.state.Now().Buckets.Get(name); b.Owner == "" {
+		w.do("plan:buckets", &bucketcmd.ElectOwner{ID: name, Node: node})
+	}
+}
+
+func TestCopyGoesToEveryBucket(t *testing.T) {
+	down := bucket.Outage{Since: fsm.At(time.Now()), Reason: "no answer"}
+
+	for _, c := range []struct {
+		name      string
+		buckets   []string // of the storages s2, s3 and s4
+		outage    bucket.Outage
+		want      []string
+		wantError string
+	}{
+		{
+			name:    "one bucket and a disk on another site",
+			buckets: []string{"", "", "first"},
+			want:    []string{"s3", "s4"},
+		},
+		{
+			name:    "three buckets",
+			buckets: []string{"first", "second", "third"},
+			want:    []string{"s2", "s3", "s4"},
+		},
+		{
+			name:    "two nodes on one bucket",
+			buckets: []string{"first", "", "first"},
+			want:    []string{"s2", "s3"},
+		},
+		{
+			name:      "a bucket that is down",
+			buckets:   []string{"", "", "first"},
+			outage:    down,
+			want:      []string{"s2", "s3"},
+			wantError: "the copy did not reach the bucket of storage s4",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newTestEnv(t, "a", "a", "b", "a")
+			for i, name := range c.buckets {
+				if name != "" {
+					w.reportBucket(w.storages[i+1].ID, name, c.outage)
+				}
+			}
+
+			w.setPassphrase()
+			s := w.step()
+
+			if got := slices.Sorted(slices.Values(s.Copy.Storages)); !slices.Equal(got, c.want) {
+				t.Errorf("got the copy on %v, want it on %v", got, c.want)
+			}
+			if s.Copying.Error != c.wantError {
+				t.Errorf("got error %q, want %q", s.Copying.Error, c.wantError)
+			}
+		})
+	}
+}
+
+// Every rehearsal reads from the bucket, and fails without it although a disk has the copy.
+func TestRehearsalReadsFromTheBucket(t *testing.T) {
+	w := newTestEnv(t, "", "")
+	w.reportBucket("s2", "first", bucket.Outage{})
+	w.setPassphrase()
+	w.recover = func(context.Context, string, *kit.Key, string) error { return nil }
+
+	for week := range 2 {
+		w.step() // makes a copy
+
+		got := w.step().Rehearsal
+		if got.Storage != "s2" || got.Error != "" {
+			t.Errorf("week %d: got rehearsal %+v, want a success with s2", week, got)
+		}
+
+		w.advance(7 * 24 * time.Hour)
+	}
+
+	w.step()
+	w.storages[1].Kill()
+
+	const want = "no storage returned the copy"
+	if got := w.step().Rehearsal.Error; !strings.Contains(got, want) {
+		t.Errorf("without the bucket: got error %q, want %q", got, want)
+	}
+}
+
+func TestCopiesFromTheFutureDisplaceNone(t *testing.T) {
+	now := time.Date(2026, 3, 31, 12, 0, 0, 0, time.UTC)
+	names := []string{Name(now, 2), Name(now.AddDate(1, 0, 0), 1), Name(now.AddDate(2, 0, 0), 1)}
+
+	if got := expiredCopies(names, fsm.StateCopies{KeepLast: 1, KeepDaily: 1}, true, now); len(got) > 0 {
+		t.Errorf("got the expired copies %v, want none", got)
+	}
+}
