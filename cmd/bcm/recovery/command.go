@@ -52,7 +52,11 @@ A recovery kit contains both files. So does the directory of a storage, if the c
 copies its state there. Both open with a passphrase:
 
     bcm manager recover --data-dir NEW --kit FILE
-    bcm manager recover --data-dir NEW --storage-dir DIR`,
+    bcm manager recover --data-dir NEW --storage-dir DIR
+
+If the storage was in a bucket, give its configuration file. The bucket is only read:
+
+    bcm manager recover --data-dir NEW --storage-config FILE`,
 		Args: usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := config.Load(cmd, true)

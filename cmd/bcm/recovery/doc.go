@@ -1,6 +1,6 @@
 // Package recovery implements "bcm manager recover". After the loss of managers, it makes a
 // survivor the only manager, or rebuilds one from a snapshot, a recovery kit or a copy of the state
-// on a storage. The leader also uses it to rehearse recoveries.
+// on a storage or in its bucket. The leader also uses it to rehearse recoveries.
 //
 // It changes the files of a manager that is not running, and needs no other member.
 //

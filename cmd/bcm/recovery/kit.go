@@ -15,6 +15,7 @@ import (
 	"bcm/agent/statecopy"
 	"bcm/agent/storage/disk"
 	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
 	"bcm/cmd/bcm/datadir"
@@ -22,38 +23,15 @@ import (
 	"bcm/kit"
 )
 
-// kitFlags select a source for a recovery that is encrypted with a passphrase.
-type kitFlags struct{ file, storageDir, passphraseFile string }
-
-func (f *kitFlags) add(cmd *cobra.Command) {
-	flags := cmd.Flags()
-	flags.StringVar(&f.file, "kit", "",
-		"recovery kit, from bcm operator recovery-kit, or one copy of the state from a storage")
-	flags.StringVar(&f.storageDir, "storage-dir", "",
-		"directory of a storage, or of copies from it; the newest copy of the state is used")
-	flags.StringVar(&f.passphraseFile, "passphrase-file", "",
-		`file with the passphrase in its first line; "-" for standard input`)
-}
-
-func (f *kitFlags) isSet() bool { return f.file != "" || f.storageDir != "" || f.passphraseFile != "" }
-
-// open decrypts the recovery kit, or the newest copy of the state, that the flags name.
-func (f *kitFlags) open(cmd *cobra.Command) (*openedKit, error) {
-	unlock := passphraseUnlocker(cmd, f.passphraseFile)
-	if f.file != "" {
-		return openVerified(f.file, unlock)
-	}
-
-	return newestCopy(f.storageDir, unlock, cmd.ErrOrStderr())
-}
-
 // recoverFromKit rebuilds a manager from a recovery kit or a copy of the state.
 func recoverFromKit(cmd *cobra.Command, c config.Config, f recoverFlags, name string) error {
 	switch {
-	case f.kit.file == "" && f.kit.storageDir == "":
-		return usage.Errorf("--passphrase-file needs --kit FILE or --storage-dir DIR")
-	case f.kit.file != "" && f.kit.storageDir != "", f.snapshot != "", f.secrets != "":
-		return usage.Errorf("give one of --kit, --storage-dir, or --snapshot with --secrets")
+	case f.kit.sources() == 0 && f.kit.asOf != "":
+		return usage.Errorf("--as-of needs --storage-dir DIR or --storage-config FILE")
+	case f.kit.sources() == 0:
+		return usage.Errorf("--passphrase-file needs --kit FILE, --storage-dir DIR or --storage-config FILE")
+	case f.kit.sources() > 1, f.snapshot != "", f.secrets != "":
+		return usage.Errorf("give one of --kit, --storage-dir, --storage-config, or --snapshot with --secrets")
 	}
 
 	if err := checkNoNodeFiles(c.DataDir); err != nil { // fails before asking for the passphrase
@@ -102,14 +80,21 @@ func (k *openedKit) source() (rebuildSource, error) {
 	}, nil
 }
 
-// openKit opens a recovery kit, or a copy of the state from a storage. unlock returns its
-// key.
-func openKit(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, error) {
+// unlocker returns the key of a kit.
+type unlocker func(kit.Lock) (*kit.Key, error)
+
+// openKit opens a recovery kit, or a copy of the state from a storage.
+func openKit(path string, unlock unlocker) (*openedKit, error) {
 	f, err := disk.OpenFile(path)
 	if err != nil {
 		return nil, err
 	}
 
+	return readKit(path, f, unlock)
+}
+
+// readKit decrypts a kit, which then owns f. Errors begin with name.
+func readKit(name string, f io.ReadCloser, unlock unlocker) (*openedKit, error) {
 	k := &openedKit{file: f}
 	locked, err := kit.Read(f)
 	if err == nil {
@@ -120,19 +105,24 @@ func openKit(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, 
 	}
 
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), f.Close())
 	}
 
 	return k, nil
 }
 
 // passphraseUnlocker returns a function that unlocks kits with a passphrase, which it asks for
-// once.
-func passphraseUnlocker(cmd *cobra.Command, file string) func(kit.Lock) (*kit.Key, error) {
+// once. It tries each key only once, because that takes a second.
+func passphraseUnlocker(cmd *cobra.Command, file string) unlocker {
 	passphrase, keys := "", make(map[string]*kit.Key)
+	foreign := make(map[string]bool) // the encrypted keys that the passphrase doesn't open
+
 	return func(l kit.Lock) (*kit.Key, error) {
 		if key := keys[l.Recipient]; key != nil {
 			return l.WithSecret(key.Secret())
+		}
+		if foreign[string(l.Identity)] {
+			return nil, kit.ErrPassphrase
 		}
 
 		if passphrase == "" {
@@ -146,6 +136,8 @@ func passphraseUnlocker(cmd *cobra.Command, file string) func(kit.Lock) (*kit.Ke
 		if err == nil {
 			keys[l.Recipient] = key
 		}
+
+		foreign[string(l.Identity)] = errors.Is(err, kit.ErrPassphrase)
 
 		return key, err
 	}
@@ -175,14 +167,20 @@ func copiesIn(dir string) (paths []string, err error) {
 
 // newestCopy opens the newest intact copy of the state below a directory. It reports
 // damaged copies and skips them.
-func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), warnings io.Writer) (*openedKit, error) {
+func newestCopy(dir string, asOf time.Time, unlock unlocker, warnings io.Writer) (*openedKit, error) {
 	paths, err := copiesIn(dir)
 	if err != nil {
 		return nil, err
 	}
+
+	paths = slices.DeleteFunc(paths, func(path string) bool {
+		copied, _ := statecopy.CreationTime(filepath.Base(path))
+		return isAfter(copied, asOf)
+	})
 	if len(paths) == 0 {
-		return nil, fmt.Errorf("%s has no copy of the cluster's state: give the directory of a storage "+
-			"(storage.dir, or storage in the data directory of its agent), or a recovery kit with --kit FILE", dir)
+		return nil, fmt.Errorf("%s has no copy of the cluster's state%s: give the directory of a storage "+
+			"(storage.dir, or storage in the data directory of its agent), the configuration of a storage "+
+			"in a bucket with --storage-config FILE, or a recovery kit with --kit FILE", dir, describeAsOf(asOf))
 	}
 
 	for _, path := range slices.Backward(paths) {
@@ -193,31 +191,53 @@ func newestCopy(dir string, unlock func(kit.Lock) (*kit.Key, error), warnings io
 		if errors.Is(err, kit.ErrPassphrase) {
 			return nil, fmt.Errorf("%w; older copies may have an older passphrase: open one with --kit FILE", err)
 		}
-		if !errors.Is(err, kit.ErrDamaged) && !errors.Is(err, kit.ErrNoKit) && !errors.Is(err, kit.ErrKey) {
+		if !isDamage(err) {
 			return nil, err
 		}
 
-		fmt.Fprintf(warnings, "WARNING: skipping a copy: %v\n", err)
+		warnOfSkippedCopy(warnings, err)
 	}
 
 	return nil, fmt.Errorf("all copies of the state in %s are damaged; try another storage", dir)
 }
 
+// isDamage reports whether an error says that a file is not an intact kit.
+func isDamage(err error) bool {
+	return errors.Is(err, kit.ErrDamaged) || errors.Is(err, kit.ErrNoKit) || errors.Is(err, kit.ErrKey)
+}
+
+// warnOfSkippedCopy removes control characters, because others may have chosen the copy's name.
+func warnOfSkippedCopy(w io.Writer, err error) {
+	fmt.Fprintln(w, "WARNING: skipping a copy:", format.Line(err.Error()))
+}
+
 // openVerified is like openKit, but reads the kit to its end first: damage is found before
 // anything is written.
-func openVerified(path string, unlock func(kit.Lock) (*kit.Key, error)) (*openedKit, error) {
-	k, err := openKit(path, unlock)
+func openVerified(path string, unlock unlocker) (*openedKit, error) {
+	f, err := disk.OpenFile(path)
 	if err != nil {
 		return nil, err
 	}
-
-	_, err = io.Copy(io.Discard, k.state)
-	k.close()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	if _, err := verifyKit(path, f, unlock); err != nil {
+		return nil, err
 	}
 
 	return openKit(path, unlock)
+}
+
+// verifyKit reads a kit to its end, closes f, and returns the contents without the state.
+func verifyKit(name string, f io.ReadCloser, unlock unlocker) (kit.Contents, error) {
+	k, err := readKit(name, f, unlock)
+	if err != nil {
+		return kit.Contents{}, err
+	}
+	defer k.close()
+
+	if _, err := io.Copy(io.Discard, k.state); err != nil {
+		return kit.Contents{}, fmt.Errorf("%s: %w", name, err)
+	}
+
+	return k.Contents, nil
 }
 
 // printKit prints what the cluster is recovered from.

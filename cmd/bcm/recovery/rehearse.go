@@ -69,7 +69,7 @@ func NewRehearseCommand() *cobra.Command {
 
 // rehearseInProcess recovers a manager in a new directory, and checks the state that it would start
 // with.
-func rehearseInProcess(path, dir string, unlock func(kit.Lock) (*kit.Key, error)) error {
+func rehearseInProcess(path, dir string, unlock unlocker) error {
 	k, err := openKit(path, unlock)
 	if err != nil {
 		return err

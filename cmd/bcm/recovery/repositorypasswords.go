@@ -30,8 +30,9 @@ bcm. So can anyone else who gets both: store the output like the passphrase.`,
 		Example: "  (umask 077; bcm manager repository-passwords --kit bcm.kit > passwords)",
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if (flags.file == "") == (flags.storageDir == "") {
-				return usage.Errorf("%s needs either --kit FILE or --storage-dir DIR", cmd.CommandPath())
+			if flags.sources() != 1 {
+				return usage.Errorf("%s needs either --kit FILE, --storage-dir DIR or --storage-config FILE",
+					cmd.CommandPath())
 			}
 
 			k, err := flags.open(cmd)
@@ -75,6 +76,10 @@ func (s rebuildSource) printPasswords(w io.Writer) error {
 	fmt.Fprintln(table, "NAME\tID\tPASSWORD")
 
 	for _, r := range repositories {
+		if r.Parent != "" {
+			continue // a further volume has no password of its own
+		}
+
 		password, err := pki.Open(key, "repository/"+r.ID, r.Password)
 		if err != nil {
 			return fmt.Errorf("the password of repository %s: %w", r.Name, err)
