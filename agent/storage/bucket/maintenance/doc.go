@@ -1,0 +1,41 @@
+// Package maintenance does the background work of a storage in a bucket. Its [Worker] renews object
+// locks, removes deleted blobs, compares the bucket with the index, scrubs, and rebuilds the index
+// on an empty machine.
+//
+// It owns two objects in the bucket. Neither is locked, and neither is trusted:
+//
+//	index/copy     a copy of the index; see package indexcopy
+//	index/session  a random text that changes whenever older images of the index become outdated
+//
+// # Trust
+//
+// An attacker with the bucket's keys and the node's directory can add versions, delete markers and
+// objects, and can write any index and any copy of it. A rebuild therefore relies only on facts
+// that the bucket decides: which versions exist, their order, and when they arrived.
+//
+//   - The oldest version of a name is the blob. Only names without a lock use the newest version.
+//   - A copy of the index saves the request for a blob's metadata until the blob is first read.
+//     Within an eighth of the lock period, all of them are compared with the bucket, because a
+//     forged end of a lock would prevent its renewal.
+//   - A copy never says that a blob is deleted. Deleted blobs come back, and the next prune deletes
+//     them again. The engine ignores superseded index blobs and checks that packs exist, so it
+//     doesn't matter which of them come back.
+//   - Reads as of a time see an adopted blob from its arrival in the bucket on. An attacker can add
+//     blobs that make a repository unreadable, but not as of a time before the attack.
+//
+// # Outdated indexes
+//
+// A new owner compares index/session with its index. If they match and the node stopped cleanly, the
+// index is current. Otherwise one listing adopts the objects that the index lacks. If they differ,
+// deleted blobs also come back, because another owner may have stored them again.
+//
+// From then on, the owner knows every upload. Any other change is tampering: it is reported and never
+// served. The owner removes delete markers and foreign versions of blobs that it stored itself, so
+// that its own versions are current again. It leaves all other foreign objects to the operator.
+//
+// # Locks
+//
+// A lock is renewed when between a half and a third of the period is left. The moment depends on a
+// hash of the blob and its lock, so the blobs of one large backup spread out further with each round.
+// If the bucket refuses to change the mode of a lock, the blob gets the new mode when its lock ends.
+package maintenance

@@ -1,0 +1,228 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// The kinds of tampering, as reports describe them.
+const (
+	hidden          = "hidden by a delete marker"
+	overwritten     = "overwritten with other content"
+	removed         = "removed from the bucket"
+	archived        = "moved to an archive class"
+	notOurs         = "not stored by this storage"
+	unreadable      = "can't be read with the storage's keys"
+	differsFromCopy = "has other content than the copy of the index says"
+	forged          = "doesn't match the objects in the bucket"
+)
+
+// examination brings the index and the bucket into agreement about one name.
+type examination struct {
+	*comparison
+	history
+
+	blob   index.Object  // only namespace and name count
+	copied *index.Object // what the copy of the index says about the name, if anything
+}
+
+// matches reports whether the listing shows exactly the objects of the index.
+func (e *examination) matches(known []index.Object) bool {
+	if len(e.markers) > 0 || len(known) != len(e.versions) {
+		return false
+	}
+
+	for _, o := range known {
+		listed, found := e.find(o)
+		if !found || looksChanged(o, listed) || isArchived(listed) {
+			return false
+		}
+		if hasReturned(o) || e.mustUndelete(o) || lacksVersion(o, listed) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// hasReturned reports whether a listed object was missing before.
+func hasReturned(o index.Object) bool { return o.Lost == missing && !o.IsDeleted() }
+
+// lacksVersion reports whether an object was stored before the bucket had versions.
+func lacksVersion(o index.Object, listed s3.Object) bool {
+	return o.Version == "" && listed.VersionID != ""
+}
+
+func (e *examination) mustUndelete(o index.Object) bool {
+	return e.undelete && o.IsDeleted() && o.Lost == "" && index.NeedsLock(o.Name)
+}
+
+func (e *examination) run(ctx context.Context) error {
+	ctx = s3.WithAccount(ctx, e.blob.Namespace)
+
+	unlock, err := e.index.Lock(ctx, e.blob.Namespace, e.blob.Name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	if err := e.examineVersions(ctx); err != nil {
+		return err
+	}
+
+	known, err := e.index.Get(e.blob.Namespace, e.blob.Name)
+	if len(known) > 0 {
+		e.unhide(ctx, e.history)
+		return nil
+	}
+
+	// Markers without a blob stay, because the operator may have hidden a foreign object with one.
+	for _, marker := range e.markers {
+		e.reportListed(marker, hidden)
+	}
+
+	return err
+}
+
+func (e *examination) examineVersions(ctx context.Context) error {
+	known, err := e.index.Get(e.blob.Namespace, e.blob.Name)
+	if err != nil {
+		return err
+	}
+
+	for _, o := range known {
+		if listed, found := e.find(o); found {
+			err = e.examineKnown(ctx, o, listed)
+		} else {
+			err = e.examineAbsent(ctx, o)
+		}
+
+		if err := e.tolerate(ctx, s3.Object{Key: e.key, VersionID: o.Version}, err); err != nil {
+			return err
+		}
+	}
+
+	if known, err = e.index.Get(e.blob.Namespace, e.blob.Name); err != nil {
+		return err
+	}
+
+	for _, listed := range e.versions {
+		if slices.ContainsFunc(known, func(o index.Object) bool { return isVersionOf(o, listed) }) {
+			continue
+		}
+		if err := e.tolerate(ctx, listed, e.examineUnknown(ctx, listed)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// tolerate keeps the comparison going if the bucket refuses a single object. Anybody who may write
+// can store one that others can't read.
+func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error) error {
+	_, fromBucket := errors.AsType[*s3.Error](err)
+	if !fromBucket || isTemporary(ctx, err) {
+		return err
+	}
+	if errors.Is(err, s3.ErrMissing) {
+		return nil // removed since the listing
+	}
+
+	e.reportListed(listed, unreadable)
+
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	e.comparison.unreadable = err
+
+	return nil
+}
+
+// examineKnown examines an object that is in the index and in the listing.
+func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s3.Object) (err error) {
+	if isArchived(listed) {
+		e.reportListed(listed, archived)
+	}
+
+	if lacksVersion(o, listed) {
+		before := o
+		o.Version = listed.VersionID
+		if err := e.index.Apply(index.Change{Remove: []index.Object{before}, Put: []index.Object{o}}); err != nil {
+			return err
+		}
+	}
+
+	if e.mustUndelete(o) {
+		if o, err = e.undeleted(o); err != nil {
+			return err
+		}
+	}
+
+	if !looksChanged(o, listed) && !hasReturned(o) {
+		return nil
+	}
+
+	result, err := e.download(ctx, o, backend.Throttle{})
+	switch {
+	case err != nil:
+		return err
+	case result.damage != "" && !index.NeedsLock(o.Name):
+		return e.index.Remove(o) // replaced by an upload that seemed to fail
+	case result.damage == damaged && o.Lost == "":
+		e.findings.add(e.key, overwritten)
+	}
+
+	_, err = e.record(o, result)
+
+	return err
+}
+
+// undeleted puts a deleted object back into use, unless its name has another.
+func (e *examination) undeleted(o index.Object) (index.Object, error) {
+	_, taken, err := e.index.Current(o.Namespace, o.Name)
+	if err != nil || taken {
+		return o, err
+	}
+
+	o.Deleted, o.Discarded = time.Time{}, false
+
+	return o, e.index.Put(o)
+}
+
+// examineAbsent examines an object of the index that the listing lacks.
+func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
+	dropped := len(e.versions)+len(e.markers) == 0 && e.copy.hasDropped(e.key)
+	if o.Lost != "" && !dropped {
+		return nil
+	}
+
+	// The object may have been stored after the listing passed its key.
+	if _, err := e.client.Head(ctx, e.key, e.versionID(o)); !errors.Is(err, s3.ErrMissing) {
+		return err
+	}
+
+	switch {
+	case dropped || !index.NeedsLock(o.Name):
+		return e.index.Remove(o)
+	case o.IsDeleted():
+		if !e.catchUp && !e.isRemovable(o) {
+			e.findings.add(e.key, removed)
+		}
+
+		return e.index.Remove(o)
+	}
+
+	// Another owner may have kept a duplicate instead, which the rest of the examination finds.
+	if !e.catchUp || len(e.versions) == 0 {
+		e.findings.add(e.key, removed)
+	}
+
+	return e.setLost(o, missing)
+}

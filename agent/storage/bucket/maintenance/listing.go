@@ -1,0 +1,137 @@
+package maintenance
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+// nullVersion names the version of an object that was stored while the bucket had no versions.
+const nullVersion = "null"
+
+func isUnversioned(version string) bool { return version == "" || version == nullVersion }
+
+// archiveClasses are the storage classes whose objects can't be read at once.
+var archiveClasses = []string{"GLACIER", "DEEP_ARCHIVE"}
+
+// history is what a listing shows for one key.
+type history struct {
+	key      string
+	versions []s3.Object // oldest first
+	markers  []s3.Object
+}
+
+// hasVersions reports whether the bucket must be listed with its versions. The capabilities alone
+// don't tell: they are empty after a failed check, and versioning can be suspended.
+func (w *Worker) hasVersions() bool {
+	if w.client.Capabilities().Versions || w.cfg.Mode != bucket.NoLock {
+		return true
+	}
+
+	for o := range w.index.All("", "") {
+		return !isUnversioned(o.Version)
+	}
+
+	return false
+}
+
+// versionID returns the version to name in requests for an object. In a bucket with versions, a
+// request without one would concern the current version, which may be somebody else's.
+func (w *Worker) versionID(o index.Object) string {
+	if o.Version == "" && w.client.Capabilities().Versions {
+		return nullVersion
+	}
+
+	return o.Version
+}
+
+// histories lists the keys that begin with prefix.
+func (w *Worker) histories(ctx context.Context, prefix string, versions bool) iter.Seq2[history, error] {
+	list := w.client.List
+	if versions {
+		list = w.client.ListVersions
+	}
+
+	return func(yield func(history, error) bool) {
+		var h history
+
+		finish := func() bool {
+			slices.Reverse(h.versions)
+			return h.key == "" || yield(h, nil)
+		}
+
+		for object, err := range list(ctx, prefix) {
+			if err != nil {
+				yield(history{}, err)
+				return
+			}
+
+			if object.Key != h.key {
+				if !finish() {
+					return
+				}
+
+				h = history{key: object.Key}
+			}
+
+			h.add(object)
+		}
+
+		finish()
+	}
+}
+
+func (h *history) add(object s3.Object) {
+	if object.DeleteMarker {
+		h.markers = append(h.markers, object)
+	} else {
+		h.versions = append(h.versions, object)
+	}
+}
+
+// historyOf lists one key.
+func (w *Worker) historyOf(ctx context.Context, key string) (history, error) {
+	for h, err := range w.histories(ctx, key, w.hasVersions()) {
+		if err != nil || h.key == key {
+			return h, err
+		}
+
+		break // a key sorts before all others that begin with it
+	}
+
+	return history{key: key}, nil
+}
+
+// isVersionOf reports whether a listed version of an object's key is that object.
+func isVersionOf(o index.Object, listed s3.Object) bool {
+	unversioned := isUnversioned(o.Version) && isUnversioned(listed.VersionID)
+
+	return unversioned || o.Version == listed.VersionID || listed.VersionID == ""
+}
+
+// find returns the listed version of an object.
+func (h history) find(o index.Object) (s3.Object, bool) {
+	for _, listed := range h.versions {
+		if isVersionOf(o, listed) {
+			return listed, true
+		}
+	}
+
+	return s3.Object{}, false
+}
+
+// looksChanged reports whether a version has other content than when it was stored. This can happen
+// in a bucket without versions.
+func looksChanged(o index.Object, listed s3.Object) bool {
+	if o.ETag != "" && o.ETag != listed.ETag {
+		return true
+	}
+
+	return o.Lost == "" && o.Size != listed.Size
+}
+
+func isArchived(listed s3.Object) bool { return slices.Contains(archiveClasses, listed.StorageClass) }

@@ -1,0 +1,219 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// allRemovals stands for all objects in the set of postponed removals.
+const allRemovals = 0
+
+// errRefused is returned if the bucket keeps an object although no lock is known to protect it.
+var errRefused = errors.New("the bucket refused to remove an object")
+
+// removal is what the passes of the removal remember.
+type removal struct {
+	pass sync.Mutex // held during a pass
+
+	mu        sync.Mutex
+	postponed map[uint64]time.Time // by fingerprint of the object
+	waiting   map[string]waitingSpace
+}
+
+// waitingSpace is the space that the deleted blobs of a namespace take until their locks end.
+type waitingSpace struct {
+	bytes int64
+	until time.Time
+
+	// The sums are valid while the index has the same totals, and until a time of the bucket's clock.
+	totals     index.Totals
+	validUntil time.Time
+}
+
+// refusalInterval is how long a removal that the bucket has refused isn't tried again.
+func (w *Worker) refusalInterval() time.Duration { return w.partOfPeriod(4, time.Second, 6*time.Hour) }
+
+// isRemovable reports whether a deleted object has been kept for long enough, and its lock has ended.
+func (w *Worker) isRemovable(o index.Object) bool {
+	kept := o.Discarded || w.cfg.Now().Sub(o.Deleted) >= w.cfg.KeepDeleted
+
+	return o.IsDeleted() && kept && w.client.Now().After(o.LockedUntil)
+}
+
+// Reap removes the objects of deleted blobs that have been kept for long enough and are no longer
+// locked, and returns their number. If the bucket refuses, that is no error, and Reap doesn't try
+// again soon. On any other node than the owner, it does nothing.
+func (w *Worker) Reap(ctx context.Context) (int, error) {
+	w.removal.pass.Lock()
+	defer w.removal.pass.Unlock()
+
+	w.removal.forgetEnded()
+	if !w.mayChange() || w.removal.isPostponed(allRemovals) {
+		return 0, nil
+	}
+
+	var count atomic.Int64
+
+	removals := w.newBatch(ctx)
+	err := w.startRemovals(removals, &count)
+	failure := removals.wait()
+
+	if removals.hasGivenUp() {
+		w.removal.postpone(allRemovals, w.retryInterval())
+	}
+	if errors.Is(failure, errRefused) {
+		w.log.Warn("deleted blobs stay in the bucket", "reason", failure)
+		failure = nil
+	}
+
+	return int(count.Load()), errors.Join(err, failure)
+}
+
+func (w *Worker) startRemovals(removals *batch, count *atomic.Int64) error {
+	copyIsCurrent := sync.OnceValue(func() bool { return w.updateCopyForRemoval(removals.ctx) })
+
+	for o, err := range w.index.Deleted("") {
+		if err != nil {
+			return err
+		}
+		if !w.isRemovable(o) || w.removal.isPostponed(fingerprintOf(o)) {
+			continue
+		}
+		if w.copies.mayList(o) && !copyIsCurrent() {
+			continue
+		}
+
+		started := removals.start(func(ctx context.Context) error {
+			gone, err := w.remove(s3.WithAccount(ctx, o.Namespace), o)
+			if gone {
+				count.Add(1)
+			}
+
+			return err
+		})
+		if !started {
+			break
+		}
+	}
+
+	return nil
+}
+
+// remove removes one object, unless its blob was stored again meanwhile.
+func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err error) {
+	unlock, free := w.index.TryLock(o.Namespace, o.Name)
+	if !free {
+		return false, nil
+	}
+	defer unlock()
+
+	o, found, err := w.index.Find(o.Namespace, o.Name, o.Version)
+	if err != nil || !found || !w.isRemovable(o) {
+		return false, err
+	}
+
+	err = w.client.Delete(ctx, o.Key(), w.versionID(o))
+	if err == nil {
+		return true, w.index.Remove(o)
+	}
+	if isTemporary(ctx, err) {
+		return false, errors.Join(err, w.distrustRemoved(o))
+	}
+
+	lock, readErr := w.client.GetLock(ctx, o.Key(), w.versionID(o))
+	if readErr == nil && lock.Until.After(o.LockedUntil) {
+		return false, w.index.Put(withLock(o, lock))
+	}
+
+	if errors.Is(err, s3.ErrLocked) && w.client.Now().Sub(o.LockedUntil) < clockTolerance {
+		w.removal.postpone(fingerprintOf(o), time.Second)
+		return false, nil
+	}
+
+	w.removal.postpone(fingerprintOf(o), w.refusalInterval())
+
+	return false, errors.Join(errRefused, err)
+}
+
+// distrustRemoved keeps an object from being used again after a removal without an answer, which the
+// bucket may still carry out.
+func (w *Worker) distrustRemoved(o index.Object) error {
+	if o.Lost != "" {
+		return nil
+	}
+
+	o.Lost = surplus
+
+	return w.index.Put(o)
+}
+
+// Locked returns the bytes of the deleted blobs of a namespace that wait for the end of their lock, and
+// when the last of these locks ends.
+func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
+	now, totals := w.client.Now(), w.index.Totals(ns)
+
+	w.removal.mu.Lock()
+	space := w.removal.waiting[ns]
+	w.removal.mu.Unlock()
+
+	unchanged := space.totals.Deleted == totals.Deleted && space.totals.DeletedBytes == totals.DeletedBytes
+	if unchanged && now.Before(space.validUntil) {
+		return space.bytes, space.until
+	}
+
+	space = waitingSpace{totals: totals, validUntil: now.Add(w.partOfPeriod(60, 0, 5*time.Minute))}
+	for o := range w.index.Deleted(ns) { // the removal reports a damaged index
+		if !o.LockedUntil.After(now) {
+			continue
+		}
+
+		space.bytes += o.Size
+		if o.LockedUntil.After(space.until) {
+			space.until = o.LockedUntil
+		}
+	}
+
+	w.removal.mu.Lock()
+	defer w.removal.mu.Unlock()
+
+	if w.removal.waiting == nil {
+		w.removal.waiting = map[string]waitingSpace{}
+	}
+
+	w.removal.waiting[ns] = space
+
+	return space.bytes, space.until
+}
+
+func (r *removal) postpone(id uint64, delay time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if r.postponed == nil {
+		r.postponed = map[uint64]time.Time{}
+	}
+
+	r.postponed[id] = time.Now().Add(delay)
+}
+
+func (r *removal) isPostponed(id uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	return time.Now().Before(r.postponed[id])
+}
+
+func (r *removal) forgetEnded() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	now := time.Now()
+	maps.DeleteFunc(r.postponed, func(_ uint64, until time.Time) bool { return until.Before(now) })
+}

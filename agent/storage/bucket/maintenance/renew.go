@@ -1,0 +1,178 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+// renewal is what the passes of the renewal remember.
+type renewal struct {
+	pass  sync.Mutex // held during a pass
+	store s3.Object  // the oldest version of the store's object, once it is known; guarded by pass
+
+	mu       sync.Mutex
+	setbacks map[uint64]setback // by fingerprint of the object
+	status   renewalStatus
+}
+
+// setback is why a due lock wasn't renewed.
+type setback struct {
+	retryAt time.Time // by the bucket's clock
+	failure error     // nil if the lock has another mode and must end first
+}
+
+// renewalInterval is shorter while locks wait for their end, because their blobs are unprotected
+// until the next pass.
+func (w *Worker) renewalInterval() time.Duration {
+	w.renewal.mu.Lock()
+	defer w.renewal.mu.Unlock()
+
+	interval := w.partOfPeriod(60, shortestInterval, 5*time.Minute)
+	if next := w.renewal.status.nextModeChange; !next.IsZero() {
+		least := w.pages() * shortestInterval // a pass reads up to the whole index
+		return min(max(next.Sub(w.client.Now()), least), interval)
+	}
+
+	return interval
+}
+
+// isDue reports whether a lock has to be renewed: between a half and a third of the period before its
+// end, depending on the object.
+func (w *Worker) isDue(id uint64, end, now time.Time) bool {
+	return end.Sub(now) < w.cfg.Period/2-spread(w.cfg.Period/6, id, uint64(end.Unix()))
+}
+
+// Renew extends the locks that are due, and sets those that are missing or have ended. A failure for
+// one blob doesn't stop the others; a later pass tries it again.
+func (w *Worker) Renew(ctx context.Context) error {
+	if w.cfg.Mode == bucket.NoLock {
+		return nil
+	}
+	if !w.mayChange() {
+		return errNotOwner
+	}
+
+	w.renewal.pass.Lock()
+	defer w.renewal.pass.Unlock()
+
+	renewals := w.newBatch(ctx)
+	renewals.start(w.renewStore)
+	err := w.startRenewals(renewals)
+
+	return errors.Join(err, renewals.wait(), w.surveyLocks())
+}
+
+// startRenewals begins with the locks that end first. Those that have failed before come last and in
+// random order, so that they can't keep others from their turn.
+func (w *Worker) startRenewals(renewals *batch) error {
+	start := func(o index.Object) bool {
+		return renewals.start(func(ctx context.Context) error { return w.renew(ctx, o) })
+	}
+
+	var retries []index.Object
+
+	now := w.client.Now()
+	for o, err := range w.index.Ending(now.Add(w.cfg.Period / 2)) {
+		if err != nil {
+			return err
+		}
+
+		id := fingerprintOf(o)
+		earlier, found := w.renewal.setbackOf(id)
+
+		switch {
+		case !w.isDue(id, o.LockedUntil, now) || now.Before(earlier.retryAt):
+		case found:
+			retries = append(retries, o)
+		case !start(o):
+			return nil
+		}
+	}
+
+	for _, i := range rand.Perm(len(retries)) {
+		if !start(retries[i]) {
+			break
+		}
+	}
+
+	return nil
+}
+
+func (w *Worker) renew(ctx context.Context, o index.Object) error {
+	id := fingerprintOf(o)
+	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o))
+
+	switch {
+	case errors.Is(err, s3.ErrMissing):
+		return w.update(ctx, o, w.setMissing)
+	case err != nil:
+		w.renewal.noteSetback(id, setback{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
+		return err
+	case lock.Mode != w.cfg.Mode:
+		w.renewal.noteSetback(id, setback{retryAt: lock.Until})
+	default:
+		w.renewal.succeed(id, w.client.Now())
+	}
+
+	return w.update(ctx, o, func(o index.Object) error { return w.index.Put(withLock(o, lock)) })
+}
+
+// extend locks a version for the whole period. If the bucket refuses because of the lock that the
+// version has, extend returns that one: it is long enough, or has another mode and must end first.
+func (w *Worker) extend(ctx context.Context, key, version string) (s3.Lock, error) {
+	now := w.client.Now()
+	wanted := s3.Lock{Mode: w.cfg.Mode, Until: now.Add(w.cfg.Period + time.Second - 1).Truncate(time.Second)}
+
+	err := w.client.ExtendLock(ctx, key, version, wanted)
+	if err == nil || isTemporary(ctx, err) || errors.Is(err, s3.ErrMissing) {
+		return wanted, err
+	}
+
+	actual, readErr := w.client.GetLock(ctx, key, version)
+	left := actual.Until.Sub(now)
+	mustEndFirst := actual.Mode != w.cfg.Mode && left > -clockTolerance
+
+	if readErr == nil && (left > w.cfg.Period/2 || mustEndFirst) {
+		return actual, nil
+	}
+
+	return s3.Lock{}, err
+}
+
+// clockTolerance is how far the bucket's clock may differ from the client's idea of it.
+const clockTolerance = 3 * time.Second
+
+func (r *renewal) setbackOf(id uint64) (setback, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	earlier, found := r.setbacks[id]
+
+	return earlier, found
+}
+
+func (r *renewal) noteSetback(id uint64, s setback) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if r.setbacks == nil {
+		r.setbacks = map[uint64]setback{}
+	}
+
+	r.setbacks[id] = s
+}
+
+func (r *renewal) succeed(id uint64, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	delete(r.setbacks, id)
+	r.status.renewedAt = now
+}

@@ -1,0 +1,160 @@
+package maintenance
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"sync"
+	"time"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+const (
+	sessionKey      = "index/session"
+	maxSessionBytes = 100
+)
+
+// session is the object index/session as this process last saw it.
+type session struct {
+	mu      sync.Mutex // held while it is read or replaced
+	text    string
+	version string
+}
+
+// Rebuild fills the index from the bucket, which it only reads. It also brings an existing index up
+// to date on a node that isn't the owner.
+func (w *Worker) Rebuild(ctx context.Context) error {
+	w.current.Store(false)
+	if err := w.changeState(func(s *state) { s.CleanStop = false }); err != nil {
+		return err
+	}
+
+	began := time.Now()
+	c := &comparison{Worker: w, catchUp: true, readOnly: true}
+	if err := c.run(ctx); err != nil {
+		return fmt.Errorf("rebuilding the index from the bucket: %w", err)
+	}
+
+	w.log.Info("index rebuilt from the bucket", "objects", w.objectCount(), "duration", time.Since(began))
+
+	return w.changeState(func(s *state) { s.Complete = true })
+}
+
+// TakeOver makes sure that the index is current. A node calls it whenever it has become the owner,
+// before it stores or deletes a blob. After a clean stop, it needs no listing.
+func (w *Worker) TakeOver(ctx context.Context) error {
+	w.active.Store(false)
+
+	w.session.mu.Lock()
+	defer w.session.mu.Unlock()
+
+	if err := w.readSession(ctx); err != nil {
+		return err
+	}
+
+	known, text := w.readState(), w.session.text
+	outdated := text == "" || text != known.Session && text != known.PreviousSession
+
+	if outdated || !w.current.Load() {
+		if err := w.catchUp(ctx, outdated); err != nil {
+			return fmt.Errorf("comparing the index with the bucket: %w", err)
+		}
+	}
+
+	if err := w.replaceSession(ctx); err != nil {
+		return err
+	}
+
+	w.active.Store(true)
+
+	return nil
+}
+
+// catchUp adopts the objects that were stored without the knowledge of the index.
+func (w *Worker) catchUp(ctx context.Context, outdated bool) error {
+	w.current.Store(false)
+
+	// The last uploads of an earlier process may still be on their way.
+	watchedSince := w.client.Now().Add(w.partOfPeriod(10, 2*time.Second, time.Minute))
+
+	c := &comparison{Worker: w, catchUp: true, undelete: outdated}
+	if err := c.run(ctx); err != nil {
+		return err
+	}
+
+	if w.session.text == "" && w.objectCount() == 0 {
+		watchedSince = time.Time{} // the bucket never had an owner
+	}
+
+	err := w.changeState(func(s *state) { s.WatchedSince, s.Complete = watchedSince, true })
+	w.current.Store(err == nil)
+
+	return err
+}
+
+// readSession leaves the session's text empty if the bucket has no usable one. Anybody who may write
+// can make it unreadable, which must cost no more than a listing.
+func (w *Worker) readSession(ctx context.Context) error {
+	text, object, err := w.client.ReadAll(ctx, sessionKey, "", maxSessionBytes)
+	w.session.text, w.session.version = string(text), object.VersionID
+
+	if isTemporary(ctx, err) {
+		return err
+	}
+
+	return nil
+}
+
+// isTemporary reports whether an error says nothing about the object that was requested.
+func isTemporary(ctx context.Context, err error) bool {
+	return err != nil && (s3.IsOutage(err) || ctx.Err() != nil)
+}
+
+// replaceSession makes all older images of the index outdated. The caller holds the session's lock.
+func (w *Worker) replaceSession(ctx context.Context) error {
+	text := rand.Text()
+	err := w.changeState(func(s *state) {
+		s.Session, s.PreviousSession = text, w.session.text
+		s.CleanStop = false
+	})
+	if err != nil {
+		return err
+	}
+
+	stored, err := w.client.Put(ctx, s3.NewUpload(sessionKey, []byte(text)))
+	if err != nil {
+		return err
+	}
+
+	if !isUnversioned(w.session.version) {
+		_ = w.client.Delete(ctx, sessionKey, w.session.version) // the next copy of the index tries again
+	}
+
+	w.session.text, w.session.version = text, stored.VersionID
+
+	return w.changeState(func(s *state) { s.PreviousSession = "" })
+}
+
+// Reviving prepares a deleted object for being used again, and returns it with its new lock. Without
+// this call, an older image of the index would later remove the object. The caller holds the lock of
+// the name.
+func (w *Worker) Reviving(ctx context.Context, o index.Object) (index.Object, error) {
+	w.session.mu.Lock()
+	err := w.replaceSession(ctx)
+	w.session.mu.Unlock()
+
+	needsLock := w.cfg.Mode != bucket.NoLock && index.NeedsLock(o.Name)
+	if err != nil || !needsLock || o.LockedUntil.Sub(w.client.Now()) > w.cfg.Period/2 {
+		return o, err
+	}
+
+	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o))
+	if err != nil {
+		return o, err
+	}
+
+	return withLock(o, lock), nil
+}

@@ -1,0 +1,58 @@
+package maintenance
+
+import (
+	"context"
+
+	"bcm/agent/storage/bucket/s3"
+	"bcm/fsm/bucket"
+)
+
+// storeKey is the object that identifies the store. It is locked like a blob.
+const storeKey = "store"
+
+// renewStore renews the lock of the object that identifies the store.
+func (w *Worker) renewStore(ctx context.Context) error {
+	id, now := fingerprint(storeKey), w.client.Now()
+	if earlier, _ := w.renewal.setbackOf(id); now.Before(earlier.retryAt) {
+		return nil
+	}
+
+	err := w.extendStore(ctx)
+	next := setback{failure: err}
+
+	switch lock := w.renewal.store.Lock; {
+	case err != nil:
+		next.retryAt = now.Add(w.retryInterval())
+		w.renewal.store = s3.Object{}
+	case lock.Mode == bucket.NoLock:
+		next.retryAt = now.Add(w.cfg.Period / 4) // the bucket has no such object
+	case lock.Mode != w.cfg.Mode:
+		next.retryAt = lock.Until
+	default:
+		next.retryAt = lock.Until.Add(-w.cfg.Period / 2)
+	}
+
+	w.renewal.noteSetback(id, next)
+
+	return err
+}
+
+func (w *Worker) extendStore(ctx context.Context) (err error) {
+	store := &w.renewal.store
+
+	if store.Key == "" {
+		h, err := w.historyOf(ctx, storeKey)
+		if err != nil || len(h.versions) == 0 {
+			return err
+		}
+
+		*store = h.versions[0]
+		store.Lock, _ = w.client.GetLock(ctx, storeKey, store.VersionID) // an unknown lock is renewed
+	}
+
+	if store.Lock.Until.Sub(w.client.Now()) <= w.cfg.Period/2 {
+		store.Lock, err = w.extend(ctx, storeKey, store.VersionID)
+	}
+
+	return err
+}

@@ -1,0 +1,61 @@
+package maintenance
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"bcm/agent/storage/bucket/index"
+)
+
+// uploadMemory is how long after its start an upload may still arrive, with all its retries.
+const uploadMemory = 2 * time.Hour
+
+// uploads remembers the uploads that this node has begun. One that seemed to fail may still arrive,
+// and isn't tampering.
+type uploads struct {
+	mu    sync.Mutex
+	begun map[uint64]time.Time // by fingerprint of key and checksum
+}
+
+// Uploading announces an upload. The store calls it before it sends an object to the bucket.
+func (w *Worker) Uploading(o index.Object) {
+	if !index.NeedsLock(o.Name) {
+		return
+	}
+
+	w.uploads.mu.Lock()
+	defer w.uploads.mu.Unlock()
+
+	if w.uploads.begun == nil {
+		w.uploads.begun = map[uint64]time.Time{}
+	}
+
+	w.uploads.begun[uploadFingerprint(o)] = time.Now()
+}
+
+func uploadFingerprint(o index.Object) uint64 { return fingerprint(o.Key(), string(o.Sum[:])) }
+
+func (u *uploads) contains(o index.Object) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	_, found := u.begun[uploadFingerprint(o)]
+
+	return found
+}
+
+// forget drops the uploads that had ended when a complete comparison began.
+func (u *uploads) forget(comparedAt time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	maps.DeleteFunc(u.begun, func(_ uint64, at time.Time) bool { return comparedAt.Sub(at) > uploadMemory })
+}
+
+func (u *uploads) all() map[uint64]time.Time {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+
+	return maps.Clone(u.begun)
+}
