@@ -154,7 +154,7 @@ func (g *bucketGrid) backUp() string {
 	g.t.Helper()
 	g.backups++
 	id := fmt.Sprint("backup-", g.backups)
-	g.queue(id, "t1")
+	g.queueOf(id, "c1")
 	g.settle()
 
 	return id

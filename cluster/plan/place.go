@@ -138,6 +138,9 @@ func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {
 	if p.taskRunning(b.Task) || !p.storageHasCapacity(a.Storages[0]) || !p.clientHasCapacity(b.Client) {
 		return nil
 	}
+	if placement.RefillWait(p.v, b.Repository).Text != "" {
+		return nil
+	}
 	if placement.VolumeWait(p.v, b.Repository, volumes.Change).Text != "" {
 		return nil
 	}
@@ -323,6 +326,8 @@ func (p *placePass) dataAvailable(j *catalog.Job) bool {
 	case !ok || len(r.Storages) == 0:
 		return false
 	case j.Kind.Role() == grid.RoleStorage && !storageUsable(p.v, j.RequestedNode):
+		return false
+	case j.Kind.Writes() && dispatch.BucketRefill(p.v, r) != "":
 		return false
 	case j.Storage != "":
 		return storageUsable(p.v, j.Storage)

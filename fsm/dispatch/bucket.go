@@ -29,6 +29,28 @@ func percentFrom(v *fsm.View, storages []string, wanted int) int {
 	return wanted
 }
 
+// BucketRefill returns the storage from which the primary of a repository is getting its data back,
+// if one of the two is in a bucket; otherwise "". Nothing may write to the primary meanwhile: a backup
+// would find no repository there, and create one whose keys don't open the older backups.
+func BucketRefill(v *fsm.View, r *catalog.Repository) string {
+	if len(r.Storages) < 2 || v.Buckets.Len() == 0 {
+		return ""
+	}
+
+	primary, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
+	if !ok || !slices.Contains(r.Storages, primary.RefillFrom) {
+		return ""
+	}
+
+	for _, id := range []string{primary.Storage, primary.RefillFrom} {
+		if _, inBucket := v.BucketOf(id); inBucket {
+			return primary.RefillFrom
+		}
+	}
+
+	return ""
+}
+
 // cheapestStorages returns the storages to read a repository from. A complete copy on a disk comes
 // before a bucket.
 func cheapestStorages(v *fsm.View, r *catalog.Repository) []string {

@@ -58,8 +58,13 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 }
 
 // StoragesWithData returns the storages from which a repository can be read, the primary one first.
-// It leaves out those that still wait for their first copy.
+// It leaves out those that still wait for their first copy. During a [BucketRefill], only its source is
+// known to have the data.
 func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
+	if source := BucketRefill(v, r); source != "" {
+		return []string{source}
+	}
+
 	return slices.DeleteFunc(slices.Clone(r.Storages), func(id string) bool {
 		return id != r.Storages[0] && !v.HasCompleteCopy(r, id) && !v.HasCopy(r, id)
 	})

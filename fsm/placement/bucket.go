@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
 )
 
@@ -76,4 +78,39 @@ func bucketWait(v *fsm.View, storage, data string) Wait {
 		Text: fmt.Sprintf("%s can't serve %s, because %s", n.Name, data, n.WhyBucketUnusable()),
 		Node: n.ID,
 	}
+}
+
+// RefillWait returns why nothing may write to a repository while its primary storage gets its data back
+// from or into a bucket, or the zero value.
+func RefillWait(v *fsm.View, repository string) Wait {
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return Wait{}
+	}
+
+	source := dispatch.BucketRefill(v, r)
+	if source == "" {
+		return Wait{}
+	}
+
+	what := "the data of repository " + r.Name
+	if w := unavailability(v, source, what); w.Text != "" {
+		return w
+	}
+
+	return waitf("%s is getting %s back from %s", v.NodeName(r.Storages[0]), what, v.NodeName(source))
+}
+
+// bucketWithOldCopy returns the storage whose bucket has the most data of a repository that the state
+// doesn't expect there, "" if there is none. A restored state may be older than the copy.
+func bucketWithOldCopy(v *fsm.View, r *catalog.Repository) (storage string) {
+	var largest int64
+	for u := range v.Usages.By("repository", r.ID) {
+		_, inBucket := v.BucketOf(u.Storage)
+		if inBucket && u.Old && u.Bytes > largest {
+			storage, largest = u.Storage, u.Bytes
+		}
+	}
+
+	return storage
 }

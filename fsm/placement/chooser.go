@@ -180,6 +180,11 @@ func (c *Chooser) Storages(r *catalog.Repository) []string {
 		}
 	}
 
+	// All storages are lost, so anything that is left is better than an empty repository.
+	if storage := bucketWithOldCopy(c.v, r); storage != "" {
+		return []string{storage}
+	}
+
 	if won := c.storages.pick(r.ID, r.Storages, req, req.copies, nil); len(won) > 0 {
 		return won
 	}

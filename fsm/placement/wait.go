@@ -40,7 +40,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	if w := unavailability(v, storage, DescribeData(v, b)); w.Text != "" {
 		return w
 	}
-	if w := VolumeWait(v, b.Repository, volumes.Change); w.Text != "" {
+	if w := cmp.Or(RefillWait(v, b.Repository), VolumeWait(v, b.Repository, volumes.Change)); w.Text != "" {
 		return w
 	}
 	if b.Task != "" && hasRunningBackup(v, b.Task) {
@@ -109,6 +109,11 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 	}
 	if j.Kind.NeedsLease() && v.Jobs.Count("lease", r.ID) > 0 {
 		return waitf("another maintenance job of this repository is running")
+	}
+
+	refill := RefillWait(v, r.ID)
+	if refill.Text != "" && j.Kind.Writes() {
+		return refill
 	}
 
 	from := dispatch.StoragesWithData(v, r)

@@ -43,15 +43,19 @@ func keepBucket(tx *fsm.Tx, n *grid.Node) bool {
 	return true
 }
 
-// replaceLostStorage removes the owner of a bucket whose name a new storage has. The new one gets
+// replaceLostStorage removes a storage in a bucket whose name a new storage has. The new one gets
 // the repositories only after it has reported the same bucket.
 func (c *JoinNode) replaceLostStorage(tx *fsm.Tx) error {
 	old, ok := tx.Nodes.Named(c.Node.Name)
-	if !ok || old.ID == c.Node.ID || !old.Bucket.Owner || !slices.Contains(c.Node.Roles, grid.RoleStorage) {
+	if !ok || old.ID == c.Node.ID || !old.InBucket() || !slices.Contains(c.Node.Roles, grid.RoleStorage) {
 		return nil
 	}
 
 	switch {
+	case tx.Version() < bucket.Since:
+		return nil
+	case !old.Bucket.Owner && tx.RepositoryWithDataOn(old.ID) != nil:
+		return nil // its data is not in the bucket, so only a user may remove it
 	case old.Up():
 		return fsm.Errorf(fsm.Conflict, "storage %s exists already and is %s; "+
 			"if its machine is lost, join again in a moment, when it counts as offline; otherwise use another name",
