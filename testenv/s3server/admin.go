@@ -39,7 +39,8 @@ func (b Bucket) Admin() *minio.Client {
 func (b Bucket) AdminClient(t testing.TB, prefix string) *s3.Client {
 	t.Helper()
 
-	b.Endpoint, b.AccessKey, b.SecretKey = b.Server.Endpoint, b.Server.AccessKey, b.Server.SecretKey
+	b.Endpoint = b.Server.Endpoint
+	b.AccessKey, b.SecretKey = b.Server.AccessKey, b.Server.SecretKey
 
 	return b.Client(t, prefix)
 }

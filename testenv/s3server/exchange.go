@@ -130,7 +130,8 @@ func (e *exchange) forward(body []byte) {
 	server := e.proxy.Bucket.Server
 
 	out := e.request.Clone(e.request.Context())
-	out.URL.Scheme, out.URL.Host, out.RequestURI = "https", strings.TrimPrefix(server.Endpoint, "https://"), ""
+	out.URL.Scheme, out.URL.Host = "https", strings.TrimPrefix(server.Endpoint, "https://")
+	out.RequestURI = ""
 	out.Header.Del("Expect")
 	out.Body, out.ContentLength = http.NoBody, int64(len(body))
 

@@ -37,7 +37,7 @@ const Region = "us-east-1"
 const startTimeout = 3 * time.Minute // on a busy machine
 
 // ErrNotInstalled says that a server's program was not found.
-var ErrNotInstalled = errors.New("is not installed; see docs/testing.md")
+var ErrNotInstalled = errors.New("is not installed; make s3-servers builds it")
 
 // Server is a running S3 server.
 type Server struct {
@@ -70,7 +70,7 @@ func Shared(t testing.TB, kind Kind) *Server {
 
 	server, err := shared[kind]()
 	if errors.Is(err, ErrNotInstalled) {
-		t.Skip(err)
+		t.Skipf("SKIPPED: %v", err)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,8 @@ func (s *Server) start(program, address string) error {
 	defer log.Close()
 
 	cmd := s.command(program, address)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.dir, log, log
+	cmd.Dir = s.dir
+	cmd.Stdout, cmd.Stderr = log, log
 
 	running, err := s.supervise(cmd)
 	if err != nil {

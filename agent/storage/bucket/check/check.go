@@ -84,6 +84,8 @@ func (c *checker) run(ctx context.Context) {
 	if len(c.result.Problems) == 0 {
 		c.probe(ctx)
 	}
+
+	c.describeLock()
 }
 
 func (c *checker) checkClock() {
@@ -104,9 +106,11 @@ func (c *checker) listLeftovers(ctx context.Context) {
 		c.failed(err, Unusable, "list the versions of objects", "s3:ListBucketVersions")
 	default:
 		c.leftovers = versions
+	}
 
-		// Until a probe knows better: listing versions does no harm in a bucket without them, and
-		// finds the blobs that delete markers hide.
+	// Until a probe knows better: listing versions does no harm in a bucket without them, and finds
+	// the blobs that delete markers hide.
+	if err == nil && c.result.Capabilities == (bucket.Capabilities{}) {
 		c.result.Capabilities.Versions = true
 	}
 }

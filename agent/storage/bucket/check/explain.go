@@ -63,7 +63,8 @@ func (c *checker) explainSilence(failure *s3.Error) string {
 		return endpoint + " expects HTTPS; begin the endpoint with https://"
 	case errors.Is(failure, s3.ErrNotS3) || failure.Code == "" && failure.Status/100 == 4:
 		return fmt.Sprintf("%s doesn't answer like an S3 server (%s); "+
-			"the endpoint must be the address of the S3 API, not that of a web console", endpoint, failure.Detail())
+			"the endpoint must be the address of the S3 API, not that of a web console",
+			endpoint, strings.TrimPrefix(failure.Detail(), s3.ErrNotS3.Error()+": "))
 	case failure.Status != 0:
 		return fmt.Sprintf("%s has a problem (%s); try again later, or ask the provider", endpoint, failure.Detail())
 	}

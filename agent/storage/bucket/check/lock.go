@@ -8,6 +8,7 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/backoff"
+	"bcm/fsm/bucket"
 )
 
 const (
@@ -92,5 +93,27 @@ func (p *probe) tryDelete(ctx context.Context, object s3.Object) {
 	if errors.Is(err, s3.ErrDenied) {
 		p.note("the keys may not read locks, so a node that replaces this one renews all of them; " +
 			"allow s3:GetObjectRetention")
+	}
+}
+
+// describeLock says what the configured lock means, before the first backup is locked.
+func (c *checker) describeLock() {
+	const day = 24 * time.Hour
+
+	period := c.options.LockFor
+
+	switch {
+	case c.options.Lock == bucket.NoLock:
+	case period < day:
+		c.note("lock_for is only %v, which is for trials: the locks end during any longer outage of this node, "+
+			"and renewing them takes many requests", period)
+	case c.options.Lock == bucket.Compliance:
+		c.note("nobody can delete stored data before its lock of %.4g days ends, not even the owner of the account",
+			period.Hours()/24)
+	}
+
+	if c.options.Lock == bucket.Governance {
+		c.note("accounts with the right s3:BypassGovernanceRetention can delete locked data; " +
+			"lock: compliance prevents that")
 	}
 }

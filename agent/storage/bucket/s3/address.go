@@ -50,8 +50,8 @@ func ParseEndpoint(endpoint, bucketName string, allowHTTP bool) (*url.URL, error
 
 // serviceHost matches the hosts of providers that also serve buckets as subdomains. Elsewhere, a
 // server may well have the same name as its bucket, as in backup.example.org.
-var serviceHost = regexp.MustCompile(
-	`^s3[.-].*\.|\.(your-objectstorage|digitaloceanspaces|linodeobjects|cloudflarestorage)\.com$|^storage\.googleapis\.`)
+var serviceHost = regexp.MustCompile(`^s3[.-].*\.|^storage\.googleapis\.|` +
+	`\.(your-objectstorage|digitaloceanspaces|linodeobjects|cloudflarestorage)\.com$`)
 
 func isHost(address *url.URL) bool {
 	if address.Port() != "" {

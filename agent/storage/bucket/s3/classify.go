@@ -91,7 +91,8 @@ func readError(response *http.Response) *Error {
 
 	if xml.Unmarshal(data, &body) != nil {
 		body.Code = response.Header.Get("X-Minio-Error-Code") // answers to HEAD have no body
-		body.Message = http.StatusText(response.StatusCode)
+		body.Message = cmp.Or(strings.Trim(response.Header.Get("X-Minio-Error-Desc"), `"`),
+			http.StatusText(response.StatusCode))
 
 		if strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") || len(data) < 100 {
 			body.Message = cmp.Or(string(data), body.Message)

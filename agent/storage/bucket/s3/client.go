@@ -29,6 +29,7 @@ type connection struct {
 	endpoint  *url.URL
 	transport *http.Transport
 	region    atomic.Pointer[string]
+	pageSize  int
 
 	parallel *parallelLimit
 	requests *rate.Limiter
@@ -65,6 +66,7 @@ func New(config Config) (*Client, error) {
 		config:    config,
 		endpoint:  endpoint,
 		transport: transport,
+		pageSize:  maxPageSize,
 		parallel:  newParallelLimit(),
 		requests:  newRequestLimit(config.MaxRequests),
 		upload:    newBandwidthLimit(config.UploadRate),

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	pageSize = 1000
+	maxPageSize = 1000
 
 	// emptyEndAnswers is how often the server must send an empty last page before it counts. Faulty
 	// servers send such pages too early, and the rest of the objects would seem lost.
@@ -87,7 +87,7 @@ func (l *listing) lacksVersions(err error) bool {
 func (l *listing) request() request {
 	query := url.Values{
 		"prefix":        {l.client.config.Prefix + l.prefix},
-		"max-keys":      {strconv.Itoa(pageSize)},
+		"max-keys":      {strconv.Itoa(l.client.pageSize)},
 		"encoding-type": {"url"}, // XML can't contain every key
 	}
 

@@ -113,7 +113,7 @@ func (c *Client) headOnce(ctx context.Context, key, versionID string) (Object, e
 	// The answer to HEAD has no error code. Only the answer to GET tells a missing object from a
 	// missing bucket, and a missing right from too many requests.
 	failure, _ := errors.AsType[*Error](err)
-	if failure != nil && failure.Code == "" && failure.Status/100 == 4 {
+	if failure != nil && failure.Code == "" && failure.Status != 0 && failure.Status < 500 {
 		r.method, r.header = http.MethodGet, http.Header{"Range": {"bytes=0-0"}}
 		header, err = c.sendForHeader(ctx, r)
 	}

@@ -51,7 +51,8 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	region := *c.region.Load()
 	response, err := c.sendInRegion(ctx, r, region)
 
-	if named := regionNamedBy(err); c.config.Region == "" && named != "" {
+	named := regionNamedBy(err)
+	if c.config.Region == "" && named != "" {
 		c.region.Store(&named)
 		response, err = c.sendInRegion(ctx, r, named)
 	}
