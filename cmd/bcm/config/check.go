@@ -24,6 +24,8 @@ import (
 // Check prints the configuration with the origin of each value, and returns an error if a
 // start would fail.
 func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
+	c.Storage.Bucket.LockFor = c.Storage.Bucket.LockPeriod() // shows the default
+
 	settings, err := settingOrigins(cmd, c)
 	if err != nil {
 		return err
@@ -34,6 +36,14 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 		return err
 	}
 
+	found, err := c.checkBucket(cmd.Context(), manager)
+	if err != nil {
+		return err
+	}
+	if found != nil {
+		notes = append(notes, found.notes...)
+	}
+
 	out := cmd.OutOrStdout()
 	if asJSON {
 		e := json.NewEncoder(out)
@@ -41,13 +51,14 @@ func (c Config) Check(cmd *cobra.Command, manager, asJSON bool) error {
 		return e.Encode(struct {
 			Settings []settingOrigin `json:"settings"`
 			Notes    []string        `json:"notes"`
-		}{settings, append([]string{}, notes...)})
+			Bucket   *bucketFindings `json:"bucket,omitempty"`
+		}{settings, append([]string{}, notes...), found})
 	}
 
-	return printSettings(out, settings, notes)
+	return printSettings(out, settings, found, notes)
 }
 
-func printSettings(out io.Writer, settings []settingOrigin, notes []string) error {
+func printSettings(out io.Writer, settings []settingOrigin, found *bucketFindings, notes []string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SETTING\tVALUE\tFROM")
 
@@ -60,6 +71,10 @@ func printSettings(out io.Writer, settings []settingOrigin, notes []string) erro
 	}
 
 	if err := w.Flush(); err != nil {
+		return err
+	}
+
+	if err := found.print(out); err != nil {
 		return err
 	}
 

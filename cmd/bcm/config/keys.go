@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,6 +16,24 @@ import (
 
 // section has the values of a section of a configuration file by key.
 type section map[string]yaml.Node
+
+// synonyms has the right keys for names that other programs use. No spelling would lead to them.
+var synonyms = map[string]string{
+	"bucket":                           "storage.bucket",
+	"storage.s3":                       "storage.bucket",
+	"storage.bucket.bucket":            "storage.bucket.name",
+	"storage.bucket.bucket_name":       "storage.bucket.name",
+	"storage.bucket.host":              "storage.bucket.endpoint",
+	"storage.bucket.url":               "storage.bucket.endpoint",
+	"storage.bucket.path":              "storage.bucket.prefix",
+	"storage.bucket.password":          "storage.bucket.secret_key_file",
+	"storage.bucket.secret":            "storage.bucket.secret_key_file",
+	"storage.bucket.secret_key":        "storage.bucket.secret_key_file",
+	"storage.bucket.secret_access_key": "storage.bucket.secret_key_file",
+	"storage.bucket.object_lock":       "storage.bucket.lock",
+	"storage.bucket.lock_mode":         "storage.bucket.lock",
+	"storage.bucket.retention":         "storage.bucket.lock_for",
+}
 
 // setFields sets the fields of a structure that a section of a configuration file has, and
 // calls onKey with their keys. Keys without a value are skipped: everything below them may be
@@ -34,8 +53,8 @@ func setFields(path string, from *yaml.Node, to reflect.Value, onKey func(key st
 		value, field := values[key], fields[key]
 		switch {
 		case !field.IsValid():
-			return fmt.Errorf("unknown key %q; did you mean %q?",
-				path+key, path+nearestWord(key, slices.Sorted(maps.Keys(fields))))
+			meant := cmp.Or(synonyms[path+key], path+nearestWord(key, slices.Sorted(maps.Keys(fields))))
+			return fmt.Errorf("unknown key %q; did you mean %q?", path+key, meant)
 		case value.ShortTag() == "!!null":
 			continue
 		case field.Kind() == reflect.Struct:

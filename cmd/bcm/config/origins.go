@@ -46,7 +46,9 @@ func settingOrigins(cmd *cobra.Command, c Config) ([]settingOrigin, error) {
 	cmd.Flags().Visit(func(f *pflag.Flag) { from[settingForFlag(f.Name)] = "flag" })
 	var all []settingOrigin
 	flatten("", reflect.ValueOf(c), func(key string, value any) {
-		all = append(all, settingOrigin{key, value, cmp.Or(from[key], "default")})
+		if c.Storage.Bucket.Enabled() || !strings.HasPrefix(key, "storage.bucket.") {
+			all = append(all, settingOrigin{key, value, cmp.Or(from[key], "default")})
+		}
 	})
 
 	return all, nil

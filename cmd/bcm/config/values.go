@@ -32,6 +32,12 @@ func decodeValue(key string, value yaml.Node, to any) error {
 		return fmt.Errorf("%s: line %d: write %s", key, line, expectedValues(key, to))
 	}
 
+	// Later, 0 would look like a missing key and lock the data for the default period.
+	period, isDuration := to.(*time.Duration)
+	if isDuration && *period == 0 && key == "storage.bucket.lock_for" {
+		return fmt.Errorf("%s: line %d: must not be 0; for no lock, remove lock and lock_for", key, line)
+	}
+
 	return nil
 }
 

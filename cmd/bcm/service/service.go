@@ -15,7 +15,8 @@ import (
 )
 
 const checkHelp = `With --check, it prints its configuration and the origin of each value, looks for mistakes,
-and exits without starting or writing anything.`
+and exits without starting or writing anything on this host. It tries a storage's bucket with a
+few small objects, and says what the bucket can do.`
 
 // Command returns a command that runs a node with its configuration.
 func Command(
@@ -48,7 +49,7 @@ func Command(
 
 			log := NewLog(c, os.Stderr)
 			excludeMemoryFromDumps(log)
-			return runService(cmd, manager, log, func() error { return withRemedy(c, run(cmd, c, log)) })
+			return runService(cmd, c, manager, log, func() error { return withRemedy(c, run(cmd, c, log)) })
 		},
 	}
 
@@ -70,7 +71,13 @@ func excludeMemoryFromDumps(log hclog.Logger) {
 // reloadOnHangup reloads the configuration on SIGHUP and applies the log level, the only setting
 // that can change at run time. An invalid configuration changes nothing. It returns when
 // ctx ends.
-func reloadOnHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Command, manager bool, log hclog.Logger) {
+func reloadOnHangup(
+	ctx context.Context,
+	hangup <-chan os.Signal,
+	load func() (config.Config, error),
+	bucket config.BucketState,
+	log hclog.Logger,
+) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -78,7 +85,7 @@ func reloadOnHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Com
 		case <-hangup:
 		}
 
-		c, err := config.Load(cmd, manager)
+		c, err := load()
 		if err != nil {
 			log.Error("the configuration was not reloaded", "error", err)
 			continue
@@ -86,13 +93,27 @@ func reloadOnHangup(ctx context.Context, hangup <-chan os.Signal, cmd *cobra.Com
 
 		log.SetLevel(hclog.Info) // makes the next message visible
 		log.Info("configuration reloaded", "log_level", c.LogLevel)
+		warnChangedBucket(bucket, c.Storage.Bucket, log)
 		log.SetLevel(hclog.LevelFromString(c.LogLevel))
+	}
+}
+
+// warnChangedBucket tells those who rotate keys that the old ones are still in use.
+func warnChangedBucket(running config.BucketState, configured config.Bucket, log hclog.Logger) {
+	state, err := configured.State()
+
+	switch {
+	case err != nil:
+		log.Warn("the bucket's settings can't be used at the next start", "error", err)
+	case state != running:
+		log.Warn("storage.bucket or its files have changed; the previous settings and keys are still in use",
+			"remedy", "check them with bcm agent --check, and restart the agent")
 	}
 }
 
 // runService runs a node as a service: SIGHUP reloads the configuration, and systemd is
 // notified when the node stops.
-func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() error) error {
+func runService(cmd *cobra.Command, c config.Config, manager bool, log hclog.Logger, run func() error) error {
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
@@ -100,7 +121,11 @@ func runService(cmd *cobra.Command, manager bool, log hclog.Logger, run func() e
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 
-	go reloadOnHangup(ctx, hangup, cmd, manager, log)
+	bucket, _ := c.Storage.Bucket.State() // the storage reports the error when it starts
+	load := func() (config.Config, error) { return config.Load(cmd, manager) }
+
+	go reloadOnHangup(ctx, hangup, load, bucket, log)
+
 	notified := make(chan struct{})
 	cancelNotification := context.AfterFunc(cmd.Context(), func() {
 		defer close(notified)
