@@ -169,7 +169,7 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 	})
 
 	n.managers.SetWait(pollTimeout(n.roles()))
-	if n.components, err = newRoleComponents(n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
+	if n.components, err = newRoleComponents(ctx, n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.components.close()) }()
@@ -238,7 +238,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	}
 
 	if n.components.store != nil {
-		group.Go(func() error { return n.components.store.Maintain(ctx) })
+		group.Go(func() error { return n.components.store.Maintain(serving) })
 		group.Go(func() error { return n.components.housekeeper.Run(ctx) })
 	}
 

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"bcm/agent"
-	"bcm/agent/storage/backend"
 	"bcm/api/rest"
+	"bcm/fsm/bucket"
 )
 
 // serveMetrics serves Prometheus metrics until ctx ends.
@@ -67,12 +67,13 @@ func (m agentMetrics) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 
-	c := m.components.capacity()
+	c, err := m.components.store.Capacity()
 	if c.Total == 0 {
+		m.components.log.Warn("reading the storage's capacity failed", "error", err)
 		return
 	}
 
-	if c.Total != backend.Unlimited {
+	if c.Total != bucket.Unlimited {
 		gauge("bcm_storage_capacity_bytes", "Size of the disk, or the configured capacity of the bucket.",
 			float64(c.Total))
 		gauge("bcm_storage_free_bytes", "Space available for blobs.", float64(c.Free))

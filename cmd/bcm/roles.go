@@ -38,6 +38,7 @@ type roleComponents struct {
 // newRoleComponents creates the components for the roles. They call report to tell the cluster
 // about changes that they notice outside of an order.
 func newRoleComponents(
+	ctx context.Context,
 	roles []string,
 	c config.Config,
 	id *agent.Identity,
@@ -73,7 +74,7 @@ func newRoleComponents(
 
 			p.roles = append(p.roles, p.sesamRole)
 		case grid.RoleStorage:
-			store, err := openStore(c, log.Named("storage"))
+			store, err := openStore(ctx, c, id, log.Named("storage"))
 			if err != nil {
 				return nil, errors.Join(err, p.close())
 			}
@@ -134,5 +135,5 @@ func (p *roleComponents) capacity() fsm.Capacity {
 		p.log.Warn("reading the storage's capacity failed", "error", err)
 	}
 
-	return capacity
+	return p.housekeeper.Capacity(capacity)
 }

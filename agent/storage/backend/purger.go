@@ -30,5 +30,6 @@ type Purger interface {
 	PurgedAfter(ns string, fence fsm.Fence) bool
 
 	// Reap removes the deleted blobs that have been kept for long enough, and returns their number.
+	// A backend may leave that to its background work.
 	Reap() (int, error)
 }

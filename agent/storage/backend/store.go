@@ -23,8 +23,8 @@ type Store interface {
 	Close() error
 }
 
-// Unlimited is the capacity that a bucket without a configured limit reports: 1 EiB.
-const Unlimited = 1 << 60
+// BucketFormat is the content of the file "format" in the directory of a storage in a bucket.
+const BucketFormat = "bcm-bucket-storage"
 
 // Bucket is implemented by a backend that keeps its blobs in a bucket.
 type Bucket interface {

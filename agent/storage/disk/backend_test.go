@@ -12,10 +12,10 @@ import (
 )
 
 func TestStoreIsABackend(t *testing.T) {
-	storagetest.TestBackend(t, func(t *testing.T, clock func() time.Time) backend.Backend {
+	storagetest.TestBackend(t, func(t *testing.T, clock func() time.Time) backend.Store {
 		s, err := disk.Open(
 			t.TempDir(),
-			disk.Options{MinAge: storagetest.MinAge, KeepDeleted: 24 * time.Hour, Clock: clock},
+			disk.Options{MinAge: storagetest.MinAge, KeepDeleted: storagetest.KeepDeleted, Clock: clock},
 			hclog.NewNullLogger(),
 		)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"bcm/agent"
+	"bcm/agent/storage/backend"
 )
 
 // formatPrefix begins the format file and is followed by the version of the store. Without the
@@ -32,6 +33,11 @@ func checkFormat(dir string) error {
 	first, _, _ := strings.Cut(string(data), "\n")
 	if version, ok := strings.CutPrefix(first, formatPrefix); ok {
 		return checkVersion(path, version, formatVersion)
+	}
+	if first == backend.BucketFormat {
+		return fmt.Errorf("storage: %s belongs to a storage in a bucket, but the configuration has no storage.bucket. "+
+			"Add it again; to move the data to a disk, add a new storage node and drain this one with "+
+			"\"bcm node drain\". Nothing was changed", dir)
 	}
 	if err == nil && strings.Trim(first, "\x00") != "" {
 		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q",

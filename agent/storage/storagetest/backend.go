@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,11 +18,14 @@ import (
 // MinAge is the minimum age that a backend under test must have.
 const MinAge = time.Hour
 
-// OpenBackend opens an empty backend with the minimum age [MinAge] that keeps deleted blobs for
-// a day. It must use clock for all times.
-type OpenBackend func(t *testing.T, clock func() time.Time) backend.Backend
+// KeepDeleted is how long a backend under test must keep deleted blobs.
+const KeepDeleted = 24 * time.Hour
 
-// TestBackend tests what [backend.Backend] promises.
+// OpenBackend opens an empty backend with the settings [MinAge] and [KeepDeleted]. It must use clock
+// for the times of blobs and deletions.
+type OpenBackend func(t *testing.T, clock func() time.Time) backend.Store
+
+// TestBackend tests what [backend.Store] promises.
 func TestBackend(t *testing.T, open OpenBackend) {
 	for name, test := range map[string]func(*backendEnv){
 		"blobs are stored whole or not at all": (*backendEnv).testAtomicPut,
@@ -31,10 +35,22 @@ func TestBackend(t *testing.T, open OpenBackend) {
 		"the past can be read":                 (*backendEnv).testReadAsOf,
 		"quotas hold":                          (*backendEnv).testQuota,
 		"a scrub finds nothing":                (*backendEnv).testScrubOfIntactBlobs,
+
+		"any range can be read":              (*backendEnv).testRanges,
+		"an open blob outlives its deletion": (*backendEnv).testOpenBlobIsDeleted,
+		"one of parallel uploads wins":       (*backendEnv).testParallelUploads,
+		"uploads in progress count":          (*backendEnv).testReservation,
+		"copies keep their time":             (*backendEnv).testGivenTime,
+		"a deleted blob can be stored again": (*backendEnv).testStoreAgain,
+		"deleted blobs are kept and counted": (*backendEnv).testKeepDeleted,
+		"a purge waits for the countdown":    (*backendEnv).testPurge,
+		"a release can be taken back":        (*backendEnv).testRetain,
+		"a countdown waits for young blobs":  (*backendEnv).testCountdownOfYoungBlobs,
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := &backendEnv{T: t, now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}
-			b.Backend = open(t, func() time.Time { return b.now })
+			b := &backendEnv{T: t}
+			b.now.Store(new(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)))
+			b.Store = open(t, b.clock)
 			test(b)
 		})
 	}
@@ -43,11 +59,15 @@ func TestBackend(t *testing.T, open OpenBackend) {
 // backendEnv is a backend under test with its clock.
 type backendEnv struct {
 	*testing.T
-	backend.Backend
-	now time.Time
+	backend.Store
+	now atomic.Pointer[time.Time] // a store may read it in the background
 }
 
 const namespace = "r1"
+
+func (b *backendEnv) clock() time.Time { return *b.now.Load() }
+
+func (b *backendEnv) advance(d time.Duration) { b.now.Store(new(b.clock().Add(d))) }
 
 func newUpload(name, content string) (backend.Upload, io.Reader) {
 	return backend.Upload{
@@ -175,7 +195,7 @@ func (b *backendEnv) testMinAge() {
 		b.Errorf("deleting a new blob of any age: %v", err)
 	}
 
-	b.now = b.now.Add(MinAge)
+	b.advance(MinAge)
 	if err := b.Delete(namespace, "p1", false); err != nil {
 		b.Errorf("deleting an old blob: %v", err)
 	}
@@ -189,8 +209,8 @@ func (b *backendEnv) testMinAge() {
 
 func (b *backendEnv) testReadAsOf() {
 	b.put("p1", "old")
-	before := b.now.Add(time.Minute)
-	b.now = b.now.Add(2 * MinAge)
+	before := b.clock().Add(time.Minute)
+	b.advance(2 * MinAge)
 	b.put("p2", "new")
 
 	if err := b.Delete(namespace, "p1", false); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/storage"
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/disk"
 	"bcm/fsm"
@@ -25,20 +26,24 @@ import (
 // ID is the node id of the storage returned by [Start].
 const ID = "storage1"
 
+// cluster is the id of the cluster of all storages in tests.
+const cluster = "test"
+
 // Storage is a running storage.
 type Storage struct {
-	ID     string
-	URL    string
-	Dir    string
-	Store  *disk.Store
-	Grants *storage.Grants
-	Server *storage.Server
+	ID      string
+	URL     string
+	Dir     string
+	Backend backend.Store
+	Store   *disk.Store // the same as Backend on a disk, and nil on a bucket
+	Grants  *storage.Grants
+	Server  *storage.Server
 
-	t    testing.TB
-	opt  disk.Options
-	ca   *pki.CA
-	addr string
-	tls  *tls.Config
+	t         testing.TB
+	openStore func(*Storage) // sets Backend and Store
+	ca        *pki.CA
+	addr      string
+	tls       *tls.Config
 
 	mu         sync.Mutex
 	table      storage.Table
@@ -51,29 +56,46 @@ type Storage struct {
 // Start starts a storage that runs until the test ends. It has no grants.
 func Start(t testing.TB, opt disk.Options) *Storage {
 	t.Helper()
-	ca, err := pki.NewCA("test", time.Now())
+	return start(t, ID, newCA(t), onDisk(opt))
+}
+
+func newCA(t testing.TB) *pki.CA {
+	t.Helper()
+	ca, err := pki.NewCA(cluster, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	return start(t, ID, ca, opt)
+	return ca
+}
+
+func onDisk(opt disk.Options) func(*Storage) {
+	return func(s *Storage) {
+		store, err := disk.Open(s.Dir, opt, hclog.NewNullLogger())
+		if err != nil {
+			s.t.Fatal(err)
+		}
+
+		s.t.Cleanup(func() { _ = store.Close() })
+		s.Backend, s.Store = store, store
+	}
 }
 
 // StartAnother starts another storage of the same cluster.
 func (s *Storage) StartAnother(id string, opt disk.Options) *Storage {
 	s.t.Helper()
-	return start(s.t, id, s.ca, opt)
+	return start(s.t, id, s.ca, onDisk(opt))
 }
 
-func start(t testing.TB, id string, ca *pki.CA, opt disk.Options) *Storage {
+func start(t testing.TB, id string, ca *pki.CA, openStore func(*Storage)) *Storage {
 	t.Helper()
 	s := &Storage{
-		ID:     id,
-		Dir:    t.TempDir(),
-		Grants: &storage.Grants{},
-		t:      t,
-		ca:     ca,
-		opt:    opt,
+		ID:        id,
+		Dir:       t.TempDir(),
+		Grants:    &storage.Grants{},
+		t:         t,
+		ca:        ca,
+		openStore: openStore,
 	}
 
 	s.table.Quotas = map[string]int64{}
@@ -132,7 +154,7 @@ func (s *Storage) Resume() {
 func (s *Storage) Reopen() {
 	s.t.Helper()
 	s.Kill()
-	if err := s.Store.Close(); err != nil {
+	if err := s.Backend.Close(); err != nil {
 		s.t.Fatal(err)
 	}
 
@@ -143,15 +165,9 @@ func (s *Storage) Reopen() {
 // open opens the directory and creates a server for it.
 func (s *Storage) open() {
 	s.t.Helper()
-	store, err := disk.Open(s.Dir, s.opt, hclog.NewNullLogger())
-	if err != nil {
-		s.t.Fatal(err)
-	}
-
-	s.t.Cleanup(func() { _ = store.Close() })
-	s.Store = store
+	s.openStore(s)
 	s.Server = storage.NewServer(storage.Config{
-		Store:  store,
+		Store:  s.Backend,
 		Grants: s.Grants,
 		Log:    hclog.NewNullLogger(),
 		Peer: func(state tls.ConnectionState) (string, error) {
@@ -215,7 +231,7 @@ func (s *Storage) change(do func(t *storage.Table)) {
 func (s *Storage) Do(ctx context.Context, o fsm.Order) (fsm.Outcome, error) {
 	s.t.Helper()
 	role := storage.New(storage.RoleConfig{
-		Store:         s.Store,
+		Store:         s.Backend,
 		Grants:        s.Grants,
 		Peers:         agent.NewPeers(s.Holder(s.ID)),
 		SourceTimeout: 2 * time.Second,

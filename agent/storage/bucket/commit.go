@@ -1,0 +1,262 @@
+package bucket
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"bcm/agent/storage/blob"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// commit stores an upload in the bucket and records it in the index. The caller holds the name's lock.
+func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
+	if err := s.checkOwner(); err != nil {
+		return blob.Info{}, err
+	}
+
+	others, err := s.verifiedObjects(ctx, u.Namespace, u.Name)
+	if err != nil {
+		return blob.Info{}, err
+	}
+	if i := slices.IndexFunc(others, index.Object.InUse); i >= 0 && !replaces(u.Upload) {
+		return others[i].Info(), existsError(u.Name)
+	}
+
+	if index.NeedsLock(u.Name) {
+		if others, err = s.clearName(ctx, u, others); err != nil {
+			return blob.Info{}, err
+		}
+	}
+
+	o, err := s.storeOrRevive(ctx, u, others)
+	if err != nil {
+		return blob.Info{}, err
+	}
+	if err := s.publish(o, others); err != nil {
+		return blob.Info{}, err
+	}
+	if o.Sum != u.Sum {
+		return o.Info(), existsError(u.Name)
+	}
+
+	if isCached(u.Name) {
+		if err := s.cache.Add(u.file.Name(), u.Sum, u.Size); err != nil {
+			s.log.Warn("could not cache a blob", "error", err)
+		}
+	}
+
+	return o.Info(), nil
+}
+
+// verifiedObjects returns the objects of a name with checksums that can be trusted. The caller holds
+// the name's lock.
+func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.Object, error) {
+	all, err := s.index.Get(ns, name)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, o := range all {
+		if !o.Unverified || o.Lost != "" {
+			continue
+		}
+
+		_, err := s.worker.VerifyLocked(ctx, o)
+		if err != nil && !errors.Is(err, blob.ErrMissing) {
+			return nil, err
+		}
+	}
+
+	return s.index.Get(ns, name)
+}
+
+// clearName prepares a name whose objects are all deleted or lost. It returns those that are still in
+// the bucket, and fails if one of them has other content and must stay.
+func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object) (kept []index.Object, err error) {
+	for _, old := range others {
+		_, err := s.client.Head(ctx, old.Key(), s.versionID(old))
+
+		switch gone := errors.Is(err, s3.ErrMissing); {
+		case gone && old.IsDeleted():
+			err = s.index.Remove(old)
+		case gone, err == nil && old.Sum == u.Sum:
+			kept, err = append(kept, old), nil
+		case err == nil:
+			err = s.removeOtherContent(ctx, old)
+		}
+
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	return kept, nil
+}
+
+// removeOtherContent removes an object whose name is needed for other content, if it needn't stay.
+func (s *Store) removeOtherContent(ctx context.Context, old index.Object) error {
+	stillKept := old.IsDeleted() && !old.Discarded && s.now().Before(old.Deleted.Add(s.opt.KeepDeleted))
+	if stillKept || s.client.Now().Before(old.LockedUntil) {
+		return s.refuse("it keeps an earlier blob %s with other content until %s; "+
+			"wait until then, or use a repository with another id",
+			old.Key(), old.RemovableAt(s.opt.KeepDeleted).UTC().Format(time.RFC3339))
+	}
+
+	if err := s.client.Delete(ctx, old.Key(), s.versionID(old)); err != nil {
+		return err
+	}
+
+	return s.index.Remove(old)
+}
+
+// storeOrRevive returns the object that has the upload's name from now on. It is a deleted one with
+// the same content if there is any.
+func (s *Store) storeOrRevive(ctx context.Context, u *upload, others []index.Object) (index.Object, error) {
+	created := u.Created
+	if created.IsZero() {
+		created = s.now()
+	}
+
+	i := slices.IndexFunc(others, func(o index.Object) bool { return o.Lost == "" })
+	if i < 0 || !index.NeedsLock(u.Name) {
+		return s.store(ctx, u, created, len(others) == 0 && index.NeedsLock(u.Name))
+	}
+
+	o, err := s.worker.Reviving(ctx, others[i])
+	if err != nil {
+		return o, err
+	}
+
+	if !o.Discarded {
+		o.Earlier = append(o.Earlier, index.Period{From: o.ExistsSince().UnixNano(), Until: o.Deleted.UnixNano()})
+	}
+
+	keptSince := s.now().Add(-s.opt.KeepDeleted).UnixNano()
+	o.Earlier = slices.DeleteFunc(o.Earlier, func(p index.Period) bool { return p.Until <= keptSince })
+	o.Created, o.Arrived = created, time.Time{}
+	o.Deleted, o.Discarded = time.Time{}, false
+
+	return o, nil
+}
+
+// store sends an upload to the bucket.
+func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsent bool) (index.Object, error) {
+	o := index.Object{
+		Namespace: u.Namespace,
+		Name:      u.Name,
+		Size:      u.Size,
+		Sum:       u.Sum,
+		Created:   created,
+	}
+
+	request := s3.Upload{
+		Key:      o.Key(),
+		Body:     u.file,
+		Size:     u.Size,
+		SHA256:   u.Sum,
+		Metadata: o.Metadata(),
+		IfAbsent: ifAbsent,
+	}
+	if u.Size > 0 {
+		request.Metadata[blocksMetadata] = u.blocks.String()
+	}
+	if index.NeedsLock(u.Name) {
+		request.Lock = s.newLock()
+	}
+
+	s.worker.Uploading(o)
+
+	stored, err := s.client.Put(ctx, request)
+	if errors.Is(err, s3.ErrExists) && stored.ETag == "" { // some servers count a delete marker as an object
+		request.IfAbsent = false
+		stored, err = s.client.Put(ctx, request)
+	}
+	if errors.Is(err, s3.ErrExists) {
+		return s.adopt(ctx, o, stored)
+	}
+
+	o.Version, o.ETag = stored.VersionID, stored.ETag
+	o.Mode, o.LockedUntil = request.Lock.Mode, request.Lock.Until
+
+	return o, err
+}
+
+// adopt returns an object that the bucket has under the name of an upload, though the index lacks it.
+// An earlier upload leaves one if the node crashes or gives up before the bucket's answer.
+func (s *Store) adopt(ctx context.Context, wanted index.Object, found s3.Object) (index.Object, error) {
+	o := wanted
+	o.Version, o.ETag = found.VersionID, found.ETag
+
+	created, sum, isBlob := index.ParseMetadata(found.Metadata)
+	if sum != wanted.Sum {
+		o.Size, o.Sum = found.Size, sum
+		o.Created, o.Arrived = created, found.Modified
+	}
+
+	// Anybody who may write can claim any checksum.
+	err := errDamaged
+	if isBlob {
+		err = s.fetchVerified(ctx, o)
+	}
+	if errors.Is(err, errDamaged) {
+		s.worker.Tampered(o.Key(), "was stored by somebody else")
+		return o, s.refuse("somebody else has stored an object as %s; delete it there", o.Key())
+	}
+	if err != nil {
+		return o, err
+	}
+
+	return s.ensureLock(ctx, o)
+}
+
+// ensureLock gives an object a lock that lasts at least as long as that of a new one.
+func (s *Store) ensureLock(ctx context.Context, o index.Object) (index.Object, error) {
+	lock := s.newLock()
+	if lock.Until.IsZero() {
+		return o, nil
+	}
+
+	err := s.client.ExtendLock(ctx, o.Key(), s.versionID(o), lock)
+	if err != nil && !s3.IsOutage(err) { // servers refuse a date that isn't later than the present one
+		present, readErr := s.client.GetLock(ctx, o.Key(), s.versionID(o))
+		if readErr == nil && present.Until.After(lock.Until.Add(-s.opt.LockFor/2)) {
+			lock, err = present, nil
+		}
+	}
+
+	o.Mode, o.LockedUntil = lock.Mode, lock.Until
+
+	return o, err
+}
+
+// publish makes an object the blob of its name. The blob that it replaces, or the lost one that it
+// heals, counts as deleted.
+func (s *Store) publish(o index.Object, others []index.Object) error {
+	// A new owner wouldn't know of a blob that is acknowledged after its election.
+	if err := s.checkOwner(); err != nil {
+		return err
+	}
+	// A new blob cancels the namespace's release, as it does on a disk.
+	if err := s.releases.Cancel(o.Namespace); err != nil {
+		return err
+	}
+
+	var change index.Change
+	for _, old := range others {
+		switch {
+		case cmp.Or(old.Version, nullVersion) == cmp.Or(o.Version, nullVersion): // revived or overwritten
+			change.Remove = append(change.Remove, old)
+		case !old.IsDeleted():
+			old.Deleted, old.Discarded = s.now(), old.Lost != ""
+			change.Put = append(change.Put, old)
+		}
+	}
+
+	change.Put = append(change.Put, o)
+
+	return s.index.Apply(change)
+}

@@ -1,0 +1,143 @@
+package bucket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"bcm/agent"
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/bucket/cache"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/release"
+	"bcm/agent/storage/trend"
+)
+
+func (s *Store) tmpDir() string    { return filepath.Join(s.dir, "tmp") }
+func (s *Store) indexPath() string { return filepath.Join(s.dir, "index.db") }
+
+// openDir opens everything that the store keeps in its directory.
+func (s *Store) openDir(context.Context) (err error) {
+	if err := s.refuseDiskStorage(); err != nil {
+		return err
+	}
+	if err := s.openIndex(); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if err := errors.Join(os.RemoveAll(s.tmpDir()), os.Mkdir(s.tmpDir(), 0o700)); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if s.cache, err = cache.Open(filepath.Join(s.dir, "cache"), s.opt.CacheSize); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if err := s.loadState(); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if s.trend, err = trend.Open(s.dir, s.now()); err != nil {
+		return err
+	}
+
+	s.releases, err = release.Open(release.Config{
+		Dir:         s.dir,
+		KeepDeleted: s.opt.KeepDeleted,
+		MinAge:      s.opt.MinAge,
+		Now:         s.now,
+		Age:         func(now time.Time, at int64) time.Duration { return now.Sub(time.Unix(0, at)) },
+		Log:         s.log,
+	})
+
+	return err
+}
+
+// refuseDiskStorage returns an error if the directory has blobs, which the node would no longer serve.
+func (s *Store) refuseDiskStorage() error {
+	return filepath.WalkDir(filepath.Join(s.dir, "blobs"), func(_ string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil:
+			return fmt.Errorf("storage: %w", err)
+		case entry.IsDir():
+			return nil
+		}
+
+		return fmt.Errorf("storage: %s has the blobs of a storage on a disk, and this node can't also use a bucket. "+
+			"To move them, remove storage.bucket here, add a new storage node with the bucket, "+
+			"and run: bcm node drain %s. Nothing was changed", s.dir, s.opt.Node)
+	})
+}
+
+// openIndex opens the index. It sets a damaged one aside, because the bucket has all that matters.
+func (s *Store) openIndex() (err error) {
+	s.index, err = index.Open(s.indexPath())
+	if !errors.Is(err, index.ErrDamaged) {
+		return err
+	}
+
+	s.log.Error("the index is damaged and will be rebuilt from the bucket", "error", err)
+	if err := os.Rename(s.indexPath(), s.indexPath()+".damaged"); err != nil {
+		return err
+	}
+
+	s.index, err = index.Open(s.indexPath())
+
+	return err
+}
+
+// Names of the values that the store keeps in the index.
+const (
+	identityValue = "store"
+	checkValue    = "check"
+	useValue      = "use"
+	caughtUpValue = "caught-up"
+)
+
+// loadState reads the values that an earlier process has left in the index.
+func (s *Store) loadState() error {
+	var (
+		checked  checkResult
+		election savedFence
+	)
+
+	_, errIdentity := s.index.Value(identityValue, &s.identity)
+	_, errCheck := s.index.Value(checkValue, &checked)
+	_, errUse := s.index.Value(useValue, &s.meter)
+	_, errElection := s.index.Value(caughtUpValue, &election)
+
+	s.lastCheck.Store(&checked)
+	s.client.SetCapabilities(checked.Capabilities)
+	s.caughtUp.Store(election.fence())
+
+	return errors.Join(errIdentity, errCheck, errUse, errElection)
+}
+
+// markDir makes every version of bcm refuse the directory for a storage on a disk.
+func (s *Store) markDir() error {
+	return agent.WriteFile(filepath.Join(s.dir, "format"), []byte(backend.BucketFormat+"\n"), 0o600)
+}
+
+// freeOnDisk returns how many bytes can be written to the directory without touching the reserve.
+func (s *Store) freeOnDisk() (int64, error) {
+	var st unix.Statfs_t
+	if err := unix.Statfs(s.dir, &st); err != nil {
+		return 0, fmt.Errorf("storage: %w", err)
+	}
+
+	return int64(st.Bavail)*st.Bsize - s.opt.KeepFree, nil
+}
+
+// removeTemporary closes and removes a temporary file, unless it has moved to the cache.
+func (s *Store) removeTemporary(f *os.File) {
+	_ = f.Close() // its content was verified, or isn't needed
+
+	err := os.Remove(f.Name())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.log.Warn("could not remove a temporary file", "error", err)
+	}
+}

@@ -1,0 +1,40 @@
+// Package bucket stores blobs in an S3 bucket. Its [Store] implements [backend.Store].
+//
+// # The bucket
+//
+// These objects lie below the configured prefix:
+//
+//	store                     version of the format, and the ids of the store and its cluster
+//	owner                     fence of the node that may change the bucket; see package owner
+//	blobs/{namespace}/{blob}  the plain bytes of a blob; time and checksums are user metadata
+//	index/…                   copies of the index; see package maintenance
+//	check/…                   test objects; see package check
+//
+// # The directory
+//
+// The node's directory holds nothing that a backup depends on. An empty one is filled from the bucket.
+//
+//	{dir}/lock      held by the process that serves the directory
+//	{dir}/format    marks the directory as that of a bucket
+//	{dir}/index.db  names, versions, locks and deletions; see package index
+//	{dir}/tmp/…     uploads and downloads in progress; emptied at start
+//	{dir}/cache/…   the blobs that every backup reads; see package cache
+//
+// Packages release and trend keep their files there, too.
+//
+// # Guarantees
+//
+// A blob is acknowledged when the bucket has it, with its lock, and the index has recorded it. Blobs
+// are read by version, so newer versions and delete markers change nothing. Every byte that is served
+// was compared with a checksum. An outage is always an error, never a missing blob or a short list.
+//
+// A deletion is a note in the index. The object stays until its lock has ended and deleted blobs
+// needn't be kept any longer. Until then, its name can only be given to the same content: a rebuilt
+// index takes the oldest version of a name for the blob.
+//
+// Blobs age by the host's clock only while that agrees with the bucket's.
+//
+// No call waits for the bucket longer than [Options.Patience], so that its client gets the reason
+// before it gives up the connection. A slow transfer goes on meanwhile, and the repeated call finds
+// its result.
+package bucket

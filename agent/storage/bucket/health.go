@@ -1,0 +1,181 @@
+package bucket
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"bcm/agent/storage/bucket/check"
+	"bcm/agent/storage/bucket/s3"
+	"bcm/backoff"
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+)
+
+const (
+	checkEvery = 24 * time.Hour
+	// A check that failed is repeated after these pauses, so that the node notices the remedy.
+	firstRecheck, slowestRecheck = 2 * time.Second, 5 * time.Minute
+
+	// probeEvery is how often the store tries a bucket that doesn't answer.
+	probeEvery = 2 * time.Second
+	// minOutage is how long all requests must have failed before the cluster is told, because it
+	// then holds back backups and restores.
+	minOutage = 7 * time.Second
+
+	// saveUseEvery is how much of the counted use a crash can lose.
+	saveUseEvery = time.Minute
+)
+
+// checkResult is the last check that the bucket has answered.
+type checkResult struct {
+	At           time.Time           `json:"at"`
+	Capabilities bucket.Capabilities `json:"capabilities"`
+	Problems     []string            `json:"problems,omitempty"`
+
+	interrupted bool // an outage has cut a later check short
+}
+
+// check checks the bucket and records the result. An outage neither is a problem nor solves one.
+func (s *Store) check(ctx context.Context, patience s3.Patience) check.Result {
+	result := check.Run(ctx, s.client, check.Options{Lock: s.opt.Lock, LockFor: s.opt.LockFor, Patience: patience})
+	before := *s.lastCheck.Load()
+	if result.Has(check.Unavailable) || ctx.Err() != nil {
+		before.interrupted = true
+		s.lastCheck.Store(&before)
+
+		return result
+	}
+
+	checked := checkResult{At: result.At, Capabilities: result.Capabilities, Problems: result.Report().Problems}
+	s.lastCheck.Store(&checked)
+
+	if err := s.index.SetValue(checkValue, checked); err != nil {
+		s.log.Error("could not record the check of the bucket", "error", err)
+	}
+
+	return result
+}
+
+// logCheck logs the findings of a check that aren't among the known problems.
+func (s *Store) logCheck(result check.Result, known []string) {
+	for _, problem := range result.Problems {
+		if !slices.Contains(known, problem.Text) {
+			s.log.Error("the bucket takes no new data", "problem", problem.Text)
+		}
+	}
+
+	if len(known) > 0 && len(result.Problems) == 0 {
+		s.log.Info("the bucket has passed the check again")
+	}
+}
+
+// Maintain implements [backend.Store]. It claims the bucket when the node is elected, renews locks,
+// removes deleted blobs, and checks the bucket daily.
+func (s *Store) Maintain(ctx context.Context) error {
+	var running sync.WaitGroup
+	for _, job := range []func(context.Context){s.owner.Run, s.worker.Run, s.repeatCheck, s.probe, s.recordUse} {
+		running.Go(func() { job(ctx) })
+	}
+
+	running.Wait()
+
+	return nil
+}
+
+func (s *Store) repeatCheck(ctx context.Context) {
+	for failures := 0; ; {
+		last, pause := s.lastCheck.Load(), checkEvery
+		if last.interrupted || len(last.Problems) > 0 {
+			failures++
+			pause = backoff.Delay(firstRecheck, slowestRecheck, failures)
+		} else {
+			failures = 0
+		}
+
+		if backoff.Sleep(ctx, pause) != nil {
+			return
+		}
+
+		result := s.check(ctx, s3.Patience{RetryFor: time.Minute, Stall: s.opt.S3.Patience.Stall})
+		if !s.lastCheck.Load().interrupted {
+			s.logCheck(result, last.Problems)
+		}
+	}
+}
+
+// probe ends an outage without waiting for other requests, which the cluster holds back.
+func (s *Store) probe(ctx context.Context) {
+	once := s3.WithPatience(ctx, s3.Patience{RetryFor: s3.NoRetry, Stall: minOutage})
+
+	for down := false; backoff.Sleep(ctx, probeEvery) == nil; {
+		if _, reason := s.client.Outage(); reason != nil {
+			_, _ = s.client.Head(once, storeKey, "") // the client records the result
+		}
+
+		switch outage := s.outage(); {
+		case outage.Since != 0 && !down:
+			down = true
+			s.log.Error("bucket unavailable", "reason", outage.Reason)
+		case outage.Since == 0 && down:
+			down = false
+			s.log.Info("bucket available again")
+		}
+	}
+}
+
+func (s *Store) outage() bucket.Outage {
+	since, reason := s.client.Outage()
+	if reason == nil || time.Since(since) < minOutage {
+		return bucket.Outage{}
+	}
+
+	// The reason stays the same while the requests differ, because each change is reported.
+	text := reason.Error()
+	if failure, ok := errors.AsType[*s3.Error](reason); ok {
+		text = failure.Kind.Error() + ": " + failure.Detail()
+	}
+
+	return bucket.Outage{Since: fsm.At(since), Reason: text}
+}
+
+// recordUse saves the counted use and the growth.
+func (s *Store) recordUse(ctx context.Context) {
+	for {
+		s.sampleUse()
+
+		// The configured capacity may change, so the samples count down from zero.
+		used, _ := s.totals()
+		if err := errors.Join(s.saveUse(), s.trend.Add(s.now(), -used)); err != nil {
+			s.log.Error("could not record the use of the bucket", "error", err)
+		}
+
+		if backoff.Sleep(ctx, saveUseEvery) != nil {
+			return
+		}
+	}
+}
+
+// Report implements [backend.Bucket].
+func (s *Store) Report() bucket.Report {
+	checked := s.lastCheck.Load()
+	problems := slices.Clone(checked.Problems)
+
+	failure := s.owner.Failure()
+	if failure != nil && !s3.IsOutage(failure) && len(problems) == 0 {
+		problems = append(problems, failure.Error())
+	}
+
+	return bucket.Report{
+		StoreID:   s.identity.ID,
+		Location:  s.client.Location(),
+		Prices:    s.opt.Prices,
+		Outage:    s.outage(),
+		Check:     bucket.Check{At: fsm.At(checked.At), Capabilities: checked.Capabilities, Problems: problems},
+		Locks:     s.worker.Locks(),
+		Tampering: s.worker.Tampering(),
+		Overhead:  s.meter.Months(overhead),
+	}
+}

@@ -1,0 +1,3 @@
+// Package meter adds up what a provider charges for, by account and calendar month: requests,
+// traffic and stored bytes.
+package meter

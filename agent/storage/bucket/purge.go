@@ -1,0 +1,140 @@
+package bucket
+
+import (
+	"context"
+	"strings"
+
+	"bcm/agent/storage/blob"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/release"
+	"bcm/fsm"
+)
+
+// purgeBatch is the number of deletions that a purge notes at once.
+const purgeBatch = 1000
+
+// StartCountdown implements [backend.Purger].
+func (s *Store) StartCountdown(ns string, fence fsm.Fence) error {
+	if err := blob.CheckNamespace(ns); err != nil {
+		return err
+	}
+	if s.releases.Started(ns, fence) {
+		return nil
+	}
+	if err := s.checkOwner(); err != nil {
+		return err
+	}
+
+	commits := &s.namespace(ns).commits
+	commits.Lock()
+	defer commits.Unlock()
+
+	var newest int64
+	for o, err := range s.index.All(ns, "") {
+		if err != nil {
+			return err
+		}
+		if o.InUse() {
+			newest = max(newest, o.ExistsSince().UnixNano())
+		}
+	}
+
+	return s.releases.Start(ns, fence, newest)
+}
+
+// Retain implements [backend.Purger].
+func (s *Store) Retain(ns string) error {
+	commits := &s.namespace(ns).commits
+	commits.RLock()
+	defer commits.RUnlock()
+
+	return s.releases.Cancel(ns)
+}
+
+// Purge implements [backend.Purger]. It notes the deletion of all blobs; each object is removed when
+// its lock has ended.
+func (s *Store) Purge(ns string) error {
+	if err := s.checkOwner(); err != nil {
+		return err
+	}
+
+	commits := &s.namespace(ns).commits
+	commits.Lock()
+	defer commits.Unlock()
+
+	if !s.releases.Countdown(ns).Due {
+		return release.ErrNotDue
+	}
+
+	// Packs go last. After a crash, a repository that moves back must not find indexes of data that is gone.
+	isPack := func(name string) bool { return strings.HasPrefix(name, "p") || strings.HasPrefix(name, "q") }
+	if err := s.discardAll(ns, func(name string) bool { return !isPack(name) }); err != nil {
+		return err
+	}
+	if err := s.discardAll(ns, isPack); err != nil {
+		return err
+	}
+
+	s.releases.MarkPurged(ns)
+
+	return s.releases.SaveTombstone(ns)
+}
+
+// discardAll notes the deletion of the blobs of a namespace that selected selects.
+func (s *Store) discardAll(ns string, selected func(name string) bool) error {
+	var names []string
+	for o, err := range s.index.All(ns, "") {
+		if err != nil {
+			return err
+		}
+		if o.IsDeleted() || !selected(o.Name) {
+			continue
+		}
+
+		if names = append(names, o.Name); len(names) == purgeBatch {
+			if err := s.discard(ns, names); err != nil {
+				return err
+			}
+
+			names = names[:0]
+		}
+	}
+
+	return s.discard(ns, names)
+}
+
+// discard notes the deletion of some blobs in one step. The names are sorted.
+func (s *Store) discard(ns string, names []string) error {
+	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience)
+	defer cancel()
+
+	var discarded []index.Object
+	for _, name := range names {
+		unlock, err := s.index.Lock(ctx, ns, name)
+		if err != nil {
+			return s.explain(err)
+		}
+		defer unlock()
+
+		o, found, err := s.index.Current(ns, name)
+		if err != nil {
+			return err
+		}
+
+		if found {
+			o.Deleted, o.Discarded = s.now(), true
+			discarded = append(discarded, o)
+		}
+	}
+
+	return s.index.Put(discarded...)
+}
+
+// PurgedAfter implements [backend.Purger].
+func (s *Store) PurgedAfter(ns string, fence fsm.Fence) bool {
+	return fence.Less(s.releases.Purged(ns, s.index.Totals(ns).Blobs))
+}
+
+// Reap implements [backend.Purger]. It leaves the work to [Store.Maintain], which removes each object
+// as soon as it may: a caller can't wait for one request per object.
+func (s *Store) Reap() (int, error) { return 0, nil }

@@ -1,0 +1,224 @@
+package bucket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"bcm/agent/storage/blob"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// errBadBlock means that a block can't be shown to be intact.
+var errBadBlock = errors.New("a block does not match its checksum")
+
+// reader reads one blob: from the cache if it is or belongs there, and otherwise as a stream of
+// verified blocks.
+type reader struct {
+	store  *Store
+	object index.Object
+	ctx    context.Context //nolint:containedctx // Read has no context parameter
+
+	position int64
+	wantedTo int64    // end of the range that Prepare has announced
+	file     *os.File // the whole blob in the cache
+	stream   *stream
+
+	block       []byte // the last verified block
+	blockOffset int64
+}
+
+// stream is the answer to a request for some blocks.
+type stream struct {
+	body      io.ReadCloser
+	cancel    context.CancelFunc
+	sums      *blockSums // nil if the object has none
+	next, end int64      // offsets in the blob
+}
+
+func newReader(s *Store, o index.Object) *reader {
+	return &reader{store: s, object: o, ctx: s.lifetime}
+}
+
+// Prepare implements the method of the same name of [backend.Reader].
+func (r *reader) Prepare(ctx context.Context, offset, length int64) error {
+	r.ctx, r.wantedTo = ctx, offset+length
+	if length <= 0 || offset >= r.object.Size {
+		return nil
+	}
+
+	return r.load(offset)
+}
+
+func (r *reader) Read(buffer []byte) (n int, err error) {
+	if r.position >= r.object.Size {
+		return 0, io.EOF
+	}
+	if err := r.load(r.position); err != nil {
+		return 0, err
+	}
+
+	if r.file != nil {
+		n, err = r.file.ReadAt(buffer[:min(int64(len(buffer)), r.object.Size-r.position)], r.position)
+	} else {
+		n = copy(buffer, r.block[r.position-r.blockOffset:])
+	}
+
+	r.position += int64(n)
+
+	return n, err
+}
+
+func (r *reader) Seek(offset int64, whence int) (int64, error) {
+	switch whence {
+	case io.SeekCurrent:
+		offset += r.position
+	case io.SeekEnd:
+		offset += r.object.Size
+	}
+
+	if offset < 0 {
+		return 0, fmt.Errorf("%w: offset %d", blob.ErrRange, offset)
+	}
+
+	r.position = offset
+
+	return offset, nil
+}
+
+func (r *reader) Close() error {
+	r.closeStream()
+	if r.file != nil {
+		return r.file.Close()
+	}
+
+	return nil
+}
+
+// load makes the byte at an offset available in the file or the block.
+func (r *reader) load(offset int64) error {
+	inBlock := offset >= r.blockOffset && offset < r.blockOffset+int64(len(r.block))
+	if r.file != nil || inBlock {
+		return nil
+	}
+
+	patience, cancel := context.WithTimeout(r.ctx, r.store.opt.Patience)
+	defer cancel()
+
+	return r.store.explain(r.fetch(patience, offset))
+}
+
+func (r *reader) fetch(patience context.Context, offset int64) (err error) {
+	if r.block == nil { // the first read
+		r.file = r.store.cache.Get(r.object.Sum)
+		if r.file == nil && isCached(r.object.Name) {
+			r.file, err = r.store.download(patience, r.object)
+		}
+
+		_, diskFailed := errors.AsType[*fs.PathError](err) // restores must work with a full disk, too
+		if r.file != nil || err != nil && !diskFailed {
+			return err
+		}
+	}
+
+	for range 2 {
+		if err = r.readBlock(patience, offset); err == nil {
+			return nil
+		}
+
+		r.closeStream()
+		if !errors.Is(err, errBadBlock) {
+			break
+		}
+	}
+
+	// Only the whole blob's SHA-256 can tell whether it is damaged.
+	for _, doubt := range []error{errBadBlock, s3.ErrMissing, s3.ErrRange, s3.ErrChanged} {
+		if errors.Is(err, doubt) {
+			r.file, err = r.store.download(patience, r.object)
+			break
+		}
+	}
+
+	return err
+}
+
+// readBlock reads and verifies the block that has an offset.
+func (r *reader) readBlock(patience context.Context, offset int64) error {
+	blockSize := blockSizeFor(r.object.Size)
+	start := offset - offset%blockSize
+
+	if r.stream == nil || r.stream.next != start || start >= r.stream.end {
+		r.closeStream()
+
+		end := r.object.Size
+		if offset < r.wantedTo {
+			end = min(end, (r.wantedTo+blockSize-1)/blockSize*blockSize)
+		}
+
+		if err := r.openStream(patience, start, end); err != nil {
+			return err
+		}
+	}
+
+	if r.block == nil {
+		r.block = make([]byte, min(blockSize, r.object.Size))
+	}
+
+	block := r.block[:min(blockSize, r.object.Size-start)]
+	r.block = r.block[:0]
+
+	stop := context.AfterFunc(patience, r.stream.cancel)
+	_, err := io.ReadFull(r.stream.body, block)
+	stop()
+
+	if err != nil {
+		return err
+	}
+	if r.stream.sums == nil || !r.stream.sums.matches(start, block) {
+		return errBadBlock
+	}
+
+	r.block, r.blockOffset = block, start
+	r.stream.next += blockSize
+
+	return nil
+}
+
+// openStream requests a range. The stream outlives patience, which only limits the wait for it.
+func (r *reader) openStream(patience context.Context, start, end int64) error {
+	ctx, cancel := context.WithCancel(r.store.requestContext(r.ctx, r.object.Namespace))
+
+	stop := context.AfterFunc(patience, cancel)
+	body, found, err := r.store.client.Get(ctx, r.object.Key(), r.store.versionID(r.object), start, end-start)
+	stop()
+
+	if err != nil {
+		cancel()
+		return err
+	}
+
+	r.stream = &stream{
+		body:   body,
+		cancel: cancel,
+		next:   start,
+		end:    end,
+	}
+	if found.SHA256 == r.object.Sum { // otherwise the object was overwritten, with its checksums
+		r.stream.sums = parseBlockSums(found.Metadata, r.object.Size)
+	}
+
+	return nil
+}
+
+func (r *reader) closeStream() {
+	if r.stream != nil {
+		_ = r.stream.body.Close() // the bytes that were used are verified
+		r.stream.cancel()
+		r.stream = nil
+	}
+}

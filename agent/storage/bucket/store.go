@@ -1,0 +1,266 @@
+package bucket
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/singleflight"
+
+	"bcm/agent"
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+	"bcm/agent/storage/bucket/cache"
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/maintenance"
+	"bcm/agent/storage/bucket/meter"
+	"bcm/agent/storage/bucket/owner"
+	"bcm/agent/storage/bucket/s3"
+	"bcm/agent/storage/release"
+	"bcm/agent/storage/trend"
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+)
+
+// Options configure a [Store]. S3 and Cluster are required.
+type Options struct {
+	S3      s3.Config
+	Cluster string // the id of the node's cluster
+	Node    string // the node's name
+
+	Lock     bucket.LockMode
+	LockFor  time.Duration // 0 means 30 days
+	Capacity int64         // bytes that blobs may use in the bucket; 0 means unlimited
+	Prices   bucket.Prices
+
+	MinAge      time.Duration // the age at which a blob may be deleted; 0 means 1 hour
+	KeepDeleted time.Duration // how long a deleted blob can still be read as of an earlier time
+	KeepFree    int64         // bytes of the directory's disk that uploads may not use
+	CacheSize   int64         // in bytes; 0 means 1 GiB
+
+	// Patience is how long a call waits for the bucket; 0 means 45 seconds. It must be shorter than
+	// the stall timeout of [blob.Client].
+	Patience time.Duration
+	// Clock replaces the time of blobs and deletions in tests. Locks and requests use the real time.
+	Clock func() time.Time
+}
+
+// Store stores blobs in a bucket. Its methods are safe for concurrent use. It changes the bucket only
+// while [Store.Maintain] runs and [Store.SetOwnership] has made it the owner.
+type Store struct {
+	dir      string
+	opt      Options
+	log      hclog.Logger
+	dirLock  *agent.DirLock
+	identity identity
+
+	client   *s3.Client
+	index    *index.Index
+	cache    *cache.Cache
+	owner    *owner.Owner
+	worker   *maintenance.Worker
+	releases *release.Set
+	trend    *trend.Samples
+	meter    meter.Meter
+
+	// lifetime ends with Close. It is the context of transfers, which may outlast their calls.
+	lifetime  context.Context //nolint:containedctx // the methods of a backend have no context
+	stop      context.CancelFunc
+	transfers sync.WaitGroup
+	downloads singleflight.Group // by checksum
+
+	lastCheck atomic.Pointer[checkResult]
+	caughtUp  atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
+
+	mu         sync.Mutex
+	namespaces map[string]*namespace
+	reserved   int64 // bytes of uploads in progress in all namespaces
+}
+
+var (
+	_ backend.Store        = (*Store)(nil)
+	_ backend.Bucket       = (*Store)(nil)
+	_ backend.FullScrubber = (*Store)(nil)
+)
+
+// Open checks the bucket and opens the store in it, with its index in dir. It creates the store if
+// the check finds no problem, and builds the index from the bucket if dir has none.
+//
+// A store that exists opens in spite of problems, so that its backups can be restored; see
+// [Store.Report]. With an index, it even opens while the bucket is down. The error wraps
+// [agent.ErrLocked] if another process uses the directory.
+func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *Store, err error) {
+	opt.LockFor = cmp.Or(opt.LockFor, 30*24*time.Hour)
+	opt.MinAge = cmp.Or(opt.MinAge, time.Hour)
+	opt.CacheSize = cmp.Or(opt.CacheSize, 1<<30)
+	opt.Patience = cmp.Or(opt.Patience, 45*time.Second)
+
+	s := &Store{
+		dir:        dir,
+		opt:        opt,
+		log:        log,
+		namespaces: map[string]*namespace{},
+	}
+
+	opt.S3.OnUse = s.count
+	if s.client, err = s3.New(opt.S3); err != nil {
+		return nil, fmt.Errorf("storage.bucket: %w", err)
+	}
+	if s.dirLock, err = agent.LockDir(dir); err != nil {
+		return nil, fmt.Errorf("storage: %w", err)
+	}
+
+	s.lifetime, s.stop = context.WithCancel(context.Background())
+	for _, step := range []func(context.Context) error{s.openDir, s.connect, s.startWorker} {
+		if err := step(ctx); err != nil {
+			return nil, errors.Join(err, s.closeParts())
+		}
+	}
+
+	s.sampleUse()
+
+	return s, nil
+}
+
+// startWorker creates the parts that work in the background, and completes the index.
+func (s *Store) startWorker(ctx context.Context) (err error) {
+	s.owner = owner.New(owner.Config{
+		Client:     s.client,
+		Node:       s.opt.Node,
+		LockPeriod: s.opt.LockFor,
+		Verify:     s.beforeClaim,
+		TakeOver:   s.takeOver,
+		Tampered:   func(key, what string) { s.worker.Tampered(key, what) },
+		Log:        s.log,
+	})
+
+	s.worker, err = maintenance.New(maintenance.Config{
+		Client:      s.client,
+		Index:       s.index,
+		TempDir:     s.tmpDir(),
+		Mode:        s.opt.Lock,
+		Period:      s.opt.LockFor,
+		KeepDeleted: s.opt.KeepDeleted,
+		Now:         s.now,
+		Owner:       s.owner.Claimed,
+		Log:         s.log,
+	})
+	if err != nil || !s.worker.Incomplete() {
+		return err
+	}
+	if err := s.worker.Rebuild(ctx); err != nil {
+		return fmt.Errorf("storage: building the index from the bucket: %w", err)
+	}
+
+	return nil
+}
+
+// Close interrupts the transfers that have outlasted their calls, and releases the directory. No
+// other call may be in progress.
+func (s *Store) Close() error {
+	s.stop()
+	s.transfers.Wait()
+
+	return errors.Join(s.worker.Close(), s.saveUse(), s.closeParts())
+}
+
+func (s *Store) closeParts() (err error) {
+	s.stop()
+	s.client.Close()
+	if s.index != nil {
+		err = s.index.Close()
+	}
+
+	return errors.Join(err, s.dirLock.Unlock())
+}
+
+// Maintenance returns the worker that renews locks and removes objects, so that tests can run single
+// passes.
+func (s *Store) Maintenance() *maintenance.Worker { return s.worker }
+
+// maxClockDrift is the difference from the bucket's clock up to which the host's is trusted. The
+// host's is more precise, and agrees with the times by which users read the past.
+const maxClockDrift = time.Minute
+
+// now returns the time by which blobs age.
+func (s *Store) now() time.Time {
+	switch {
+	case s.opt.Clock != nil:
+		return s.opt.Clock()
+	case s.client.Skew().Abs() > maxClockDrift:
+		return s.client.Now().Round(0)
+	default:
+		return time.Now().Round(0)
+	}
+}
+
+// requestContext returns the context for the requests of one call. They are counted for the
+// namespace, and give up in time for the call to report why.
+func (s *Store) requestContext(parent context.Context, ns string) context.Context {
+	limit := s.opt.Patience * 2 / 3
+	patience := s3.Patience{RetryFor: limit, Stall: cmp.Or(s.opt.S3.Patience.Stall, limit)}
+
+	return s3.WithPatience(s3.WithAccount(parent, ns), patience)
+}
+
+// callContext returns a request context that ends when a call must return.
+func (s *Store) callContext(ns string) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(s.requestContext(s.lifetime, ns), s.opt.Patience)
+}
+
+// explain turns the error of a request into the one that tells a client whether to try again. It
+// leaves other errors as they are.
+func (s *Store) explain(err error) error {
+	_, fromBucket := errors.AsType[*s3.Error](err)
+	cause := fmt.Errorf("bucket %s: %w", s.opt.S3.Bucket, err)
+
+	switch {
+	case errors.Is(err, blob.ErrUnavailable), errors.Is(err, blob.ErrForbidden):
+		return err
+	case errors.Is(err, s3.ErrFull):
+		return &backend.NoRoomError{Code: blob.CodeFull, Detail: cause.Error()}
+	case errors.Is(err, s3.ErrUnavailable), errors.Is(err, s3.ErrChecksum), errors.Is(err, s3.ErrChanged):
+		return &backend.UnavailableError{Cause: cause}
+	case fromBucket:
+		return &backend.RefusedError{Cause: cause}
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return s.tooSlow()
+	default:
+		return backend.WrapDiskFull(err)
+	}
+}
+
+// tooSlow returns the error of a call whose patience has ended.
+func (s *Store) tooSlow() error {
+	if _, reason := s.client.Outage(); reason != nil {
+		return s.tryAgain("%w", reason)
+	}
+
+	return s.tryAgain("the transfer has not finished within %v", s.opt.Patience)
+}
+
+func (s *Store) tryAgain(format string, args ...any) error {
+	return &backend.UnavailableError{Cause: fmt.Errorf("bucket %s: %w", s.opt.S3.Bucket, fmt.Errorf(format, args...))}
+}
+
+func (s *Store) refuse(format string, args ...any) error {
+	return &backend.RefusedError{Cause: fmt.Errorf("bucket %s: %w", s.opt.S3.Bucket, fmt.Errorf(format, args...))}
+}
+
+// nullVersion names the version of an object that was stored while the bucket had no versions.
+const nullVersion = "null"
+
+// versionID returns the version to name in requests for an object. In a bucket with versions, a
+// request without one would concern the current version, which may be somebody else's.
+func (s *Store) versionID(o index.Object) string {
+	if o.Version == "" && s.client.Capabilities().Versions {
+		return nullVersion
+	}
+
+	return o.Version
+}

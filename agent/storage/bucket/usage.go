@@ -1,0 +1,252 @@
+package bucket
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+	"bcm/fsm/usage"
+)
+
+// namespace is what the store holds in memory about one repository.
+type namespace struct {
+	// commits is held for reading while a blob is stored, and for writing by countdowns and purges.
+	commits sync.RWMutex
+
+	// Store.mu guards these.
+	reserved         int64 // bytes of uploads in progress
+	lastQuotaRefusal usage.Refusal
+}
+
+// namespace returns a namespace, creating it if needed.
+func (s *Store) namespace(ns string) *namespace {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.namespaces[ns] == nil {
+		s.namespaces[ns] = new(namespace)
+	}
+
+	return s.namespaces[ns]
+}
+
+// namespaceNames returns the sorted names of all namespaces that the store knows.
+func (s *Store) namespaceNames() []string {
+	names := slices.AppendSeq(s.releases.Namespaces(), maps.Keys(s.index.Namespaces()))
+
+	s.mu.Lock()
+	names = slices.AppendSeq(names, maps.Keys(s.namespaces))
+	s.mu.Unlock()
+
+	slices.Sort(names)
+
+	return slices.Compact(names)
+}
+
+// reserve reserves space for an upload and returns the function that releases it.
+func (s *Store) reserve(o backend.Upload) (free func(), err error) {
+	if err := s.makeRoomOnDisk(o.Size); err != nil {
+		return nil, err
+	}
+
+	space := s.namespace(o.Namespace)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if err := o.CheckQuota(s.storedLocked(o.Namespace)); err != nil {
+		space.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
+		return nil, err
+	}
+	if err := s.checkCapacity(s.reserved + o.Size); err != nil {
+		return nil, err
+	}
+
+	space.reserved += o.Size
+	s.reserved += o.Size
+
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+
+		space.reserved -= o.Size
+		s.reserved -= o.Size
+	}, nil
+}
+
+// checkCapacity returns an error if the bucket may not take this many more bytes.
+func (s *Store) checkCapacity(needed int64) error {
+	if s.opt.Capacity == 0 {
+		return nil
+	}
+
+	used, _ := s.totals()
+	if used+needed <= s.opt.Capacity {
+		return nil
+	}
+
+	return &backend.NoRoomError{
+		Code: blob.CodeFull,
+		Detail: fmt.Sprintf("the storage would use %d bytes of the bucket %s, and storage.bucket.capacity is %d",
+			used+needed, s.opt.S3.Bucket, s.opt.Capacity),
+	}
+}
+
+// makeRoomOnDisk returns an error if an upload can't pass through the directory, even without the cache.
+func (s *Store) makeRoomOnDisk(size int64) error {
+	s.mu.Lock()
+	needed := s.reserved + size
+	s.mu.Unlock()
+
+	free, err := s.freeOnDisk()
+	if err == nil && free < needed {
+		s.cache.Clear()
+		free, err = s.freeOnDisk()
+	}
+	if err != nil || free >= needed {
+		return err
+	}
+
+	return &backend.NoRoomError{
+		Code: blob.CodeFull,
+		Detail: fmt.Sprintf("uploads to the bucket pass through the storage node's disk, which has %d free bytes; "+
+			"%d must stay free and %d are needed", free+s.opt.KeepFree, s.opt.KeepFree, needed),
+	}
+}
+
+// totals returns the bytes in the bucket and the number of lost blobs.
+func (s *Store) totals() (used, lost int64) {
+	for _, t := range s.index.Namespaces() {
+		used += t.Bytes + t.DeletedBytes
+		lost += t.Lost
+	}
+
+	return used, lost
+}
+
+// Stored implements [backend.Backend]. Deleted blobs count until their objects are removed.
+func (s *Store) Stored(ns string) backend.NamespaceUsage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.storedLocked(ns)
+}
+
+func (s *Store) storedLocked(ns string) backend.NamespaceUsage {
+	t := s.index.Totals(ns)
+	u := backend.NamespaceUsage{
+		Namespace: ns,
+		Blobs:     int(t.Blobs),
+		Used:      t.Bytes + t.DeletedBytes,
+		Deleted:   t.DeletedBytes,
+		Lost:      int(t.Lost),
+	}
+	if space := s.namespaces[ns]; space != nil {
+		u.Reserved = space.reserved
+	}
+
+	return u
+}
+
+// Namespaces implements [backend.Store].
+func (s *Store) Namespaces() (all []backend.NamespaceUsage) {
+	for _, ns := range s.namespaceNames() {
+		all = append(all, s.Stored(ns))
+	}
+
+	return all
+}
+
+// Capacity implements [backend.Store]. It has no marks: an older or empty directory loses no blobs.
+func (s *Store) Capacity() (fsm.Capacity, error) {
+	used, lost := s.totals()
+	total := cmp.Or(s.opt.Capacity, bucket.Unlimited)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return fsm.Capacity{
+		Total:       total,
+		Used:        used,
+		Free:        max(0, total-used-s.reserved),
+		Lost:        lost,
+		DailyGrowth: s.trend.GrowthPerDay(),
+	}, nil
+}
+
+// Reports implements [backend.Purger]. Only the elected owner reports: the cluster would take the
+// same data on a second node for old copies.
+func (s *Store) Reports(wanted func(usage.Report) bool) (all []usage.Report) {
+	election, elected := s.owner.Election()
+	if !elected || election != *s.caughtUp.Load() {
+		return nil
+	}
+
+	for _, ns := range s.namespaceNames() {
+		if ns == fsm.StateNamespace {
+			continue
+		}
+		if r := s.usageReport(ns); wanted(r) {
+			all = append(all, r)
+		}
+	}
+
+	return all
+}
+
+func (s *Store) usageReport(ns string) usage.Report {
+	t, space := s.index.Totals(ns), s.namespace(ns)
+	r := usage.Report{
+		Repository: ns,
+		Blobs:      t.Blobs,
+		Bytes:      t.Bytes,
+		Deleted:    t.DeletedBytes,
+		Lost:       t.Lost,
+		Countdown:  s.releases.Countdown(ns),
+		Purged:     s.releases.Purged(ns, t.Blobs),
+		Bucket:     bucket.Share{Months: s.meter.Months(ns)},
+	}
+
+	if t.Deleted > 0 {
+		locked, until := s.worker.Locked(ns)
+		r.Bucket.Locked, r.Bucket.LockedUntil = locked, fsm.At(until)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	r.Refusal = space.lastQuotaRefusal
+
+	return r
+}
+
+// overhead is the account of the use that belongs to no repository.
+const overhead = ""
+
+func accountOf(ns string) string {
+	if ns == fsm.StateNamespace {
+		return overhead
+	}
+
+	return ns
+}
+
+// count is called by the client for every request.
+func (s *Store) count(ns string, use bucket.Use) { s.meter.Count(s.now(), accountOf(ns), use) }
+
+// sampleUse tells the meter how many bytes are stored.
+func (s *Store) sampleUse() {
+	stored := map[string]int64{}
+	for ns, t := range s.index.Namespaces() {
+		stored[accountOf(ns)] += t.Bytes + t.DeletedBytes
+	}
+
+	s.meter.Sample(s.now(), stored)
+}
+
+func (s *Store) saveUse() error { return s.index.SetValue(useValue, &s.meter) }
