@@ -1,0 +1,99 @@
+package bucket_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/agent/storage/blob"
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+	"bcm/fsm/usage"
+	"bcm/testenv/s3server"
+)
+
+func TestOnlyTheOwnerChangesTheBucket(t *testing.T) {
+	first := newNode(t, s3server.Locking).start()
+	first.put("p1", []byte("data"))
+
+	second := first.another()
+	second.opt.Patience = 100 * time.Millisecond
+	second.open().SetOwnership(&bucket.Ownership{StoreID: "another", Fence: fsm.Fence{Index: 9}})
+	first.proxy.Reset()
+
+	err := second.tryPut("p2", nil)
+	wantError(t, "storing", err, blob.ErrUnavailable)
+	wantText(t, err, "has not elected this node")
+	wantError(t, "deleting", second.Delete(ns, "p1", false), blob.ErrUnavailable)
+	wantError(t, "releasing", second.StartCountdown(ns, fsm.Fence{Index: 9}), blob.ErrUnavailable)
+	wantError(t, "purging", second.Purge(ns), blob.ErrUnavailable)
+	first.wantRequests("a node that isn't the owner")
+
+	if got := second.Reports(func(usage.Report) bool { return true }); len(got) > 0 {
+		t.Errorf("got %v, want no reports of repositories", got)
+	}
+}
+
+func TestOwnershipMovesAndReturns(t *testing.T) {
+	first := newNode(t, s3server.Locking).start()
+	second := first.another().open()
+	first.put("p1", []byte("one"))
+	first.stop()
+
+	second.Elect(fsm.Fence{Index: 2})
+	second.wantNames("p1") // without waiting for the takeover
+	second.put("p2", []byte("two"))
+	second.stop()
+
+	first.open().Elect(fsm.Fence{Epoch: uint64(time.Now().Unix())}) // as after a recovery
+	first.wantNames("p1", "p2")
+	first.put("p3", nil)
+	first.wantTampering(false)
+
+	if got := first.bucket.Versions(t, prefix+"owner"); len(got) != 1 {
+		t.Errorf("got %d versions of the owner's object, want 1", len(got))
+	}
+}
+
+func TestOwnerYieldsToLaterFence(t *testing.T) {
+	old := newNode(t, s3server.Plain)
+	old.opt.LockFor, old.opt.Patience = time.Minute, time.Second // shortens the intervals
+	old.start()
+
+	recovered := old.another()
+	recovered.opt.Node = "successor"
+	recovered.open().Elect(fsm.Fence{Epoch: uint64(time.Now().Unix())})
+
+	eventually(t, "a problem in the report", func() bool {
+		return strings.Contains(fmt.Sprint(old.Report().Check.Problems), "successor")
+	})
+
+	wantText(t, old.tryPut("p1", nil), "later fence")
+	eventually(t, "an upload of the new owner", func() bool { return recovered.tryPut("p1", nil) == nil })
+	recovered.wantTampering(false)
+}
+
+func TestForgedOwnerIsOverwritten(t *testing.T) {
+	for name, forged := range map[string]string{
+		"impossible epoch": `{"epoch":18446744073709551615,"index":1}`,
+		"same epoch":       `{"epoch":0,"index":2}`,
+		"abandoned":        fmt.Sprintf(`{"epoch":%d}`, time.Now().Unix()),
+		"no fence":         "garbage",
+		"too large":        strings.Repeat("x", 10_000),
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, s3server.Locking)
+			n.opt.LockFor = 48 * time.Second // shortens the intervals
+			n.start().overwrite("owner", []byte(forged))
+
+			eventually(t, "tampering in the report", func() bool { return n.Report().Tampering.Objects > 0 })
+			n.put("p1", nil)
+
+			got, _, err := n.direct().ReadAll(t.Context(), "owner", "", mebibyte)
+			if want := `{"epoch":0,"index":1,"node":"storage1"}`; string(got) != want {
+				t.Errorf("got %.50s, %v; want %s", got, err, want)
+			}
+		})
+	}
+}
