@@ -31,7 +31,13 @@ func twoStorages(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 	opt.MinAge = time.Nanosecond
 	a = storagetest.Start(t, opt)
 	b = a.StartAnother("storage2", opt)
+	putSome(t, a)
 
+	return a, b
+}
+
+func putSome(t *testing.T, a *storagetest.Storage) {
+	t.Helper()
 	for i := range 8 {
 		put(t, a, fmt.Sprint("p", i), bytes.Repeat([]byte{byte(i)}, 10_000))
 	}
@@ -39,13 +45,11 @@ func twoStorages(t *testing.T, opt disk.Options) (a, b *storagetest.Storage) {
 	put(t, a, "kopia.repository", []byte("format"))
 	put(t, a, "x1", []byte("index"))
 	put(t, a, "session", []byte("a mark"))
-
-	return a, b
 }
 
 func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 	t.Helper()
-	_, err := s.Store.Put(backend.Upload{
+	_, err := s.Backend.Put(backend.Upload{
 		Namespace: ns,
 		Name:      name,
 		Size:      int64(len(data)),
@@ -59,14 +63,14 @@ func put(t *testing.T, s *storagetest.Storage, name string, data []byte) {
 // all returns the blobs of a namespace as "name time" and content.
 func all(t *testing.T, s *storagetest.Storage, asOf time.Time) map[string]string {
 	t.Helper()
-	list, err := s.Store.List(ns, "", asOf)
+	list, err := s.Backend.List(ns, "", asOf)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	found := map[string]string{}
 	for _, info := range list {
-		r, err := s.Store.GetAsOf(ns, info.Name, asOf)
+		r, err := s.Backend.GetAsOf(ns, info.Name, asOf)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,8 +126,10 @@ func flip(t *testing.T, s *storagetest.Storage, name string) {
 	}
 }
 
-func TestCopyKeepsTimes(t *testing.T) {
-	a, b := twoStorages(t, disk.Options{})
+func TestCopyKeepsTimes(t *testing.T) { onEachBackend(t, copyKeepsTimes) }
+
+func copyKeepsTimes(t *testing.T, start startTwo) {
+	a, b := start(t, disk.Options{})
 	out, err := b.Copy(t.Context(), a, ns)
 	if err != nil || out.Copy.Blobs != 10 || out.Stats.Files != 10 || len(out.Warnings) > 0 {
 		t.Fatalf("%+v %+v %v", out, out.Copy, err)
@@ -164,8 +170,10 @@ func TestCopyNeedsTheRightToRead(t *testing.T) {
 	}
 }
 
-func TestCopyResumes(t *testing.T) {
-	a, b := twoStorages(t, disk.Options{})
+func TestCopyResumes(t *testing.T) { onEachBackend(t, copyResumes) }
+
+func copyResumes(t *testing.T, start startTwo) {
+	a, b := start(t, disk.Options{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	stop := errors.New("enough")
 	a.Wrap(func(h http.Handler) http.Handler {
@@ -220,8 +228,10 @@ func TestCopyFromDamagedSource(t *testing.T) {
 	same(t, "the copy", want, all(t, b, time.Time{}))
 }
 
-func TestCopyTrim(t *testing.T) {
-	a, b := twoStorages(t, disk.Options{KeepDeleted: time.Hour})
+func TestCopyTrim(t *testing.T) { onEachBackend(t, copyTrim) }
+
+func copyTrim(t *testing.T, start startTwo) {
+	a, b := start(t, disk.Options{KeepDeleted: time.Hour})
 	if _, err := b.Copy(t.Context(), a, ns); err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +240,7 @@ func TestCopyTrim(t *testing.T) {
 	before := time.Now()
 
 	for i, trim := range []catalog.Trim{catalog.TrimNone, catalog.TrimBounded} {
-		err := a.Store.Delete(ns, "p0", false)
+		err := a.Backend.Delete(ns, "p0", false)
 		if i == 0 && err != nil {
 			t.Fatal(err)
 		}
@@ -241,7 +251,7 @@ func TestCopyTrim(t *testing.T) {
 	}
 
 	for i := 1; i < 6; i++ { // more than a prune removes
-		if err := a.Store.Delete(ns, fmt.Sprint("p", i), false); err != nil {
+		if err := a.Backend.Delete(ns, fmt.Sprint("p", i), false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -259,9 +269,11 @@ func TestCopyTrim(t *testing.T) {
 }
 
 // Indexes and directories have few bytes, but the data can't be read without them.
-func TestCopyKeepsSomeOfEachKind(t *testing.T) {
+func TestCopyKeepsSomeOfEachKind(t *testing.T) { onEachBackend(t, copyKeepsSomeOfEachKind) }
+
+func copyKeepsSomeOfEachKind(t *testing.T, start startTwo) {
 	for kind, goes := range map[string][]string{"index": {"x1", "x2"}, "directory": {"q1"}, "data": nil} {
-		a, b := twoStorages(t, disk.Options{})
+		a, b := start(t, disk.Options{})
 		put(t, a, "q1", bytes.Repeat([]byte("d"), 300))
 		put(t, a, "q2", bytes.Repeat([]byte("d"), 90))
 		put(t, a, "x2", bytes.Repeat([]byte("i"), 40))
@@ -271,7 +283,7 @@ func TestCopyKeepsSomeOfEachKind(t *testing.T) {
 		}
 
 		for _, name := range goes {
-			if err := a.Store.Delete(ns, name, false); err != nil {
+			if err := a.Backend.Delete(ns, name, false); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -298,7 +310,7 @@ func TestCopyToFullDisk(t *testing.T) {
 	a, b := twoStorages(t, disk.Options{})
 	b.Allow("m1", ns, storage.Read)
 	b.Quota(ns, 1)
-	b.Store = reopened(t, b, disk.Options{KeepFree: 1 << 60})
+	b.Backend = reopened(t, b, disk.Options{KeepFree: 1 << 60})
 
 	out, err := b.Copy(t.Context(), a, ns)
 	if !errors.Is(err, blob.ErrNoRoom) || out.Copy.Blobs != 0 {

@@ -14,6 +14,7 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
+	"bcm/agent/storage/storagetest"
 	"bcm/testenv"
 
 	"github.com/fxamacker/cbor/v2"
@@ -21,38 +22,36 @@ import (
 
 // A divided backup of a quiet tree is the same as an undivided one, first and after changes.
 func TestDividedRandomTrees(t *testing.T) {
-	for seed := range testenv.Size[uint64](1, 8) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			f := newRandomTree(t, seed)
-			for range 60 {
-				f.grow()
+	eachSeedAndBackend(t, testenv.Size(1, 8), 0, func(t *testing.T, seed uint64, s *storagetest.Storage) {
+		f := newRandomTree(t, seed)
+		for range 60 {
+			f.grow()
+		}
+
+		opt := Options{Division: divide.Tuning{PartCost: 20}}
+		if seed%2 == 0 {
+			opt.HugeFolder = 4
+		}
+
+		d := newDividedEnvOn(t, s, 2+int(seed%3), opt, f.root)
+		for round := range 2 {
+			for range 20 {
+				f.change()
 			}
 
-			opt := Options{Division: divide.Tuning{PartCost: 20}}
-			if seed%2 == 0 {
-				opt.HugeFolder = 4
+			got := d.divided()
+			want := d.wantAsUndivided(got)
+			if got.NewFiles != want.NewFiles || d.filesOfParts() != want.Files {
+				t.Errorf("round %d: got %d new files and %d in parts, want %d and %d",
+					round, got.NewFiles, d.filesOfParts(), want.NewFiles, want.Files)
 			}
 
-			d := newDividedEnv(t, 2+int(seed%3), opt, f.root)
-			for round := range 2 {
-				for range 20 {
-					f.change()
-				}
-
-				got := d.divided()
-				want := d.wantAsUndivided(got)
-				if got.NewFiles != want.NewFiles || d.filesOfParts() != want.Files {
-					t.Errorf("round %d: got %d new files and %d in parts, want %d and %d",
-						round, got.NewFiles, d.filesOfParts(), want.NewFiles, want.Files)
-				}
-
-				last := d.events[len(d.events)-1]
-				if last.Files != want.Files || last.Bytes != want.Bytes || last.Uploaded != got.NewBytes {
-					t.Errorf("got the progress %+v, want %d files and %d bytes", last, want.Files, want.Bytes)
-				}
+			last := d.events[len(d.events)-1]
+			if last.Files != want.Files || last.Bytes != want.Bytes || last.Uploaded != got.NewBytes {
+				t.Errorf("got the progress %+v, want %d files and %d bytes", last, want.Files, want.Bytes)
 			}
-		})
-	}
+		}
+	})
 }
 
 // Readers share the files evenly, wherever they are.

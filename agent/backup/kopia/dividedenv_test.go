@@ -13,6 +13,7 @@ import (
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/partstest"
 	"bcm/agent/storage"
+	"bcm/agent/storage/storagetest"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
@@ -43,12 +44,17 @@ type dividedEnv struct {
 
 func newDividedEnv(t *testing.T, nodes int, opt Options, paths ...string) *dividedEnv {
 	t.Helper()
+	return newDividedEnvOn(t, startDisk(t), nodes, opt, paths...)
+}
+
+func newDividedEnvOn(t *testing.T, s *storagetest.Storage, nodes int, opt Options, paths ...string) *dividedEnv {
+	t.Helper()
 	if opt.Division.SplitAfter == 0 {
 		opt.Division.SplitAfter = time.Hour
 	}
 
 	d := &dividedEnv{
-		testEnv: newRepository(t, opt),
+		testEnv: newRepositoryOn(t, s, opt),
 		readers: map[string]*testEnv{},
 		hooks:   map[string]*atomic.Pointer[func()]{},
 		stops:   map[string]chan struct{}{},

@@ -100,7 +100,7 @@ func (w *testEnv) create(template []byte) {
 		Size:      int64(len(template)),
 		Sum:       sha256.Sum256(template),
 	}
-	if _, err := w.Store.Put(offer, bytes.NewReader(template)); err != nil {
+	if _, err := w.Backend.Put(offer, bytes.NewReader(template)); err != nil {
 		w.t.Fatal(err)
 	}
 }

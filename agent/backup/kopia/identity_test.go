@@ -14,6 +14,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
 	"bcm/testenv"
 
@@ -107,60 +108,58 @@ func identical(t *testing.T, want, got string) {
 // were: after partial restores, by an exact restore over an earlier state, and if an inode is used
 // again during the backup.
 func TestRandomTreesOnSeveralDisks(t *testing.T) {
-	for seed := range uint64(testenv.Size(1, 6)) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			f := newRandomTree(t, seed)
-			var disks []*loopDisk
-			for _, name := range []string{"one", "two"} {
-				d := newLoopDisk(t, filepath.Join(f.root, name), "ext4", "-I", "256")
-				for i := range 8 {
-					f.try(writeLinked(fmt.Sprintf("%s/%d-", d.dir, i), pickOne(f, []string{name, "all"})))
-				}
-				disks, f.dirs = append(disks, d), append(f.dirs, d.dir)
+	eachSeedAndBackend(t, testenv.Size(1, 6), 0, func(t *testing.T, seed uint64, s *storagetest.Storage) {
+		f := newRandomTree(t, seed)
+		var disks []*loopDisk
+		for _, name := range []string{"one", "two"} {
+			d := newLoopDisk(t, filepath.Join(f.root, name), "ext4", "-I", "256")
+			for i := range 8 {
+				f.try(writeLinked(fmt.Sprintf("%s/%d-", d.dir, i), pickOne(f, []string{name, "all"})))
+			}
+			disks, f.dirs = append(disks, d), append(f.dirs, d.dir)
+		}
+
+		for range 40 {
+			f.grow()
+		}
+
+		f.decorate(f.root)
+
+		w := newRepositoryOn(t, s, Options{ctimeResolution: 20 * time.Millisecond})
+		exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
+		for range 3 {
+			source := backup.Source{Paths: []string{f.root}}
+			snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{RecheckPercent: 50}, nil)
+			if err != nil || snap.WarningCount > 0 {
+				t.Fatalf("got %v, %v; want a complete backup", err, snap.Warnings)
 			}
 
-			for range 40 {
-				f.grow()
-			}
-
-			f.decorate(f.root)
-
-			w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond})
-			exact := backup.Target{Dir: t.TempDir(), Exact: true, Overwrite: fsm.Always}
+			to := filepath.Join(t.TempDir(), "new", "tree")
 			for range 3 {
-				source := backup.Source{Paths: []string{f.root}}
-				snap, err := w.engine.Backup(t.Context(), w.repo, source, backup.BackupOptions{RecheckPercent: 50}, nil)
-				if err != nil || snap.WarningCount > 0 {
-					t.Fatalf("got %v, %v; want a complete backup", err, snap.Warnings)
-				}
-
-				to := filepath.Join(t.TempDir(), "new", "tree")
-				for range 3 {
-					path := pickOne(f, slices.Concat(f.files, f.dirs[1:]))
-					if _, err := os.Lstat(path); err == nil {
-						only := []string{tree.StoredName(strings.TrimPrefix(path, f.root)), "one/0-2"}
-						w.restoreTo(snap.ID, "/", backup.Target{Dir: to, Only: only})
-					}
-				}
-
-				w.restoreTo(snap.ID, "/", backup.Target{Dir: to})
-				identical(t, f.root, to)
-
-				w.restoreTo(snap.ID, "/", exact)
-				identical(t, f.root, exact.Dir)
-
-				for _, d := range disks {
-					d.mount()
-				}
-
-				for range 15 {
-					f.change()
+				path := pickOne(f, slices.Concat(f.files, f.dirs[1:]))
+				if _, err := os.Lstat(path); err == nil {
+					only := []string{tree.StoredName(strings.TrimPrefix(path, f.root)), "one/0-2"}
+					w.restoreTo(snap.ID, "/", backup.Target{Dir: to, Only: only})
 				}
 			}
 
-			checkReusedInode(t, pickOne(f, []string{"old", "new"}), f.root)
-		})
-	}
+			w.restoreTo(snap.ID, "/", backup.Target{Dir: to})
+			identical(t, f.root, to)
+
+			w.restoreTo(snap.ID, "/", exact)
+			identical(t, f.root, exact.Dir)
+
+			for _, d := range disks {
+				d.mount()
+			}
+
+			for range 15 {
+				f.change()
+			}
+		}
+
+		checkReusedInode(t, pickOne(f, []string{"old", "new"}), f.root)
+	})
 }
 
 // A file that gets the inode of a deleted one during the backup stays a file of its own, even if

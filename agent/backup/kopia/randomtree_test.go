@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/attributes"
+	"bcm/agent/storage/storagetest"
 	"bcm/testenv"
 
 	"golang.org/x/sys/unix"
@@ -260,28 +261,26 @@ func sameByRsync(t *testing.T, want, got string) {
 
 // A restored tree is identical to the original, also after changes between backups.
 func TestRandomTrees(t *testing.T) {
-	for seed := range uint64(3) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			f := newRandomTree(t, seed)
-			w := newRepository(t, Options{ctimeResolution: 20 * time.Millisecond})
+	eachSeedAndBackend(t, 3, 2, func(t *testing.T, seed uint64, s *storagetest.Storage) {
+		f := newRandomTree(t, seed)
+		w := newRepositoryOn(t, s, Options{ctimeResolution: 20 * time.Millisecond})
 
-			for range 60 {
-				f.grow()
+		for range 60 {
+			f.grow()
+		}
+
+		for round := range 3 {
+			snap := w.backup(f.root)
+			if snap.WarningCount != 0 {
+				t.Errorf("round %d: %v", round, snap.Warnings)
 			}
 
-			for round := range 3 {
-				snap := w.backup(f.root)
-				if snap.WarningCount != 0 {
-					t.Errorf("round %d: %v", round, snap.Warnings)
-				}
-
-				sameByRsync(t, f.root, w.withoutCache().restore(snap.ID))
-				for range 15 {
-					f.change()
-				}
+			sameByRsync(t, f.root, w.withoutCache().restore(snap.ID))
+			for range 15 {
+				f.change()
 			}
+		}
 
-			w.verify()
-		})
-	}
+		w.verify()
+	})
 }
