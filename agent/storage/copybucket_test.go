@@ -43,7 +43,9 @@ func TestChangedDownloadsDontReachACopy(t *testing.T) {
 	proxy.SetFaults(s3server.Faults{Rates: map[s3server.Fault]float64{s3server.ChangedDownload: 1}, Limit: 5})
 
 	out, err := b.Copy(t.Context(), a, ns)
-	if got := proxy.Injected()[s3server.ChangedDownload]; err != nil || got != 5 {
+
+	got := proxy.Injected()[s3server.ChangedDownload]
+	if err != nil || got != 5 {
 		t.Errorf("got %+v, %v after %d changed downloads; want a complete copy after 5", out.Copy, err, got)
 	}
 

@@ -68,7 +68,8 @@ func TestBackupsAndPruneOnFaultyBucket(t *testing.T) {
 		noError(t, err)
 	}
 
-	if got := w.Backend.Stored(ns); got.Deleted < 2_000_000 || got.Lost > 0 {
+	got := w.Backend.Stored(ns)
+	if got.Deleted < 2_000_000 || got.Lost > 0 {
 		t.Errorf("got %+v, want 2 MB deleted and nothing lost", got)
 	}
 

@@ -22,7 +22,9 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	if err != nil {
 		return blob.Info{}, err
 	}
-	if i := slices.IndexFunc(others, index.Object.InUse); i >= 0 && !replaces(u.Upload) {
+
+	i := slices.IndexFunc(others, index.Object.InUse)
+	if i >= 0 && !replaces(u.Upload) {
 		return others[i].Info(), existsError(u.Name)
 	}
 

@@ -122,7 +122,9 @@ func TestSeededFaults(t *testing.T) {
 			}
 
 			n.wantNames(slices.Sorted(maps.Keys(want))...)
-			if injected := n.proxy.Injected(); len(injected) < 4 || len(n.Lost(ns)) > 0 {
+
+			injected := n.proxy.Injected()
+			if len(injected) < 4 || len(n.Lost(ns)) > 0 {
 				t.Errorf("got the faults %v and the lost blobs %q, want many and none", injected, n.Lost(ns))
 			}
 

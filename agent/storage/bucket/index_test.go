@@ -105,7 +105,9 @@ func TestIndexAgreesWithModel(t *testing.T) {
 	})
 
 	all := compare("all", x.All(ns, ""), func(o index.Object) bool { return o.Namespace == ns })
-	deleted := compare("deleted", x.Deleted(ns), func(o index.Object) bool { return o.Namespace == ns && o.IsDeleted() })
+	deleted := compare("deleted", x.Deleted(ns), func(o index.Object) bool {
+		return o.Namespace == ns && o.IsDeleted()
+	})
 	lost := compare("lost", x.Lost(ns), func(o index.Object) bool { return o.Namespace == ns && o.Lost != "" })
 
 	got := x.Totals(ns)
@@ -141,7 +143,8 @@ func TestStartWithMillionObjects(t *testing.T) {
 	began := time.Now()
 
 	n.start()
-	started, requests, heap := time.Since(began), n.proxy.Counts(), liveHeap()-before
+	started := time.Since(began)
+	requests, heap := n.proxy.Counts(), liveHeap()-before
 
 	n.put("p-new", nil)
 	began = time.Now()

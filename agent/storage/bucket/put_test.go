@@ -211,7 +211,9 @@ func TestPurgeFreesUnlockedObjects(t *testing.T) {
 	wantError(t, "purging after a restart", n.Purge(ns), nil)
 
 	_, err := n.Maintenance().Reap(t.Context())
-	if left := n.versions(""); err != nil || len(left) > 0 || n.Stored(ns).Used != 0 {
+
+	left := n.versions("")
+	if err != nil || len(left) > 0 || n.Stored(ns).Used != 0 {
 		t.Errorf("got %v, %v, %+v; want nothing left", left, err, n.Stored(ns))
 	}
 	if !n.start().PurgedAfter(ns, fsm.Fence{Index: 4}) {

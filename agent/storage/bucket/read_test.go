@@ -92,7 +92,7 @@ func TestChangedDownloadsAreNeverServed(t *testing.T) {
 			case changing.Limit == 0 || changing.Limit == 4 && name == "q1":
 				wantError(t, "when all downloads are changed", err, blob.ErrUnavailable)
 			case err != nil || !bytes.Equal(got, data[70_000:170_000]):
-				t.Errorf("%s after %d changed downloads: got other bytes or %v, want the blob", name, changing.Limit, err)
+				t.Errorf("%s after %d changes: got other bytes or %v, want the blob", name, changing.Limit, err)
 			}
 		}
 	}
@@ -160,10 +160,10 @@ func TestReplacedBlob(t *testing.T) {
 			}
 
 			n.ahead.Add(int64(time.Hour))
-			_, err := n.Maintenance().Reap(t.Context())
-			if got := n.versions("kopia.maintenance"); err != nil || len(got) != 1 {
-				t.Errorf("got %d versions and %v, want only the last", len(got), err)
-			}
+			eventually(t, "only the last version", func() bool { // a pass removes one version of a name
+				_, err := n.Maintenance().Reap(t.Context())
+				return err == nil && len(n.versions("kopia.maintenance")) == 1
+			})
 
 			n.another().open().wantBlob("kopia.maintenance", []byte("three"))
 		})

@@ -55,7 +55,7 @@ func (b *backendEnv) testRanges() {
 			_, errSeek := r.Seek(offset, io.SeekStart)
 			_, errRead := io.ReadFull(r, got)
 			if errSeek != nil || errRead != nil || !bytes.Equal(got, data[offset:offset+span[1]]) {
-				b.Errorf("%s at %v: got other bytes or %v, %v; want those that were stored", name, span, errSeek, errRead)
+				b.Errorf("%s at %v: got other bytes or %v, %v; want the stored ones", name, span, errSeek, errRead)
 			}
 		}
 

@@ -194,7 +194,9 @@ func (o *Owner) Run(ctx context.Context) {
 		}
 
 		pause := min(time.Minute, o.rewriteEvery())
-		if err := o.step(ctx); err == nil || ctx.Err() != nil {
+
+		err := o.step(ctx)
+		if err == nil || ctx.Err() != nil {
 			failures = 0
 		} else {
 			if failures++; failures == 1 {
