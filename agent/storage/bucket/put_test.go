@@ -165,8 +165,14 @@ func TestLimitsOfSpace(t *testing.T) {
 	wantText(t, n.tryPut("p2", []byte("1234")), "storage.bucket.capacity")
 	n.put("p2", []byte("123"))
 
+	n.opt.Capacity = 100
+	o, body := upload("p3", randomBytes(1, 85))
+	o.Headroom = true
+	_, err := n.start().Put(o, body)
+	wantError(t, "without headroom", err, blob.ErrNoRoom)
+
 	n.opt.Capacity, n.opt.KeepFree = 0, 1<<61
-	err := n.start().tryPut("p3", nil)
+	err = n.start().tryPut("p3", nil)
 	wantError(t, "with a full disk", err, blob.ErrNoRoom)
 	wantText(t, err, "the storage node's disk")
 	n.wantBlob("p2", []byte("123"))

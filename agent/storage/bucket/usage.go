@@ -63,7 +63,7 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 		space.lastQuotaRefusal = usage.Refusal{Quota: o.Quota, At: fsm.At(s.now())}
 		return nil, err
 	}
-	if err := s.checkCapacity(s.reserved + o.Size); err != nil {
+	if err := s.checkCapacity(o); err != nil {
 		return nil, err
 	}
 
@@ -79,21 +79,22 @@ func (s *Store) reserve(o backend.Upload) (free func(), err error) {
 	}, nil
 }
 
-// checkCapacity returns an error if the bucket may not take this many more bytes.
-func (s *Store) checkCapacity(needed int64) error {
+// checkCapacity returns an error if the bucket may not take an upload. The caller holds s.mu.
+func (s *Store) checkCapacity(o backend.Upload) error {
 	if s.opt.Capacity == 0 {
 		return nil
 	}
 
 	used, _ := s.totals()
-	if used+needed <= s.opt.Capacity {
-		return nil
+	used += s.reserved
+	if used+o.Size <= s.opt.Capacity {
+		return o.CheckHeadroom(s.opt.Capacity, s.opt.Capacity-used)
 	}
 
 	return &backend.NoRoomError{
 		Code: blob.CodeFull,
 		Detail: fmt.Sprintf("the storage would use %d bytes of the bucket %s, and storage.bucket.capacity is %d",
-			used+needed, s.opt.S3.Bucket, s.opt.Capacity),
+			used+o.Size, s.opt.S3.Bucket, s.opt.Capacity),
 	}
 }
 
