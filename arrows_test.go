@@ -105,8 +105,13 @@ func TestComponentsAreSeparate(t *testing.T) {
 			continue
 		}
 
+		member := p.ImportPath
+		if member == "bcm/testenv/s3server" { // gives tests the agent's client for its buckets
+			member = "bcm/agent"
+		}
+
 		others := slices.DeleteFunc(slices.Clone(separate), func(component string) bool {
-			return allows([]string{component}, p.ImportPath)
+			return allows([]string{component}, member)
 		})
 		for _, imported := range p.Imports {
 			if allows(others, imported) {

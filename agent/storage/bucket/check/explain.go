@@ -27,6 +27,9 @@ func (c *checker) failed(err error, kind Kind, action, right string) {
 	case errors.Is(err, s3.ErrDenied):
 		c.problem(kind, "the keys may not %s in the bucket %s (%s); allow %s in their policy",
 			action, c.place(), failure.Detail(), right)
+	case errors.Is(err, s3.ErrChecksum):
+		c.problem(Unavailable, "%s returns other data than was stored; check the server and the proxies in front of it",
+			c.client.Location().Endpoint)
 	case errors.Is(err, s3.ErrFull):
 		c.problem(kind, "the bucket %s is full (%s); raise its quota at the provider", c.place(), failure.Detail())
 	default:

@@ -144,9 +144,11 @@ func (p *probe) tryReplace(ctx context.Context) {
 
 	upload.IfMatch = p.stored[len(p.stored)-1].ETag
 
-	for _, features.UnquotedETag = range []bool{false, true} {
+	for _, unquoted := range []bool{false, true} {
+		features.UnquotedETag = unquoted
+
 		if p.try(ctx, features, upload) == nil {
-			p.found.ConditionalReplace, p.found.UnquotedETag = true, features.UnquotedETag
+			p.found.ConditionalReplace, p.found.UnquotedETag = true, unquoted
 			return
 		}
 	}

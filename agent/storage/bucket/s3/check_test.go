@@ -434,6 +434,16 @@ func TestCheckDistrustsLocks(t *testing.T) {
 	wantProblem(t, result, check.Unsafe, "deleted a locked object")
 }
 
+func TestCheckNoticesChangedData(t *testing.T) {
+	t.Parallel()
+
+	proxy := s3server.NewBucket(t, s3server.Plain).Proxy(t)
+	proxy.SetFaults(s3server.Faults{Rates: map[s3server.Fault]float64{s3server.ChangedDownload: 1}})
+
+	result := check.Run(t.Context(), proxy.Bucket.Client(t, ""), unlocked)
+	wantProblem(t, result, check.Unavailable, "returns other data than was stored")
+}
+
 func TestCheckIsRightUnderFaults(t *testing.T) {
 	t.Parallel()
 
