@@ -24,7 +24,7 @@ func (s *Store) indexPath() string { return filepath.Join(s.dir, "index.db") }
 
 // openDir opens everything that the store keeps in its directory.
 func (s *Store) openDir(context.Context) (err error) {
-	if err := s.refuseDiskStorage(); err != nil {
+	if err := backend.CheckDirForBucket(s.dir, s.opt.Node); err != nil {
 		return err
 	}
 	if err := s.openIndex(); err != nil {
@@ -53,24 +53,6 @@ func (s *Store) openDir(context.Context) (err error) {
 	})
 
 	return err
-}
-
-// refuseDiskStorage returns an error if the directory has blobs, which the node would no longer serve.
-func (s *Store) refuseDiskStorage() error {
-	return filepath.WalkDir(filepath.Join(s.dir, "blobs"), func(_ string, entry fs.DirEntry, err error) error {
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return nil
-		case err != nil:
-			return fmt.Errorf("storage: %w", err)
-		case entry.IsDir():
-			return nil
-		}
-
-		return fmt.Errorf("storage: %s has the blobs of a storage on a disk, and this node can't also use a bucket. "+
-			"To move them, remove storage.bucket here, add a new storage node with the bucket, "+
-			"and run: bcm node drain %s. Nothing was changed", s.dir, s.opt.Node)
-	})
 }
 
 // openIndex opens the index. It sets a damaged one aside, because the bucket has all that matters.

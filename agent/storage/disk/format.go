@@ -24,6 +24,10 @@ var errNewerVersion = errors.New("was written by a newer version of bcm")
 
 // checkFormat refuses a store of a newer version, and creates the format file if it is missing.
 func checkFormat(dir string) error {
+	if err := backend.CheckDirForDisk(dir); err != nil {
+		return err
+	}
+
 	path := filepath.Join(dir, "format")
 	data, err := os.ReadFile(path)
 	if ignoreMissing(err) != nil {
@@ -33,11 +37,6 @@ func checkFormat(dir string) error {
 	first, _, _ := strings.Cut(string(data), "\n")
 	if version, ok := strings.CutPrefix(first, formatPrefix); ok {
 		return checkVersion(path, version, formatVersion)
-	}
-	if first == backend.BucketFormat {
-		return fmt.Errorf("storage: %s belongs to a storage in a bucket, but the configuration has no storage.bucket. "+
-			"Add it again; to move the data to a disk, add a new storage node and drain this one with "+
-			"\"bcm node drain\". Nothing was changed", dir)
 	}
 	if err == nil && strings.Trim(first, "\x00") != "" {
 		return fmt.Errorf("storage: %s does not contain the version of the store; it should read %q",

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/agent/storage/backend"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm/bucket"
@@ -203,6 +205,27 @@ func TestCheckTriesTheBucket(t *testing.T) {
 		_, err := runCheck(t, wrong.YAML(), false)
 		if got := usage.ExitCode(err); got != want {
 			t.Errorf("got the exit code %d for %v, want %d", got, err, want)
+		}
+	}
+}
+
+func TestCheckFindsDataOfTheOtherKindOfStorage(t *testing.T) {
+	t.Parallel()
+
+	onDisk, inBucket := t.TempDir(), t.TempDir()
+	bcmtest.Check(t, os.Mkdir(filepath.Join(onDisk, "blobs"), 0o700))
+	bcmtest.WriteFile(t, filepath.Join(onDisk, "blobs", "p1"), "data")
+	bcmtest.WriteFile(t, filepath.Join(inBucket, "format"), backend.BucketFormat+"\n")
+
+	withBucket := bucketText(map[string]string{"endpoint": testenv.ReserveAddress(t)})
+
+	for text, want := range map[string]string{
+		withBucket + "  dir: " + onDisk: "has the blobs of a storage on a disk",
+		"storage:\n  dir: " + inBucket:  "belongs to a storage in a bucket",
+	} {
+		_, err := runCheck(t, text, false)
+		if usage.ExitCode(err) != usage.ExitUsage || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want exit code 2 and %q", err, want)
 		}
 	}
 }

@@ -1,15 +1,18 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/check"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/cli/usage"
@@ -29,6 +32,16 @@ type bucketFeature struct {
 	Available bool   `json:"available"`
 
 	label string
+}
+
+// checkStorageDir returns an error if storage.bucket was added to a storage with data, or removed.
+func (c Config) checkStorageDir() error {
+	dir := cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage"))
+	if c.Storage.Bucket.Enabled() {
+		return backend.CheckDirForBucket(dir, c.Name)
+	}
+
+	return backend.CheckDirForDisk(dir)
 }
 
 // checkBucket tries the bucket. It returns nil if none is configured. Its error is one of usage,

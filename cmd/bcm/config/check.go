@@ -99,7 +99,7 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 	}
 
 	if !manager {
-		errs = append(errs, CheckRoles(c.Roles))
+		errs = append(errs, CheckRoles(c.Roles), c.checkStorageDir())
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, usage.Errorf("%v", err)
