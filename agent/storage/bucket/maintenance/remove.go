@@ -108,9 +108,9 @@ func (w *Worker) startRemovals(removals *batch, count *atomic.Int64) error {
 
 // remove removes one object, unless its blob was stored again meanwhile.
 func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err error) {
-	unlock, free := w.index.TryLock(o.Namespace, o.Name)
-	if !free {
-		return false, nil
+	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
+	if err != nil {
+		return false, err
 	}
 	defer unlock()
 
