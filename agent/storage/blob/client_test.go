@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -192,11 +193,12 @@ type lateReadCounter struct {
 	io.Reader
 	returned atomic.Bool
 	late     atomic.Int32
-	closed   chan struct{}
+	open     sync.WaitGroup // counts the readers that are not closed yet
 }
 
 func (b *lateReadCounter) Length() int { return 1 << 20 }
 func (b *lateReadCounter) Open() io.ReadCloser {
+	b.open.Add(1)
 	b.Reader = strings.NewReader(strings.Repeat("x", b.Length()))
 	return b
 }
@@ -209,9 +211,7 @@ func (b *lateReadCounter) Read(p []byte) (int, error) {
 }
 
 func (b *lateReadCounter) Close() error {
-	if b.returned.Load() {
-		close(b.closed)
-	}
+	b.open.Done()
 	return nil
 }
 
@@ -224,7 +224,7 @@ func TestContentIsNotReadAfterPut(t *testing.T) {
 		w.WriteHeader(http.StatusInsufficientStorage)
 	})
 
-	body := &lateReadCounter{closed: make(chan struct{})}
+	body := &lateReadCounter{}
 	asked, release := 0, make(chan struct{})
 	ctx := WithPacer(t.Context(), func(_ context.Context, most int) (int, error) {
 		if asked++; asked > 2 { // enough has been sent that the headers are on their way
@@ -238,7 +238,7 @@ func TestContentIsNotReadAfterPut(t *testing.T) {
 
 	body.returned.Store(true)
 	close(release)
-	<-body.closed
+	body.open.Wait()
 
 	if n := body.late.Load(); n > 0 {
 		t.Errorf("the content was read %d times after Put had returned", n)
