@@ -20,7 +20,7 @@ const row = (id: string, index = 1, status = 'online', age = 1): Row => ({
 })
 const pages = (...parts: Row[][]): Pages<Row> => ({
   pages: parts.map((items, i) => ({ items, total: 9, next: i < parts.length - 1 ? 'more' : undefined })),
-  pageParams: parts.map(() => undefined),
+  pageParams: parts.map(() => ({ limit: 100 })),
 })
 const changed = (object: Row): Change => ({ kind: 'changed', topic: 'nodes', id: object.id, object })
 const removed = (id: string): Change => ({ kind: 'removed', topic: 'nodes', id })

@@ -1,7 +1,7 @@
 import { keepPreviousData, useInfiniteQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'react'
 import { live, type StreamObject } from './live'
-import { type Pages, patch } from './patch'
+import { type PageRequest, type Pages, patch } from './patch'
 import { asProblem, type Problem } from './problem'
 import { keys, type Noun } from './queries'
 import type { Page } from './types'
@@ -11,7 +11,7 @@ export interface Listing<T extends StreamObject, P extends object> {
   noun: Noun
   /** Polling interval in ms, for rows whose changes the event stream does not report. */
   pollInterval?: number | ((rows: T[]) => number | false)
-  fetch: (params: P & { limit: number; next?: string }) => Promise<Page<T>>
+  fetch: (params: P & PageRequest) => Promise<Page<T>>
   /** Whether a change may move the row to another position, or out of the filtered list. */
   mayMoveRow: (before: T, after: T) => boolean
   /** Whether a row matches these filters, as far as the browser can tell. */
@@ -64,6 +64,16 @@ export function hasText(q: string | undefined, ...texts: (string | undefined)[])
   return !q || texts.some((text) => text?.toLowerCase().includes(q.toLowerCase()))
 }
 
+/** Asks for the page after these, large enough to reach a row. A refresh then needs no more pages than before. */
+function nextPage(pages: Page<unknown>[], wantedRow: number): PageRequest | undefined {
+  const next = pages.at(-1)?.next
+  if (!next) return undefined
+
+  const missingRows = wantedRow + 1 - pages.reduce((sum, page) => sum + page.items.length, 0)
+  const limit = Math.min(maxPageSize, Math.max(pageSize, Math.ceil(missingRows / pageSize) * pageSize))
+  return { limit, next }
+}
+
 /** Loads a list page by page and applies live changes to it. */
 export function useList<T extends StreamObject, P extends object>(listing: Listing<T, P>, params: P): List<T> {
   const client = useQueryClient()
@@ -72,13 +82,9 @@ export function useList<T extends StreamObject, P extends object>(listing: Listi
   const loadedRows = useRef(0)
   const query = useInfiniteQuery({
     queryKey: key,
-    initialPageParam: undefined as string | undefined,
-    queryFn: ({ pageParam }) => {
-      const missingRows = pageParam === undefined ? 0 : wantedRows.current - loadedRows.current
-      const limit = Math.min(maxPageSize, Math.max(pageSize, Math.ceil(missingRows / pageSize) * pageSize))
-      return listing.fetch({ ...params, limit, next: pageParam })
-    },
-    getNextPageParam: (last) => last.next || undefined,
+    initialPageParam: { limit: pageSize } as PageRequest,
+    queryFn: ({ pageParam }) => listing.fetch({ ...params, ...pageParam }),
+    getNextPageParam: (_, pages) => nextPage(pages, wantedRows.current),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => {
       const { pollInterval = false } = listing

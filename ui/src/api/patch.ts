@@ -3,7 +3,13 @@ import type { Change, StreamObject } from './live'
 import type { Page } from './types'
 
 /** The loaded pages of a list. */
-export type Pages<T> = InfiniteData<Page<T>, string | undefined>
+export type Pages<T> = InfiniteData<Page<T>, PageRequest>
+
+/** The parameters that select one page of a list. */
+export interface PageRequest {
+  limit: number
+  next?: string
+}
 
 /** The result of applying a batch of changes to a list. */
 export interface Patched<T> {
