@@ -17,6 +17,8 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
 	"bcm/testenv"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // blockAfter makes a node call blocked after some calls of its hook, and then wait until its part is
@@ -186,6 +188,50 @@ func TestMovesBetweenParts(t *testing.T) {
 		snap := d.divided()
 		d.wantAsUndivided(snap)
 		d.wantRefused()
+	}
+}
+
+// logHook calls a function for each line of a log.
+type logHook func(line string)
+
+func (h logHook) Write(p []byte) (int, error) {
+	h(string(p))
+	return len(p), nil
+}
+
+// The join reads changed folders again. A folder that leaves one of them just then is found too.
+func TestFolderMovedBetweenPasses(t *testing.T) {
+	dir := gridOfFiles(t, 4, 5)
+	writeFiles(t, dir, map[string]string{
+		"d0/a/quiet":          "quiet",
+		"d0/b/quiet":          "quiet",
+		"d3/deep/file":        "starts the second pass",
+		"d3/deep/folder/file": "moves before the second pass",
+	})
+
+	moveFolder := sync.OnceValue(func() error { return os.Rename(dir+"/d3/deep/folder", dir+"/d0/a/folder") })
+	log := hclog.New(&hclog.LoggerOptions{Output: logHook(func(line string) {
+		if strings.Contains(line, "files were moved") {
+			noError(t, moveFolder())
+		}
+	})})
+
+	d := newDividedEnv(t, 2, Options{Log: log, ctimeResolution: 10 * time.Millisecond}, dir)
+	moved := make(chan struct{})
+	d.read = func(ctx context.Context, node string, p backup.Part) (backup.PartResult, error) {
+		if strings.HasPrefix(p.Name, "up to") {
+			defer close(moved)
+			defer os.Rename(dir+"/d3/deep/file", dir+"/d0/b/file")
+		} else {
+			<-moved
+		}
+
+		return d.readPart(ctx, node, p)
+	}
+
+	restored := d.restore(d.divided().ID)
+	if _, err := os.Stat(restored + "/d0/a/folder/file"); err != nil {
+		t.Errorf("got %v, want the file of the moved folder", err)
 	}
 }
 

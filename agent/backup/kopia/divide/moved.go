@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"bcm/agent/backup/kopia/cut"
@@ -53,10 +54,13 @@ func (j *Join) FindMoved(ctx context.Context, root *tree.Entry) (folder string, 
 		j.Notes = append(j.Notes, noCreationTimes)
 	}
 
-	// A suspicion is worth one more pass. On a busy source, each pass would raise new ones.
-	if j.searches++; j.searches == 1 {
-		s.moved = append(s.moved, s.suspected...)
+	// A suspicion is worth one more pass. On a busy source, each pass would raise new ones, so later
+	// searches look closer.
+	if j.searches++; j.searches > 1 {
+		s.suspected = slices.DeleteFunc(s.suspected, func(at string) bool { return !s.isMissingFolder(ctx, at) })
 	}
+
+	s.moved = append(s.moved, s.suspected...)
 	if len(s.moved) == 0 {
 		return "", false
 	}
@@ -164,8 +168,8 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 			return
 		}
 
-		hasTimes := st.Mask&unix.STATX_BTIME != 0 && st.Btime.Sec != 0
-		moved, suspected := s.judge(ctx, f, names[i], &st, hasTimes)
+		hasTimes := hasCreationTime(&st)
+		moved, suspected := s.judge(ctx, f, names[i], &st)
 
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -181,17 +185,10 @@ func (s *search) checkNames(ctx context.Context, f folder, names []string) {
 
 // judge reports whether an entry that has changed is older than the backup and wasn't read. It
 // suspects a folder that was read under another name, because nobody has searched it.
-func (s *search) judge(
-	ctx context.Context,
-	f folder,
-	name string,
-	st *unix.Statx_t,
-	hasTimes bool,
-) (moved, suspected bool) {
+func (s *search) judge(ctx context.Context, f folder, name string, st *unix.Statx_t) (moved, suspected bool) {
 	isFolder := st.Mode&unix.S_IFMT == unix.S_IFDIR
-	_, read := slices.BinarySearch(s.read, fileID(s.view, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
-	isNew := hasTimes && probe.Nanoseconds(st.Btime) >= s.began.UnixNano()
-	if isNew || (read && !isFolder) {
+	read := s.wasRead(st)
+	if s.isNew(st) || (read && !isFolder) {
 		return false, false
 	}
 
@@ -202,6 +199,59 @@ func (s *search) judge(
 
 	// Links, special files and files that changed while they were read are stored without an inode.
 	return stored == nil || stored.Attributes.Inode != 0, false
+}
+
+// isMissingFolder reports whether a renamed folder may be missing from the snapshot. That happens if a
+// pass lists its old parent again after the move, and takes its new parent from a part. The folder
+// is safe if the snapshot has its files under any name.
+func (s *search) isMissingFolder(ctx context.Context, at string) bool {
+	st, err := s.view.Stat(at, 0)
+	if err != nil || s.lacksTimes || st.Mode&unix.S_IFMT != unix.S_IFDIR {
+		return false
+	}
+
+	var stored, missing atomic.Bool
+	list := s.view.Lister()
+
+	for waiting := []string{at}; len(waiting) > 0 && !missing.Load() && ctx.Err() == nil; waiting = waiting[1:] {
+		var files []string
+		list(waiting[0], func(name string, isFolder bool) bool {
+			if isFolder {
+				waiting = append(waiting, cut.Join(waiting[0], name))
+			} else {
+				files = append(files, cut.Join(waiting[0], name))
+			}
+			return ctx.Err() == nil
+		})
+
+		s.view.Each(len(files), func(i int) {
+			st, err := s.view.Stat(files[i], unix.STATX_BTIME)
+			switch {
+			case err != nil, st.Mode&unix.S_IFMT != unix.S_IFREG, s.isNew(&st):
+			case s.wasRead(&st):
+				stored.Store(true)
+			default:
+				missing.Store(true)
+			}
+		})
+	}
+
+	return missing.Load() || !stored.Load()
+}
+
+// wasRead reports whether a file is in the snapshot, or a folder was read, under any name.
+func (s *search) wasRead(st *unix.Statx_t) bool {
+	_, found := slices.BinarySearch(s.read, fileID(s.view, unix.Mkdev(st.Dev_major, st.Dev_minor), st.Ino))
+	return found
+}
+
+// isNew reports whether an entry is known to have been created during the backup.
+func (s *search) isNew(st *unix.Statx_t) bool {
+	return hasCreationTime(st) && probe.Nanoseconds(st.Btime) >= s.began.UnixNano()
+}
+
+func hasCreationTime(st *unix.Statx_t) bool {
+	return st.Mask&unix.STATX_BTIME != 0 && st.Btime.Sec != 0
 }
 
 // addDoubts makes the next pass list the changed folders of a part, and read the moved entries.
