@@ -49,7 +49,11 @@ func (e *examination) adoptPlain(ctx context.Context) error {
 // reject reports a version of a name for which the index has no blob.
 func (e *examination) reject(listed s3.Object) {
 	e.reportForeign(listed, notOurs)
+	e.displace()
+}
 
+// displace notes that a listed version can't stand for the blob that the copy of the index knows.
+func (e *examination) displace() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 

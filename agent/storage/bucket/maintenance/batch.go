@@ -42,12 +42,12 @@ func (w *Worker) newBatch(ctx context.Context) *batch {
 
 // start begins a request as soon as there is room. It returns false if the batch has to end.
 func (b *batch) start(request func(context.Context) error) bool {
-	if b.mustEnd() {
+	if b.hasGivenUp() || !b.mayGoOn() {
 		return false
 	}
 
 	b.running.Go(func() error {
-		if !b.mustEnd() { // waiting for room may have taken long
+		if b.mayGoOn() { // waiting for room may have taken long
 			b.note(request(b.ctx))
 		}
 
@@ -57,7 +57,7 @@ func (b *batch) start(request func(context.Context) error) bool {
 	return true
 }
 
-func (b *batch) mustEnd() bool { return b.hasGivenUp() || b.ctx.Err() != nil || !b.worker.mayChange() }
+func (b *batch) mayGoOn() bool { return b.ctx.Err() == nil && b.worker.mayChange() }
 
 func (b *batch) hasGivenUp() bool {
 	b.mu.Lock()

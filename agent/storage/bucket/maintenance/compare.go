@@ -38,7 +38,7 @@ type comparison struct {
 
 	mu         sync.Mutex
 	adopted    []index.Object  // not yet in the index
-	displaced  []index.Object  // in the copy, while the bucket has only foreign objects under their keys
+	displaced  []index.Object  // in the copy, while a listed version of their key is unusable
 	seen       map[uint64]bool // fingerprints of the findings that the listing shows
 	foreign    backend.ScrubReport
 	unreadable error // the last refusal to describe an object
@@ -94,10 +94,21 @@ func (c *comparison) run(ctx context.Context) (err error) {
 		return fmt.Errorf("no object can be read: %w", c.unreadable)
 	}
 
-	if c.namespace == "" {
+	if c.namespace != "" {
+		return nil
+	}
+
+	c.uploads.forget(began)
+	c.comparedAt.Store(new(time.Now()))
+
+	// This takes a listing of its own, which would double the price of comparing a small store.
+	if c.catchUp || time.Since(c.storeComparedAt) >= c.copyInterval() {
+		if err := c.examineStore(ctx); err != nil {
+			return err
+		}
+
 		c.findings.keepListed(c.seen)
-		c.uploads.forget(began)
-		c.comparedAt.Store(new(time.Now()))
+		c.storeComparedAt = time.Now()
 	}
 
 	return nil
@@ -136,8 +147,8 @@ func (c *comparison) examineListed(ctx context.Context) error {
 func (c *comparison) triage(ctx context.Context, h history, examinations *errgroup.Group) error {
 	ns, name, ok := index.ParseKey(h.key)
 	if !ok {
-		c.reportStray(h)
-		return nil
+		examinations.Go(func() error { return c.examineStray(ctx, h) })
+		return ctx.Err()
 	}
 
 	c.listed[fingerprint(h.key)] = true
@@ -170,14 +181,37 @@ func (c *comparison) triage(ctx context.Context, h history, examinations *errgro
 	return ctx.Err()
 }
 
-// reportStray reports the objects under a key that no blob can have.
-func (c *comparison) reportStray(h history) {
+// examineStray reports the objects under a key that no blob can have.
+func (c *comparison) examineStray(ctx context.Context, h history) error {
 	for _, listed := range h.versions {
-		isFolder := listed.Size == 0 && strings.HasSuffix(h.key, "/") // consoles and sync tools create them
-		if !isFolder {
-			c.reportForeign(listed, notOurs)
+		if listed.Size == 0 && strings.HasSuffix(h.key, "/") { // consoles and sync tools create such folders
+			continue
 		}
+
+		if !c.isForeign(listed) {
+			confirmed, err := c.isListedAgain(ctx, listed)
+			if err != nil || !confirmed {
+				return err
+			}
+		}
+
+		c.reportForeign(listed, notOurs)
 	}
+
+	return nil
+}
+
+// isListedAgain confirms a version that can't be asked about by itself. A listing has no checksum, so it
+// may have changed on the way.
+func (c *comparison) isListedAgain(ctx context.Context, listed s3.Object) (bool, error) {
+	h, err := c.historyOf(ctx, listed.Key)
+	if isTemporary(ctx, err) {
+		return false, err
+	}
+
+	_, found := h.find(index.Object{Version: listed.VersionID})
+
+	return found || err != nil, nil // a server may refuse an odd key as a prefix
 }
 
 // examineUnlisted examines the objects of the index whose keys the listing lacks.
@@ -198,43 +232,6 @@ func (c *comparison) examineUnlisted(ctx context.Context) error {
 	}
 
 	return examinations.Wait()
-}
-
-// addLacking records the blobs that the copy knows but the bucket lacks as lost.
-func (c *comparison) addLacking(context.Context) error {
-	if c.copy == nil {
-		return nil
-	}
-
-	for _, copied := range c.displaced {
-		c.copy.lacking[copied.Key()] = copied
-	}
-
-	for key, copied := range c.copy.lacking {
-		known, err := c.index.Get(copied.Namespace, copied.Name)
-		if err != nil {
-			return err
-		}
-		if len(known) > 0 || !index.NeedsLock(copied.Name) {
-			continue
-		}
-
-		if copied.Lost == "" {
-			c.findings.add(key, removed)
-		}
-
-		o := c.copy.distrust(copied, c.copy.modified)
-		o.Lost = missing
-		if err := c.adoptLater(o); err != nil {
-			return err
-		}
-	}
-
-	if err := c.flushAdopted(0); err != nil {
-		return err
-	}
-
-	return c.changeState(func(s *state) { s.Copy = copyState{ETag: c.copy.etag} })
 }
 
 // adoptLater adds an object to the index with the next batch.

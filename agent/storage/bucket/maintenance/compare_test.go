@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -115,6 +116,20 @@ func TestTampering(t *testing.T) {
 	}
 }
 
+func TestTamperingWithTheStoreObject(t *testing.T) {
+	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+		putForeign(t, b, storeKey, "identity", nil)
+		putForeign(t, b, storeKey, "identity", nil) // a retry
+		putForeign(t, b, storeKey, "other", nil)
+		noError(t, b.Delete(t.Context(), storeKey, ""))
+		n.run()
+
+		time.Sleep(2*period + 5*time.Minute)
+		n.wantTampering(storeKey+": "+overwritten, storeKey+": "+hidden)
+		wantVersions(t, b, storeKey, 3)
+	})
+}
+
 func TestOverwriteWithoutVersions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBucket(false)
@@ -221,8 +236,8 @@ func TestChangesDuringAComparison(t *testing.T) {
 		n.delete("p3")
 		time.Sleep(period + time.Second)
 
-		b.listing = func(key string) {
-			if key == blobs+"p1" {
+		b.listing = func(listed *s3.Object) {
+			if listed.Key == blobs+"p1" {
 				n.put("p0", "p4")
 				_, err := n.Reap(t.Context())
 				noError(t, err)
@@ -233,6 +248,42 @@ func TestChangesDuringAComparison(t *testing.T) {
 		n.wantTampering()
 		n.wantServed("p0", "p1", "p4", "p5")
 	})
+}
+
+func TestListingThatArrivesChanged(t *testing.T) {
+	changes := map[string]func(*s3.Object){
+		"name":    func(listed *s3.Object) { listed.Key += "0" },
+		"folder":  func(listed *s3.Object) { listed.Key += "/" },
+		"version": func(listed *s3.Object) { listed.VersionID += "0" },
+		"size":    func(listed *s3.Object) { listed.Size-- },
+		"ETag":    func(listed *s3.Object) { listed.ETag += "0" },
+	}
+
+	for name, change := range changes {
+		t.Run(name, func(t *testing.T) {
+			withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+				n.put("p1", "p2", "p3")
+				noError(t, n.SaveCopy(t.Context()))
+
+				for _, list := range []func(){n.compare, func() { n = openNode(t, locked(b)) }} {
+					var once sync.Once
+					b.listing = func(listed *s3.Object) {
+						if listed.Key == blobs+"p2" {
+							once.Do(func() { change(listed) })
+						}
+					}
+
+					list()
+					n.wantServed("p1", "p2", "p3")
+					n.wantTampering()
+
+					if got, want := n.object("p2").Size, int64(len(contentOf("p2"))); got != want {
+						t.Errorf("size: got %d, want %d", got, want)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestComparisonOfAnUnchangedBucketOnlyLists(t *testing.T) {

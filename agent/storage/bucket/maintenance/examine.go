@@ -131,8 +131,17 @@ func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error)
 	if !fromBucket || isTemporary(ctx, err) {
 		return err
 	}
+
+	e.displace()
 	if errors.Is(err, s3.ErrMissing) {
 		return nil // removed since the listing
+	}
+
+	if !e.findings.isListed(listedFingerprint(listed, unreadable)) {
+		confirmed, err := e.isListedAgain(ctx, listed)
+		if err != nil || !confirmed {
+			return err
+		}
 	}
 
 	e.reportListed(listed, unreadable)

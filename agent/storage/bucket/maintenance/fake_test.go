@@ -39,7 +39,7 @@ type fakeBucket struct {
 	skew     time.Duration
 
 	refuse  func(kind, key string) error // returns one of the errors of package s3, or nil
-	listing func(key string)             // is called before a listing returns a key that it has already read
+	listing func(*s3.Object)             // is called before a listing returns an entry that it has already read
 	garble  int                          // number of downloads that will arrive changed, each in another way
 }
 
@@ -114,7 +114,7 @@ func (b *fakeBucket) list(prefix string) iter.Seq2[s3.Object, error] {
 
 		for _, object := range listed {
 			if listing != nil {
-				listing(object.Key)
+				listing(&object)
 			}
 
 			object.Metadata, object.Lock = nil, s3.Lock{}

@@ -67,8 +67,9 @@ type Worker struct {
 	stateMu sync.Mutex
 	state   state
 
-	comparing  *semaphore.Weighted // held during a comparison
-	comparedAt atomic.Pointer[time.Time]
+	comparing       *semaphore.Weighted // held during a comparison
+	comparedAt      atomic.Pointer[time.Time]
+	storeComparedAt time.Time // guarded by comparing
 
 	session  session
 	uploads  uploads

@@ -10,6 +10,24 @@ import (
 // storeKey is the object that identifies the store. It is locked like a blob.
 const storeKey = "store"
 
+// examineStore reports attempts to hide or replace the object that identifies the store.
+func (c *comparison) examineStore(ctx context.Context) error {
+	h, err := c.historyOf(ctx, storeKey)
+	if err != nil {
+		return err
+	}
+
+	for _, listed := range h.versions {
+		if listed.Size != h.versions[0].Size || listed.ETag != h.versions[0].ETag {
+			c.reportListed(listed, overwritten)
+		}
+	}
+
+	c.unhide(ctx, h)
+
+	return nil
+}
+
 // renewStore renews the lock of the object that identifies the store.
 func (w *Worker) renewStore(ctx context.Context) error {
 	id, now := fingerprint(storeKey), w.client.Now()
