@@ -36,11 +36,14 @@ func (s *Store) beforeClaim(ctx context.Context, election fsm.Fence) error {
 	if err := s.verifyStore(s.requestContext(ctx, "")); err != nil {
 		return err
 	}
-	if len(s.lastCheck.Load().Problems) == 0 || *s.caughtUp.Load() == election {
+
+	mayFail := len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
+	if !mayFail || *s.caughtUp.Load() == election {
 		return nil
 	}
 
-	// The keys may be unable to write the fence, but restores must see all that other owners have stored.
+	// The keys may be unable to write the fence, or a forged one may be in the way. Restores must work
+	// anyway, and must see all that other owners have stored.
 	if err := s.worker.Rebuild(ctx); err != nil {
 		return err
 	}
