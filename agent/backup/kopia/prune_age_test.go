@@ -138,7 +138,7 @@ func TestPruneCompactsIndexes(t *testing.T) {
 // count returns the number of blobs with a prefix.
 func (w *testEnv) count(prefix string) int {
 	w.t.Helper()
-	all, err := w.Store.List(ns, prefix, time.Time{})
+	all, err := w.Backend.List(ns, prefix, time.Time{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
