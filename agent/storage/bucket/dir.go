@@ -36,10 +36,7 @@ func (s *Store) openDir(context.Context) (err error) {
 	if s.cache, err = cache.Open(filepath.Join(s.dir, "cache"), s.opt.CacheSize); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	if err := s.loadState(); err != nil {
-		return fmt.Errorf("storage: %w", err)
-	}
-	if s.trend, err = trend.Open(s.dir, s.now()); err != nil {
+	if s.trend, err = trend.Open(filepath.Join(s.dir, "growth"), s.now()); err != nil {
 		return err
 	}
 
@@ -56,21 +53,34 @@ func (s *Store) openDir(context.Context) (err error) {
 }
 
 // openIndex opens the index. It sets a damaged one aside, because the bucket has all that matters.
-func (s *Store) openIndex() (err error) {
-	s.index, err = index.Open(s.indexPath())
+func (s *Store) openIndex() error {
+	err := s.loadIndex()
 	if !errors.Is(err, index.ErrDamaged) {
 		return err
 	}
 
 	s.log.Error("the index is damaged and will be rebuilt from the bucket", "error", err)
-	if err := os.Rename(s.indexPath(), s.indexPath()+".damaged"); err != nil {
+	if err := s.setIndexAside(); err != nil {
 		return err
 	}
 
-	s.index, err = index.Open(s.indexPath())
+	return s.loadIndex()
+}
+
+func (s *Store) loadIndex() (err error) {
+	if s.index, err = index.Open(s.indexPath()); err != nil {
+		return err
+	}
+
+	if err = s.loadState(); err != nil {
+		err = errors.Join(err, s.index.Close())
+		s.index, s.identity = nil, identity{}
+	}
 
 	return err
 }
+
+func (s *Store) setIndexAside() error { return os.Rename(s.indexPath(), s.indexPath()+".damaged") }
 
 // Names of the values that the store keeps in the index.
 const (

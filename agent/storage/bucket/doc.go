@@ -19,8 +19,9 @@
 //	{dir}/index.db  names, versions, locks and deletions; see package index
 //	{dir}/tmp/…     uploads and downloads in progress; emptied at start
 //	{dir}/cache/…   the blobs that every backup reads; see package cache
+//	{dir}/growth    the stored bytes, hour by hour; see package trend
 //
-// Packages release and trend keep their files there, too.
+// Package release keeps its files there, too.
 //
 // # Guarantees
 //

@@ -22,7 +22,7 @@ var errDamaged = errors.New("the content does not match the checksum")
 func (s *Store) download(patience context.Context, o index.Object) (*os.File, error) {
 	for {
 		finished := make(chan error, 1)
-		s.transfers.Go(func() {
+		s.startTransfer(func() {
 			_, err, _ := s.downloads.Do(o.Key()+"?"+o.Version, func() (any, error) { return nil, s.fetchOrLose(o) })
 			finished <- err
 		})

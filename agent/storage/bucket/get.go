@@ -29,7 +29,7 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 
 	all, err := s.index.Get(ns, name)
 	if err != nil {
-		return nil, err
+		return nil, s.explain(err)
 	}
 
 	for _, o := range all {
@@ -77,7 +77,7 @@ func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err er
 
 	for o, err := range s.index.All(ns, prefix) {
 		if err != nil {
-			return nil, err
+			return nil, s.explain(err)
 		}
 
 		info, exists := o.AsOf(asOf)

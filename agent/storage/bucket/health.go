@@ -168,6 +168,10 @@ func (s *Store) Report() bucket.Report {
 		problems = append(problems, failure.Error())
 	}
 
+	if s.index.Damaged() {
+		problems = append(problems, "the node's index of the bucket is damaged; restart the node to rebuild it")
+	}
+
 	return bucket.Report{
 		StoreID:   s.identity.ID,
 		Location:  s.client.Location(),

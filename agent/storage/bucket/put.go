@@ -65,7 +65,7 @@ func (s *Store) waitWritable() error {
 func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
 	current, found, err := s.index.Current(o.Namespace, o.Name)
 	if err != nil || !found || !current.InUse() || current.Unverified || replaces(o) {
-		return blob.Info{}, err
+		return blob.Info{}, s.explain(err)
 	}
 
 	return current.Info(), existsError(o.Name)
@@ -104,7 +104,7 @@ func (s *Store) commitInTime(u *upload, cleanUp func()) (blob.Info, error) {
 
 	var stored blob.Info
 	done := make(chan error, 1)
-	s.transfers.Go(func() {
+	s.startTransfer(func() {
 		info, err := s.commit(s.requestContext(s.lifetime, u.Namespace), u)
 		cleanUp()
 		unlock()

@@ -1,6 +1,7 @@
 package bucket_test
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -152,4 +153,44 @@ func TestEmptyMachineFindsTheStore(t *testing.T) {
 		}
 		next.stop()
 	}
+}
+
+func TestDamagedIndexIsRebuilt(t *testing.T) {
+	for name, damage := range map[string]func([]byte) []byte{
+		"too short":     func(file []byte) []byte { return file[:5000] },
+		"without pages": func(file []byte) []byte { return file[:8192] },
+		"wiped pages":   func(file []byte) []byte { return append(file[:8192], make([]byte, len(file)-8192)...) },
+		"one value":     func(file []byte) []byte { return bytes.ReplaceAll(file, []byte(`{"at"`), []byte(`?"at"`)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, s3server.Plain).start()
+			n.put("p1", []byte("data"))
+			n.damageIndex(damage)
+			n.start().wantBlob("p1", []byte("data"))
+		})
+	}
+}
+
+func TestDamageThatShowsLaterIsReported(t *testing.T) {
+	n := newNode(t, s3server.Plain).start()
+	n.put("p1", []byte("data"))
+	n.damageIndex(func(file []byte) []byte { return bytes.ReplaceAll(file, []byte("r1/p1\x00"), []byte("r1/p1?")) })
+
+	_, err := n.open().List(ns, "", time.Time{})
+	wantText(t, err, "restart the storage node")
+	if got := n.Report().Check.Problems; len(got) != 1 {
+		t.Errorf("got the problems %q, want the damaged index", got)
+	}
+
+	n.start().wantBlob("p1", []byte("data"))
+}
+
+func (n *node) damageIndex(damage func([]byte) []byte) {
+	n.t.Helper()
+	n.stop()
+
+	path := filepath.Join(n.dir, "index.db")
+	file, err := os.ReadFile(path)
+	wantError(n.t, "reading the index", err, nil)
+	wantError(n.t, "damaging the index", os.WriteFile(path, damage(file), 0), nil)
 }

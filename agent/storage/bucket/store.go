@@ -72,7 +72,7 @@ type Store struct {
 	lifetime  context.Context //nolint:containedctx // the methods of a backend have no context
 	stop      context.CancelFunc
 	transfers sync.WaitGroup
-	downloads singleflight.Group // by checksum
+	downloads singleflight.Group // by key and version
 
 	lastCheck atomic.Pointer[checkResult]
 	caughtUp  atomic.Pointer[fsm.Fence] // the election for which the index was compared with the bucket
@@ -163,7 +163,10 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 // Close interrupts the transfers that have outlasted their calls, and releases the directory. No
 // other call may be in progress.
 func (s *Store) Close() error {
+	s.mu.Lock()
 	s.stop()
+	s.mu.Unlock()
+
 	s.transfers.Wait()
 
 	return errors.Join(s.worker.Close(), s.saveUse(), s.closeParts())
@@ -174,9 +177,26 @@ func (s *Store) closeParts() (err error) {
 	s.client.Close()
 	if s.index != nil {
 		err = s.index.Close()
+		if s.index.Damaged() { // the next start might not notice it
+			err = errors.Join(err, s.setIndexAside())
+		}
 	}
 
 	return errors.Join(err, s.dirLock.Unlock())
+}
+
+// startTransfer runs a transfer that Close waits for. A server that has cut its connections may
+// still call the store afterwards; such a transfer fails at once, because the lifetime has ended.
+func (s *Store) startTransfer(transfer func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.lifetime.Err() != nil {
+		go transfer()
+		return
+	}
+
+	s.transfers.Go(transfer)
 }
 
 // Maintenance returns the worker that renews locks and removes objects, so that tests can run single
@@ -222,6 +242,8 @@ func (s *Store) explain(err error) error {
 	switch {
 	case errors.Is(err, blob.ErrUnavailable), errors.Is(err, blob.ErrForbidden):
 		return err
+	case errors.Is(err, index.ErrDamaged):
+		return s.tryAgain("%w; restart the storage node to rebuild it", err)
 	case errors.Is(err, s3.ErrFull):
 		return &backend.NoRoomError{Code: blob.CodeFull, Detail: cause.Error()}
 	case errors.Is(err, s3.ErrUnavailable), errors.Is(err, s3.ErrChecksum), errors.Is(err, s3.ErrChanged):

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 
 	"bcm/agent/storage/trend"
@@ -45,6 +46,6 @@ func (s *Store) takeSample() error {
 }
 
 func (s *Store) loadSamples() (err error) {
-	s.trend, err = trend.Open(s.dir, s.now())
+	s.trend, err = trend.Open(filepath.Join(s.dir, "samples"), s.now())
 	return err
 }

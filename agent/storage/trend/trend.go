@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -37,9 +36,9 @@ type Samples struct {
 	samples []sample // oldest first
 }
 
-// Open reads the samples in a storage's directory, skipping unreadable ones and those after now.
-func Open(dir string, now time.Time) (*Samples, error) {
-	s := &Samples{path: filepath.Join(dir, "samples")}
+// Open reads the samples in a file, skipping unreadable ones and those after now.
+func Open(path string, now time.Time) (*Samples, error) {
+	s := &Samples{path: path}
 	data, err := os.ReadFile(s.path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("storage: %w", err)

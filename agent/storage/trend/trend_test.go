@@ -1,6 +1,7 @@
 package trend
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
 )
@@ -34,8 +35,8 @@ func TestShrinkRate(t *testing.T) {
 }
 
 func TestSamplesSurviveRestart(t *testing.T) {
-	dir, now := t.TempDir(), time.Now()
-	s, err := Open(dir, now)
+	path, now := filepath.Join(t.TempDir(), "samples"), time.Now()
+	s, err := Open(path, now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +49,7 @@ func TestSamplesSurviveRestart(t *testing.T) {
 		}
 	}
 
-	if s, err = Open(dir, now); err != nil {
+	if s, err = Open(path, now); err != nil {
 		t.Fatal(err)
 	}
 

@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"strconv"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -34,8 +36,9 @@ var (
 
 // Index is an open index. Its methods are safe for concurrent use.
 type Index struct {
-	db    *bolt.DB
-	names nameLocks
+	db      *bolt.DB
+	names   nameLocks
+	damaged atomic.Bool
 
 	commitMu sync.Mutex // held while changes are written
 	queueMu  sync.Mutex
@@ -76,15 +79,16 @@ func (t *Totals) add(o Object, sign int64) {
 // leaves it unchanged.
 func Open(path string) (*Index, error) {
 	x := &Index{totals: map[string]Totals{}}
-	err := catchDamage(func() (err error) {
+	err := x.catchDamage(func() (err error) {
 		x.db, err = bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second, FreelistType: bolt.FreelistMapType})
 		return err
 	})
 
-	for _, damage := range []error{bolterrors.ErrInvalid, bolterrors.ErrChecksum, bolterrors.ErrVersionMismatch} {
-		if errors.Is(err, damage) {
-			err = fmt.Errorf("%w: %w", ErrDamaged, err)
-		}
+	// bbolt has no error value for some kinds of damage, such as a file that is too short.
+	_, fromSystem := errors.AsType[syscall.Errno](err)
+	aboutContent := err != nil && !fromSystem && !errors.Is(err, bolterrors.ErrTimeout)
+	if aboutContent && !x.Damaged() {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -135,6 +139,9 @@ func (x *Index) load(tx *bolt.Tx) error {
 // Close closes the file.
 func (x *Index) Close() error { return x.db.Close() }
 
+// Damaged reports whether a call has failed with [ErrDamaged].
+func (x *Index) Damaged() bool { return x.damaged.Load() }
+
 // Totals returns the sums of a namespace.
 func (x *Index) Totals(ns string) Totals {
 	x.totalsMu.RLock()
@@ -174,20 +181,23 @@ func (x *Index) SetValue(name string, v any) error {
 }
 
 func (x *Index) view(read func(*bolt.Tx) error) error {
-	return catchDamage(func() error { return x.db.View(read) })
+	return x.catchDamage(func() error { return x.db.View(read) })
 }
 
 func (x *Index) update(write func(*bolt.Tx) error) error {
-	return catchDamage(func() error { return x.db.Update(write) })
+	return x.catchDamage(func() error { return x.db.Update(write) })
 }
 
 // catchDamage turns the panics and memory faults with which bbolt reacts to a damaged file into an
 // error.
-func catchDamage(do func() error) (err error) {
+func (x *Index) catchDamage(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if caught := recover(); caught != nil {
 			err = fmt.Errorf("%w: %v", ErrDamaged, caught)
+		}
+		if errors.Is(err, ErrDamaged) {
+			x.damaged.Store(true)
 		}
 	}()
 
