@@ -32,6 +32,7 @@ func TestDashboard(t *testing.T) {
 
 	w := newGoldenEnv(t)
 	w.want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
+	copyInBucket(t, w, withPrices)
 	w.ask(t, "GET", "/metrics", "") // results are counted from the first scrape on
 	w.Must(t, "node:n1", &catalogcmd.FinishBackup{
 		ID:      "b2",

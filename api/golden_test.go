@@ -316,6 +316,8 @@ func watchRequests() []goldenRequest {
 		{"listClientFolder", "GET", "/v1/clients/c1/folder?path=/srv", ""},
 		{"getBackupDivision", "GET", "/v1/backups/b1/division", ""},
 		{"getJobDivision", "GET", "/v1/jobs/j2/division", ""},
+		{"listBuckets", "GET", "/v1/buckets", ""},
+		{"listBucketCosts", "GET", "/v1/bucket-costs", ""},
 	}
 }
 
@@ -323,7 +325,7 @@ func watchRequests() []goldenRequest {
 func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
-		"proxyNode", "passThrough", "passClient"}
+		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering"}
 }
 
 // TestGolden compares the response of each operation with its golden file, so that changes of

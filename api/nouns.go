@@ -3,6 +3,7 @@ package api
 import (
 	"bcm/api/accessapi"
 	"bcm/api/backupapi"
+	"bcm/api/bucketapi"
 	"bcm/api/clusterapi"
 	"bcm/api/divisionapi"
 	"bcm/api/notificationapi"
@@ -35,6 +36,7 @@ func nouns(a *rest.API) []rest.Definition {
 		taskapi.ScheduleNoun(),
 		backupapi.RepositoryNoun(),
 		backupapi.SnapshotArea(),
+		bucketapi.BucketNoun(a.Now),
 		taskapi.AssignmentNoun(),
 		clusterapi.CertificateNoun(),
 		backupapi.BackupNoun(),

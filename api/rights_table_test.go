@@ -22,7 +22,7 @@ func rightsOfOperations() map[string]access.Right {
 	for right, operations := range map[access.Right]string{
 		access.Self:        "grantApproval denyApproval",
 		access.NodesRead:   "proxyNode",
-		access.NodesWrite:  "addNode probeServer updateNode drainNode removeNode",
+		access.NodesWrite:  "addNode probeServer updateNode drainNode removeNode removeBucket acknowledgeTampering",
 		access.GroupsWrite: "createGroup updateGroup removeGroup putACL removeACL",
 		access.TokensWrite: "createJoinToken revokeJoinToken createAPIToken revokeAPIToken enrollClient",
 		access.UsersWrite: `createUser updateUser removeUser createCredential updateCredential removeCredential

@@ -80,6 +80,8 @@ func (m *matrix) furnish(t *testing.T) {
 		Storages: []string{"n2", "n3"},
 	})
 
+	m.furnishBucket(t)
+
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
 	m.Must(t, "node:n1", &catalogcmd.FinishBackup{
 		ID:      "b2",
@@ -111,7 +113,7 @@ func (m *matrix) furnish(t *testing.T) {
 func allWays(t *testing.T, v *fsm.View) []way {
 	t.Helper()
 
-	return slices.Concat(backupWays(), restoreWays(), nodeWays(), accessWays(t, v))
+	return slices.Concat(backupWays(), restoreWays(), nodeWays(), bucketWays(), accessWays(t, v))
 }
 
 func backupWays() []way {
@@ -132,7 +134,7 @@ func backupWays() []way {
 		newWay("acceptBackup", "suspicious", "POST /v1/backups/b2/accept", access.DataWrite),
 		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite,
 			access.BackupsDelete),
-		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"trim":true}`, access.DataWrite),
+		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, access.DataWrite),
 		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", access.BackupsRead, access.BackupsRestore),
 	}
 }

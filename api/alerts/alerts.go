@@ -150,6 +150,7 @@ func Of(in Input) (Alerts, error) {
 		for n := range a.View.Nodes.All() {
 			a.checkNode(n)
 		}
+		a.checkBuckets()
 		a.checkServerSync()
 	}
 

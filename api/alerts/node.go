@@ -40,6 +40,7 @@ func (a *collector) checkNode(n *grid.Node) {
 	}
 
 	a.checkStorage(n, node)
+	a.checkBucketOwner(n, node)
 	a.checkClonedNode(n, node)
 	if s, ok := a.View.Servers.Get(n.ID); ok {
 		a.checkHTTPSExpiry(node, n.NotAfter)

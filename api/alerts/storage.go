@@ -3,6 +3,7 @@ package alerts
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/api/copies"
 	"bcm/api/naming"
@@ -23,8 +24,16 @@ const (
 const freeSpaceAdvice = "Add disk space. Moving clients to other storages or deleting backups frees space too, " +
 	"but only after storage.keep_deleted, three days by default"
 
+// bucketSpaceAdvice is the next step for a storage that has used up its capacity in a bucket.
+const bucketSpaceAdvice = "Raise storage.bucket.capacity in its configuration. Deleting backups frees space too, " +
+	"but only after storage.keep_deleted and the end of their locks"
+
 // checkStorage reports a storage that is or will soon be full, or that has lost data.
 func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
+	if n.Capacity == grid.PendingBucket {
+		return
+	}
+
 	c, old := n.Capacity, copies.OldOnStorage(a.View, n.ID)
 	a.checkOldCopies(n, node, old)
 
@@ -34,11 +43,16 @@ func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 		object:   node,
 	}
 
+	place, advice := "disk", freeSpaceAdvice
+	if n.InBucket() {
+		place, advice = "share of the bucket", bucketSpaceAdvice
+	}
+
 	if c.Total > 0 && float64(c.Free) < minFreeShare*float64(c.Total) {
 		p.kind = "storage_nearly_full"
 		p.harm = n.Name + " will soon store no more backups"
 		p.cause = fmt.Sprintf("Only %d%% of its space is free", c.Free*100/c.Total) + a.describeReclaimableSpace(old)
-		p.nextStep = freeSpaceAdvice
+		p.nextStep = advice
 		a.add(p)
 	}
 
@@ -50,8 +64,8 @@ func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 
 		p.kind = "storage_fills_up"
 		p.harm = fmt.Sprintf("%s will store no more backups in %s", n.Name, fsm.Plural(int(days), "day"))
-		p.cause = "Its disk fills up at the current rate" + a.describeReclaimableSpace(old)
-		p.nextStep = freeSpaceAdvice
+		p.cause = "Its " + place + " fills up at the current rate" + a.describeReclaimableSpace(old)
+		p.nextStep = advice
 		a.add(p)
 	}
 
@@ -88,6 +102,11 @@ func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
 		nextStep: "Check the disk. Blobs that another storage has are repaired automatically. " +
 			"Find the affected backups",
 		command: "bcm repository verify REPOSITORY",
+	}
+
+	if n.InBucket() {
+		p.cause = "Its bucket has lost or changed them"
+		p.nextStep = strings.Replace(p.nextStep, "Check the disk", "Find out who may delete objects there", 1)
 	}
 
 	var affected []*catalog.Repository

@@ -109,6 +109,9 @@ type Job struct {
 	// For scrub: no longer count lost blobs as missing
 	GiveUp bool `json:"give_up,omitempty"`
 
+	// For scrub: read all data of a bucket instead of a sample
+	Full bool `json:"full,omitempty"`
+
 	// For verify: ids of the backups that cannot be restored completely
 	Damaged []string `json:"damaged_backups,omitempty"`
 }
@@ -133,6 +136,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *catalog.Job) Job {
 		Trim:       string(j.Trim),
 		Repair:     j.Repair,
 		GiveUp:     j.GiveUp,
+		Full:       j.Full,
 	}
 	if j.Status.Waits() {
 		out.WaitsFor = showWait(v, placement.JobWait(v, j))

@@ -195,6 +195,10 @@ type ScrubInput struct {
 	// Check only the lost blobs, and stop reporting those that are still missing. Use it for data
 	// missing from every copy, after a verification has listed the damaged_backups
 	GiveUp bool `json:"give_up,omitempty"`
+
+	// Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub
+	// has the price. A disk is always read in full
+	Full bool `json:"full,omitempty"`
 }
 
 // CopyInput selects the copy to update.
@@ -226,6 +230,7 @@ func scrubRepository(c *rest.Call, in *ScrubInput) (Job, error) {
 		Repository: r.ID,
 		Node:       storage,
 		GiveUp:     in.GiveUp,
+		Full:       in.Full,
 	})
 }
 

@@ -476,6 +476,253 @@ type Bandwidth struct {
 	Zone *string `json:"zone,omitempty"`
 }
 
+// Bucket defines model for Bucket.
+type Bucket struct {
+	// Capacity Bytes that the storage may use; 0 means no limit
+	Capacity int64 `json:"capacity"`
+
+	// Check Absent before the first check
+	Check     *BucketCheck `json:"check,omitempty"`
+	CreatedAt time.Time    `json:"created_at"`
+
+	// FullScrub Price of a full scrub of all repositories in the bucket
+	FullScrub FullScrub `json:"full_scrub"`
+
+	// HasStorage Whether the owner is a node of the grid; false after its removal
+	HasStorage bool `json:"has_storage"`
+
+	// Id Unique id that never changes
+	Id string `json:"id"`
+
+	// Index Index of the last change
+	Index    int64          `json:"index"`
+	Location BucketLocation `json:"location"`
+
+	// LockedBytes Deleted data that can't be removed before its lock ends
+	LockedBytes int64 `json:"locked_bytes"`
+
+	// LockedUntil End of the last lock of deleted data
+	LockedUntil *time.Time `json:"locked_until"`
+
+	// Locks Absent if the storage sets no locks
+	Locks *BucketLocks `json:"locks,omitempty"`
+
+	// MinimumDuration Time for which the provider charges even if an object is deleted sooner; absent if unknown
+	MinimumDuration *string `json:"minimum_duration,omitempty"`
+
+	// Name Name of the bucket with its prefix; buckets at different endpoints may have the same
+	Name string `json:"name"`
+
+	// OtherStorages Names of further storages that are configured for this bucket and prefix; they store nothing
+	OtherStorages []string `json:"other_storages"`
+
+	// Outage Absent while the bucket answers
+	Outage *BucketOutage `json:"outage,omitempty"`
+
+	// Prices Absent if the configuration of the storage has none
+	Prices *BucketPrices `json:"prices,omitempty"`
+
+	// Reason Reason for the status; empty if it is ok
+	Reason string `json:"reason"`
+
+	// ReportedAt Time of the storage's last report, from which the other fields come
+	ReportedAt time.Time `json:"reported_at"`
+
+	// Status The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok
+	Status string `json:"status"`
+
+	// Storage Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place
+	Storage string `json:"storage"`
+
+	// Tampering Absent unless the storage has recently found changes that it didn't make
+	Tampering *BucketTampering `json:"tampering,omitempty"`
+	UpdatedAt time.Time        `json:"updated_at"`
+
+	// Used Bytes of all blobs, with deleted ones that are still kept
+	Used int64 `json:"used"`
+}
+
+// BucketCapabilities defines model for BucketCapabilities.
+type BucketCapabilities struct {
+	// ConditionalCreate An upload with If-None-Match doesn't overwrite an object
+	ConditionalCreate bool `json:"conditional_create"`
+
+	// ConditionalReplace An upload with If-Match replaces only the expected object
+	ConditionalReplace bool `json:"conditional_replace"`
+
+	// DeleteVersions The storage's keys may free the space of deleted data
+	DeleteVersions bool `json:"delete_versions"`
+
+	// ObjectLock The bucket refuses to delete locked versions
+	ObjectLock bool `json:"object_lock"`
+
+	// Sha256 The bucket compares uploads with their SHA-256
+	Sha256 bool `json:"sha256"`
+
+	// Versions The bucket keeps overwritten and deleted objects as versions
+	Versions bool `json:"versions"`
+}
+
+// BucketCheck defines model for BucketCheck.
+type BucketCheck struct {
+	At           time.Time          `json:"at"`
+	Capabilities BucketCapabilities `json:"capabilities"`
+
+	// Problems Each problem says what is wrong and what to do
+	Problems []string `json:"problems"`
+}
+
+// BucketCost defines model for BucketCost.
+type BucketCost struct {
+	Amount float64 `json:"amount"`
+
+	// Currency Currency of the prices; empty if the configuration names none
+	Currency string `json:"currency"`
+
+	// Download Part for downloaded bytes
+	Download float64 `json:"download"`
+
+	// Requests Part for requests
+	Requests float64 `json:"requests"`
+
+	// Storage Part for stored bytes
+	Storage float64 `json:"storage"`
+}
+
+// BucketCosts defines model for BucketCosts.
+type BucketCosts struct {
+	// Buckets Totals of the selected buckets. The filter by repository and the search don't change them
+	Buckets []BucketTotal `json:"buckets"`
+
+	// Items One item for each repository and bucket
+	Items []RepositoryCost `json:"items"`
+
+	// Month The month in UTC, such as 2026-03
+	Month string `json:"month"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Partial Whether the totals leave out repositories that an access list hides from the user
+	Partial bool `json:"partial"`
+
+	// Sums Cost of the selected buckets together, for each currency
+	Sums []Money `json:"sums"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
+// BucketLocation defines model for BucketLocation.
+type BucketLocation struct {
+	// Endpoint URL of the S3 service
+	Endpoint string `json:"endpoint"`
+
+	// Name Name of the bucket at the provider
+	Name string `json:"name"`
+
+	// Prefix Beginning of the names of all objects
+	Prefix string `json:"prefix"`
+	Region string `json:"region"`
+}
+
+// BucketLocks defines model for BucketLocks.
+type BucketLocks struct {
+	// Error Reason why the last renewal was incomplete; empty if it was complete
+	Error string `json:"error"`
+
+	// FirstEnd Time at which the first lock ends unless it is renewed; null if nothing is locked
+	FirstEnd *time.Time `json:"first_end"`
+
+	// Mode compliance: nobody can delete locked data; governance: accounts with a special right can
+	Mode string `json:"mode"`
+
+	// Period Length of a new lock. It is renewed when half of it is left
+	Period string `json:"period"`
+
+	// RenewedAt Time of the last renewal
+	RenewedAt *time.Time `json:"renewed_at"`
+
+	// UnlockedBlobs Blobs that should have a lock but have none
+	UnlockedBlobs int64 `json:"unlocked_blobs"`
+}
+
+// BucketOutage defines model for BucketOutage.
+type BucketOutage struct {
+	Reason string    `json:"reason"`
+	Since  time.Time `json:"since"`
+}
+
+// BucketPrices defines model for BucketPrices.
+type BucketPrices struct {
+	Currency string `json:"currency"`
+
+	// Download Price of downloading 1 TB
+	Download float64 `json:"download"`
+
+	// Reads Price of 1,000 reads
+	Reads float64 `json:"reads"`
+
+	// Storage Price of storing 1 TB (10^12 bytes) for a month
+	Storage float64 `json:"storage"`
+
+	// Writes Price of 1,000 writes or lists
+	Writes float64 `json:"writes"`
+}
+
+// BucketTampering defines model for BucketTampering.
+type BucketTampering struct {
+	// Acknowledged Whether a user has acknowledged all of these changes
+	Acknowledged bool `json:"acknowledged"`
+
+	// Examples Some of the changes; empty if an access list hides anything from the user
+	Examples []string `json:"examples"`
+
+	// LastSeen Time at which the newest change was found
+	LastSeen time.Time `json:"last_seen"`
+
+	// Objects Number of changed objects
+	Objects int64 `json:"objects"`
+}
+
+// BucketTotal defines model for BucketTotal.
+type BucketTotal struct {
+	// Id Id of the bucket
+	Id string `json:"id"`
+
+	// Name Name of the bucket with its prefix
+	Name string `json:"name"`
+
+	// Overhead Use that belongs to no repository, such as checks, lists and copies of the cluster's state
+	Overhead BucketUse `json:"overhead"`
+
+	// Total Use by all repositories, with the overhead
+	Total BucketUse `json:"total"`
+}
+
+// BucketUse defines model for BucketUse.
+type BucketUse struct {
+	// Cost Cost up to now; absent if the storage has no prices
+	Cost *BucketCost `json:"cost,omitempty"`
+
+	// Deletes Requests that delete an object
+	Deletes         int64 `json:"deletes"`
+	DownloadedBytes int64 `json:"downloaded_bytes"`
+
+	// Lists Requests that list objects
+	Lists int64 `json:"lists"`
+
+	// Reads Requests that read an object or its metadata
+	Reads int64 `json:"reads"`
+
+	// StoredBytes Average over the part of the month that has passed
+	StoredBytes   int64 `json:"stored_bytes"`
+	UploadedBytes int64 `json:"uploaded_bytes"`
+
+	// Writes Requests that store an object or renew a lock
+	Writes int64 `json:"writes"`
+}
+
 // CA defines model for CA.
 type CA struct {
 	// Cluster Id of the cluster
@@ -506,6 +753,9 @@ type Capacity struct {
 	// Lost Damaged or missing blobs
 	Lost  *int64 `json:"lost,omitempty"`
 	Total int64  `json:"total"`
+
+	// Unlimited Set for a bucket without a limit; total and free are then 0
+	Unlimited *bool `json:"unlimited,omitempty"`
 
 	// Used Bytes used by blobs
 	Used int64 `json:"used"`
@@ -863,7 +1113,10 @@ type Copy struct {
 
 	// Blobs Number of blobs
 	Blobs int64 `json:"blobs"`
-	Bytes int64 `json:"bytes"`
+
+	// Bucket Absent for a copy on a disk
+	Bucket *CopyInBucket `json:"bucket,omitempty"`
+	Bytes  int64         `json:"bytes"`
 
 	// DeletedBytes Deleted data that is kept for storage.keep_deleted
 	DeletedBytes *int64 `json:"deleted_bytes,omitempty"`
@@ -888,6 +1141,23 @@ type Copy struct {
 
 	// Storage Name of the storage
 	Storage string `json:"storage"`
+}
+
+// CopyInBucket defines model for CopyInBucket.
+type CopyInBucket struct {
+	FullScrub FullScrub `json:"full_scrub"`
+
+	// Id Id of the bucket
+	Id string `json:"id"`
+
+	// LockedBytes Deleted data that can't be removed before its lock ends
+	LockedBytes int64 `json:"locked_bytes"`
+
+	// LockedUntil End of the last lock of deleted data
+	LockedUntil *time.Time `json:"locked_until"`
+
+	// Name Name of the bucket with its prefix
+	Name string `json:"name"`
 }
 
 // CopyInput defines model for CopyInput.
@@ -1459,6 +1729,15 @@ type FoundFiles struct {
 	Total int64 `json:"total"`
 }
 
+// FullScrub defines model for FullScrub.
+type FullScrub struct {
+	// Bytes Bytes to download
+	Bytes int64 `json:"bytes"`
+
+	// Cost Cost of the download; absent if the storage has no prices
+	Cost *Money `json:"cost,omitempty"`
+}
+
 // FurtherReader defines model for FurtherReader.
 type FurtherReader struct {
 	// Command Command that gives the task more readers
@@ -1602,6 +1881,9 @@ type Impact struct {
 	// Backups Ids of the backups running on the node
 	Backups []string `json:"backups"`
 
+	// Bucket Name of the bucket that the node owns. The only copies are not lost with the node: they stay there until another storage takes its place
+	Bucket *string `json:"bucket,omitempty"`
+
 	// Clients Names of the clients that the node is responsible for
 	Clients []string `json:"clients"`
 
@@ -1662,6 +1944,9 @@ type Job struct {
 	// Files For drill: number of files to restore
 	Files      *int64     `json:"files,omitempty"`
 	FinishedAt *time.Time `json:"finished_at"`
+
+	// Full For scrub: read all data of a bucket instead of a sample
+	Full *bool `json:"full,omitempty"`
 
 	// GiveUp For scrub: no longer count lost blobs as missing
 	GiveUp *bool `json:"give_up,omitempty"`
@@ -1935,6 +2220,17 @@ type ListAssignment struct {
 // ListBackup defines model for ListBackup.
 type ListBackup struct {
 	Items []Backup `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
+// ListBucket defines model for ListBucket.
+type ListBucket struct {
+	Items []Bucket `json:"items"`
 
 	// Next Cursor of the next page; absent on the last page
 	Next *string `json:"next,omitempty"`
@@ -2385,6 +2681,14 @@ type MissedClient struct {
 	Unavailable *[]string `json:"unavailable,omitempty"`
 }
 
+// Money defines model for Money.
+type Money struct {
+	Amount float64 `json:"amount"`
+
+	// Currency Currency of the prices; empty if the configuration names none
+	Currency string `json:"currency"`
+}
+
 // Node defines model for Node.
 type Node struct {
 	// Address Address at which users can reach the node
@@ -2392,7 +2696,10 @@ type Node struct {
 	Addresses Addresses `json:"addresses"`
 
 	// AllowedRoles Roles that its certificate allows
-	AllowedRoles        []string   `json:"allowed_roles"`
+	AllowedRoles []string `json:"allowed_roles"`
+
+	// Bucket Storages only: the bucket in which it keeps its data; absent for a disk
+	Bucket              *Object    `json:"bucket,omitempty"`
 	Capacity            Capacity   `json:"capacity"`
 	CertificateNotAfter *time.Time `json:"certificate_not_after"`
 
@@ -2423,7 +2730,7 @@ type Node struct {
 	// Parallel Storages only: maximum number of backups that write at the same time; 0 means no limit
 	Parallel int64 `json:"parallel"`
 
-	// Reason Reason why the node is degraded
+	// Reason Reason why the node is degraded, or can't use its bucket
 	Reason string `json:"reason"`
 
 	// Roles Current roles, such as backup-manager
@@ -2974,6 +3281,17 @@ type RepositoryChange struct {
 	Quota *int64  `json:"quota,omitempty"`
 }
 
+// RepositoryCost defines model for RepositoryCost.
+type RepositoryCost struct {
+	// Bucket Name of the bucket with its prefix
+	Bucket string `json:"bucket"`
+	Id     string `json:"id"`
+
+	// Repository Name of the repository
+	Repository string    `json:"repository"`
+	Use        BucketUse `json:"use"`
+}
+
 // RepositoryRestoreInput defines model for RepositoryRestoreInput.
 type RepositoryRestoreInput struct {
 	// AsOf Read the repository as it was at this time
@@ -3216,6 +3534,9 @@ type ScheduleInput struct {
 
 // ScrubInput defines model for ScrubInput.
 type ScrubInput struct {
+	// Full Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub has the price. A disk is always read in full
+	Full *bool `json:"full,omitempty"`
+
 	// GiveUp Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups
 	GiveUp *bool `json:"give_up,omitempty"`
 
@@ -3609,9 +3930,12 @@ type StorageStats struct {
 	Capacity int64 `json:"capacity"`
 	Free     int64 `json:"free"`
 
-	// Sites Sites that have storages
+	// Sites Sites that have such storages
 	Sites []SiteStorage `json:"sites"`
-	Used  int64         `json:"used"`
+
+	// Unlimited Buckets without a limit, which the other fields leave out; absent if there are none
+	Unlimited *UnlimitedStorage `json:"unlimited,omitempty"`
+	Used      int64             `json:"used"`
 }
 
 // SyncAnswer defines model for SyncAnswer.
@@ -3922,6 +4246,15 @@ type TrailReach struct {
 
 	// Since Time of the oldest entry; null if there is none
 	Since *time.Time `json:"since"`
+}
+
+// UnlimitedStorage defines model for UnlimitedStorage.
+type UnlimitedStorage struct {
+	// Buckets Number of buckets
+	Buckets int64 `json:"buckets"`
+
+	// Used Bytes in all of them
+	Used int64 `json:"used"`
 }
 
 // User defines model for User.
@@ -4715,6 +5048,108 @@ type ListBackupWarningsParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ListBucketCostsParams defines parameters for ListBucketCosts.
+type ListBucketCostsParams struct {
+	// Month current (default) or previous; or one of these two as in 2026-03
+	Month *string `form:"month,omitempty" json:"month,omitempty"`
+
+	// Bucket Id or name of the bucket, or the name of its storage
+	Bucket *[]string `form:"bucket,omitempty" json:"bucket,omitempty"`
+
+	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: repository, cost, stored, downloaded, requests. Default: -cost,-stored,repository
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit Maximum number of objects on a page, up to 1000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Next Continues a list: the value of next in the previous page
+	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Repository Id or name of the repository; its further volumes match too
+	Repository *[]string `form:"repository,omitempty" json:"repository,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ListBucketsParams defines parameters for ListBuckets.
+type ListBucketsParams struct {
+	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, used, created_at, updated_at. Default: name
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit Maximum number of objects on a page, up to 1000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Next Continues a list: the value of next in the previous page
+	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Status Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, check_failed, unused, ok
+	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// RemoveBucketParams defines parameters for RemoveBucket.
+type RemoveBucketParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// GetBucketParams defines parameters for GetBucket.
+type GetBucketParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// AcknowledgeTamperingParams defines parameters for AcknowledgeTampering.
+type AcknowledgeTamperingParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // ListCertificatesParams defines parameters for ListCertificates.
@@ -7668,6 +8103,41 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListBucketCosts List the requests, traffic, stored bytes and costs of a month, by repository
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/bucket-costs (the `ListBucketCosts` operationId).
+	ListBucketCosts(ctx context.Context, params *ListBucketCostsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListBuckets List the buckets in which storages keep their data
+	//
+	// Needs the right nodes:read.
+	//
+	// Corresponds with GET /v1/buckets (the `ListBuckets` operationId).
+	ListBuckets(ctx context.Context, params *ListBucketsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RemoveBucket Give up a bucket that has no storage; nothing in it is deleted
+	//
+	// Needs the right nodes:write.
+	//
+	// Corresponds with DELETE /v1/buckets/{bucket} (the `RemoveBucket` operationId).
+	RemoveBucket(ctx context.Context, bucket string, params *RemoveBucketParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetBucket Get a bucket by its id, its name without the prefix, or the name of its storage
+	//
+	// Needs the right nodes:read.
+	//
+	// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
+	GetBucket(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AcknowledgeTampering End the alert about the foreign changes found in a bucket so far
+	//
+	// Needs the right nodes:write.
+	//
+	// Corresponds with POST /v1/buckets/{bucket}/acknowledge (the `AcknowledgeTampering` operationId).
+	AcknowledgeTampering(ctx context.Context, bucket string, params *AcknowledgeTamperingParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetCA Get the cluster's CA certificate
 	//
 	// Corresponds with GET /v1/ca (the `GetCA` operationId).
@@ -9909,6 +10379,91 @@ func (c *Raw) VerifyBackup(ctx context.Context, backup string, params *VerifyBac
 // Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 func (c *Raw) ListBackupWarnings(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListBackupWarningsRequest(c.Server, backup, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListBucketCosts List the requests, traffic, stored bytes and costs of a month, by repository
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/bucket-costs (the `ListBucketCosts` operationId).
+func (c *Raw) ListBucketCosts(ctx context.Context, params *ListBucketCostsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListBucketCostsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListBuckets List the buckets in which storages keep their data
+//
+// Needs the right nodes:read.
+//
+// Corresponds with GET /v1/buckets (the `ListBuckets` operationId).
+func (c *Raw) ListBuckets(ctx context.Context, params *ListBucketsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListBucketsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RemoveBucket Give up a bucket that has no storage; nothing in it is deleted
+//
+// Needs the right nodes:write.
+//
+// Corresponds with DELETE /v1/buckets/{bucket} (the `RemoveBucket` operationId).
+func (c *Raw) RemoveBucket(ctx context.Context, bucket string, params *RemoveBucketParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRemoveBucketRequest(c.Server, bucket, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetBucket Get a bucket by its id, its name without the prefix, or the name of its storage
+//
+// Needs the right nodes:read.
+//
+// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
+func (c *Raw) GetBucket(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetBucketRequest(c.Server, bucket, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AcknowledgeTampering End the alert about the foreign changes found in a bucket so far
+//
+// Needs the right nodes:write.
+//
+// Corresponds with POST /v1/buckets/{bucket}/acknowledge (the `AcknowledgeTampering` operationId).
+func (c *Raw) AcknowledgeTampering(ctx context.Context, bucket string, params *AcknowledgeTamperingParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAcknowledgeTamperingRequest(c.Server, bucket, params)
 	if err != nil {
 		return nil, err
 	}
@@ -17180,6 +17735,589 @@ func NewListBackupWarningsRequest(server string, backup string, params *ListBack
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListBucketCostsRequest constructs an http.Request for the ListBucketCosts method
+func NewListBucketCostsRequest(server string, params *ListBucketCostsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/bucket-costs")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Month != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", *params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Bucket != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "bucket", *params.Bucket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Next != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Repository != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "repository", *params.Repository, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListBucketsRequest constructs an http.Request for the ListBuckets method
+func NewListBucketsRequest(server string, params *ListBucketsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/buckets")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Next != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Status != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "status", *params.Status, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewRemoveBucketRequest constructs an http.Request for the RemoveBucket method
+func NewRemoveBucketRequest(server string, bucket string, params *RemoveBucketParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "bucket", bucket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/buckets/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetBucketRequest constructs an http.Request for the GetBucket method
+func NewGetBucketRequest(server string, bucket string, params *GetBucketParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "bucket", bucket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/buckets/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewAcknowledgeTamperingRequest constructs an http.Request for the AcknowledgeTampering method
+func NewAcknowledgeTamperingRequest(server string, bucket string, params *AcknowledgeTamperingParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "bucket", bucket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/buckets/%s/acknowledge", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -31646,6 +32784,51 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/backups/{backup}/warnings (the `ListBackupWarnings` operationId).
 	ListBackupWarningsWithResponse(ctx context.Context, backup string, params *ListBackupWarningsParams, reqEditors ...RequestEditorFn) (*ListBackupWarningsResponse, error)
 
+	// ListBucketCostsWithResponse List the requests, traffic, stored bytes and costs of a month, by repository
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/bucket-costs (the `ListBucketCosts` operationId).
+	ListBucketCostsWithResponse(ctx context.Context, params *ListBucketCostsParams, reqEditors ...RequestEditorFn) (*ListBucketCostsResponse, error)
+
+	// ListBucketsWithResponse List the buckets in which storages keep their data
+	//
+	// Needs the right nodes:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/buckets (the `ListBuckets` operationId).
+	ListBucketsWithResponse(ctx context.Context, params *ListBucketsParams, reqEditors ...RequestEditorFn) (*ListBucketsResponse, error)
+
+	// RemoveBucketWithResponse Give up a bucket that has no storage; nothing in it is deleted
+	//
+	// Needs the right nodes:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/buckets/{bucket} (the `RemoveBucket` operationId).
+	RemoveBucketWithResponse(ctx context.Context, bucket string, params *RemoveBucketParams, reqEditors ...RequestEditorFn) (*RemoveBucketResponse, error)
+
+	// GetBucketWithResponse Get a bucket by its id, its name without the prefix, or the name of its storage
+	//
+	// Needs the right nodes:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
+	GetBucketWithResponse(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*GetBucketResponse, error)
+
+	// AcknowledgeTamperingWithResponse End the alert about the foreign changes found in a bucket so far
+	//
+	// Needs the right nodes:write.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/buckets/{bucket}/acknowledge (the `AcknowledgeTampering` operationId).
+	AcknowledgeTamperingWithResponse(ctx context.Context, bucket string, params *AcknowledgeTamperingParams, reqEditors ...RequestEditorFn) (*AcknowledgeTamperingResponse, error)
+
 	// GetCAWithResponse Get the cluster's CA certificate
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -35128,6 +36311,246 @@ func (r ListBackupWarningsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListBackupWarningsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListBucketCostsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *BucketCosts
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListBucketCostsResponse) GetJSON200() *BucketCosts {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListBucketCostsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListBucketCostsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListBucketCostsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListBucketCostsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListBucketCostsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListBucketsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListBucket
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListBucketsResponse) GetJSON200() *ListBucket {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListBucketsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListBucketsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListBucketsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListBucketsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListBucketsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RemoveBucketResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveBucketResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RemoveBucketResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RemoveBucketResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RemoveBucketResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RemoveBucketResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RemoveBucketResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetBucketResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Bucket
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetBucketResponse) GetJSON200() *Bucket {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetBucketResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetBucketResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetBucketResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetBucketResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetBucketResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type AcknowledgeTamperingResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Bucket
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AcknowledgeTamperingResponse) GetJSON200() *Bucket {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AcknowledgeTamperingResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AcknowledgeTamperingResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AcknowledgeTamperingResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AcknowledgeTamperingResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AcknowledgeTamperingResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -41953,6 +43376,81 @@ func (c *ClientWithResponses) ListBackupWarningsWithResponse(ctx context.Context
 	return ParseListBackupWarningsResponse(rsp)
 }
 
+// ListBucketCostsWithResponse List the requests, traffic, stored bytes and costs of a month, by repository
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/bucket-costs (the `ListBucketCosts` operationId).
+func (c *ClientWithResponses) ListBucketCostsWithResponse(ctx context.Context, params *ListBucketCostsParams, reqEditors ...RequestEditorFn) (*ListBucketCostsResponse, error) {
+	rsp, err := c.ListBucketCosts(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListBucketCostsResponse(rsp)
+}
+
+// ListBucketsWithResponse List the buckets in which storages keep their data
+//
+// Needs the right nodes:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/buckets (the `ListBuckets` operationId).
+func (c *ClientWithResponses) ListBucketsWithResponse(ctx context.Context, params *ListBucketsParams, reqEditors ...RequestEditorFn) (*ListBucketsResponse, error) {
+	rsp, err := c.ListBuckets(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListBucketsResponse(rsp)
+}
+
+// RemoveBucketWithResponse Give up a bucket that has no storage; nothing in it is deleted
+//
+// Needs the right nodes:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/buckets/{bucket} (the `RemoveBucket` operationId).
+func (c *ClientWithResponses) RemoveBucketWithResponse(ctx context.Context, bucket string, params *RemoveBucketParams, reqEditors ...RequestEditorFn) (*RemoveBucketResponse, error) {
+	rsp, err := c.RemoveBucket(ctx, bucket, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRemoveBucketResponse(rsp)
+}
+
+// GetBucketWithResponse Get a bucket by its id, its name without the prefix, or the name of its storage
+//
+// Needs the right nodes:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
+func (c *ClientWithResponses) GetBucketWithResponse(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*GetBucketResponse, error) {
+	rsp, err := c.GetBucket(ctx, bucket, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetBucketResponse(rsp)
+}
+
+// AcknowledgeTamperingWithResponse End the alert about the foreign changes found in a bucket so far
+//
+// Needs the right nodes:write.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/buckets/{bucket}/acknowledge (the `AcknowledgeTampering` operationId).
+func (c *ClientWithResponses) AcknowledgeTamperingWithResponse(ctx context.Context, bucket string, params *AcknowledgeTamperingParams, reqEditors ...RequestEditorFn) (*AcknowledgeTamperingResponse, error) {
+	rsp, err := c.AcknowledgeTampering(ctx, bucket, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAcknowledgeTamperingResponse(rsp)
+}
+
 // GetCAWithResponse Get the cluster's CA certificate
 //
 // Returns a wrapper object for the known response body format(s).
@@ -45792,6 +47290,174 @@ func ParseListBackupWarningsResponse(rsp *http.Response) (*ListBackupWarningsRes
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RunWarnings
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListBucketCostsResponse parses an HTTP response from a ListBucketCostsWithResponse call
+func ParseListBucketCostsResponse(rsp *http.Response) (*ListBucketCostsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListBucketCostsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest BucketCosts
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListBucketsResponse parses an HTTP response from a ListBucketsWithResponse call
+func ParseListBucketsResponse(rsp *http.Response) (*ListBucketsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListBucketsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListBucket
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRemoveBucketResponse parses an HTTP response from a RemoveBucketWithResponse call
+func ParseRemoveBucketResponse(rsp *http.Response) (*RemoveBucketResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RemoveBucketResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetBucketResponse parses an HTTP response from a GetBucketWithResponse call
+func ParseGetBucketResponse(rsp *http.Response) (*GetBucketResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetBucketResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Bucket
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseAcknowledgeTamperingResponse parses an HTTP response from a AcknowledgeTamperingWithResponse call
+func ParseAcknowledgeTamperingResponse(rsp *http.Response) (*AcknowledgeTamperingResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AcknowledgeTamperingResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Bucket
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

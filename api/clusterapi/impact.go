@@ -32,6 +32,10 @@ type Impact struct {
 
 	// Names of the SEP sesam servers that only this node can reach
 	Servers []string `json:"servers"`
+
+	// Name of the bucket that the node owns. The only copies are not lost with the node: they stay
+	// there until another storage takes its place
+	Bucket string `json:"bucket,omitempty"`
 }
 
 // OnlyCopies is a repository that would be lost with the node.
@@ -67,6 +71,10 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		Backups:       []string{},
 		Jobs:          []string{},
 		Servers:       []string{},
+	}
+
+	if b, ok := c.View.BucketOf(n.ID); ok {
+		out.Bucket = b.Name
 	}
 
 	for _, r := range rest.Visible(c, c.View.Repositories, i.OnlyCopies) {

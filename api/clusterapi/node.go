@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"bcm/api/backupapi"
+	"bcm/api/buckets"
 	"bcm/api/copies"
 	"bcm/api/listing"
 	"bcm/api/model"
@@ -34,7 +35,7 @@ type Node struct {
 	// Observed status: joining, online, degraded, offline or left
 	Status string `json:"status"`
 
-	// Reason why the node is degraded
+	// Reason why the node is degraded, or can't use its bucket
 	Reason string `json:"reason"`
 
 	// Requested mode: active, draining or maintenance
@@ -81,6 +82,9 @@ type Node struct {
 
 	// Storages only: data that has moved away, by state
 	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
+
+	// Storages only: the bucket in which it keeps its data; absent for a disk
+	Bucket *naming.Object `json:"bucket,omitempty"`
 }
 
 // Addresses has the addresses at which the services of a node listen, as host:port.
@@ -126,7 +130,7 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		Roles:       model.List(n.Roles),
 		Allowed:     model.List(n.Allowed),
 		Status:      string(n.Status),
-		Reason:      cmp.Or(n.Reason, placement.WhyDrainStuck(v, n)),
+		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), placement.WhyDrainStuck(v, n)),
 		Mode:        string(n.Mode),
 		Drained:     v.Drained(n),
 		Site:        n.Site,
@@ -135,12 +139,13 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		Addresses:   Addresses(n.Addresses),
 		Version:     n.Version,
 		LastSeen:    model.TimeOrNil(n.LastSeen),
-		Capacity:    model.CapacityOf(n.Capacity),
+		Capacity:    model.CapacityOf(n),
 		Slots:       n.Slots,
 		Parallel:    n.Parallel,
 		Running:     v.Backups.Count("active", n.ID) + v.Jobs.Count("active", n.ID),
 		NotAfter:    model.TimeOrNil(n.NotAfter),
 		OldCopies:   copies.OldOnStorage(v, n.ID),
+		Bucket:      buckets.OfNode(n),
 	}
 }
 

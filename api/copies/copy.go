@@ -3,6 +3,7 @@ package copies
 import (
 	"time"
 
+	"bcm/api/buckets"
 	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/fsm"
@@ -45,6 +46,9 @@ type Copy struct {
 
 	// Error of the last copy or scrub
 	Error *string `json:"error"`
+
+	// Absent for a copy on a disk
+	Bucket *buckets.CopyInBucket `json:"bucket,omitempty"`
 }
 
 // Of describes the copy of a repository on a storage.
@@ -66,6 +70,7 @@ func Of(v *fsm.View, r *catalog.Repository, storage string) Copy {
 	out.Blobs = stored.Blobs
 	out.Bytes = stored.Bytes
 	out.Deleted = stored.Deleted
+	out.Bucket = buckets.CopyOf(v, r.ID, storage)
 
 	return out
 }

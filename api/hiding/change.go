@@ -7,6 +7,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/audit"
 	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/bucketcmd"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/certcmd"
 	"bcm/fsm/command/gridcmd"
@@ -32,6 +33,8 @@ func (f *Filter) CheckChange(cmd fsm.Command) error {
 		return f.Check(find(v.Nodes, c.ID))
 	case *gridcmd.RemoveNode:
 		return f.checkNodeRemoval(c.ID)
+	case *bucketcmd.RemoveBucket:
+		return f.checkBucketRemoval(c.ID)
 	case *certcmd.RevokeCertificate:
 		return f.Check(find(v.Certificates, c.ID))
 	case *tokencmd.RevokeToken:
@@ -70,14 +73,34 @@ func (f *Filter) checkNodeRemoval(node string) error {
 		return nil
 	}
 
-	for r := range f.view.Repositories.By("storage", n.ID) {
-		if r.HasData && !f.Sees(RepositoryGuards(f.view, r.ID)) {
-			return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
-				"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
-		}
+	if f.hidesDataOn(n.ID) {
+		return fsm.Errorf(fsm.Denied, "storage %s has data that an access list hides from user %s; "+
+			"drain it first, or ask an administrator to remove it", n.Name, f.user.Name)
 	}
 
 	return f.Check(n)
+}
+
+// checkBucketRemoval refuses to give up a bucket with hidden data.
+func (f *Filter) checkBucketRemoval(id string) error {
+	b, ok := f.view.Buckets.Get(id)
+	if ok && f.hidesDataOn(b.Owner) {
+		return fsm.Errorf(fsm.Denied, "bucket %s has data that an access list hides from user %s; "+
+			"ask an administrator to give it up", b.Name, f.user.Name)
+	}
+
+	return nil
+}
+
+// hidesDataOn reports whether a storage has any data that the user may not see.
+func (f *Filter) hidesDataOn(storage string) bool {
+	for r := range f.view.Repositories.By("storage", storage) {
+		if r.HasData && !f.Sees(RepositoryGuards(f.view, f.view.WholeRepository(r.ID))) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // checkACLChange refuses to change the access list of an object that is hidden by the list of

@@ -25,6 +25,7 @@ type Config struct {
 	Servers backend.Servers // may be nil
 	Version string          // of this program
 	Log     hclog.Logger
+	Now     func() time.Time
 }
 
 // Metrics are the metrics of one manager. They are safe for concurrent use.

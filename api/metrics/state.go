@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"bcm/api/model"
 	"bcm/api/naming"
 	"bcm/api/protection"
 	"bcm/api/stats"
@@ -41,6 +42,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	s.collectStateCopies(put, v)
 	s.collectNodes(put, v)
 	s.collectCopies(put, v)
+	s.collectBuckets(put, v)
 	s.collectTunnels(put, newEmitter(ch, prometheus.CounterValue), v)
 	s.collectBackups(put, v)
 	s.collectTasks(put)
@@ -195,9 +197,13 @@ func collectCertificates(put emitFunc, v *fsm.View, n *grid.Node) {
 // collectStorage sends the metrics of a storage node.
 func collectStorage(put emitFunc, n *grid.Node) {
 	put("bcm_storage_used_bytes", "Size of all data on a storage.", float64(n.Capacity.Used), "node", n.Name)
-	put("bcm_storage_capacity_bytes", "Size of a storage's disk.", float64(n.Capacity.Total), "node", n.Name)
-	put("bcm_storage_free_bytes", "Free space of a storage for backups.",
-		float64(n.Capacity.Free), "node", n.Name)
+
+	if !n.InBucket() || model.CapacityOf(n).Total > 0 {
+		put("bcm_storage_capacity_bytes", "Size of a storage's disk, or its limit in a bucket.",
+			float64(n.Capacity.Total), "node", n.Name)
+		put("bcm_storage_free_bytes", "Free space of a storage for backups.",
+			float64(n.Capacity.Free), "node", n.Name)
+	}
 
 	if n.Capacity.Files > 0 {
 		put("bcm_storage_inodes", "Inodes of a storage's file system.",

@@ -1,8 +1,8 @@
 package model
 
-import "bcm/fsm"
+import "bcm/fsm/grid"
 
-// Capacity is the disk space of a storage node, in bytes.
+// Capacity is the space of a storage node, in bytes.
 type Capacity struct {
 	Total int64 `json:"total"`
 
@@ -25,10 +25,18 @@ type Capacity struct {
 
 	// Free inodes
 	FreeFiles int64 `json:"free_files,omitempty"`
+
+	// Set for a bucket without a limit; total and free are then 0
+	Unlimited bool `json:"unlimited,omitempty"`
 }
 
 // CapacityOf converts the capacity that a node has reported.
-func CapacityOf(c fsm.Capacity) Capacity {
+func CapacityOf(n *grid.Node) Capacity {
+	c := n.Capacity
+	if c == grid.PendingBucket {
+		return Capacity{}
+	}
+
 	out := Capacity{
 		Total:     c.Total,
 		Used:      c.Used,
@@ -37,6 +45,7 @@ func CapacityOf(c fsm.Capacity) Capacity {
 		Lost:      c.Lost,
 		Files:     c.Files,
 		FreeFiles: c.FreeFiles,
+		Unlimited: n.Bucket.Owner && c.Total == 0,
 	}
 	if days, ok := c.FullIn(); ok {
 		out.Full = max(1, days)

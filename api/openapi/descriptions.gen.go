@@ -320,6 +320,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.Files": "For drill: number of files to restore",
 
+	"bcm/api/backupapi.Job.Full": "For scrub: read all data of a bucket instead of a sample",
+
 	"bcm/api/backupapi.Job.GiveUp": "For scrub: no longer count lost blobs as missing",
 
 	"bcm/api/backupapi.Job.Kind": "restore, verify, drill, forget, prune, copy, scrub, sync, certify or launch",
@@ -436,6 +438,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.RunWarnings.Node": "Name of the node whose log has all warnings",
 
+	"bcm/api/backupapi.ScrubInput.Full": "Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub has the price. A disk is always read in full",
+
 	"bcm/api/backupapi.ScrubInput.GiveUp": "Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups",
 
 	"bcm/api/backupapi.ScrubInput.Storage": "Id or name of the storage; defaults to the primary copy",
@@ -461,6 +465,148 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Wait.Since": "Time at which this node was last online",
 
 	"bcm/api/backupapi.Wait.Text": "The reason for people",
+
+	"bcm/api/bucketapi.Bucket.Capacity": "Bytes that the storage may use; 0 means no limit",
+
+	"bcm/api/bucketapi.Bucket.Check": "Absent before the first check",
+
+	"bcm/api/bucketapi.Bucket.FullScrub": "Price of a full scrub of all repositories in the bucket",
+
+	"bcm/api/bucketapi.Bucket.HasStorage": "Whether the owner is a node of the grid; false after its removal",
+
+	"bcm/api/bucketapi.Bucket.Locked": "Deleted data that can't be removed before its lock ends",
+
+	"bcm/api/bucketapi.Bucket.LockedUntil": "End of the last lock of deleted data",
+
+	"bcm/api/bucketapi.Bucket.Locks": "Absent if the storage sets no locks",
+
+	"bcm/api/bucketapi.Bucket.MinimumDuration": "Time for which the provider charges even if an object is deleted sooner; absent if unknown",
+
+	"bcm/api/bucketapi.Bucket.Name": "Name of the bucket with its prefix; buckets at different endpoints may have the same",
+
+	"bcm/api/bucketapi.Bucket.OtherStorages": "Names of further storages that are configured for this bucket and prefix; they store nothing",
+
+	"bcm/api/bucketapi.Bucket.Outage": "Absent while the bucket answers",
+
+	"bcm/api/bucketapi.Bucket.Prices": "Absent if the configuration of the storage has none",
+
+	"bcm/api/bucketapi.Bucket.Reason": "Reason for the status; empty if it is ok",
+
+	"bcm/api/bucketapi.Bucket.ReportedAt": "Time of the storage's last report, from which the other fields come",
+
+	"bcm/api/bucketapi.Bucket.Status": "The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok",
+
+	"bcm/api/bucketapi.Bucket.Storage": "Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place",
+
+	"bcm/api/bucketapi.Bucket.Tampering": "Absent unless the storage has recently found changes that it didn't make",
+
+	"bcm/api/bucketapi.Bucket.Used": "Bytes of all blobs, with deleted ones that are still kept",
+
+	"bcm/api/bucketapi.BucketCapabilities.ConditionalCreate": "An upload with If-None-Match doesn't overwrite an object",
+
+	"bcm/api/bucketapi.BucketCapabilities.ConditionalReplace": "An upload with If-Match replaces only the expected object",
+
+	"bcm/api/bucketapi.BucketCapabilities.DeleteVersions": "The storage's keys may free the space of deleted data",
+
+	"bcm/api/bucketapi.BucketCapabilities.ObjectLock": "The bucket refuses to delete locked versions",
+
+	"bcm/api/bucketapi.BucketCapabilities.SHA256": "The bucket compares uploads with their SHA-256",
+
+	"bcm/api/bucketapi.BucketCapabilities.Versions": "The bucket keeps overwritten and deleted objects as versions",
+
+	"bcm/api/bucketapi.BucketCheck.Problems": "Each problem says what is wrong and what to do",
+
+	"bcm/api/bucketapi.BucketCosts.Buckets": "Totals of the selected buckets. The filter by repository and the search don't change them",
+
+	"bcm/api/bucketapi.BucketCosts.Items": "One item for each repository and bucket",
+
+	"bcm/api/bucketapi.BucketCosts.Month": "The month in UTC, such as 2026-03",
+
+	"bcm/api/bucketapi.BucketCosts.Next": "Cursor of the next page; absent on the last page",
+
+	"bcm/api/bucketapi.BucketCosts.Partial": "Whether the totals leave out repositories that an access list hides from the user",
+
+	"bcm/api/bucketapi.BucketCosts.Sums": "Cost of the selected buckets together, for each currency",
+
+	"bcm/api/bucketapi.BucketCosts.Total": "Number of items on all pages",
+
+	"bcm/api/bucketapi.BucketLocation.Endpoint": "URL of the S3 service",
+
+	"bcm/api/bucketapi.BucketLocation.Name": "Name of the bucket at the provider",
+
+	"bcm/api/bucketapi.BucketLocation.Prefix": "Beginning of the names of all objects",
+
+	"bcm/api/bucketapi.BucketLocks.Error": "Reason why the last renewal was incomplete; empty if it was complete",
+
+	"bcm/api/bucketapi.BucketLocks.FirstEnd": "Time at which the first lock ends unless it is renewed; null if nothing is locked",
+
+	"bcm/api/bucketapi.BucketLocks.Mode": "compliance: nobody can delete locked data; governance: accounts with a special right can",
+
+	"bcm/api/bucketapi.BucketLocks.Period": "Length of a new lock. It is renewed when half of it is left",
+
+	"bcm/api/bucketapi.BucketLocks.RenewedAt": "Time of the last renewal",
+
+	"bcm/api/bucketapi.BucketLocks.Unlocked": "Blobs that should have a lock but have none",
+
+	"bcm/api/bucketapi.BucketPrices.Download": "Price of downloading 1 TB",
+
+	"bcm/api/bucketapi.BucketPrices.Reads": "Price of 1,000 reads",
+
+	"bcm/api/bucketapi.BucketPrices.Storage": "Price of storing 1 TB (10^12 bytes) for a month",
+
+	"bcm/api/bucketapi.BucketPrices.Writes": "Price of 1,000 writes or lists",
+
+	"bcm/api/bucketapi.BucketTampering.Acknowledged": "Whether a user has acknowledged all of these changes",
+
+	"bcm/api/bucketapi.BucketTampering.Examples": "Some of the changes; empty if an access list hides anything from the user",
+
+	"bcm/api/bucketapi.BucketTampering.LastSeen": "Time at which the newest change was found",
+
+	"bcm/api/bucketapi.BucketTampering.Objects": "Number of changed objects",
+
+	"bcm/api/bucketapi.BucketTotal.ID": "Id of the bucket",
+
+	"bcm/api/bucketapi.BucketTotal.Name": "Name of the bucket with its prefix",
+
+	"bcm/api/bucketapi.BucketTotal.Overhead": "Use that belongs to no repository, such as checks, lists and copies of the cluster's state",
+
+	"bcm/api/bucketapi.BucketTotal.Total": "Use by all repositories, with the overhead",
+
+	"bcm/api/bucketapi.RepositoryCost.Bucket": "Name of the bucket with its prefix",
+
+	"bcm/api/bucketapi.RepositoryCost.Repository": "Name of the repository",
+
+	"bcm/api/buckets.BucketCost.Download": "Part for downloaded bytes",
+
+	"bcm/api/buckets.BucketCost.Requests": "Part for requests",
+
+	"bcm/api/buckets.BucketCost.Storage": "Part for stored bytes",
+
+	"bcm/api/buckets.BucketUse.Cost": "Cost up to now; absent if the storage has no prices",
+
+	"bcm/api/buckets.BucketUse.Deletes": "Requests that delete an object",
+
+	"bcm/api/buckets.BucketUse.Lists": "Requests that list objects",
+
+	"bcm/api/buckets.BucketUse.Reads": "Requests that read an object or its metadata",
+
+	"bcm/api/buckets.BucketUse.Stored": "Average over the part of the month that has passed",
+
+	"bcm/api/buckets.BucketUse.Writes": "Requests that store an object or renew a lock",
+
+	"bcm/api/buckets.CopyInBucket.ID": "Id of the bucket",
+
+	"bcm/api/buckets.CopyInBucket.Locked": "Deleted data that can't be removed before its lock ends",
+
+	"bcm/api/buckets.CopyInBucket.LockedUntil": "End of the last lock of deleted data",
+
+	"bcm/api/buckets.CopyInBucket.Name": "Name of the bucket with its prefix",
+
+	"bcm/api/buckets.FullScrub.Bytes": "Bytes to download",
+
+	"bcm/api/buckets.FullScrub.Cost": "Cost of the download; absent if the storage has no prices",
+
+	"bcm/api/buckets.Money.Currency": "Currency of the prices; empty if the configuration names none",
 
 	"bcm/api/clusterapi.Addresses.Sesam": "Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server",
 
@@ -538,6 +684,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Impact.Backups": "Ids of the backups running on the node",
 
+	"bcm/api/clusterapi.Impact.Bucket": "Name of the bucket that the node owns. The only copies are not lost with the node: they stay there until another storage takes its place",
+
 	"bcm/api/clusterapi.Impact.Clients": "Names of the clients that the node is responsible for",
 
 	"bcm/api/clusterapi.Impact.Jobs": "Ids of the restores and other jobs running on the node",
@@ -592,6 +740,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Allowed": "Roles that its certificate allows",
 
+	"bcm/api/clusterapi.Node.Bucket": "Storages only: the bucket in which it keeps its data; absent for a disk",
+
 	"bcm/api/clusterapi.Node.ClusterMode": "SEP sesam servers only: standalone or managed",
 
 	"bcm/api/clusterapi.Node.Drained": "Whether draining is complete: the node has no runs, no clients and no data left",
@@ -604,7 +754,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Parallel": "Storages only: maximum number of backups that write at the same time; 0 means no limit",
 
-	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded",
+	"bcm/api/clusterapi.Node.Reason": "Reason why the node is degraded, or can't use its bucket",
 
 	"bcm/api/clusterapi.Node.Roles": "Current roles, such as backup-manager",
 
@@ -756,6 +906,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/copies.Copy.Blobs": "Number of blobs",
 
+	"bcm/api/copies.Copy.Bucket": "Absent for a copy on a disk",
+
 	"bcm/api/copies.Copy.Deleted": "Deleted data that is kept for storage.keep_deleted",
 
 	"bcm/api/copies.Copy.Differ": "Blobs whose content differs from the source; they are kept unchanged",
@@ -857,6 +1009,8 @@ var descriptions = map[string]string{
 	"bcm/api/model.Capacity.Grows": "Recent average decrease of free space per day",
 
 	"bcm/api/model.Capacity.Lost": "Damaged or missing blobs",
+
+	"bcm/api/model.Capacity.Unlimited": "Set for a bucket without a limit; total and free are then 0",
 
 	"bcm/api/model.Capacity.Used": "Bytes used by blobs",
 
@@ -1316,7 +1470,13 @@ var descriptions = map[string]string{
 
 	"bcm/api/stats.SpanStats.From": "Start of the span, which lasts half an hour",
 
-	"bcm/api/stats.StorageStats.Sites": "Sites that have storages",
+	"bcm/api/stats.StorageStats.Sites": "Sites that have such storages",
+
+	"bcm/api/stats.StorageStats.Unlimited": "Buckets without a limit, which the other fields leave out; absent if there are none",
+
+	"bcm/api/stats.UnlimitedStorage.Buckets": "Number of buckets",
+
+	"bcm/api/stats.UnlimitedStorage.Used": "Bytes in all of them",
 
 	"bcm/api/taskapi.AssignedNode.As": "preferred or stand-in for a backup manager; primary or copy for a storage",
 

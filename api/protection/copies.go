@@ -45,14 +45,14 @@ func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
 	var offline []string
 	pending := 0 // storages that were chosen lately and get their first copy
 	for _, storage := range r.Storages {
-		n, ok := v.Nodes.Get(storage)
+		n, ok := v.StorageNode(storage)
 		since := IncompleteSince(v, r, storage)
 		replica, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
 		outdated := since != 0 && since.Add(MaxCopyLag) < fsm.At(e.Now)
 
 		switch {
 		case !ok || outdated:
-		case IsNodeMissing(n):
+		case IsNodeMissing(n) || n.Bucket.Outage.Since != 0:
 			offline = append(offline, n.Name)
 		case since != 0 && (!began || replica.AsOf == 0):
 			pending++

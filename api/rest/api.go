@@ -115,6 +115,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		Servers: cfg.Servers,
 		Version: cfg.Version,
 		Log:     a.Logger,
+		Now:     cfg.Now,
 	})
 
 	a.Issuer = agentapi.Issuer{Key: cfg.Key, Now: cfg.Now}

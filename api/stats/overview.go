@@ -58,16 +58,6 @@ type DayStats struct {
 	Bytes     int64 `json:"bytes"`
 }
 
-// StorageStats has the total size of all storages in bytes.
-type StorageStats struct {
-	Used     int64 `json:"used"`
-	Capacity int64 `json:"capacity"`
-	Free     int64 `json:"free"`
-
-	// Sites that have storages
-	Sites []SiteStorage `json:"sites"`
-}
-
 // ClusterStats summarises the raft group.
 type ClusterStats struct {
 	Leader           string `json:"leader"`
@@ -86,13 +76,6 @@ type NodeCell struct {
 	Status string `json:"status"`
 
 	Nodes int `json:"nodes"`
-}
-
-// SiteStorage has the total size of the storages of a site in bytes.
-type SiteStorage struct {
-	Site     string `json:"site"`
-	Used     int64  `json:"used"`
-	Capacity int64  `json:"capacity"`
 }
 
 // SpanStats counts the backups that ended in a half-hour span.
@@ -154,9 +137,7 @@ func Of(in Input) GridStats {
 			out.Nodes.ByRole[r]++
 		}
 
-		out.Storage.Used += n.Capacity.Used
-		out.Storage.Capacity += n.Capacity.Total
-		out.Storage.Free += n.Capacity.Free
+		out.Storage.add(n)
 	}
 
 	for _, n := range out.Backups.ByStatus {
@@ -282,31 +263,6 @@ func countNodeCells(nodes iter.Seq[*grid.Node]) []NodeCell {
 			strings.Compare(a.Status, b.Status))
 	})
 
-	return out
-}
-
-// storageBySite returns the total storage of each site that has reported any.
-func storageBySite(v *fsm.View) []SiteStorage {
-	sums := make(map[string]SiteStorage)
-	for n := range v.Nodes.All() {
-		if n.Capacity.Total == 0 {
-			continue
-		}
-
-		s := sums[n.Site]
-		sums[n.Site] = SiteStorage{
-			Site:     n.Site,
-			Used:     s.Used + n.Capacity.Used,
-			Capacity: s.Capacity + n.Capacity.Total,
-		}
-	}
-
-	out := make([]SiteStorage, 0, len(sums))
-	for _, s := range sums {
-		out = append(out, s)
-	}
-
-	slices.SortFunc(out, func(a, b SiteStorage) int { return strings.Compare(a.Site, b.Site) })
 	return out
 }
 

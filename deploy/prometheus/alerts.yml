@@ -228,6 +228,47 @@ groups:
           summary: "the last restore drill of task {{ $labels.task }} of {{ $labels.client }} succeeded {{ $value | humanizeDuration }} ago"
           description: "bcm drill list shows the results of the last drills. They run weekly by default; if you chose a longer interval, raise the limit in this rule."
 
+  - name: bcm-buckets
+    rules:
+      - alert: BcmBucketLocksEnding
+        expr: max without (instance, job) (bcm_bucket_lock_end_timestamp_seconds) - time() < max without (instance, job) (bcm_bucket_lock_period_seconds) / 4
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "the locks in bucket {{ $labels.bucket }} are not being renewed"
+          description: "Less than a quarter of the lock period is left. After that, anybody with the keys can delete the backups. Start or replace {{ $labels.node }}; bcm alert list shows the cause."
+
+      - alert: BcmBucketTamperedWith
+        expr: max without (instance, job) (bcm_bucket_tampered) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "somebody else has changed objects in bucket {{ $labels.bucket }}"
+          description: "Replace the keys and verify the repositories. bcm bucket show lists the changes, and bcm bucket acknowledge ends this alert."
+
+      - alert: BcmBucketUnreachable
+        expr: max without (instance, job) (bcm_bucket_reachable) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} can't reach bucket {{ $labels.bucket }}"
+          description: "Backups and restores that need it wait. bcm bucket show tells why."
+
+      - alert: BcmBucketCheckFails
+        expr: max without (instance, job) (bcm_bucket_check_problems) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "bucket {{ $labels.bucket }} has failed its check"
+          description: "Its backups may fail or be unsafe. bcm bucket show lists the problems."
+
+      - alert: BcmBucketWithoutStorage
+        expr: max without (instance, job) (bcm_bucket_has_storage) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "bucket {{ $labels.bucket }} has no storage"
+          description: "Its backups can't be restored, and nobody renews their locks. Start an empty storage with the configuration of {{ $labels.node }}."
+
   - name: bcm-doors
     rules:
       - alert: BcmRequestsFail

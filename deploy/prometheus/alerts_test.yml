@@ -380,3 +380,60 @@ tests:
             exp_annotations:
               summary: "the last rehearsal of a recovery failed"
               description: "The newest copy of the cluster's state can't be used to recover a manager. bcm operator state-copies show tells why."
+
+  - name: buckets
+    interval: 1m
+    input_series:
+      - {series: 'bcm_bucket_lock_end_timestamp_seconds{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "4800x40"}
+      - {series: 'bcm_bucket_lock_end_timestamp_seconds{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "4800x40"}
+      - {series: 'bcm_bucket_lock_period_seconds{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "14400x40"}
+      - {series: 'bcm_bucket_lock_period_seconds{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "4000x40"}
+      - {series: 'bcm_bucket_tampered{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "0x15 1x25"}
+      - {series: 'bcm_bucket_tampered{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "0x40"}
+      - {series: 'bcm_bucket_reachable{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "1x15 0x25"}
+      - {series: 'bcm_bucket_reachable{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "1x40"}
+      - {series: 'bcm_bucket_check_problems{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "0x15 2x25"}
+      - {series: 'bcm_bucket_check_problems{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "0x40"}
+      - {series: 'bcm_bucket_has_storage{instance="m1",job="bcm-manager",bucket="bad",node="s1"}', values: "1x15 0x25"}
+      - {series: 'bcm_bucket_has_storage{instance="m1",job="bcm-manager",bucket="good",node="s2"}', values: "1x40"}
+    alert_rule_test:
+      - {alertname: BcmBucketLocksEnding, eval_time: 15m, exp_alerts: []}
+      - alertname: BcmBucketLocksEnding
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: critical, bucket: bad, node: s1}
+            exp_annotations:
+              summary: "the locks in bucket bad are not being renewed"
+              description: "Less than a quarter of the lock period is left. After that, anybody with the keys can delete the backups. Start or replace s1; bcm alert list shows the cause."
+      - {alertname: BcmBucketTamperedWith, eval_time: 15m, exp_alerts: []}
+      - alertname: BcmBucketTamperedWith
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: critical, bucket: bad, node: s1}
+            exp_annotations:
+              summary: "somebody else has changed objects in bucket bad"
+              description: "Replace the keys and verify the repositories. bcm bucket show lists the changes, and bcm bucket acknowledge ends this alert."
+      - {alertname: BcmBucketUnreachable, eval_time: 15m, exp_alerts: []}
+      - alertname: BcmBucketUnreachable
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: critical, bucket: bad, node: s1}
+            exp_annotations:
+              summary: "s1 can't reach bucket bad"
+              description: "Backups and restores that need it wait. bcm bucket show tells why."
+      - {alertname: BcmBucketCheckFails, eval_time: 15m, exp_alerts: []}
+      - alertname: BcmBucketCheckFails
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: critical, bucket: bad, node: s1}
+            exp_annotations:
+              summary: "bucket bad has failed its check"
+              description: "Its backups may fail or be unsafe. bcm bucket show lists the problems."
+      - {alertname: BcmBucketWithoutStorage, eval_time: 15m, exp_alerts: []}
+      - alertname: BcmBucketWithoutStorage
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, bucket: bad, node: s1}
+            exp_annotations:
+              summary: "bucket bad has no storage"
+              description: "Its backups can't be restored, and nobody renews their locks. Start an empty storage with the configuration of s1."

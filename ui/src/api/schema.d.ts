@@ -740,6 +740,90 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/bucket-costs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the requests, traffic, stored bytes and costs of a month, by repository
+         * @description Needs the right data:read.
+         */
+        get: operations["listBucketCosts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/buckets": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the buckets in which storages keep their data
+         * @description Needs the right nodes:read.
+         */
+        get: operations["listBuckets"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/buckets/{bucket}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a bucket by its id, its name without the prefix, or the name of its storage
+         * @description Needs the right nodes:read.
+         */
+        get: operations["getBucket"];
+        put?: never;
+        post?: never;
+        /**
+         * Give up a bucket that has no storage; nothing in it is deleted
+         * @description Needs the right nodes:write.
+         */
+        delete: operations["removeBucket"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/buckets/{bucket}/acknowledge": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * End the alert about the foreign changes found in a bucket so far
+         * @description Needs the right nodes:write.
+         */
+        post: operations["acknowledgeTampering"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/ca": {
         parameters: {
             query?: never;
@@ -3153,6 +3237,251 @@ export interface components {
             /** @description IANA time zone of from and to; UTC by default */
             zone?: string;
         };
+        Bucket: {
+            /**
+             * Format: int64
+             * @description Bytes that the storage may use; 0 means no limit
+             */
+            capacity: number;
+            /** @description Absent before the first check */
+            check?: components["schemas"]["BucketCheck"];
+            /** Format: date-time */
+            created_at: string;
+            /** @description Price of a full scrub of all repositories in the bucket */
+            full_scrub: components["schemas"]["FullScrub"];
+            /** @description Whether the owner is a node of the grid; false after its removal */
+            has_storage: boolean;
+            /** @description Unique id that never changes */
+            id: string;
+            /**
+             * Format: int64
+             * @description Index of the last change
+             */
+            index: number;
+            location: components["schemas"]["BucketLocation"];
+            /**
+             * Format: int64
+             * @description Deleted data that can't be removed before its lock ends
+             */
+            locked_bytes: number;
+            /**
+             * Format: date-time
+             * @description End of the last lock of deleted data
+             */
+            locked_until: string | null;
+            /** @description Absent if the storage sets no locks */
+            locks?: components["schemas"]["BucketLocks"];
+            /** @description Time for which the provider charges even if an object is deleted sooner; absent if unknown */
+            minimum_duration?: string;
+            /** @description Name of the bucket with its prefix; buckets at different endpoints may have the same */
+            name: string;
+            /** @description Names of further storages that are configured for this bucket and prefix; they store nothing */
+            other_storages: string[];
+            /** @description Absent while the bucket answers */
+            outage?: components["schemas"]["BucketOutage"];
+            /** @description Absent if the configuration of the storage has none */
+            prices?: components["schemas"]["BucketPrices"];
+            /** @description Reason for the status; empty if it is ok */
+            reason: string;
+            /**
+             * Format: date-time
+             * @description Time of the storage's last report, from which the other fields come
+             */
+            reported_at: string;
+            /** @description The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok */
+            status: string;
+            /** @description Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place */
+            storage: string;
+            /** @description Absent unless the storage has recently found changes that it didn't make */
+            tampering?: components["schemas"]["BucketTampering"];
+            /** Format: date-time */
+            updated_at: string;
+            /**
+             * Format: int64
+             * @description Bytes of all blobs, with deleted ones that are still kept
+             */
+            used: number;
+        };
+        BucketCapabilities: {
+            /** @description An upload with If-None-Match doesn't overwrite an object */
+            conditional_create: boolean;
+            /** @description An upload with If-Match replaces only the expected object */
+            conditional_replace: boolean;
+            /** @description The storage's keys may free the space of deleted data */
+            delete_versions: boolean;
+            /** @description The bucket refuses to delete locked versions */
+            object_lock: boolean;
+            /** @description The bucket compares uploads with their SHA-256 */
+            sha256: boolean;
+            /** @description The bucket keeps overwritten and deleted objects as versions */
+            versions: boolean;
+        };
+        BucketCheck: {
+            /** Format: date-time */
+            at: string;
+            capabilities: components["schemas"]["BucketCapabilities"];
+            /** @description Each problem says what is wrong and what to do */
+            problems: string[];
+        };
+        BucketCost: {
+            /** Format: double */
+            amount: number;
+            /** @description Currency of the prices; empty if the configuration names none */
+            currency: string;
+            /**
+             * Format: double
+             * @description Part for downloaded bytes
+             */
+            download: number;
+            /**
+             * Format: double
+             * @description Part for requests
+             */
+            requests: number;
+            /**
+             * Format: double
+             * @description Part for stored bytes
+             */
+            storage: number;
+        };
+        BucketCosts: {
+            /** @description Totals of the selected buckets. The filter by repository and the search don't change them */
+            buckets: components["schemas"]["BucketTotal"][];
+            /** @description One item for each repository and bucket */
+            items: components["schemas"]["RepositoryCost"][];
+            /** @description The month in UTC, such as 2026-03 */
+            month: string;
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /** @description Whether the totals leave out repositories that an access list hides from the user */
+            partial: boolean;
+            /** @description Cost of the selected buckets together, for each currency */
+            sums: components["schemas"]["Money"][];
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        BucketLocation: {
+            /** @description URL of the S3 service */
+            endpoint: string;
+            /** @description Name of the bucket at the provider */
+            name: string;
+            /** @description Beginning of the names of all objects */
+            prefix: string;
+            region: string;
+        };
+        BucketLocks: {
+            /** @description Reason why the last renewal was incomplete; empty if it was complete */
+            error: string;
+            /**
+             * Format: date-time
+             * @description Time at which the first lock ends unless it is renewed; null if nothing is locked
+             */
+            first_end: string | null;
+            /** @description compliance: nobody can delete locked data; governance: accounts with a special right can */
+            mode: string;
+            /** @description Length of a new lock. It is renewed when half of it is left */
+            period: string;
+            /**
+             * Format: date-time
+             * @description Time of the last renewal
+             */
+            renewed_at: string | null;
+            /**
+             * Format: int64
+             * @description Blobs that should have a lock but have none
+             */
+            unlocked_blobs: number;
+        };
+        BucketOutage: {
+            reason: string;
+            /** Format: date-time */
+            since: string;
+        };
+        BucketPrices: {
+            currency: string;
+            /**
+             * Format: double
+             * @description Price of downloading 1 TB
+             */
+            download: number;
+            /**
+             * Format: double
+             * @description Price of 1,000 reads
+             */
+            reads: number;
+            /**
+             * Format: double
+             * @description Price of storing 1 TB (10^12 bytes) for a month
+             */
+            storage: number;
+            /**
+             * Format: double
+             * @description Price of 1,000 writes or lists
+             */
+            writes: number;
+        };
+        BucketTampering: {
+            /** @description Whether a user has acknowledged all of these changes */
+            acknowledged: boolean;
+            /** @description Some of the changes; empty if an access list hides anything from the user */
+            examples: string[];
+            /**
+             * Format: date-time
+             * @description Time at which the newest change was found
+             */
+            last_seen: string;
+            /**
+             * Format: int64
+             * @description Number of changed objects
+             */
+            objects: number;
+        };
+        BucketTotal: {
+            /** @description Id of the bucket */
+            id: string;
+            /** @description Name of the bucket with its prefix */
+            name: string;
+            /** @description Use that belongs to no repository, such as checks, lists and copies of the cluster's state */
+            overhead: components["schemas"]["BucketUse"];
+            /** @description Use by all repositories, with the overhead */
+            total: components["schemas"]["BucketUse"];
+        };
+        BucketUse: {
+            /** @description Cost up to now; absent if the storage has no prices */
+            cost?: components["schemas"]["BucketCost"];
+            /**
+             * Format: int64
+             * @description Requests that delete an object
+             */
+            deletes: number;
+            /** Format: int64 */
+            downloaded_bytes: number;
+            /**
+             * Format: int64
+             * @description Requests that list objects
+             */
+            lists: number;
+            /**
+             * Format: int64
+             * @description Requests that read an object or its metadata
+             */
+            reads: number;
+            /**
+             * Format: int64
+             * @description Average over the part of the month that has passed
+             */
+            stored_bytes: number;
+            /** Format: int64 */
+            uploaded_bytes: number;
+            /**
+             * Format: int64
+             * @description Requests that store an object or renew a lock
+             */
+            writes: number;
+        };
         CA: {
             /** @description Id of the cluster */
             cluster: string;
@@ -3191,6 +3520,8 @@ export interface components {
             lost?: number;
             /** Format: int64 */
             total: number;
+            /** @description Set for a bucket without a limit; total and free are then 0 */
+            unlimited?: boolean;
             /**
              * Format: int64
              * @description Bytes used by blobs
@@ -3553,6 +3884,8 @@ export interface components {
              * @description Number of blobs
              */
             blobs: number;
+            /** @description Absent for a copy on a disk */
+            bucket?: components["schemas"]["CopyInBucket"];
             /** Format: int64 */
             bytes: number;
             /**
@@ -3586,6 +3919,23 @@ export interface components {
             state: string;
             /** @description Name of the storage */
             storage: string;
+        };
+        CopyInBucket: {
+            full_scrub: components["schemas"]["FullScrub"];
+            /** @description Id of the bucket */
+            id: string;
+            /**
+             * Format: int64
+             * @description Deleted data that can't be removed before its lock ends
+             */
+            locked_bytes: number;
+            /**
+             * Format: date-time
+             * @description End of the last lock of deleted data
+             */
+            locked_until: string | null;
+            /** @description Name of the bucket with its prefix */
+            name: string;
         };
         CopyInput: {
             /** @description Id or name of the source storage; defaults to the primary copy */
@@ -4110,6 +4460,15 @@ export interface components {
              */
             total: number;
         };
+        FullScrub: {
+            /**
+             * Format: int64
+             * @description Bytes to download
+             */
+            bytes: number;
+            /** @description Cost of the download; absent if the storage has no prices */
+            cost?: components["schemas"]["Money"];
+        };
         FurtherReader: {
             /**
              * @description Command that gives the task more readers
@@ -4236,6 +4595,8 @@ export interface components {
         Impact: {
             /** @description Ids of the backups running on the node */
             backups: string[];
+            /** @description Name of the bucket that the node owns. The only copies are not lost with the node: they stay there until another storage takes its place */
+            bucket?: string;
             /** @description Names of the clients that the node is responsible for */
             clients: string[];
             /** @description Ids of the restores and other jobs running on the node */
@@ -4287,6 +4648,8 @@ export interface components {
             files?: number;
             /** Format: date-time */
             finished_at: string | null;
+            /** @description For scrub: read all data of a bucket instead of a sample */
+            full?: boolean;
             /** @description For scrub: no longer count lost blobs as missing */
             give_up?: boolean;
             /** @description Unique id that never changes */
@@ -4530,6 +4893,16 @@ export interface components {
         };
         ListBackup: {
             items: components["schemas"]["Backup"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
+        ListBucket: {
+            items: components["schemas"]["Bucket"][];
             /** @description Cursor of the next page; absent on the last page */
             next?: string;
             /**
@@ -4941,12 +5314,20 @@ export interface components {
             /** @description Storages with its data, if none of them is running */
             unavailable?: string[];
         };
+        Money: {
+            /** Format: double */
+            amount: number;
+            /** @description Currency of the prices; empty if the configuration names none */
+            currency: string;
+        };
         Node: {
             /** @description Address at which users can reach the node */
             address: string;
             addresses: components["schemas"]["Addresses"];
             /** @description Roles that its certificate allows */
             allowed_roles: string[];
+            /** @description Storages only: the bucket in which it keeps its data; absent for a disk */
+            bucket?: components["schemas"]["Object"];
             capacity: components["schemas"]["Capacity"];
             /** Format: date-time */
             certificate_not_after: string | null;
@@ -4981,7 +5362,7 @@ export interface components {
              * @description Storages only: maximum number of backups that write at the same time; 0 means no limit
              */
             parallel: number;
-            /** @description Reason why the node is degraded */
+            /** @description Reason why the node is degraded, or can't use its bucket */
             reason: string;
             /** @description Current roles, such as backup-manager */
             roles: string[];
@@ -5476,6 +5857,14 @@ export interface components {
             /** Format: int64 */
             quota?: number;
         };
+        RepositoryCost: {
+            /** @description Name of the bucket with its prefix */
+            bucket: string;
+            id: string;
+            /** @description Name of the repository */
+            repository: string;
+            use: components["schemas"]["BucketUse"];
+        };
         RepositoryRestoreInput: {
             /**
              * Format: date-time
@@ -5699,6 +6088,8 @@ export interface components {
             zone?: string;
         };
         ScrubInput: {
+            /** @description Download and check all data of a copy in a bucket, instead of a sample. The copy's full_scrub has the price. A disk is always read in full */
+            full?: boolean;
             /** @description Check only the lost blobs, and stop reporting those that are still missing. Use it for data missing from every copy, after a verification has listed the damaged_backups */
             give_up?: boolean;
             /** @description Id or name of the storage; defaults to the primary copy */
@@ -6062,8 +6453,10 @@ export interface components {
             capacity: number;
             /** Format: int64 */
             free: number;
-            /** @description Sites that have storages */
+            /** @description Sites that have such storages */
             sites: components["schemas"]["SiteStorage"][];
+            /** @description Buckets without a limit, which the other fields leave out; absent if there are none */
+            unlimited?: components["schemas"]["UnlimitedStorage"];
             /** Format: int64 */
             used: number;
         };
@@ -6362,6 +6755,18 @@ export interface components {
              * @description Time of the oldest entry; null if there is none
              */
             since: string | null;
+        };
+        UnlimitedStorage: {
+            /**
+             * Format: int64
+             * @description Number of buckets
+             */
+            buckets: number;
+            /**
+             * Format: int64
+             * @description Bytes in all of them
+             */
+            used: number;
         };
         User: {
             /** Format: date-time */
@@ -8269,6 +8674,232 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RunWarnings"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listBucketCosts: {
+        parameters: {
+            query?: {
+                /** @description current (default) or previous; or one of these two as in 2026-03 */
+                month?: string;
+                /** @description Id or name of the bucket, or the name of its storage */
+                bucket?: string[];
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: repository, cost, stored, downloaded, requests. Default: -cost,-stored,repository */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Id or name of the repository; its further volumes match too */
+                repository?: string[];
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BucketCosts"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listBuckets: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, used, created_at, updated_at. Default: name */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, check_failed, unused, ok */
+                status?: string[];
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListBucket"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getBucket: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path: {
+                /** @description Id or name */
+                bucket: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Bucket"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    removeBucket: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                bucket: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    acknowledgeTampering: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                bucket: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Bucket"];
                 };
             };
             /** @description Error */

@@ -1,0 +1,257 @@
+package alerts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/api/buckets"
+	"bcm/api/naming"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/bucket"
+	"bcm/fsm/grid"
+)
+
+// checkBuckets reports the problems of all buckets. Alerts about locks and tampering don't depend
+// on the storage: they also come while it is dead, removed or in maintenance.
+func (a *collector) checkBuckets() {
+	spans := buckets.NewRetentionSpans(a.View, a.Now)
+	for b := range a.View.Buckets.All() {
+		owner, exists := a.View.Nodes.Get(b.Owner)
+		abandoned := !exists && a.View.RepositoryWithDataOn(b.Owner) == nil
+		if b.Owner == "" || abandoned {
+			continue
+		}
+
+		a.checkTampering(b)
+		a.checkLockEnd(b, owner)
+		a.checkMinimumDuration(b, spans)
+
+		switch {
+		case !exists:
+			a.reportMissingStorage(b)
+		case owner.Up() && owner.Mode != grid.Maintenance:
+			a.checkBucketReport(b, owner)
+		}
+	}
+}
+
+// bucketCommand returns the command line that applies a verb to a bucket.
+func (a *collector) bucketCommand(verb string, b *bucket.Bucket) string {
+	return "bcm bucket " + verb + " " + shellQuote(buckets.UniqueName(a.View, b))
+}
+
+// checkBucketReport reports the problems that a running storage has with its bucket.
+func (a *collector) checkBucketReport(b *bucket.Bucket, owner *grid.Node) {
+	r := &b.Report
+	if r.Outage.Since != 0 {
+		a.add(problem{
+			severity: critical,
+			kind:     "bucket_unreachable",
+			impact:   AtRisk,
+			object:   buckets.Object(b),
+			since:    r.Outage.Since,
+			outage:   true,
+			harm:     fmt.Sprintf("%s can't store or read backups: bucket %s is unavailable", owner.Name, b.Name),
+			cause:    capitalise(r.Outage.Reason),
+			nextStep: "Check the network, the provider and the keys. Try the bucket on " + owner.Name,
+			command:  "bcm agent --check",
+		})
+
+		return
+	}
+
+	if len(r.Check.Problems) > 0 {
+		var causes []string
+		for _, text := range r.Check.Problems {
+			causes = append(causes, sentence(capitalise(text)))
+		}
+
+		a.add(problem{
+			severity: critical,
+			kind:     "bucket_check_failed",
+			impact:   AtRisk,
+			object:   buckets.Object(b),
+			harm:     fmt.Sprintf("Bucket %s has failed a check, so its backups may fail or be unsafe", b.Name),
+			cause:    strings.Join(causes, " "),
+			nextStep: "Fix the cause. The storage repeats the check within five minutes. Try it on " + owner.Name,
+			command:  "bcm agent --check",
+		})
+	}
+
+	if r.Locks.Mode != bucket.NoLock && r.Locks.Unlocked > 0 {
+		a.add(problem{
+			severity: warning,
+			kind:     "bucket_locks_missing",
+			impact:   AtRisk,
+			object:   buckets.Object(b),
+			harm:     fmt.Sprintf("Some backups in bucket %s are not protected against deletion", b.Name),
+			cause:    withReason("Locks are missing on "+fsm.Plural(r.Locks.Unlocked, "blob"), r.Locks.Failure),
+			nextStep: "The storage sets them by itself. If that fails, try the bucket on " + owner.Name,
+			command:  "bcm agent --check",
+		})
+	}
+}
+
+// checkLockEnd reports locks that should have been renewed long ago. owner is nil if it was removed.
+func (a *collector) checkLockEnd(b *bucket.Bucket, owner *grid.Node) {
+	if !buckets.LocksEndSoon(b, a.Now) {
+		return
+	}
+
+	locks, name := &b.Report.Locks, buckets.OwnerName(a.View, b)
+	end := a.formatTime(locks.FirstEnd)
+	p := problem{
+		severity: warning,
+		kind:     "bucket_locks_ending",
+		impact:   AtRisk,
+		object:   buckets.Object(b),
+		since:    buckets.LockWarningTime(b),
+		harm:     fmt.Sprintf("Backups in bucket %s lose their protection against deletion at %s", b.Name, end),
+	}
+
+	if locks.FirstEnd <= fsm.At(a.Now) {
+		p.severity = critical
+		p.harm = fmt.Sprintf("Backups in bucket %s lost their protection against deletion at %s", b.Name, end)
+	}
+
+	switch {
+	case owner == nil:
+		p.cause = "Nobody renews their locks, because " + name + " was removed"
+		p.nextStep = "Start an empty storage with the same configuration. Create a token for it"
+		p.command = storageTokenCommand
+	case !owner.Up():
+		p.cause = "Nobody renews their locks, because " + name + " is not online"
+		p.nextStep = "Start its agent. If the machine is lost, start an empty one with the same name and configuration"
+	default:
+		p.cause = withReason(name+" has not renewed their locks", cmp.Or(b.Report.Outage.Reason, locks.Failure))
+		p.nextStep = "Check that its keys have the right s3:PutObjectRetention. Try the bucket on " + name
+		p.command = "bcm agent --check"
+	}
+
+	a.add(p)
+}
+
+const storageTokenCommand = "bcm token create --roles " + grid.RoleStorage
+
+// checkTampering reports changes in a bucket that its storage didn't make.
+func (a *collector) checkTampering(b *bucket.Bucket) {
+	if !b.IsTamperedWith() {
+		return
+	}
+
+	t := &b.Report.Tampering
+	a.add(problem{
+		severity: critical,
+		kind:     "bucket_tampered",
+		impact:   AtRisk,
+		object:   buckets.Object(b),
+		since:    t.LastSeen,
+		harm:     fmt.Sprintf("Somebody may be trying to destroy the backups in bucket %s", b.Name),
+		cause: fmt.Sprintf("%s has found changes that it didn't make in %s",
+			buckets.OwnerName(a.View, b), fsm.Plural(t.Objects, "object")),
+		nextStep: "Replace the bucket's keys, verify its repositories, and then acknowledge the changes. List them",
+		command:  a.bucketCommand("show", b),
+	})
+}
+
+// reportMissingStorage reports a bucket with backups whose storage was removed.
+func (a *collector) reportMissingStorage(b *bucket.Bucket) {
+	p := problem{
+		severity: warning,
+		kind:     "bucket_without_storage",
+		impact:   AtRisk,
+		object:   buckets.Object(b),
+		harm:     fmt.Sprintf("The backups in bucket %s can't be restored or continued", b.Name),
+		cause:    "Its storage " + buckets.OwnerName(a.View, b) + " was removed. The data is still in the bucket",
+		nextStep: "Start an empty storage with the same configuration, or give the bucket up with " +
+			a.bucketCommand("remove", b) + ". Create a token for the storage",
+		command: storageTokenCommand,
+	}
+	if b.Removed != nil {
+		p.since = b.Removed.LastSeen
+	}
+
+	for r := range a.View.Repositories.By("storage", b.Owner) {
+		if r.HasData && r.Storages[0] == b.Owner {
+			p.severity = critical
+		}
+	}
+
+	a.add(p)
+}
+
+// checkBucketOwner reports a running storage that may not use its bucket.
+func (a *collector) checkBucketOwner(n *grid.Node, node naming.Object) {
+	if !n.InBucket() || n.Bucket.Owner || !n.Up() || !n.Has(grid.RoleStorage) {
+		return
+	}
+
+	p := problem{
+		severity: warning,
+		kind:     "bucket_not_owned",
+		impact:   Other,
+		object:   node,
+		harm:     n.Name + " stores no backups",
+	}
+
+	b, known := a.View.Buckets.Get(n.Bucket.StoreID)
+	switch {
+	case a.View.Version() < bucket.Since:
+		p.cause = capitalise(n.WhyBucketUnusable())
+		p.nextStep = "Upgrade all managers"
+	case known && a.View.Nodes.Has(b.Owner):
+		p.cause = fmt.Sprintf("Bucket %s belongs to %s, and only one storage at a time may use a bucket and prefix",
+			b.Name, buckets.OwnerName(a.View, b))
+		p.nextStep = "Give it a prefix of its own. To keep it as a standby that takes over when the owner fails, " +
+			"silence this alert"
+		p.related = new(buckets.Object(b))
+	default:
+		return // the leader is about to elect it
+	}
+
+	a.add(p)
+}
+
+// checkMinimumDuration points out tasks that delete their backups while the provider still charges
+// for them.
+func (a *collector) checkMinimumDuration(b *bucket.Bucket, spans *buckets.RetentionSpans) {
+	minimum := buckets.MinimumDuration(&b.Report)
+	if minimum == 0 || !a.Access.May(access.DataRead) {
+		return
+	}
+
+	var names []string
+	for r := range a.View.Repositories.By("storage", b.Owner) {
+		for c := range a.View.Clients.By("repository", a.View.WholeRepository(r.ID)) {
+			for t := range a.View.Tasks.By("client", c.ID) {
+				if spans.IsShorter(t, minimum) && a.Sees(r) && a.Sees(t) {
+					names = append(names, t.Name)
+				}
+			}
+		}
+	}
+
+	if len(names) == 0 {
+		return
+	}
+
+	slices.Sort(names)
+	names = slices.Compact(names)
+	days := int64((minimum + 24*time.Hour - 1) / (24 * time.Hour))
+
+	a.add(problem{
+		severity: notice,
+		kind:     "bucket_retention_short",
+		impact:   Other,
+		object:   buckets.Object(b),
+		harm:     fmt.Sprintf("You pay for backups in bucket %s after they are deleted", b.Name),
+		cause: fmt.Sprintf("The provider charges each object for at least %s, and the retention of task %s is shorter",
+			fsm.Plural(days, "day"), joinNames(names)),
+		nextStep: "Keep the backups for that long, which costs little more",
+		command:  fmt.Sprintf("bcm task update %s --keep-daily %d", shellQuote(names[0]), days),
+	})
+}

@@ -1,0 +1,273 @@
+package bucketapi
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"bcm/api/buckets"
+	"bcm/api/listing"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/access"
+	"bcm/fsm/bucket"
+	"bcm/fsm/catalog"
+)
+
+// BucketCosts is the use of buckets in one month: a page of repositories, and the totals.
+type BucketCosts struct {
+	// The month in UTC, such as 2026-03
+	Month string `json:"month"`
+
+	// One item for each repository and bucket
+	Items []RepositoryCost `json:"items"`
+
+	// Number of items on all pages
+	Total int `json:"total"`
+
+	// Cursor of the next page; absent on the last page
+	Next string `json:"next,omitempty"`
+
+	// Totals of the selected buckets. The filter by repository and the search don't change them
+	Buckets []BucketTotal `json:"buckets"`
+
+	// Cost of the selected buckets together, for each currency
+	Sums []buckets.Money `json:"sums"`
+
+	// Whether the totals leave out repositories that an access list hides from the user
+	Partial bool `json:"partial"`
+}
+
+// RepositoryCost is the use of a bucket by one repository.
+type RepositoryCost struct {
+	ID string `json:"id"`
+
+	// Name of the repository
+	Repository string `json:"repository"`
+
+	// Name of the bucket with its prefix
+	Bucket string `json:"bucket"`
+
+	Use buckets.BucketUse `json:"use"`
+}
+
+// BucketTotal is the whole use of one bucket.
+type BucketTotal struct {
+	// Id of the bucket
+	ID string `json:"id"`
+
+	// Name of the bucket with its prefix
+	Name string `json:"name"`
+
+	// Use that belongs to no repository, such as checks, lists and copies of the cluster's state
+	Overhead buckets.BucketUse `json:"overhead"`
+
+	// Use by all repositories, with the overhead
+	Total buckets.BucketUse `json:"total"`
+}
+
+func costRoute() rest.Route {
+	params := []rest.Param{
+		{
+			Name:    "month",
+			Kind:    "string",
+			Summary: "current (default) or previous; or one of these two as in 2026-03",
+		},
+		{
+			Name:    "bucket",
+			Kind:    "array",
+			Summary: "Id or name of the bucket, or the name of its storage",
+		},
+	}
+
+	for _, p := range costListing(buckets.Month{}).Params() {
+		params = append(params, rest.Param(p))
+	}
+
+	return rest.Get("/v1/bucket-costs", access.DataRead, "listBucketCosts",
+		"List the requests, traffic, stored bytes and costs of a month, by repository",
+		rest.Handle(listCosts), params...)
+}
+
+// costListing declares the filters and orders of the repositories' use in a month.
+func costListing(month buckets.Month) *listing.Listing[catalog.Usage] {
+	byUse := func(field string, number func(use buckets.BucketUse) int64) listing.Order[catalog.Usage] {
+		return listing.ByComputedNumber(field, func(v *fsm.View, u *catalog.Usage) int64 {
+			b, _ := v.BucketOf(u.Storage)
+			return number(month.UseOf(b, u))
+		})
+	}
+
+	return &listing.Listing[catalog.Usage]{
+		Table:       func(v *fsm.View) fsm.Table[catalog.Usage] { return v.Usages },
+		Meta:        func(u *catalog.Usage) *fsm.Meta { return &u.Meta },
+		DefaultSort: "-cost,-stored,repository",
+		Filters: []listing.Filter[catalog.Usage]{{
+			Name:    "repository",
+			Summary: "Id or name of the repository; its further volumes match too",
+			HasInView: func(v *fsm.View, u *catalog.Usage, key string) bool {
+				return u.Repository == key || v.WholeRepository(u.Repository) == key
+			},
+			Key: func(v *fsm.View, value string) (string, error) {
+				r, ok := v.Repositories.Find(value)
+				if !ok {
+					return "", rest.Invalid("repository", "no repository %q", value)
+				}
+
+				return r.ID, nil
+			},
+		}},
+		Orders: []listing.Order[catalog.Usage]{
+			listing.ByComputedText("repository", repositoryName),
+			byUse("cost", costInMillionths),
+			byUse("stored", func(use buckets.BucketUse) int64 { return use.Stored }),
+			byUse("downloaded", func(use buckets.BucketUse) int64 { return use.Downloaded }),
+			byUse("requests", func(use buckets.BucketUse) int64 {
+				return use.Writes + use.Lists + use.Reads + use.Deletes
+			}),
+		},
+		MatchRelated: func(v *fsm.View, q string) func(u *catalog.Usage) bool {
+			return func(u *catalog.Usage) bool { return naming.AnyContains(q, repositoryName(v, u)) }
+		},
+	}
+}
+
+func repositoryName(v *fsm.View, u *catalog.Usage) string { return naming.Repository(v, u.Repository) }
+
+func costInMillionths(use buckets.BucketUse) int64 {
+	if use.Cost == nil {
+		return 0
+	}
+
+	return int64(use.Cost.Amount * 1e6)
+}
+
+func listCosts(c *rest.Call) (BucketCosts, error) {
+	month, err := requestedMonth(c)
+	if err != nil {
+		return BucketCosts{}, err
+	}
+
+	selected, err := requestedBuckets(c)
+	if err != nil {
+		return BucketCosts{}, err
+	}
+
+	query, err := costListing(month).ParseQuery(c.View, c.Query, visibleIn(c, selected))
+	if err != nil {
+		return BucketCosts{}, err
+	}
+
+	rows, total, next := query.Page()
+	out := BucketCosts{
+		Month:   month.String(),
+		Items:   make([]RepositoryCost, 0, len(rows)),
+		Total:   total,
+		Next:    next,
+		Buckets: []BucketTotal{},
+		Sums:    []buckets.Money{},
+	}
+
+	for _, u := range rows {
+		b, _ := c.View.BucketOf(u.Storage)
+		out.Items = append(out.Items, RepositoryCost{
+			ID:         u.ID,
+			Repository: repositoryName(c.View, u),
+			Bucket:     b.Name,
+			Use:        month.UseOf(b, u),
+		})
+	}
+
+	for _, b := range selected {
+		out.addBucket(c, month, b)
+	}
+
+	return out, nil
+}
+
+// addBucket adds the totals of a bucket, as far as the user may see its repositories.
+func (costs *BucketCosts) addBucket(c *rest.Call, month buckets.Month, b *bucket.Bucket) {
+	total := month.Total(c.View, b, func(u *catalog.Usage) bool {
+		visible := seesUsage(c, u)
+		costs.Partial = costs.Partial || !visible
+
+		return visible
+	})
+
+	costs.Buckets = append(costs.Buckets, BucketTotal{
+		ID:       b.ID,
+		Name:     b.Name,
+		Overhead: month.Overhead(b),
+		Total:    total,
+	})
+
+	if total.Cost == nil {
+		return
+	}
+
+	i := slices.IndexFunc(costs.Sums, func(sum buckets.Money) bool { return sum.Currency == total.Cost.Currency })
+	if i < 0 {
+		costs.Sums = append(costs.Sums, total.Cost.Money)
+	} else {
+		costs.Sums[i].Amount = buckets.Round(costs.Sums[i].Amount + total.Cost.Amount)
+	}
+}
+
+// seesUsage reports whether the user may see the repository of a row.
+func seesUsage(c *rest.Call, u *catalog.Usage) bool {
+	return c.Filter().SeesObject(c.View.Repositories.Name(), u.Repository)
+}
+
+// visibleIn returns the condition for the repositories in some buckets that the user may see.
+func visibleIn(c *rest.Call, selected []*bucket.Bucket) []listing.Condition[catalog.Usage] {
+	var owners []string
+	for _, b := range selected {
+		owners = append(owners, b.Owner)
+	}
+
+	return listing.FixedCondition(listing.Filter[catalog.Usage]{
+		Index: "storage",
+		Has:   func(u *catalog.Usage, owner string) bool { return u.Storage == owner && seesUsage(c, u) },
+	}, owners...)
+}
+
+func requestedMonth(c *rest.Call) (buckets.Month, error) {
+	current := buckets.CurrentMonth(c.Now())
+	previous := current.Previous()
+
+	switch month := c.Query.Get("month"); month {
+	case "", "current", current.String():
+		return current, nil
+	case "previous", previous.String():
+		return previous, nil
+	default:
+		return current, rest.Invalid("month", "%q is not one of the two months that are kept; "+
+			"use current (%s) or previous (%s)", month, current, previous)
+	}
+}
+
+// requestedBuckets returns the buckets that the request names, or else all that have an owner,
+// sorted by name.
+func requestedBuckets(c *rest.Call) (selected []*bucket.Bucket, err error) {
+	for _, ref := range c.Query["bucket"] {
+		b, err := buckets.Find(c.View, ref)
+		if err != nil {
+			return nil, rest.Invalid("bucket", "%v", err)
+		}
+
+		selected = append(selected, b)
+	}
+
+	if len(selected) == 0 {
+		selected = slices.DeleteFunc(slices.Collect(c.View.Buckets.All()), func(b *bucket.Bucket) bool {
+			return b.Owner == ""
+		})
+	}
+
+	slices.SortFunc(selected, func(a, b *bucket.Bucket) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
+	})
+
+	return slices.Compact(selected), nil
+}
