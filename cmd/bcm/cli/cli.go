@@ -7,6 +7,7 @@ import (
 
 	"bcm/cmd/bcm/cli/access"
 	"bcm/cmd/bcm/cli/backup"
+	"bcm/cmd/bcm/cli/bucket"
 	"bcm/cmd/bcm/cli/cluster"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/notification"
@@ -18,7 +19,7 @@ import (
 // usage.RequireSubcommand, print the error of Execute with usage.PrintError and exit with
 // usage.ExitCode.
 func Commands(a *command.App) []*cobra.Command {
-	all := slices.Concat(access.Commands(a), backup.Commands(a), cluster.Commands(a),
+	all := slices.Concat(access.Commands(a), backup.Commands(a), bucket.Commands(a), cluster.Commands(a),
 		notification.Commands(a), sesam.Commands(a), task.Commands(a))
 	for _, cmd := range all {
 		a.AddCompletion(cmd)

@@ -159,7 +159,7 @@ func copyLine(a *command.App, c client.Copy) string {
 		parts = append(parts, "the last job failed: "+why)
 	}
 
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, ", ") + bucketLines(a, c.Bucket)
 }
 
 func repositoryUpdate(a *command.App) *cobra.Command {
@@ -194,12 +194,15 @@ func repositoryUpdate(a *command.App) *cobra.Command {
 func repositoryScrub(a *command.App) *cobra.Command {
 	var r command.Output
 	var storage string
-	var giveUp, yes, wait bool
+	var giveUp, full, yes, wait bool
 	cmd := &cobra.Command{
 		Use:   "scrub REPOSITORY",
 		Short: "Check the data of a repository on a storage for damage",
 		Long: `Read all data of a repository on a storage and compare the checksums. Damaged blobs are
 quarantined, and replaced from another copy if possible.
+
+Downloads from a bucket cost money, so a storage in a bucket checks that all objects are there,
+and reads only a sample. With --full it reads everything; the command shows the price first.
 
 With --give-up, accept the loss of data that is missing from every copy, so that it is no
 longer reported. Run "bcm repository verify" first to see which backups are affected. ` +
@@ -209,11 +212,20 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 			body := make(command.Changes)
 			body.AddFlag(cmd, "storage", "storage", storage)
 			body.AddFlag(cmd, "give-up", "give_up", giveUp)
+			body.AddFlag(cmd, "full", "full", full)
 
-			if giveUp {
-				if err := confirmGiveUp(a, cmd, yes, args[0]); err != nil {
-					return err
-				}
+			var err error
+			switch {
+			case giveUp && full:
+				err = usage.Errorf("%s takes --full or --give-up, not both", cmd.CommandPath())
+			case giveUp:
+				err = confirmGiveUp(a, cmd, yes, args[0])
+			case full:
+				err = confirmFullScrub(a, cmd, yes, args[0], storage)
+			}
+
+			if err != nil {
+				return err
 			}
 
 			done := func(j progress.Run) string {
@@ -242,6 +254,7 @@ longer reported. Run "bcm repository verify" first to see which backups are affe
 
 	cmd.Flags().StringVar(&storage, "storage", "", "storage to check (default: the one that backups are written to)")
 	cmd.Flags().BoolVar(&giveUp, "give-up", false, "accept the loss of data that is missing from every copy")
+	cmd.Flags().BoolVar(&full, "full", false, "download and check all data of a bucket instead of a sample")
 	command.YesFlag(cmd, &yes)
 	progress.WaitFlag(cmd, &wait)
 	r.Flags(cmd)

@@ -38,6 +38,7 @@ func impactFields(_ *command.App, i client.Impact) []format.Field {
 		{"No other backup manager for", listOrDash(i.WithoutRunner)},
 		{"Backups would wait for", listOrDash(i.Waiting)},
 		{"Only complete copy of", listOrDash(repositoriesAtRisk(i))},
+		{"Data stays in bucket", format.Value(i.Bucket)},
 		{"Only way to servers", listOrDash(i.Servers)},
 		{"Running", strings.Join(append(i.Backups, i.Jobs...), "\n")},
 	}

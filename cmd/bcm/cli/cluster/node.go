@@ -107,6 +107,9 @@ func runningText(n client.Node, format string) string {
 
 // storageText returns how much data a storage has.
 func storageText(n client.Node) string {
+	if format.Value(n.Capacity.Unlimited) {
+		return format.Size(n.Capacity.Used) + " in blobs; no limit"
+	}
 	if n.Capacity.Total == 0 {
 		return ""
 	}
@@ -128,6 +131,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Running", runningText(n, "%d of %d")},
 		{"Backups written at once", format.AtMost(n.Parallel)},
 		{"Storage", storageText(n)},
+		{"Bucket", format.Value(n.Bucket).Name},
 		{"Old copies", a.OldCopiesText(format.Value(n.OldCopies)...)},
 		{"Last seen", lastSeenText(a, n)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
@@ -365,6 +369,12 @@ func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref st
 		return err
 	}
 	if len(i.OnlyCopies) == 0 {
+		return nil
+	}
+	if i.Bucket != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"The data stays in bucket %s. A storage with the same settings finds it.\n", format.Line(*i.Bucket))
+
 		return nil
 	}
 

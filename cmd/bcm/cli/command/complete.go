@@ -29,6 +29,7 @@ var nouns = map[string]noun{
 	"backup":            {path: "backups"},
 	"active backup":     {path: "backups", query: activeQuery},
 	"restorable backup": {path: "backups", query: "status=succeeded&status=warning"},
+	"bucket":            {path: "buckets"},
 	"certificate":       {path: "certificates"},
 	"client":            {path: "clients"},
 	"credential":        {path: "credentials"},

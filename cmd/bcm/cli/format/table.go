@@ -113,10 +113,10 @@ func colourStatus(s string) string {
 	case "joining", "queued", "assigned", "running":
 		colour = "36"
 	case "degraded", "draining", "maintenance", "warning", "interrupted", "cancelled", "expired",
-		"used", "at_risk", "unscheduled":
+		"used", "at_risk", "unscheduled", "locks_ending":
 		colour = "33"
 	case "offline", "failed", "lost", "overdue", "unprotected", "unhealthy", "revoked", "denied",
-		"invalid", "conflict", "not_found", "unauthorized":
+		"invalid", "conflict", "not_found", "unauthorized", "tampered", "no_storage", "unreachable", "check_failed":
 		colour = "31"
 	default:
 		return s
