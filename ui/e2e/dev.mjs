@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
-const programs = process.env.BCM_TEST_PROGRAMS ?? join(import.meta.dirname, '../../bin')
+/** The folder with bcm and sesamsim. */
+export const programs = process.env.BCM_TEST_PROGRAMS ?? join(import.meta.dirname, '../../bin')
 
 /**
  * Starts a grid with `bcm dev`. Returns the content of its dev.json, and a function that stops it.

@@ -4,6 +4,7 @@
 // screenshots, and BCM_CHROMIUM the browser to use.
 import { approvals } from './approvals.mjs'
 import { backups } from './backups.mjs'
+import { buckets } from './buckets.mjs'
 import { clients } from './clients.mjs'
 import { startDev } from './dev.mjs'
 import { Grid } from './grid.mjs'
@@ -55,6 +56,7 @@ try {
   })
   await window.context.close()
   await leader(report, browser, grid)
+  await buckets(report, browser, grid) // late, because other clients may move to its storage
   await scroll(report, browser)
 } catch (error) {
   await report.check('the tests ran to the end', () => Promise.reject(error))

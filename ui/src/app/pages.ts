@@ -5,6 +5,7 @@ import {
   IconApprovals,
   IconAudit,
   IconBackups,
+  IconBuckets,
   IconCertificates,
   IconClients,
   IconDrills,
@@ -117,6 +118,15 @@ const entries = [
     right: 'data:read',
     note: 'Stored data and its copies',
     words: 'storage space quota datastores',
+  },
+  {
+    section: 'Grid',
+    to: '/buckets',
+    title: 'Buckets',
+    icon: IconBuckets,
+    right: 'nodes:read',
+    note: 'Object storage with its locks and costs',
+    words: 's3 cloud immutable worm prices bill traffic',
   },
   {
     section: 'Restore',

@@ -21,6 +21,7 @@ import { approvalSearch } from '../features/approvals/search'
 import { auditSearch } from '../features/audit/search'
 import { LoginPage } from '../features/auth/LoginPage'
 import { backupSearch, browseSearch, findSearch } from '../features/backups/search'
+import { bucketSearch } from '../features/buckets/search'
 import { certificateSearch } from '../features/certificates/search'
 import { clientSearch } from '../features/clients/search'
 import { groupSearch } from '../features/groups/search'
@@ -197,6 +198,13 @@ const repositories = createRoute({
   component: lazyRouteComponent(() => import('../features/repositories/RepositoriesPage'), 'RepositoriesPage'),
 })
 
+const buckets = createRoute({
+  getParentRoute: () => authenticatedRoute,
+  path: '/buckets',
+  validateSearch: (raw: RawSearch) => bucketSearch.clean(raw),
+  component: lazyRouteComponent(() => import('../features/buckets/BucketsPage'), 'BucketsPage'),
+})
+
 const groups = createRoute({
   getParentRoute: () => authenticatedRoute,
   path: '/groups',
@@ -270,6 +278,7 @@ const pages = [
   verifications,
   clients,
   repositories,
+  buckets,
   groups,
   alerts,
   notifications,

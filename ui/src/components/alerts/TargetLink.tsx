@@ -11,6 +11,7 @@ const pages = {
   tasks: '/tasks',
   clients: '/clients',
   repositories: '/repositories',
+  buckets: '/buckets',
   approvals: '/approvals',
   sync: '/sync',
   cluster: '/cluster',

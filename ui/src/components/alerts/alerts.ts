@@ -10,6 +10,7 @@ export interface Target {
     | 'tasks'
     | 'clients'
     | 'repositories'
+    | 'buckets'
     | 'approvals'
     | 'sync'
     | 'cluster'
@@ -49,6 +50,8 @@ export function pageOf(object: Alert['object']): Target {
       return { page: 'clients', search: { client: object.name } }
     case 'repositories':
       return { page: 'repositories', search: { repository: object.name } }
+    case 'buckets':
+      return { page: 'buckets', search: { bucket: object.id } }
     case 'receivers':
       return { page: 'notifications' }
     case 'backups':

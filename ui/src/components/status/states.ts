@@ -70,6 +70,18 @@ export const copyStates = {
   unused: state('Unused', 'grey', 'hollow'),
 } satisfies Record<string, StateLook>
 
+/** States of a bucket. */
+export const bucketStates = {
+  tampered: state('Tampered with', 'red', 'square'),
+  no_storage: state('No storage', 'red', 'square'),
+  offline: state('Storage offline', 'red', 'square'),
+  unreachable: state('Unreachable', 'red', 'square'),
+  check_failed: state('Check failed', 'red', 'square'),
+  locks_ending: state('Locks ending', 'amber', 'diamond'),
+  unused: state('Unused', 'grey', 'hollow'),
+  ok: state('Healthy', 'green', 'circle'),
+} satisfies Record<string, StateLook>
+
 /** Sync states of SEP sesam servers. */
 export const syncStates = {
   failing: state('Failing', 'red', 'square'),

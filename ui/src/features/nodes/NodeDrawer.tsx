@@ -6,6 +6,7 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Node } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
+import { BucketLink } from '../../components/buckets/BucketLink'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { OldCopies } from '../../components/nodes/OldCopies'
 import { roleList } from '../../components/nodes/roles'
@@ -121,6 +122,8 @@ function facts(node: Node): [string, React.ReactNode][] {
   if (full_in_days !== undefined)
     rows.push(['Forecast', `full in about ${plural(full_in_days, 'day')} at the current rate`])
   if (node.capacity?.lost) rows.push(['Damage', `${plural(node.capacity.lost, 'blob')} damaged or missing`])
+  if (node.bucket) rows.push(['Bucket', <BucketLink key="bucket" bucket={node.bucket} />])
+  if (node.capacity?.unlimited) rows.push(['Capacity', `${bytes(used)} used, no limit`])
   if (total > 0) {
     rows.push([
       'Capacity',

@@ -34,6 +34,12 @@ export function NodeBadge({ node }: { node: Node }) {
 /** Share of a node's storage that is used. */
 export function CapacityCell({ node }: { node: Node }) {
   const { total = 0, used = 0 } = node.capacity ?? {}
+  if (node.capacity?.unlimited)
+    return (
+      <span className="cell-muted" title={`${bytes(used)} in a bucket`}>
+        no limit
+      </span>
+    )
   if (total <= 0) return <span className="cell-muted">–</span>
   return (
     <span className="cell-meter" title={`${bytes(used)} of ${bytes(total)}`}>

@@ -83,8 +83,10 @@ export function RemoveNodeDialog({ nodes, onClose }: { nodes: Node[]; onClose: (
         </p>
       ) : (
         <p>
-          Its certificate becomes invalid, so it must join again to return. Its data stays on its disks but is no longer
-          accessible.
+          Its certificate becomes invalid, so it must join again to return.{' '}
+          {node?.bucket
+            ? 'Its data stays in the bucket, where a new storage with the same configuration finds it.'
+            : 'Its data stays on its disks but is no longer accessible.'}
         </p>
       )}
       {node && !node.server && <ImpactOf node={node} />}

@@ -131,18 +131,20 @@ function RunningTile({ stats }: Pick<Props, 'stats'>) {
 
 function StorageTile({ stats }: Pick<Props, 'stats'>) {
   if (!stats) return <Tile title="Storage used" {...loadingTile} />
-  const { used, capacity } = stats.storage
+  const { used, capacity, unlimited } = stats.storage
+  if (unlimited && capacity === 0)
+    return (
+      <Tile title="Storage used" figure={bytes(unlimited.used)} of="" note="In buckets, without a limit" meter={null} />
+    )
+
+  const rest = unlimited ? `plus ${bytes(unlimited.used)} in buckets` : `${bytes(Math.max(0, capacity - used))} free`
   const full = capacity > 0 && used / capacity > 0.9
   return (
     <Tile
       title="Storage used"
       figure={bytes(used)}
       of={capacity > 0 ? `of ${bytes(capacity)}` : ''}
-      note={
-        capacity > 0
-          ? `${percent(used, capacity)} full, ${bytes(Math.max(0, capacity - used))} free`
-          : 'No storage has reported yet'
-      }
+      note={capacity > 0 ? `${percent(used, capacity)} full, ${rest}` : 'No storage has reported yet'}
       meter={
         <Meter
           label={`${percent(used, capacity)} full`}

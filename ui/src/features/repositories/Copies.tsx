@@ -12,6 +12,7 @@ import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, plural } from '../../text/format'
 import { Scrubbed } from './columns'
+import { FullScrubAction, InBucket } from './InBucket'
 
 /** Lists the copies of a repository with their state. */
 export function Copies({ repository }: { repository: Repository }) {
@@ -36,6 +37,11 @@ export function Copies({ repository }: { repository: Repository }) {
     begin(
       () => unwrap(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage } })),
       `Scrub on ${storage} started.`,
+    )
+  const scrubFully = (storage: string) =>
+    begin(
+      () => unwrap(api.POST('/v1/repositories/{repository}/scrub', { params, body: { storage, full: true } })),
+      `Full scrub on ${storage} started.`,
     )
   const copy = (to: string) =>
     begin(
@@ -62,6 +68,13 @@ export function Copies({ repository }: { repository: Repository }) {
               <Action size="compact-xs" onClick={() => void scrub(held.storage)} disabledReason={cannotWrite}>
                 Scrub now
               </Action>
+              {held.bucket && (
+                <FullScrubAction
+                  bucket={held.bucket}
+                  disabledReason={cannotWrite}
+                  onConfirm={() => scrubFully(held.storage)}
+                />
+              )}
             </span>
           </div>
           <p className="cell-muted">
@@ -72,6 +85,7 @@ export function Copies({ repository }: { repository: Repository }) {
               </>
             )}
           </p>
+          {held.bucket && <InBucket repository={repository.name} bucket={held.bucket} />}
           {held.lost > 0 && <p className="backup-error">{plural(held.lost, 'blob')} damaged or missing.</p>}
           {(held.differ ?? 0) > 0 && (
             <p className="backup-error">
