@@ -28,8 +28,9 @@ type manualEnv struct {
 	dir  string // the working directory, with fake system commands
 	join string // the last printed token and address, in the format of the configuration file
 
-	typed string // the answers to prompts; y by default
-	group int    // the process group of all commands and services
+	words []string // placeholders of the page, each followed by its value
+	typed string   // the answers to prompts; y by default
+	group int      // the process group of all commands and services
 }
 
 // Fake system commands. The service is a plain process.
@@ -40,13 +41,17 @@ exec "$@"
 `
 	systemctlCommand = `#!/bin/sh
 set -eu
-pid=$(cat "$HOST/service.pid")
 case "$1 $2" in
 "stop bcm-manager")
+	pid=$(cat "$HOST/service.pid")
 	kill "$pid" 2>/dev/null || exit 0
 	while grep -qs -v ') Z' "/proc/$pid/stat"; do sleep 0.1; done ;;
 "start bcm-manager")
 	bcm manager --config "$HOST/bcm.yaml" >>"$HOST/service.log" 2>&1 </dev/null &
+	echo $! >"$HOST/service.pid" ;;
+"start bcm-agent")
+	bcm agent --config "$HOST/agent.yaml" --name "${HOST##*/}" --data-dir "$HOST/data" \
+		--listen-storage "$ADDRESS:0" >>"$HOST/service.log" 2>&1 </dev/null &
 	echo $! >"$HOST/service.pid" ;;
 *) exit 1 ;;
 esac
@@ -56,6 +61,12 @@ esac
 func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 	t.Helper()
 	g := newTestGrid(t, managers, "--backup-managers", "1", "--storages", "1", "--demo=false")
+
+	return newManualEnvOn(t, g, page)
+}
+
+func newManualEnvOn(t *testing.T, g *testGrid, page string) *manualEnv {
+	t.Helper()
 	data, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", page))
 	check(t, err)
 	h := &manualEnv{testGrid: g, page: string(data), dir: t.TempDir()}
@@ -64,15 +75,7 @@ func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 	check(t, os.Symlink(g.bin, filepath.Join(h.dir, "bcm")))
 
 	for _, m := range g.file.Managers {
-		any := g.host + ":0"
-		bcmtest.WriteFile(
-			t,
-			filepath.Join(h.host(m.Name), "bcm.yaml"),
-			fmt.Sprintf(
-				"data_dir: %s\nname: %s\nlisten: {api: '%s', member: '%s', gossip: '%s'}\nraft: {stable_for: 1s}\n",
-				m.DataDir, m.Name, any, any, any),
-		)
-
+		h.writeManagerConfig(m.Name, m.DataDir)
 		bcmtest.WriteFile(t, filepath.Join(h.host(m.Name), "service.pid"), strconv.Itoa(m.PID))
 	}
 
@@ -83,6 +86,14 @@ func newManualEnv(t *testing.T, page, managers string) *manualEnv {
 	t.Cleanup(h.stopServices)
 
 	return h
+}
+
+// writeManagerConfig writes the configuration file on the host of a manager.
+func (h *manualEnv) writeManagerConfig(name, dataDir string) {
+	const text = "data_dir: %s\nname: %s\nraft: {stable_for: 1s}\n" +
+		"listen: {api: '%[3]s:0', member: '%[3]s:0', gossip: '%[3]s:0'}\n"
+
+	bcmtest.WriteFile(h.t, filepath.Join(h.host(name), "bcm.yaml"), fmt.Sprintf(text, dataDir, name, h.testGrid.host))
 }
 
 func (h *manualEnv) host(name string) string { return filepath.Join(h.dir, "hosts", name) }
@@ -114,12 +125,16 @@ func (h *manualEnv) lose(names ...string) {
 }
 
 func (h *manualEnv) stopServices() {
-	for _, m := range h.file.Managers {
-		pid := h.pid(m.Name)
+	services, err := filepath.Glob(filepath.Join(h.host("*"), "service.pid"))
+	check(h.t, err)
+
+	for _, file := range services {
+		name := filepath.Base(filepath.Dir(file))
+		pid := h.pid(name)
 		h.monitor.expectEnd(pid)
 		if bcmtest.Alive(pid) {
 			check(h.t, syscall.Kill(pid, syscall.SIGKILL))
-			check(h.t, h.monitor.awaitEnd(m.Name, pid))
+			check(h.t, h.monitor.awaitEnd(name, pid))
 		}
 	}
 
@@ -152,8 +167,8 @@ func (h *manualEnv) section(heading string) (all []codeBlock) {
 
 var joinWords = regexp.MustCompile(`--join (bcm1-[^,\s]+),([^,\s]+)`)
 
-// runSection runs all blocks of a section, and answers its prompts.
-func (h *manualEnv) runSection(heading string) {
+// runSection runs all blocks of a section, answers its prompts, and returns its output.
+func (h *manualEnv) runSection(heading string) (printed string) {
 	h.t.Helper()
 	for _, b := range h.section(heading) {
 		host := "manager-1"
@@ -167,15 +182,16 @@ func (h *manualEnv) runSection(heading string) {
 			"/var/lib/bcm-agent", filepath.Join(h.testGrid.dir, host),
 			"/var/lib/bcm", filepath.Join(h.testGrid.dir, host),
 			"/etc/bcm/bcm.yaml", filepath.Join(h.host(host), "bcm.yaml"),
+			"/etc/bcm/agent.yaml", filepath.Join(h.host(host), "agent.yaml"),
 			"TOKEN, manager-1.example.org:7443", h.join,
-		).Replace(b.text)
+		).Replace(strings.NewReplacer(h.words...).Replace(b.text))
 
 		cmd := exec.CommandContext(h.monitor.ctx, "sh", "-euc", text)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: h.group}
 		cmd.WaitDelay = 5 * time.Second
 		cmd.Dir = h.dir
 		cmd.Env = append(os.Environ(), "PATH="+h.dir+":"+os.Getenv("PATH"), "HOST="+h.host(host),
-			"BCM_ADDR="+h.addresses(),
+			"ADDRESS="+h.testGrid.host, "BCM_ADDR="+h.addresses(),
 			"BCM_CACERT="+h.file.CA, "BCM_TOKEN="+h.file.Admin.Token)
 		terminal, answer := openTerminal(h.t, cmp.Or(h.typed, "y\n"))
 		cmd.Stdin = terminal
@@ -196,7 +212,11 @@ func (h *manualEnv) runSection(heading string) {
 		if words := joinWords.FindSubmatch(out); words != nil {
 			h.join = string(words[1]) + ", " + string(words[2])
 		}
+
+		printed += string(out)
 	}
+
+	return printed
 }
 
 func (h *manualEnv) addresses() string {
