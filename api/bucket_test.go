@@ -359,3 +359,15 @@ func TestBucketMetricsOfRules(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupsNameTheStorageThatHasTakenOver(t *testing.T) {
+	w := newBucketEnv(t)
+	w.ownBucket(t, "n2", w.bucketReport())
+	w.Must(t, "plan:fail", &gridcmd.MarkNode{ID: "n2", From: grid.Online, To: grid.Offline})
+	w.Admit(t, "s10", "storage-10", grid.RoleStorage)
+	w.Must(t, "node:s10", &bucketcmd.ReportBucket{Report: w.bucketReport()})
+
+	b, _ := w.view().BucketOf("n2")
+	w.Must(t, "plan:elect", &bucketcmd.ElectOwner{ID: b.ID, Node: "s10", From: b.Fence})
+	w.checkSteps(t, nil, bucketStep{"GET /v1/backups", 200, `"storages":["storage-10"]`})
+}

@@ -99,7 +99,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		Run:        showRun(a, v, b.ID, &b.Run, b.Stats),
 		Client:     naming.Client(v, b.Client),
 		Repository: naming.Repository(v, b.Repository),
-		Storages:   naming.Nodes(v, b.Storages),
+		Storages:   naming.CurrentStorages(v, b.Storages),
 		Level:      string(b.Level),
 		Snapshot:   b.Snapshot,
 		Until:      model.TimeOrNil(b.StartDeadline),

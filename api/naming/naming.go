@@ -41,6 +41,17 @@ func Nodes(v *fsm.View, ids []string) []string {
 	return names
 }
 
+// CurrentStorages returns the names of the storages that now serve the data written to the given ones.
+// They differ if a storage in a bucket was replaced.
+func CurrentStorages(v *fsm.View, ids []string) []string {
+	names := make([]string, 0, len(ids))
+	for _, id := range ids {
+		names = append(names, Node(v, v.CurrentStorage(id)))
+	}
+
+	return names
+}
+
 // Client returns the name of a client, also of a removed one.
 func Client(v *fsm.View, id string) string {
 	return audit.NameOf(v.Tombstones, v.Clients, id)
