@@ -7,17 +7,20 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"bcm/agent/storage/bucket/s3"
+	"bcm/backoff"
 )
 
 // Admin returns a client with all rights that bypasses proxies. It shares no code with bcm's own.
@@ -100,8 +103,23 @@ func (b Bucket) configure(t testing.TB, setting, document string) {
 	}
 }
 
-// call makes a request as the administrator.
+var errStarting = errors.New("the server is still starting")
+
+// call makes a request as the administrator. MinIO serves buckets before it can manage users, so call
+// waits for that.
 func (s *Server) call(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+
+	for {
+		answer, err := s.callOnce(ctx, method, path, body)
+		if !errors.Is(err, errStarting) || backoff.Sleep(ctx, 50*time.Millisecond) != nil {
+			return answer, err
+		}
+	}
+}
+
+func (s *Server) callOnce(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, s.Endpoint+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -118,9 +136,15 @@ func (s *Server) call(ctx context.Context, method, path string, body []byte) ([]
 	defer response.Body.Close()
 
 	answer, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
-		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, answer)
+
+	switch {
+	case err != nil:
+		return nil, err
+	case response.StatusCode == http.StatusServiceUnavailable:
+		return nil, fmt.Errorf("%s %s: %w: %s", method, path, errStarting, answer)
+	case response.StatusCode >= http.StatusMultipleChoices:
+		return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, answer)
 	}
 
-	return answer, err
+	return answer, nil
 }

@@ -140,10 +140,22 @@ func TestListingsAreCompleteUnderFaults(t *testing.T) {
 
 		for i := range 10 {
 			key := fmt.Sprintf("blobs/%d/a b+%d", i%3, i)
-			keys = append(keys, key)
 
 			for range 1 + i%4 {
 				versions = append(versions, key+" "+mustPut(t, direct, s3.NewUpload(key, []byte{1})).VersionID)
+			}
+
+			if i%3 != 1 {
+				keys = append(keys, key)
+				continue
+			}
+
+			wantError(t, "hiding an object", direct.Delete(t.Context(), key, ""), nil)
+		}
+
+		for _, object := range b.Versions(t, "") {
+			if object.DeleteMarker {
+				versions = append(versions, strings.TrimPrefix(object.Key, "bcm/")+" "+object.VersionID)
 			}
 		}
 
@@ -158,7 +170,7 @@ func TestListingsAreCompleteUnderFaults(t *testing.T) {
 			proxy.SetFaults(s3server.Faults{Seed: seed, Rates: s3server.AllFaults(0.08), StallFor: time.Millisecond})
 
 			client := proxy.Bucket.Client(t, "bcm")
-			client.SetPageSize(3)
+			client.SetPageSize(2 + int(seed%4))
 
 			group.Go(func() {
 				wantListing(t, client.List(t.Context(), "blobs/"), keys)
