@@ -164,7 +164,8 @@ func TestVolumesOfADividedBackup(t *testing.T) {
 	further := cluster.addSpare()
 
 	snap := d.divided()
-	if packs := d.blobNames(further, volumeName(0), "p"); len(packs) == 0 || d.filesOfParts() != 40 || healed(snap) {
+	packs := d.blobNames(further, volumeName(0), "p")
+	if len(packs) == 0 || d.filesOfParts() != 40 || healed(snap) {
 		t.Errorf("the volume has %d packs, the parts %d files, the warnings are %v; want packs, 40 files, no warning",
 			len(packs), d.filesOfParts(), snap.Warnings)
 	}
@@ -186,8 +187,13 @@ func TestVolumesThatCantBeAskedAreNotLost(t *testing.T) {
 	inFurther := w.backup(dir)
 
 	known, _ := w.repo.Volumes.Current()
-	behind := known[0]
-	behind.URL, behind.HTTP, behind.Incomplete = w.URL, w.repo.HTTP, true
+	behind := volume.Location{
+		Namespace:  volumeName(0),
+		URL:        w.URL,
+		HTTP:       w.repo.HTTP,
+		Incomplete: true,
+	}
+
 	w.Allow("n1", behind.Namespace, storage.Read)
 
 	further.Kill()
@@ -216,7 +222,8 @@ func TestVolumesThatCantBeAskedAreNotLost(t *testing.T) {
 			}
 		}
 
-		if got := w.blobNames(w.Storage, ns, "p"); len(report.Damaged) > 0 || !slices.Equal(got, packs) {
+		got := w.blobNames(w.Storage, ns, "p")
+		if len(report.Damaged) > 0 || !slices.Equal(got, packs) {
 			t.Errorf("%s: damaged are %v and the packs %v, want none and %v", name, report.Damaged, got, packs)
 		}
 		if _, err := node.download(inFirst.ID, "/d00/f00000"); err != nil {

@@ -77,8 +77,11 @@ func (o *operation) await(ctx context.Context, condition func([]Location) bool) 
 
 	for {
 		further, changed := o.current()
-		if met := condition(further); met || changed == nil {
-			return further, met
+		if condition(further) {
+			return further, true
+		}
+		if changed == nil {
+			return further, false
 		}
 
 		select {

@@ -36,7 +36,8 @@ func (r *Router) Put(ctx context.Context, name string, body blob.Body, replace b
 			return info, err
 		}
 
-		if extended := o.extend(ctx, newest.Namespace, len(further), headroom); !extended && !headroom {
+		extended := o.extend(ctx, newest.Namespace, len(further), headroom)
+		if !extended && !headroom {
 			return info, err
 		}
 	}
@@ -51,7 +52,7 @@ type firstFullError struct{ refusal error }
 
 func (e *firstFullError) Error() string {
 	return "the storage of the first volume has no room for indexes and directories; " +
-		"free some space there, or drain it: " + e.refusal.Error()
+		"free some space there, lower its storage.reserve, or drain it: " + e.refusal.Error()
 }
 
 func (e *firstFullError) Unwrap() error { return e.refusal }
@@ -95,7 +96,8 @@ func (r *Router) putPack(
 // mark stores the marker of a further volume, once in each operation.
 func (r *Router) mark(ctx context.Context, volume Location) error {
 	marked := &operationOf(ctx).marked
-	if _, done := marked.Load(volume.Namespace); done || volume.Namespace == r.namespace {
+	_, done := marked.Load(volume.Namespace)
+	if done || volume.Namespace == r.namespace {
 		return nil
 	}
 
