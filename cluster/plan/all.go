@@ -36,6 +36,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"schedule": schedulePlan.incremental(),
 		"scrub":    incrementalScrub(),
 		"sync":     Sync,
+		"volumes":  volumePlan.incremental(),
 	}
 }
 

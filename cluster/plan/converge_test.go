@@ -26,6 +26,7 @@ var fullPlans = map[string]plan.Func{
 	"retain":   plan.Retain,
 	"schedule": plan.Schedule,
 	"scrub":    plan.Scrub,
+	"volumes":  plan.Volumes,
 }
 
 // runPlans applies the commands of all plans until none is left, as a leader does. It checks that

@@ -269,6 +269,10 @@ func describe(do []fsm.Command) []string {
 			}
 		case *catalogcmd.PromoteCopy:
 			line += fmt.Sprintf(" %s to %s", c.Repository, c.Storage)
+		case *catalogcmd.ExtendRepository:
+			line += fmt.Sprintf(" %s %v: %s", c.ID, c.Storages, c.Reason)
+		case *catalogcmd.PlaceVolume:
+			line += fmt.Sprintf(" %v", c.Storages)
 		case *catalogcmd.StopBackup:
 			line += fmt.Sprintf(" %s/%d %s", c.ID, c.Attempt, c.Reason)
 		case *gridcmd.DrainNode:

@@ -5,6 +5,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/volumes"
 )
 
 // maxBucketPercent is the greatest share of the data that a scheduled verification downloads from a
@@ -13,6 +14,8 @@ const maxBucketPercent = 1
 
 // PlannedPercent returns the share of the data that a scheduled verification of a repository reads.
 func PlannedPercent(v *fsm.View, r *catalog.Repository, wanted int) int {
+	wanted = percentFromVolumes(v, r.ID, sourceChoice{use: volumes.Check, cheapest: true}, wanted)
+
 	return percentFrom(v, cheapestStorages(v, r), wanted)
 }
 

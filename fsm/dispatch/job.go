@@ -6,7 +6,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/grid"
-	"bcm/fsm/volumes"
 )
 
 // JobOrder returns the order for the current attempt of a job.
@@ -35,7 +34,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		o.Repository.Sealed = nil // a storage never holds a key
 	}
 
-	o.Repository = withVolumes(v, o.Repository, volumes.UseOf(j.Kind), j.Storage)
+	o.Repository = withVolumes(v, o.Repository, sourceChoiceOf(j))
 	addDivision(v, &o)
 	return o
 }
@@ -62,9 +61,11 @@ func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
 
 // fillPruneOrder lists the snapshots of a client with an agent of its own. The agent can write to
-// the repository, and must not be able to let a prune delete older backups.
+// the repository, and must not be able to let a prune delete older backups. It does the
+// same for a repository with further volumes: if the first has lost snapshots, it may get them back,
+// and their packs in the other volumes must still be there.
 func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
-	if v.EnrolledClient(j.Repository) != nil {
+	if v.EnrolledClient(j.Repository) != nil || hasVolumes(v, j.Repository) {
 		o.Expected = expectedSnapshots(v, j)
 	}
 }
@@ -85,6 +86,7 @@ func fillVerifyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Percent, o.Expected = j.Percent, expectedSnapshots(v, j)
 	if isPlanned(j) {
 		o.Percent = percentFrom(v, jobStorages(v, j), j.Percent) // the copy on a disk may have fallen behind
+		o.Percent = percentFromVolumes(v, j.Repository, sourceChoiceOf(j), o.Percent)
 	}
 }
 
@@ -97,13 +99,14 @@ func expectedSnapshots(v *fsm.View, j *catalog.Job) (snapshots []string) {
 		return nil
 	}
 
+	withLost := j.Kind == catalog.VerifyJob || hasVolumes(v, j.Repository)
 	for c := range v.Clients.By("repository", j.Repository) {
 		for b := range v.Backups.By("client", c.ID) {
 			stored := b.Repository == j.Repository && b.Status != fsm.Deleted && b.Snapshot != ""
 			if !stored {
 				continue
 			}
-			if j.Kind == catalog.VerifyJob || !v.IsBackupLost(b) {
+			if withLost || !v.IsBackupLost(b) {
 				snapshots = append(snapshots, b.Snapshot)
 			}
 		}

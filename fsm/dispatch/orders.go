@@ -129,7 +129,7 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		Cancel:     b.Cancel,
 		Source:     b.Source,
 		Commands:   b.Commands.Access(),
-		Repository: withVolumes(v, repositoryAccess(v, b.Repository, b.Storages), volumes.Change, ""),
+		Repository: withVolumes(v, repositoryAccess(v, b.Repository, b.Storages), sourceChoice{use: volumes.Change}),
 	}
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full

@@ -19,7 +19,7 @@ func BackupAccess(v *fsm.View, b *catalog.Backup) *fsm.RepositoryAccess {
 func RepositoryAccess(v *fsm.View, repository, storage string) *fsm.RepositoryAccess {
 	first := repositoryAccess(v, repository, readableStorages(v, repository, storage))
 
-	return withVolumes(v, first, volumes.Read, storage)
+	return withVolumes(v, first, sourceChoice{use: volumes.Read, near: storage, noWait: true})
 }
 
 // repositoryAccess returns what a node needs to open a repository on the given storages.

@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"cmp"
+
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/grant"
@@ -8,27 +10,70 @@ import (
 	"bcm/fsm/volumes"
 )
 
-// withVolumes adds the further volumes of a repository to the access, which may be nil. near is the
-// storage on which the repository is read, "" for any.
-func withVolumes(v *fsm.View, a *fsm.RepositoryAccess, use volumes.Use, near string) *fsm.RepositoryAccess {
-	if a == nil || use == volumes.None {
+// sourceChoice says on which of its storages a run uses a further volume.
+type sourceChoice struct {
+	use      volumes.Use
+	near     string // the storage on which the repository is read; "" for any
+	cheapest bool   // a complete copy on a disk comes before a bucket
+	noWait   bool   // a person waits for the answer, so an offline storage is left out
+}
+
+func sourceChoiceOf(j *catalog.Job) sourceChoice {
+	return sourceChoice{use: volumes.UseOf(j.Kind), near: j.Storage, cheapest: mayReadCopy(j)}
+}
+
+// storageFor returns the id of the chosen storage, "" if none has what the run needs.
+func (c sourceChoice) storageFor(v *fsm.View, volume *catalog.Repository) string {
+	sources := volumes.Sources(v.Tables, volume, c.use, c.near)
+	if len(sources) == 0 || c.noWait && !volumes.IsAvailable(v.Tables, sources[0]) {
+		return ""
+	}
+	if c.cheapest {
+		return cmp.Or(v.DiskInsteadOf(volume, sources[0]), sources[0])
+	}
+
+	return sources[0]
+}
+
+// withVolumes adds the further volumes of a repository to the access, which may be nil.
+func withVolumes(v *fsm.View, a *fsm.RepositoryAccess, choice sourceChoice) *fsm.RepositoryAccess {
+	if a == nil || choice.use == volumes.None {
 		return a
 	}
 
 	r, _ := v.Repositories.Get(a.Namespace)
 	for _, volume := range volumes.Further(v.Tables, r) {
 		access := order.VolumeAccess{Namespace: volume.ID, Epoch: v.Epoch(), Index: volume.Index}
-		if sources := volumes.Sources(v.Tables, volume, use, near); len(sources) > 0 {
-			if n, ok := v.Nodes.Get(sources[0]); ok {
-				access.Storage = fsm.Peer{ID: n.ID, Address: n.Addresses.Storage}
-				access.Incomplete = !volumes.IsComplete(v.Tables, volume, n.ID)
-			}
+		if n, ok := v.Nodes.Get(choice.storageFor(v, volume)); ok {
+			access.Storage = fsm.Peer{ID: n.ID, Address: n.Addresses.Storage}
+			access.Incomplete = !volumes.IsComplete(v.Tables, volume, n.ID)
 		}
 
 		a.Volumes = append(a.Volumes, access)
 	}
 
 	return a
+}
+
+func hasVolumes(v *fsm.View, repository string) bool {
+	r, ok := v.Repositories.Get(repository)
+	return ok && len(r.Volumes) > 0
+}
+
+// percentFromVolumes is like percentFrom, for the further volumes of a repository.
+func percentFromVolumes(v *fsm.View, repository string, choice sourceChoice, wanted int) int {
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return wanted
+	}
+
+	for _, volume := range volumes.Further(v.Tables, r) {
+		if storage := choice.storageFor(v, volume); storage != "" {
+			wanted = percentFrom(v, []string{storage}, wanted)
+		}
+	}
+
+	return wanted
 }
 
 // grantVolumes lets the runs of repositories use the further volumes on a storage. They may change

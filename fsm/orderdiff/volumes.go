@@ -13,7 +13,7 @@ import (
 // about this repository has changed. Their grants, quotas and sources depend on all of its volumes.
 // It returns false when the changes are not known.
 func markVolumes(old, v *fsm.View, nodes map[string]bool) bool {
-	if !hasVolumes(v) {
+	if !volumes.Exist(v.Tables) {
 		return true
 	}
 
@@ -37,13 +37,6 @@ func markVolumes(old, v *fsm.View, nodes map[string]bool) bool {
 	}) && everyChange(old.Divisions, v.Divisions, func(before, after *division.Division) bool {
 		return mark(repositoryOfRun(v, cmp.Or(after, before).ID))
 	})
-}
-
-func hasVolumes(v *fsm.View) bool {
-	for range v.Repositories.Walk("extended", false, nil) {
-		return true
-	}
-	return false
 }
 
 // markRepository adds the storages and the backups' nodes of the repository to which a namespace

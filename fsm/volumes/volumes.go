@@ -45,6 +45,14 @@ func ParentID(namespace string) string {
 	return namespace[:i]
 }
 
+// Exist reports whether any repository has further volumes.
+func Exist(t *fsm.Tables) bool {
+	for range t.Repositories.Walk("extended", false, nil) {
+		return true
+	}
+	return false
+}
+
 // Further returns the volumes of a repository after the first, the oldest first.
 func Further(t *fsm.Tables, r *catalog.Repository) (all []*catalog.Repository) {
 	for _, id := range r.Volumes {

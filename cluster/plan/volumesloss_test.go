@@ -1,0 +1,89 @@
+package plan_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/placement"
+)
+
+// startEmpty lets a storage start again without its data, as if its disk were not mounted.
+func (g *volumeGrid) startEmpty(id string) {
+	g.t.Helper()
+	n, _ := g.view().Nodes.Get(id)
+	report := &gridcmd.ReportNode{
+		ID:          id,
+		Addresses:   n.Addresses,
+		Understands: n.Understands,
+		Capacity:    n.Capacity,
+	}
+
+	for range 2 {
+		g.now = g.now.Add(time.Second)
+		report.Capacity.Began, report.Capacity.Mark = fsm.At(g.now), fsm.At(g.now)
+		g.do("node:"+id, report)
+	}
+}
+
+func TestEmptiedVolumeIsVerified(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.extend("s2")
+	g.backUp()
+	g.startEmpty("s2")
+	g.settle()
+
+	if n := g.view().Jobs.Count("kind", string(catalog.VerifyJob)); n != 1 {
+		t.Errorf("there are %d verifications, want 1", n)
+	}
+}
+
+// The disk of the first volume may come back. Until then, all packs in the other volumes look unused.
+func TestPruneOfVolumesExpectsLostBackups(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.extend("s2")
+	g.backUp()
+	g.startEmpty("s1")
+	g.do("user:admin", &jobcmd.CreateJob{ID: "prune", Kind: catalog.PruneJob, Repository: "c1"})
+	g.runPlans()
+
+	if b, _ := g.view().Backups.Get("backup-2"); !g.view().IsBackupLost(b) {
+		t.Fatal("the backup is not lost, want it lost")
+	}
+
+	got := dispatch.JobOrder(g.view(), g.job("prune")).Expected
+	if want := []string{"snap-backup-1", "snap-backup-2"}; !slices.Equal(got, want) {
+		t.Errorf("the prune expects the snapshots %v, want %v", got, want)
+	}
+}
+
+func TestVolumeInBucketIsSpared(t *testing.T) {
+	g := newBucketGrid(t, 1)
+	g.add("s1", "s1", "")
+	g.add("k1", "cloud", "A")
+	g.backUp()
+
+	storages, err := placement.New(g.view(), g.now).PlannedVolume(g.repository(), "")
+	if err != nil || !slices.Equal(storages, []string{"k1"}) {
+		t.Fatalf("got the storages %v, %v; want the bucket", storages, err)
+	}
+
+	g.do("user:admin", &catalogcmd.ExtendRepository{ID: "repo-c1", Storages: storages})
+	g.backUp()
+	if got := dispatch.PlannedPercent(g.view(), g.repository(), 5); got != 1 {
+		t.Errorf("a verification reads %d percent, want 1", got)
+	}
+
+	g.add("s2", "s2", "")
+	g.constrain(2, fsm.PlacementChange{})
+	g.settle()
+	if got := dispatch.PlannedPercent(g.view(), g.repository(), 5); got != 5 {
+		t.Errorf("with a copy on a disk, a verification reads %d percent, want 5", got)
+	}
+}
