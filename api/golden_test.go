@@ -325,7 +325,8 @@ func watchRequests() []goldenRequest {
 func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
-		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering"}
+		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
+		"extendRepository"}
 }
 
 // TestGolden compares the response of each operation with its golden file, so that changes of

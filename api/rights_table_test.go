@@ -32,7 +32,7 @@ func rightsOfOperations() map[string]access.Right {
 
 		access.DataRead: "explainAssignment previewSchedule previewRetention",
 		access.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
-			updateSchedule removeSchedule updateRepository scrubRepository copyRepository reclaimNode
+			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
 			assignServer protectBackup acceptBackup`,
 
 		access.BackupsRead:    "cancelJob",

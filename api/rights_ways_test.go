@@ -81,6 +81,7 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	m.furnishBucket(t)
+	m.updateBackupManagers(t)
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
 	m.Must(t, "node:n1", &catalogcmd.FinishBackup{
@@ -135,6 +136,7 @@ func backupWays() []way {
 		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite,
 			access.BackupsDelete),
 		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, access.DataWrite),
+		newWay("extendRepository", "by plan", `POST /v1/repositories/c1/extend {"storage":"n3"}`, access.DataWrite),
 		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", access.BackupsRead, access.BackupsRestore),
 	}
 }

@@ -209,7 +209,7 @@ func (a *collector) clientsOf(r *catalog.Repository) (names []string) {
 		return []string{"a client"}
 	}
 
-	for c := range a.View.Clients.By("repository", r.ID) {
+	for c := range a.View.Clients.By("repository", a.View.WholeRepository(r.ID)) {
 		if a.Sees(c) {
 			names = append(names, c.Name)
 		}

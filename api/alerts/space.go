@@ -90,7 +90,7 @@ func (a *collector) checkMovedData(r *catalog.Repository, repository naming.Obje
 
 // checkQuota reports a repository whose quota is or will soon be used up.
 func (a *collector) checkQuota(r *catalog.Repository, repository naming.Object) {
-	if r.Quota == 0 {
+	if r.Quota == 0 || r.Parent != "" {
 		return
 	}
 

@@ -1,10 +1,14 @@
 package backupapi
 
 import (
+	"slices"
+
 	"bcm/api/copies"
 	"bcm/api/rest"
+	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/volumes"
 )
 
 // ReclaimInput selects the old copies to delete on a storage.
@@ -33,7 +37,8 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 		if !ok || !c.Sees(r) {
 			return Reclaimed{}, rest.Invalid("repository", "no repository %q", in.Repository)
 		}
-		chosen = []*catalog.Repository{r}
+
+		chosen = volumesToReclaim(c.View, r, n.ID)
 	}
 
 	out := Reclaimed{Repositories: []string{}}
@@ -48,4 +53,17 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	}
 
 	return out, err
+}
+
+// volumesToReclaim returns the volumes of a repository that have an old copy on a storage. If there
+// are none, it returns the repository, so that the command is refused with its name.
+func volumesToReclaim(v *fsm.View, r *catalog.Repository, storage string) []*catalog.Repository {
+	old := slices.DeleteFunc(volumes.All(v.Tables, r), func(volume *catalog.Repository) bool {
+		return !v.UsageOf(volume.ID, storage).Old
+	})
+	if len(old) == 0 {
+		return []*catalog.Repository{r}
+	}
+
+	return old
 }

@@ -22,10 +22,10 @@ type Repository struct {
 	rest.Meta
 	Name string `json:"name"`
 
-	// Maximum size on each storage in bytes; 0 means no limit
+	// Maximum size of each copy in bytes, over all volumes; 0 means no limit
 	Quota int64 `json:"quota"`
 
-	// Names of the storages; backups are written to the first one
+	// Names of the storages of the first volume; backups are written to the first one
 	Storages []string `json:"storages"`
 
 	// Names of the clients that use the repository
@@ -37,7 +37,7 @@ type Repository struct {
 	// Copy on each storage, in the order of storages
 	Copies []copies.Copy `json:"copies"`
 
-	// Bytes of the largest copy, with deleted data that is still kept
+	// Bytes of the largest copy of each volume, with deleted data that is still kept
 	Used int64 `json:"used"`
 
 	// Days until the quota is used up; 0 if it is
@@ -46,6 +46,15 @@ type Repository struct {
 	// Data on storages that the repository has left
 	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
 
+	// All volumes, the oldest first; absent if there is only one
+	Volumes []copies.Volume `json:"volumes,omitempty"`
+
+	// Whether it continues on another storage when one is full, if the cluster's settings allow that
+	AutoExtend *bool `json:"auto_extend,omitempty"`
+
+	// Set if this is only a further volume: the name of its repository
+	VolumeOf string `json:"volume_of,omitempty"`
+
 	rest.Origin
 }
 
@@ -53,6 +62,9 @@ type Repository struct {
 type RepositoryChange struct {
 	Name  *string `json:"name,omitempty"`
 	Quota *int64  `json:"quota,omitempty"`
+
+	// Whether it continues on another storage when one is full
+	AutoExtend *bool `json:"auto_extend,omitempty"`
 }
 
 func repositoryTable(v *fsm.View) fsm.Table[catalog.Repository] { return v.Repositories }
@@ -74,7 +86,15 @@ func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository 
 	out.Used = copies.UsedBytes(v, r)
 	out.QuotaFullIn = copies.DaysUntilQuotaFull(v, r)
 	out.OldCopies = copies.OldOfRepository(v, r)
-	for c := range v.Clients.By("repository", r.ID) {
+	out.Volumes = copies.VolumesOf(v, r)
+
+	if r.Parent != "" {
+		out.VolumeOf = naming.Repository(v, r.Parent)
+	} else if v.Repositories.Has(r.ID) { // not a data store of a SEP sesam server
+		out.AutoExtend = new(!r.NoAutoExtend)
+	}
+
+	for c := range v.Clients.By("repository", v.WholeRepository(r.ID)) {
 		out.Clients = append(out.Clients, c.Name)
 	}
 
@@ -88,17 +108,19 @@ func showRepository(_ *rest.API, v *fsm.View, r *catalog.Repository) Repository 
 // RepositoryNoun defines repositories.
 func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 	return rest.Noun[catalog.Repository, Repository]{
-		Name:        "repositories",
-		Right:       access.DataRead,
-		OperationID: "listRepositories",
-		Summary:     "List repositories",
-		HasTopic:    true,
-		Table:       repositoryTable,
-		Meta:        repositoryMeta,
-		Show:        showRepository,
-		Redact:      redactRepository,
-		DefaultSort: "name",
-		RemoteRows:  foreign.All(fsm.ServerDatastore, foreign.Repository),
+		Name:         "repositories",
+		Right:        access.DataRead,
+		OperationID:  "listRepositories",
+		Summary:      "List repositories",
+		HasTopic:     true,
+		Table:        repositoryTable,
+		Meta:         repositoryMeta,
+		Show:         showRepository,
+		Redact:       redactRepository,
+		DefaultSort:  "name",
+		Scope:        withoutVolumes,
+		ChangedSince: changedRepositories,
+		RemoteRows:   foreign.All(fsm.ServerDatastore, foreign.Repository),
 		Filters: []listing.Filter[catalog.Repository]{
 			rest.ByOrigin(repositoryMeta),
 			rest.ByNode("storage", func(r *catalog.Repository, key string) bool {
@@ -129,6 +151,8 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 				"Get a repository", rest.Handle(getRepository)),
 			rest.Patch("/v1/repositories/{repository}", access.DataWrite, "updateRepository",
 				"Update a repository", rest.HandleJSON(updateRepository)),
+			rest.Post("/v1/repositories/{repository}/extend", access.DataWrite, "extendRepository",
+				"Continue a repository on a further storage", rest.HandleOptionalJSON(extendRepository)),
 			rest.Post("/v1/repositories/{repository}/verify", access.BackupsRun, "verifyRepository",
 				"Verify all backups in a repository",
 				rest.StartJobOptionalJSON("/v1/verifications/", verifyRepository)),
@@ -143,7 +167,7 @@ func RepositoryNoun() rest.Noun[catalog.Repository, Repository] {
 // redactRepository removes the clients that access lists hide from the user.
 func redactRepository(c *rest.Call, r *catalog.Repository, shown *Repository) {
 	shown.Clients = []string{}
-	for client := range c.View.Clients.By("repository", r.ID) {
+	for client := range c.View.Clients.By("repository", c.View.WholeRepository(r.ID)) {
 		if c.Sees(client) {
 			shown.Clients = append(shown.Clients, client.Name)
 		}
@@ -174,12 +198,17 @@ func updateRepository(c *rest.Call, in *RepositoryChange) (Repository, error) {
 		return Repository{}, err
 	}
 
-	r, err := rest.ApplyAndGet(c, &catalogcmd.UpdateRepository{
+	cmd := &catalogcmd.UpdateRepository{
 		ID:      id,
 		IfIndex: index,
 		Name:    in.Name,
 		Quota:   in.Quota,
-	}, "repository", repositoryTable)
+	}
+	if in.AutoExtend != nil {
+		cmd.NoAutoExtend = new(!*in.AutoExtend)
+	}
+
+	r, err := rest.ApplyAndGet(c, cmd, "repository", repositoryTable)
 	if err != nil {
 		return Repository{}, err
 	}

@@ -14,6 +14,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/volumes"
 	"bcm/pki"
 )
 
@@ -91,6 +92,9 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 		return backend.Stored{}, err
 	}
 	if err := c.MustSee(c.View.GuardsOfAllData(r.ID)); err != nil {
+		return backend.Stored{}, err
+	}
+	if err := volumes.CheckWhole(c.View.Tables, r); err != nil {
 		return backend.Stored{}, err
 	}
 	if c.Files == nil {

@@ -1519,6 +1519,15 @@ type Explanation struct {
 	User string `json:"user"`
 }
 
+// ExtendInput defines model for ExtendInput.
+type ExtendInput struct {
+	// Storage Id or name of the storage for the new volume; defaults to another suitable one with room
+	Storage *string `json:"storage,omitempty"`
+
+	// Volume Id of a volume that the cluster has forgotten in a restore of its state, to add it again
+	Volume *string `json:"volume,omitempty"`
+}
+
 // FieldError defines model for FieldError.
 type FieldError struct {
 	Field   string `json:"field"`
@@ -2576,6 +2585,7 @@ type MailServerInput struct {
 
 // MaintenanceChange defines model for MaintenanceChange.
 type MaintenanceChange struct {
+	AutoExtend *bool   `json:"auto_extend,omitempty"`
 	DrillEvery *string `json:"drill_every,omitempty"`
 	DrillFiles *int64  `json:"drill_files,omitempty"`
 
@@ -2588,6 +2598,9 @@ type MaintenanceChange struct {
 
 // MaintenanceSettings defines model for MaintenanceSettings.
 type MaintenanceSettings struct {
+	// AutoExtend Whether repositories continue on another storage by themselves when one is full
+	AutoExtend *bool `json:"auto_extend,omitempty"`
+
 	// DrillEvery Interval for restore drills, which restore a sample of the latest backup of each task
 	DrillEvery string `json:"drill_every"`
 
@@ -3232,6 +3245,9 @@ type RepeatedPart struct {
 
 // Repository defines model for Repository.
 type Repository struct {
+	// AutoExtend Whether it continues on another storage when one is full, if the cluster's settings allow that
+	AutoExtend *bool `json:"auto_extend,omitempty"`
+
 	// Clients Names of the clients that use the repository
 	Clients []string `json:"clients"`
 
@@ -3255,7 +3271,7 @@ type Repository struct {
 	// Origin cluster, or the name of the SEP sesam server that has the object
 	Origin string `json:"origin"`
 
-	// Quota Maximum size on each storage in bytes; 0 means no limit
+	// Quota Maximum size of each copy in bytes, over all volumes; 0 means no limit
 	Quota int64 `json:"quota"`
 
 	// QuotaFullInDays Days until the quota is used up; 0 if it is
@@ -3267,18 +3283,26 @@ type Repository struct {
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
 
-	// Storages Names of the storages; backups are written to the first one
+	// Storages Names of the storages of the first volume; backups are written to the first one
 	Storages  []string  `json:"storages"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// Used Bytes of the largest copy, with deleted data that is still kept
+	// Used Bytes of the largest copy of each volume, with deleted data that is still kept
 	Used int64 `json:"used"`
+
+	// VolumeOf Set if this is only a further volume: the name of its repository
+	VolumeOf *string `json:"volume_of,omitempty"`
+
+	// Volumes All volumes, the oldest first; absent if there is only one
+	Volumes *[]Volume `json:"volumes,omitempty"`
 }
 
 // RepositoryChange defines model for RepositoryChange.
 type RepositoryChange struct {
-	Name  *string `json:"name,omitempty"`
-	Quota *int64  `json:"quota,omitempty"`
+	// AutoExtend Whether it continues on another storage when one is full
+	AutoExtend *bool   `json:"auto_extend,omitempty"`
+	Name       *string `json:"name,omitempty"`
+	Quota      *int64  `json:"quota,omitempty"`
 }
 
 // RepositoryCost defines model for RepositoryCost.
@@ -4365,6 +4389,28 @@ type Verified struct {
 	// Events Number of checked entries
 	Events int64 `json:"events"`
 	Intact bool  `json:"intact"`
+}
+
+// Volume defines model for Volume.
+type Volume struct {
+	// Copies Copy on each storage, in the order of storages
+	Copies    []Copy    `json:"copies"`
+	CreatedAt time.Time `json:"created_at"`
+
+	// Id Namespace on the storages; for the first volume, the id of the repository
+	Id string `json:"id"`
+
+	// Name Use it in place of the repository's name to scrub or copy this volume
+	Name string `json:"name"`
+
+	// OldCopies Data on storages that the volume has left
+	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
+	// Storages Names of the storages; the first one is written to
+	Storages []string `json:"storages"`
+
+	// Used Bytes of the largest copy, with deleted data that is still kept
+	Used int64 `json:"used"`
 }
 
 // Wait defines model for Wait.
@@ -6712,6 +6758,21 @@ type CopyRepositoryParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// ExtendRepositoryParams defines parameters for ExtendRepository.
+type ExtendRepositoryParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // RestoreRepositoryParams defines parameters for RestoreRepository.
 type RestoreRepositoryParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -7521,6 +7582,9 @@ type UpdateRepositoryJSONRequestBody = RepositoryChange
 
 // CopyRepositoryJSONRequestBody defines body for CopyRepository for application/json ContentType.
 type CopyRepositoryJSONRequestBody = CopyInput
+
+// ExtendRepositoryJSONRequestBody defines body for ExtendRepository for application/json ContentType.
+type ExtendRepositoryJSONRequestBody = ExtendInput
 
 // RestoreRepositoryJSONRequestBody defines body for RestoreRepository for application/json ContentType.
 type RestoreRepositoryJSONRequestBody = RepositoryRestoreInput
@@ -9020,6 +9084,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/repositories/{repository}/copy (the `CopyRepository` operationId).
 	CopyRepository(ctx context.Context, repository string, params *CopyRepositoryParams, body CopyRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ExtendRepositoryWithBody Continue a repository on a further storage
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+	ExtendRepositoryWithBody(ctx context.Context, repository string, params *ExtendRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ExtendRepository Continue a repository on a further storage
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+	ExtendRepository(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RestoreRepositoryWithBody Restore a snapshot from a repository
 	//
@@ -12477,6 +12559,44 @@ func (c *Raw) CopyRepositoryWithBody(ctx context.Context, repository string, par
 // Corresponds with POST /v1/repositories/{repository}/copy (the `CopyRepository` operationId).
 func (c *Raw) CopyRepository(ctx context.Context, repository string, params *CopyRepositoryParams, body CopyRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCopyRepositoryRequest(c.Server, repository, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ExtendRepositoryWithBody Continue a repository on a further storage
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+func (c *Raw) ExtendRepositoryWithBody(ctx context.Context, repository string, params *ExtendRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewExtendRepositoryRequestWithBody(c.Server, repository, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ExtendRepository Continue a repository on a further storage
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+func (c *Raw) ExtendRepository(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewExtendRepositoryRequest(c.Server, repository, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -27877,6 +27997,118 @@ func NewCopyRepositoryRequestWithBody(server string, repository string, params *
 	return req, nil
 }
 
+// NewExtendRepositoryRequest calls the generic ExtendRepository builder with application/json body
+func NewExtendRepositoryRequest(server string, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewExtendRepositoryRequestWithBody(server, repository, params, "application/json", bodyReader)
+}
+
+// NewExtendRepositoryRequestWithBody constructs an http.Request for the ExtendRepository method, with any body, and a specified content type
+func NewExtendRepositoryRequestWithBody(server string, repository string, params *ExtendRepositoryParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "repository", repository, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/repositories/%s/extend", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewRestoreRepositoryRequest calls the generic RestoreRepository builder with application/json body
 func NewRestoreRepositoryRequest(server string, repository string, params *RestoreRepositoryParams, body RestoreRepositoryJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -33835,6 +34067,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/repositories/{repository}/copy (the `CopyRepository` operationId).
 	CopyRepositoryWithResponse(ctx context.Context, repository string, params *CopyRepositoryParams, body CopyRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*CopyRepositoryResponse, error)
+
+	// ExtendRepositoryWithBodyWithResponse Continue a repository on a further storage
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+	ExtendRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *ExtendRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ExtendRepositoryResponse, error)
+
+	// ExtendRepositoryWithResponse Continue a repository on a further storage
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+	ExtendRepositoryWithResponse(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ExtendRepositoryResponse, error)
 
 	// RestoreRepositoryWithBodyWithResponse Restore a snapshot from a repository
 	//
@@ -40683,6 +40933,54 @@ func (r CopyRepositoryResponse) ContentType() string {
 	return ""
 }
 
+type ExtendRepositoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Repository
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ExtendRepositoryResponse) GetJSON200() *Repository {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ExtendRepositoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ExtendRepositoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ExtendRepositoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ExtendRepositoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ExtendRepositoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type RestoreRepositoryResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -45134,6 +45432,36 @@ func (c *ClientWithResponses) CopyRepositoryWithResponse(ctx context.Context, re
 		return nil, err
 	}
 	return ParseCopyRepositoryResponse(rsp)
+}
+
+// ExtendRepositoryWithBodyWithResponse Continue a repository on a further storage
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+func (c *ClientWithResponses) ExtendRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *ExtendRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ExtendRepositoryResponse, error) {
+	rsp, err := c.ExtendRepositoryWithBody(ctx, repository, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseExtendRepositoryResponse(rsp)
+}
+
+// ExtendRepositoryWithResponse Continue a repository on a further storage
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/extend (the `ExtendRepository` operationId).
+func (c *ClientWithResponses) ExtendRepositoryWithResponse(ctx context.Context, repository string, params *ExtendRepositoryParams, body ExtendRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ExtendRepositoryResponse, error) {
+	rsp, err := c.ExtendRepository(ctx, repository, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseExtendRepositoryResponse(rsp)
 }
 
 // RestoreRepositoryWithBodyWithResponse Restore a snapshot from a repository
@@ -50304,6 +50632,39 @@ func ParseCopyRepositoryResponse(rsp *http.Response) (*CopyRepositoryResponse, e
 			return nil, err
 		}
 		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseExtendRepositoryResponse parses an HTTP response from a ExtendRepositoryWithResponse call
+func ParseExtendRepositoryResponse(rsp *http.Response) (*ExtendRepositoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ExtendRepositoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Repository
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

@@ -37,6 +37,9 @@ type MaintenanceSettings struct {
 
 	// Interval at which each storage reads and checks all its data of a repository
 	ScrubEvery string `json:"scrub_every"`
+
+	// Whether repositories continue on another storage by themselves when one is full
+	AutoExtend *bool `json:"auto_extend,omitempty"`
 }
 
 // ApprovalSettings sets whether destructive changes need a second user.
@@ -76,6 +79,7 @@ type MaintenanceChange struct {
 	DrillEvery    *string `json:"drill_every,omitempty"`
 	DrillFiles    *int    `json:"drill_files,omitempty"`
 	ScrubEvery    *string `json:"scrub_every,omitempty"`
+	AutoExtend    *bool   `json:"auto_extend,omitempty"`
 }
 
 // ApprovalChange changes whether destructive changes need a second user.
@@ -115,6 +119,7 @@ func showSettings(v *fsm.View) Settings {
 			DrillEvery:    u.DrillEvery.String(),
 			DrillFiles:    u.DrillFiles,
 			ScrubEvery:    u.ScrubEvery.String(),
+			AutoExtend:    new(!u.NoAutoExtend),
 		},
 		Approval: ApprovalSettings{Required: v.ApprovalRule().Required},
 		Renewal:  RenewalSettings{Percent: v.RenewalRule().Percent},
@@ -154,6 +159,10 @@ func changeSettings(c *rest.Call, in *SettingsChange) (Settings, error) {
 	if m := in.Maintenance; m != nil {
 		cmd.Maintenance.VerifyPercent = m.VerifyPercent
 		cmd.Maintenance.DrillFiles = m.DrillFiles
+		if m.AutoExtend != nil {
+			cmd.Maintenance.NoAutoExtend = new(!*m.AutoExtend)
+		}
+
 		intervals := []intervalField{
 			{"maintenance.prune_every", m.PruneEvery, &cmd.Maintenance.PruneEvery},
 			{"maintenance.verify_every", m.VerifyEvery, &cmd.Maintenance.VerifyEvery},

@@ -9,7 +9,7 @@ import (
 // RepositoryGuards returns the guards of everything in a repository: its clients, and their tasks.
 func RepositoryGuards(v *fsm.View, repository string) Guards {
 	guards := v.GuardsOfAllData(repository)
-	for c := range v.Clients.By("repository", repository) {
+	for c := range v.Clients.By("repository", v.WholeRepository(repository)) {
 		for t := range v.Tasks.By("client", c.ID) {
 			guards = append(guards, audit.Object{Noun: v.Tasks.Name(), ID: t.ID})
 		}

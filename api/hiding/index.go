@@ -4,6 +4,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/audit"
 	"bcm/fsm/catalog"
+	"bcm/fsm/volumes"
 )
 
 // hiddenIndex has the objects that are hidden from a user.
@@ -52,7 +53,7 @@ func (f *Filter) addObject(noun, id string) {
 	case *catalog.Schedule:
 		f.index.add(noun, row.Name)
 	case *catalog.Repository:
-		f.index.add(noun, row.Name)
+		f.addRepository(row)
 		for c := range v.Clients.By("repository", id) {
 			f.addClient(c)
 		}
@@ -69,12 +70,18 @@ func (f *Filter) addClient(c *catalog.Client) {
 
 	r, ok := v.Repositories.Get(c.Repository)
 	if ok && f.blockingACL(r) != nil {
-		f.index.add(v.Repositories.Name(), r.Name)
+		f.addRepository(r)
 	}
 
 	if c.Node != "" {
 		f.index.agents[c.Node] = true
 		f.index.add(v.Nodes.Name(), audit.NameOf(v.Tombstones, v.Nodes, c.Node))
+	}
+}
+
+func (f *Filter) addRepository(r *catalog.Repository) {
+	for _, volume := range volumes.All(f.view.Tables, r) {
+		f.index.add(f.view.Repositories.Name(), volume.Name)
 	}
 }
 

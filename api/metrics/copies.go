@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -30,13 +31,13 @@ func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.Reposito
 func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 	all := v.Repositories.Len() <= maxDetailedRepositories
 	for r := range v.Repositories.All() {
-		if r.HasData && (all || completeCopies(v, r) < v.WantedCopies(r.ID)) {
+		if r.HasData && r.Parent == "" && (all || copies.CountComplete(v, r) < v.WantedCopies(r.ID)) {
 			put("bcm_repository_copies_wanted",
 				"Number of storages that should have a copy of a repository.",
 				float64(v.WantedCopies(r.ID)), "repository", r.Name)
 			put("bcm_repository_copies_whole",
 				"Number of storages with a complete copy of a repository.",
-				float64(completeCopies(v, r)), "repository", r.Name)
+				float64(copies.CountComplete(v, r)), "repository", r.Name)
 		}
 	}
 
@@ -66,14 +67,6 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 				"When a storage last checked all its data of a repository.", unixSeconds(replica.ScrubbedAt), labels...)
 		}
 	}
-}
-
-// completeCopies returns the number of storages with a complete copy of a repository.
-func completeCopies(v *fsm.View, r *catalog.Repository) (n int) {
-	for _, storage := range r.Storages {
-		n += int(boolValue(v.HasCompleteCopy(r, storage)))
-	}
-	return n
 }
 
 // collectStateCopies collects the metrics of copies of the state and of rehearsals.

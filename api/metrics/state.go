@@ -156,7 +156,7 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 	}
 
 	for r := range v.Repositories.All() {
-		if r.Quota > 0 {
+		if r.Quota > 0 && r.Parent == "" {
 			put("bcm_repository_quota_bytes", "Maximum size of a repository on each storage.",
 				float64(r.Quota), "repository", r.Name)
 		}

@@ -280,6 +280,10 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.DrillReport.SignatureValid": "Whether the node signed the report with a certificate issued by this cluster",
 
+	"bcm/api/backupapi.ExtendInput.Storage": "Id or name of the storage for the new volume; defaults to another suitable one with room",
+
+	"bcm/api/backupapi.ExtendInput.Volume": "Id of a volume that the cluster has forgotten in a restore of its state, to add it again",
+
 	"bcm/api/backupapi.FoundAnywhere.Clients": "Number of clients with backups to search",
 
 	"bcm/api/backupapi.FoundAnywhere.Items": "Files found in this part of the clients, newest backup first",
@@ -386,6 +390,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Reclaimed.Repositories": "Names of the repositories whose old copies were released",
 
+	"bcm/api/backupapi.Repository.AutoExtend": "Whether it continues on another storage when one is full, if the cluster's settings allow that",
+
 	"bcm/api/backupapi.Repository.Clients": "Names of the clients that use the repository",
 
 	"bcm/api/backupapi.Repository.Copies": "Copy on each storage, in the order of storages",
@@ -394,13 +400,19 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Repository.OldCopies": "Data on storages that the repository has left",
 
-	"bcm/api/backupapi.Repository.Quota": "Maximum size on each storage in bytes; 0 means no limit",
+	"bcm/api/backupapi.Repository.Quota": "Maximum size of each copy in bytes, over all volumes; 0 means no limit",
 
 	"bcm/api/backupapi.Repository.QuotaFullIn": "Days until the quota is used up; 0 if it is",
 
-	"bcm/api/backupapi.Repository.Storages": "Names of the storages; backups are written to the first one",
+	"bcm/api/backupapi.Repository.Storages": "Names of the storages of the first volume; backups are written to the first one",
 
-	"bcm/api/backupapi.Repository.Used": "Bytes of the largest copy, with deleted data that is still kept",
+	"bcm/api/backupapi.Repository.Used": "Bytes of the largest copy of each volume, with deleted data that is still kept",
+
+	"bcm/api/backupapi.Repository.VolumeOf": "Set if this is only a further volume: the name of its repository",
+
+	"bcm/api/backupapi.Repository.Volumes": "All volumes, the oldest first; absent if there is only one",
+
+	"bcm/api/backupapi.RepositoryChange.AutoExtend": "Whether it continues on another storage when one is full",
 
 	"bcm/api/backupapi.RepositoryRestoreInput.AsOf": "Read the repository as it was at this time",
 
@@ -724,6 +736,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.MaintenanceChange.PruneEvery": "Interval of at least 1m, or 0 for never; the other intervals use the same format",
 
+	"bcm/api/clusterapi.MaintenanceSettings.AutoExtend": "Whether repositories continue on another storage by themselves when one is full",
+
 	"bcm/api/clusterapi.MaintenanceSettings.DrillEvery": "Interval for restore drills, which restore a sample of the latest backup of each task",
 
 	"bcm/api/clusterapi.MaintenanceSettings.DrillFiles": "Number of files that a restore drill restores",
@@ -935,6 +949,18 @@ var descriptions = map[string]string{
 	"bcm/api/copies.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
 
 	"bcm/api/copies.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/copies.Volume.Copies": "Copy on each storage, in the order of storages",
+
+	"bcm/api/copies.Volume.ID": "Namespace on the storages; for the first volume, the id of the repository",
+
+	"bcm/api/copies.Volume.Name": "Use it in place of the repository's name to scrub or copy this volume",
+
+	"bcm/api/copies.Volume.OldCopies": "Data on storages that the volume has left",
+
+	"bcm/api/copies.Volume.Storages": "Names of the storages; the first one is written to",
+
+	"bcm/api/copies.Volume.Used": "Bytes of the largest copy, with deleted data that is still kept",
 
 	"bcm/api/divisionapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
 

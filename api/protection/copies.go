@@ -7,6 +7,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/volumes"
 )
 
 // MaxCopyLag is how long a storage may lack data of a repository before its copy counts as missing.
@@ -28,7 +29,7 @@ func IncompleteSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Tim
 	}
 
 	var first fsm.Time // end of the first backup that the copy lacks
-	for c := range v.Clients.By("repository", r.ID) {
+	for c := range v.Clients.By("repository", v.WholeRepository(r.ID)) {
 		for b := range v.Backups.By("restorable", c.ID) {
 			if b.FinishedAt > replica.AsOf && (first == 0 || b.FinishedAt < first) {
 				first = b.FinishedAt
@@ -39,8 +40,20 @@ func IncompleteSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Tim
 	return first
 }
 
-// countCopies counts the copies of a client's data from which it could be restored now.
+// countCopies counts the copies of a client's data from which it could be restored now. The
+// volume with the fewest decides.
 func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
+	fewest := len(r.Storages)
+	for _, volume := range volumes.All(e.View.Tables, r) {
+		c.Copies = 0
+		e.countCopiesOfVolume(c, volume)
+		fewest = min(fewest, c.Copies)
+	}
+
+	c.Copies = fewest
+}
+
+func (e *evaluator) countCopiesOfVolume(c *Client, r *catalog.Repository) {
 	v := e.View
 	var offline []string
 	pending := 0 // storages that were chosen lately and get their first copy

@@ -13,6 +13,12 @@ func (c *Call) requestID() string { return c.Request.Header.Get(RequestHeader) }
 // HasClientRequestID reports whether the client chose the request id, and so may retry with it.
 func (c *Call) HasClientRequestID() bool { return c.hasClientRequestID }
 
+// IsRepeated reports whether the state has the answer to this request already. A handler must then
+// not refuse the request because of its own effect: [Call.Apply] returns the stored answer.
+func (c *Call) IsRepeated() bool {
+	return c.HasClientRequestID() && c.View.Requests.Has("user:"+c.User.Name+"/"+c.requestID())
+}
+
 // fingerprint returns a hash of the request without its secrets.
 func (c *Call) fingerprint() []byte {
 	r := c.Request

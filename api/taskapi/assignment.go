@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"bcm/api/copies"
 	"bcm/api/listing"
 	"bcm/api/model"
 	"bcm/api/naming"
@@ -106,6 +107,10 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 		}
 
 		out.Nodes = append(out.Nodes, n)
+	}
+
+	if ok && len(r.Volumes) > 0 {
+		out.Complete = copies.CountComplete(v, r)
 	}
 
 	return out

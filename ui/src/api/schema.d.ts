@@ -2223,6 +2223,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/repositories/{repository}/extend": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Continue a repository on a further storage
+         * @description Needs the right data:write.
+         */
+        post: operations["extendRepository"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/repositories/{repository}/restore": {
         parameters: {
             query?: never;
@@ -4268,6 +4288,12 @@ export interface components {
             text: string;
             user: string;
         };
+        ExtendInput: {
+            /** @description Id or name of the storage for the new volume; defaults to another suitable one with room */
+            storage?: string;
+            /** @description Id of a volume that the cluster has forgotten in a restore of its state, to add it again */
+            volume?: string;
+        };
         FieldError: {
             field: string;
             message: string;
@@ -5216,6 +5242,7 @@ export interface components {
             readonly warnings?: string[];
         };
         MaintenanceChange: {
+            auto_extend?: boolean;
             drill_every?: string;
             /** Format: int64 */
             drill_files?: number;
@@ -5227,6 +5254,8 @@ export interface components {
             verify_percent?: number;
         };
         MaintenanceSettings: {
+            /** @description Whether repositories continue on another storage by themselves when one is full */
+            auto_extend?: boolean;
             /** @description Interval for restore drills, which restore a sample of the latest backup of each task */
             drill_every: string;
             /**
@@ -5805,6 +5834,8 @@ export interface components {
             reason: string;
         };
         Repository: {
+            /** @description Whether it continues on another storage when one is full, if the cluster's settings allow that */
+            auto_extend?: boolean;
             /** @description Names of the clients that use the repository */
             clients: string[];
             /** @description Copy on each storage, in the order of storages */
@@ -5827,7 +5858,7 @@ export interface components {
             origin: string;
             /**
              * Format: int64
-             * @description Maximum size on each storage in bytes; 0 means no limit
+             * @description Maximum size of each copy in bytes, over all volumes; 0 means no limit
              */
             quota: number;
             /**
@@ -5842,17 +5873,23 @@ export interface components {
             seen_at?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
-            /** @description Names of the storages; backups are written to the first one */
+            /** @description Names of the storages of the first volume; backups are written to the first one */
             storages: string[];
             /** Format: date-time */
             updated_at: string;
             /**
              * Format: int64
-             * @description Bytes of the largest copy, with deleted data that is still kept
+             * @description Bytes of the largest copy of each volume, with deleted data that is still kept
              */
             used: number;
+            /** @description Set if this is only a further volume: the name of its repository */
+            volume_of?: string;
+            /** @description All volumes, the oldest first; absent if there is only one */
+            volumes?: components["schemas"]["Volume"][];
         };
         RepositoryChange: {
+            /** @description Whether it continues on another storage when one is full */
+            auto_extend?: boolean;
             name?: string;
             /** Format: int64 */
             quota?: number;
@@ -6860,6 +6897,25 @@ export interface components {
              */
             events: number;
             intact: boolean;
+        };
+        Volume: {
+            /** @description Copy on each storage, in the order of storages */
+            copies: components["schemas"]["Copy"][];
+            /** Format: date-time */
+            created_at: string;
+            /** @description Namespace on the storages; for the first volume, the id of the repository */
+            id: string;
+            /** @description Use it in place of the repository's name to scrub or copy this volume */
+            name: string;
+            /** @description Data on storages that the volume has left */
+            old_copies?: components["schemas"]["OldCopies"][];
+            /** @description Names of the storages; the first one is written to */
+            storages: string[];
+            /**
+             * Format: int64
+             * @description Bytes of the largest copy, with deleted data that is still kept
+             */
+            used: number;
         };
         Wait: {
             /** @description Name of the node, if it waits for a certain one */
@@ -12678,6 +12734,52 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    extendRepository: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                repository: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ExtendInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Repository"];
                 };
             };
             /** @description Error */

@@ -39,6 +39,7 @@ func repositories(a *command.App) *cobra.Command {
 			Fields: repositoryFields,
 		}),
 		repositoryUpdate(a),
+		repositoryExtend(a),
 		repositoryVerify(a),
 		repositoryScrub(a),
 		repositoryCopy(a),
@@ -69,10 +70,22 @@ func repositoryColumns(_ *command.App) []format.Column[client.Repository] {
 	}
 }
 
-// copiesLine lists the storages of a repository with the state of each copy.
+// copiesLine lists the storages of a repository with the state of each copy. A plus sign stands
+// between volumes.
 func copiesLine(r client.Repository) string {
+	all := []string{copyStates(r.Copies)}
+	for i, v := range format.Value(r.Volumes) {
+		if i > 0 {
+			all = append(all, copyStates(v.Copies))
+		}
+	}
+
+	return strings.Join(all, " + ")
+}
+
+func copyStates(copies []client.Copy) string {
 	var all []string
-	for _, c := range r.Copies {
+	for _, c := range copies {
 		all = append(all, c.Storage+" ("+c.State+")")
 	}
 	return strings.Join(all, ", ")
@@ -113,15 +126,17 @@ func repositoryFields(a *command.App, r client.Repository) []format.Field {
 		{"Changed", a.Time(r.UpdatedAt)},
 	}
 
-	for _, c := range r.Copies {
-		fields = append(fields, format.Field{"On " + c.Storage, copyLine(a, c)})
+	if r.VolumeOf != nil {
+		fields = append(fields, format.Field{"Volume of", *r.VolumeOf})
+	}
+	if r.AutoExtend != nil && !*r.AutoExtend {
+		fields = append(fields, format.Field{"Extension", "only with bcm repository extend"})
+	}
+	if r.Volumes != nil {
+		return append(fields, volumeFields(a, *r.Volumes)...)
 	}
 
-	for _, o := range format.Value(r.OldCopies) {
-		fields = append(fields, format.Field{"Old copy on " + o.Storage, a.OldCopiesText(o)})
-	}
-
-	return fields
+	return append(fields, copyFields(a, "", r.Copies, format.Value(r.OldCopies))...)
 }
 
 // copyLine describes one copy.
@@ -165,6 +180,7 @@ func copyLine(a *command.App, c client.Copy) string {
 func repositoryUpdate(a *command.App) *cobra.Command {
 	var r command.Output
 	var name, quota string
+	var autoExtend bool
 	cmd := &cobra.Command{
 		Use:   "update REPOSITORY",
 		Short: "Change a repository",
@@ -172,6 +188,7 @@ func repositoryUpdate(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := make(command.Changes)
 			body.AddFlag(cmd, "name", "name", name)
+			body.AddFlag(cmd, "auto-extend", "auto_extend", autoExtend)
 			if cmd.Flags().Changed("quota") {
 				n, err := usage.Size("quota", quota)
 				if err != nil {
@@ -185,7 +202,8 @@ func repositoryUpdate(a *command.App) *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&name, "name", "", "new name")
-	cmd.Flags().StringVar(&quota, "quota", "", "maximum size on each storage, such as 500GB or 2TiB; 0 for no limit")
+	cmd.Flags().StringVar(&quota, "quota", "", "maximum size of each copy, such as 500GB or 2TiB; 0 for no limit")
+	cmd.Flags().BoolVar(&autoExtend, "auto-extend", false, "continue on another storage when one is full")
 	r.Flags(cmd)
 
 	return cmd
@@ -199,7 +217,8 @@ func repositoryScrub(a *command.App) *cobra.Command {
 		Use:   "scrub REPOSITORY",
 		Short: "Check the data of a repository on a storage for damage",
 		Long: `Read all data of a repository on a storage and compare the checksums. Damaged blobs are
-quarantined, and replaced from another copy if possible.
+quarantined, and replaced from another copy if possible. Of a repository with several volumes,
+this checks the first; name a further one, such as nas.vol2, to check that.
 
 Downloads from a bucket cost money, so a storage in a bucket checks that all objects are there,
 and reads only a sample. With --full it reads everything; the command shows the price first.

@@ -49,7 +49,7 @@ func settingFields(_ *command.App, s settings) []format.Field {
 	}
 
 	m := s.Maintenance
-	return []format.Field{
+	fields := []format.Field{
 		{"Prune repositories", intervalText(m.PruneEvery)},
 		{"Verify repositories", intervalText(m.VerifyEvery)},
 		{"Data read per verification", format.Count(m.VerifyPercent) + " %"},
@@ -60,6 +60,16 @@ func settingFields(_ *command.App, s settings) []format.Field {
 		{"Certificates renewed at once", format.Count(s.Renewal.Percent) + " % of the servers"},
 		{"Audit trail of users", retentionText(s.Audit.Keep)},
 	}
+
+	switch {
+	case m.AutoExtend == nil: // an older manager
+	case *m.AutoExtend:
+		fields = append(fields, format.Field{"Extend repositories", "when a storage is full"})
+	default:
+		fields = append(fields, format.Field{"Extend repositories", "only by hand"})
+	}
+
+	return fields
 }
 
 // retentionText formats how long something is kept, or returns "-" if an older manager doesn't
@@ -89,7 +99,7 @@ func intervalText(text string) string {
 type settingFlags struct {
 	prune, verify, drill, scrub, auditKeep  string
 	verifyPercent, drillFiles, renewPercent int
-	approval, json                          bool
+	approval, autoExtend, json              bool
 }
 
 func settingsSet(a *command.App) *cobra.Command {
@@ -130,6 +140,7 @@ func settingsSet(a *command.App) *cobra.Command {
 
 			maintenance.AddFlag(cmd, "verify-percent", "verify_percent", s.verifyPercent)
 			maintenance.AddFlag(cmd, "drill-files", "drill_files", s.drillFiles)
+			maintenance.AddFlag(cmd, "auto-extend", "auto_extend", s.autoExtend)
 			if len(maintenance) > 0 {
 				body["maintenance"] = maintenance
 			}
@@ -164,6 +175,7 @@ func (s *settingFlags) define(cmd *cobra.Command) {
 	f.StringVar(&s.drill, "drill-every", "", "how often a restore drill tests a sample of each task's newest backup")
 	f.IntVar(&s.drillFiles, "drill-files", 0, "number of files that a restore drill restores")
 	f.StringVar(&s.scrub, "scrub-every", "", "how often a storage checks all of its data for damage")
+	f.BoolVar(&s.autoExtend, "auto-extend", false, "continue repositories on another storage when one is full")
 	f.BoolVar(&s.approval, "approval-required", false, "require the approval of a second user for destructive changes")
 	f.IntVar(&s.renewPercent, "renew-percent", 0,
 		"maximum percentage of SEP sesam servers whose certificates are renewed at the same time")

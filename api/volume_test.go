@@ -1,0 +1,96 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+// volumeStep is a request and a text that its response must have, or must lack if it begins with "!".
+type volumeStep struct {
+	method, path, body string
+	status             int
+	want               string
+}
+
+func (w *testEnv) runVolumeSteps(t *testing.T, steps ...volumeStep) {
+	t.Helper()
+
+	for _, step := range steps {
+		got := w.ask(t, step.method, step.path, step.body)
+		text, lacks := strings.CutPrefix(step.want, "!")
+		if got.Code != step.status || strings.Contains(got.Body.String(), text) == lacks {
+			t.Errorf("%s %s: got %d %s, want %d with %s",
+				step.path, step.body, got.Code, got.Body, step.status, step.want)
+		}
+	}
+}
+
+// updateBackupManagers lets all backup managers report that they run this program.
+func (w *testEnv) updateBackupManagers(t *testing.T) {
+	t.Helper()
+
+	for n := range w.view().Nodes.By("role", grid.RoleBackupManager) {
+		w.Must(t, "node:"+n.ID, &gridcmd.ReportNode{ID: n.ID, Addresses: n.Addresses, Understands: fsm.Version})
+	}
+}
+
+func TestVolumes(t *testing.T) {
+	const extend = "/v1/repositories/c1/extend"
+
+	w := newPopulatedEnv(t)
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+
+	w.Must(t, "node:n1", &gridcmd.ReportNode{ID: "n1", Understands: 7})
+	w.runVolumeSteps(t, volumeStep{"POST", extend, `{"storage":"storage-9"}`, 409, "update it first"})
+	w.updateBackupManagers(t)
+
+	w.runVolumeSteps(t, []volumeStep{
+		{"GET", "/v1/repositories/c1", "", 200, `!"volumes"`},
+		{"POST", "/v1/repositories/nothing/extend", "", 404, "nothing"},
+		{"POST", extend, "", 409, "no other suitable storage has room"},
+		{"POST", extend, `{"storage":"backup-1"}`, 422, "no storage"},
+		{"POST", extend, `{"storage":"storage-1"}`, 409, "goes to storage-1 already"},
+		{"POST", extend, `{"volume":"r1-v1"}`, 422, "name the storage"},
+	}...)
+
+	for range 2 { // a repeated request gets the same answer
+		got := w.ask(t, "POST", extend, `{"storage":"storage-9"}`, rest.RequestHeader, "extend-once")
+		if got.Code != 200 || strings.Count(got.Body.String(), `"name":"c1.vol`) != 1 {
+			t.Fatalf("got %d %s, want one further volume", got.Code, got.Body)
+		}
+	}
+
+	volume, _ := w.view().Repositories.Find("c1.vol2")
+	reportUsage(t, w, "n2", usage.Report{Bytes: 600})
+	w.Must(t, "node:s9", &catalogcmd.ReportUsage{Reports: []usage.Report{
+		{Repository: volume.ID, Blobs: 1, Bytes: 400},
+	}})
+
+	w.runVolumeSteps(t, []volumeStep{
+		{"GET", "/v1/repositories", "", 200, `!"volume_of"`},
+		{"GET", "/v1/repositories?node=storage-9", "", 200, `"volume_of":"c1"`},
+		{"GET", "/v1/repositories/c1", "", 200, `"used":1000`},
+		{"GET", "/v1/repositories/c1.vol2/snapshots", "", 422, "only a volume of repository c1"},
+		{"POST", "/v1/repositories/c1.vol2/verify", "", 422, "only a volume of repository c1"},
+		{"POST", "/v1/repositories/c1.vol2/scrub", "", 202, `"repository":"c1.vol2"`},
+		{"PATCH", "/v1/repositories/c1", `{"quota":1001}`, 200, `!"quota_full_in_days"`},
+		{"PATCH", "/v1/repositories/c1", `{"quota":1000}`, 200, `"quota_full_in_days":0`},
+		{"PATCH", "/v1/repositories/c1", `{"auto_extend":false}`, 200, `"auto_extend":false`},
+		{"PATCH", "/v1/settings", `{"maintenance":{"auto_extend":false}}`, 200, `"auto_extend":false`},
+	}...)
+
+	w.Must(t, "plan:members", &gridcmd.MarkNode{ID: "s9", From: grid.Online, To: grid.Offline})
+	w.runVolumeSteps(t, []volumeStep{
+		{"GET", "/v1/protection", "", 200, "can't be restored now, because storage-9 is offline"},
+		{"GET", "/v1/alerts", "", 200, "The only copy for c1 is on storage-9"},
+	}...)
+}

@@ -1,0 +1,88 @@
+package backup
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"bcm/api/client"
+	"bcm/cmd/bcm/cli/command"
+	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
+)
+
+func repositoryExtend(a *command.App) *cobra.Command {
+	var output command.Output
+	var storage, volume string
+	cmd := &cobra.Command{
+		Use:   "extend REPOSITORY",
+		Short: "Continue a repository on a further storage",
+		Long: `Add a volume to a repository. New data goes there from now on, also that of running backups.
+Stored data stays where it is, and so do all indexes and directories. Backups then need the
+storages of all volumes. A volume can't be removed, but it moves when its storage is drained.`,
+		Example: "  bcm repository extend nas --storage storage-2",
+		Args:    usage.Args("REPOSITORY"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			body := make(command.Changes)
+			body.AddFlag(cmd, "storage", "storage", storage)
+			body.AddFlag(cmd, "volume", "volume", volume)
+
+			data, err := a.Send(cmd, "POST", command.Path("repositories", args[0], "extend"), body)
+			if err != nil {
+				return err
+			}
+
+			var r client.Repository
+			if err := json.Unmarshal(data, &r); err != nil {
+				return err
+			}
+
+			storages := r.Storages
+			for _, v := range format.Value(r.Volumes) {
+				storages = v.Storages
+			}
+
+			return output.Write(cmd, data, "repository %s continues on %s", r.Name, strings.Join(storages, ", "))
+		},
+	}
+
+	f := cmd.Flags()
+	f.StringVar(&storage, "storage", "", "storage for the new data (default: another suitable one with room)")
+	f.StringVar(&volume, "volume", "", "ID of a volume to add again that a restored cluster has forgotten")
+	command.FlagNoun(cmd, "storage", "storage")
+	output.Flags(cmd)
+
+	return cmd
+}
+
+// volumeFields describes the volumes of a repository and their copies.
+func volumeFields(a *command.App, all []client.Volume) (fields []format.Field) {
+	for i, v := range all {
+		text := v.Name + ", " + format.Size(v.Used)
+		if i == 0 {
+			text += ", has the indexes and directories"
+		} else if i == len(all)-1 {
+			text += ", gets the new data"
+		}
+
+		fields = append(fields, format.Field{fmt.Sprint("Volume ", i+1), text})
+		fields = append(fields, copyFields(a, "  ", v.Copies, format.Value(v.OldCopies))...)
+	}
+
+	return fields
+}
+
+// copyFields describes the copies of a repository or a volume. indent goes before each label.
+func copyFields(a *command.App, indent string, copies []client.Copy, old []client.OldCopies) (fields []format.Field) {
+	for _, c := range copies {
+		fields = append(fields, format.Field{indent + "On " + c.Storage, copyLine(a, c)})
+	}
+
+	for _, o := range old {
+		fields = append(fields, format.Field{indent + "Old copy on " + o.Storage, a.OldCopiesText(o)})
+	}
+
+	return fields
+}
