@@ -82,6 +82,8 @@ export const actionNames: Record<string, string> = {
   'recovery.copy': 'State copy stored',
   'recovery.kit': 'Recovery kit created',
   'recovery.rehearse': 'Recovery rehearsed',
+  'repository.extend': 'Repository extended',
+  'repository.place': 'Storages of a volume changed',
   'repository.promote': 'Primary storage changed',
   'repository.purge': 'Old copy deleted',
   'repository.update': 'Repository updated',

@@ -49,7 +49,7 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
     <form className="dialog drawer-form" onSubmit={submit}>
       <TextInput
         label="Quota in GiB"
-        description="Per storage. Empty for no limit. Backups fail once the quota is used up."
+        description="For each copy. Empty for no limit. Backups fail once the quota is used up."
         inputMode="decimal"
         value={typed}
         onChange={(e) => form.set({ quota: e.currentTarget.value })}

@@ -7,7 +7,6 @@ import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
-import { OldCopies } from '../../components/nodes/OldCopies'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { notifyError, notifySuccess } from '../../components/page/notify'
@@ -15,10 +14,11 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { bytes } from '../../text/format'
-import { Copies } from './Copies'
 import { FullIn, RepositoryBadge, Used } from './columns'
+import { AutoExtend, ExtendForm } from './ExtendForm'
 import { QuotaForm } from './QuotaForm'
 import { repositorySearch } from './search'
+import { VolumeDetails, Volumes } from './Volumes'
 import { Work } from './Work'
 
 /** Drawer with the details of one repository. */
@@ -41,7 +41,10 @@ export function RepositoryDrawer({ repository, onClose }: { repository: string; 
         </>
       )}
     >
-      {(data) => (isRemote(data) ? <RemoteDetails repository={data} /> : <Body key={data.id} repository={data} />)}
+      {(data) => {
+        if (isRemote(data)) return <RemoteDetails repository={data} />
+        return data.volume_of ? <VolumeDetails volume={data} /> : <Body key={data.id} repository={data} />
+      }}
     </DetailsDrawer>
   )
 }
@@ -53,6 +56,7 @@ function Body({ repository }: { repository: Repository }) {
   const [search, setSearch] = useSearchState(repositorySearch)
   const editing = search.edit === 'quota'
   const setEditing = (on: boolean) => setSearch({ edit: on ? 'quota' : '' })
+  const noData = repository.copies.length === 0 ? 'This repository has no data yet.' : undefined
   const verify = async () => {
     try {
       await unwrap(
@@ -73,20 +77,17 @@ function Body({ repository }: { repository: Repository }) {
         <Action onClick={() => setEditing(true)} disabledReason={cannotWrite}>
           {repository.quota_full_in_days === 0 ? 'Raise the quota' : 'Edit quota'}
         </Action>
-        <Action
-          onClick={() => void verify()}
-          disabledReason={
-            cannotRun ?? (repository.copies.length === 0 ? 'This repository has no data yet.' : undefined)
-          }
-        >
+        <Action onClick={() => setSearch({ edit: 'extend' })} disabledReason={cannotWrite ?? noData}>
+          Extend
+        </Action>
+        <Action onClick={() => void verify()} disabledReason={cannotRun ?? noData}>
           Verify all data
         </Action>
       </div>
       {editing && <QuotaForm repository={repository} onDone={() => setEditing(false)} />}
+      {search.edit === 'extend' && <ExtendForm repository={repository} onDone={() => setEditing(false)} />}
       <Details rows={facts(repository)} />
-      <h2>Copies</h2>
-      <Copies repository={repository} />
-      <OldCopies all={repository.old_copies} repository={repository.name} />
+      <Volumes repository={repository} />
       <h2>Jobs</h2>
       <Work repository={repository} />
       <AccessList kind="repositories" object={repository} right="data:read" />
@@ -107,8 +108,9 @@ function RemoteDetails({ repository }: { repository: Repository }) {
 function facts(repository: Repository): [string, ReactNode][] {
   return [
     ['Used', <Used key="used" repository={repository} />],
-    ['Quota', repository.quota > 0 ? `${bytes(repository.quota)} on each storage` : 'none'],
+    ['Quota', repository.quota > 0 ? `${bytes(repository.quota)} for each copy` : 'none'],
     ['Forecast', <FullIn key="full" repository={repository} />],
+    ['Extension', <AutoExtend key="extend" repository={repository} />],
     [
       'Clients',
       <span key="clients" className="links">

@@ -9,7 +9,7 @@ import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, percent } from '../../text/format'
-import { daysUntilFull, forecastText, scrubbedAt, stateOf } from './health'
+import { daysUntilFull, forecastText, repositoryStateOf, scrubbedAt, storagesText } from './health'
 
 const emptyCell = <span className="cell-muted">–</span>
 
@@ -17,7 +17,7 @@ const emptyCell = <span className="cell-muted">–</span>
 export function RepositoryBadge({ repository }: { repository: Repository }) {
   const storages = useStorages().data?.items ?? []
   if (isRemote(repository)) return emptyCell
-  return <StateBadge look={lookOf(copyStates, stateOf(repository, storages))} />
+  return <StateBadge look={lookOf(copyStates, repositoryStateOf(repository, storages))} />
 }
 
 /** The used space of a repository, relative to its quota if it has one. */
@@ -39,7 +39,7 @@ export function Used({ repository }: { repository: Repository }) {
   )
 }
 
-/** Forecast of when the quota or the first storage of a repository will be full. */
+/** Forecast of when the quota or the storage for new data of a repository will be full. */
 export function FullIn({ repository }: { repository: Repository }) {
   const { text, soon } = forecastText(daysUntilFull(repository, useStorages().data?.items ?? []))
   if (isRemote(repository)) return emptyCell
@@ -97,7 +97,7 @@ export const repositoryColumns: Column<Repository>[] = [
     id: 'storages',
     title: 'Stored on',
     width: 'minmax(130px, 1.3fr)',
-    cell: (repository) => repository.storages.join(', ') || '–',
+    cell: (repository) => storagesText(repository) || '–',
   },
   {
     id: 'clients',
@@ -109,7 +109,10 @@ export const repositoryColumns: Column<Repository>[] = [
     id: 'scrubbed',
     title: 'Last scrub',
     width: '100px',
-    cell: (repository) => (isRemote(repository) ? emptyCell : <Scrubbed at={scrubbedAt(repository.copies)} />),
+    cell: (repository) => {
+      const copies = (repository.volumes ?? [repository]).flatMap((volume) => volume.copies)
+      return isRemote(repository) ? emptyCell : <Scrubbed at={scrubbedAt(copies)} />
+    },
   },
 ]
 
@@ -123,7 +126,7 @@ export function RepositoryCard({ repository }: { repository: Repository }) {
       <span>
         <RepositoryBadge repository={repository} />
       </span>
-      <span className="card-note">{repository.storages.join(', ')}</span>
+      <span className="card-note">{storagesText(repository)}</span>
       <span className="card-side">
         <FullIn repository={repository} />
       </span>

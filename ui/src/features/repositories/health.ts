@@ -26,20 +26,33 @@ export function stateOf(
   return offline > 0 ? 'partly' : 'whole'
 }
 
+/** Returns the state of the worst volume of a repository. Each volume needs a usable copy of its own. */
+export function repositoryStateOf(
+  repository: Parameters<typeof stateOf>[0] & { volumes?: { copies: Pick<Copy, 'state' | 'storage'>[] }[] },
+  storages: Pick<Node, 'name' | 'status'>[],
+): string {
+  const states = (repository.volumes ?? [repository]).map(({ copies }) => stateOf({ ...repository, copies }, storages))
+  return ['offline', ...order.slice(0, -2), 'partly'].find((state) => states.includes(state)) ?? states[0]!
+}
+
+/** Lists the storages of a repository, with a plus sign between volumes. */
+export function storagesText(repository: { storages: string[]; volumes?: { storages: string[] }[] }): string {
+  return (repository.volumes ?? [repository]).map(({ storages }) => storages.join(', ')).join(' + ')
+}
+
 /** Returns the oldest of the last scrubs of all copies, or null if a copy was never scrubbed. */
 export function scrubbedAt(copies: Pick<Copy, 'scrubbed_at'>[]): string | null {
   if (copies.length === 0 || copies.some((copy) => !copy.scrubbed_at)) return null
   return copies.map((copy) => copy.scrubbed_at!).sort()[0]!
 }
 
-/** Returns the days until the quota or the first storage is full, or undefined if none is filling up. */
+/** Returns the days until the quota or a storage for new data is full, or undefined if none is filling up. */
 export function daysUntilFull(
-  repository: Pick<Repository, 'storages' | 'quota_full_in_days'>,
+  repository: Pick<Repository, 'storages' | 'quota_full_in_days'> & { volumes?: { storages: string[] }[] },
   nodes: Pick<Node, 'name' | 'capacity'>[],
 ): number | undefined {
-  const days = nodes
-    .filter((node) => repository.storages.includes(node.name))
-    .map((node) => node.capacity?.full_in_days)
+  const { storages } = repository.volumes?.at(-1) ?? repository
+  const days = nodes.filter((node) => storages.includes(node.name)).map((node) => node.capacity?.full_in_days)
   const known = [...days, repository.quota_full_in_days].filter((n) => typeof n === 'number')
   return known.length === 0 ? undefined : Math.min(...known)
 }

@@ -8,6 +8,6 @@ export const repositorySearch = new Search({
   sort: sortField(['name', 'used', 'quota', 'created_at'], 'name'),
   /** The repository whose drawer is open. */
   repository: textField(),
-  /** "quota" while the drawer shows that form. */
+  /** "quota" or "extend" while the drawer shows that form. */
   edit: textField(),
 })

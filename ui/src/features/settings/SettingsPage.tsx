@@ -54,6 +54,7 @@ const fieldTexts = {
   ...Object.fromEntries(intervalFields.map(([field, label]) => [field, { label: `${label} every` }])),
   verify_percent: { label: 'Data read per verification (%)' },
   drill_files: { label: 'Files per restore drill' },
+  auto_extend: { label: 'Continue repositories on another storage' },
   audit_keep: { label: 'Keep entries for' },
 }
 
@@ -107,6 +108,12 @@ function Form({ settings }: { settings: Settings }) {
             onChange={(e) => set({ drill_files: e.currentTarget.value.replace(/\D/g, '') })}
           />
         </div>
+        <Checkbox
+          label="Continue repositories on another storage when one is full"
+          description="From 85 %, new data goes to another storage that the client may use. Stored data stays."
+          checked={draft.auto_extend}
+          onChange={(event) => set({ auto_extend: event.currentTarget.checked })}
+        />
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Approvals</legend>

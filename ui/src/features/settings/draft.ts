@@ -11,6 +11,7 @@ export interface SettingsDraft {
   scrub_every: string
   verify_percent: string
   drill_files: string
+  auto_extend: boolean
   required: boolean
   audit_keep: string
 }
@@ -23,6 +24,7 @@ export function draftOf({ maintenance: m, approval, audit }: Settings): Settings
     scrub_every: shortDuration(m.scrub_every),
     verify_percent: String(m.verify_percent),
     drill_files: String(m.drill_files),
+    auto_extend: m.auto_extend ?? false,
     required: approval.required,
     audit_keep: shortDuration(audit.keep),
   }
@@ -34,6 +36,7 @@ export function changeOf(before: SettingsDraft, draft: SettingsDraft) {
   for (const field of intervalNames) if (draft[field] !== before[field]) maintenance[field] = apiDuration(draft[field])
   for (const field of ['verify_percent', 'drill_files'] as const)
     if (draft[field] !== before[field]) maintenance[field] = Number(draft[field])
+  if (draft.auto_extend !== before.auto_extend) maintenance.auto_extend = draft.auto_extend
   return {
     ...(Object.keys(maintenance).length > 0 && { maintenance }),
     ...(draft.required !== before.required && { approval: { required: draft.required } }),
