@@ -46,6 +46,11 @@ func newNode(t *testing.T, features s3server.Features) *node {
 	t.Helper()
 	t.Parallel()
 
+	return newSerialNode(t, features)
+}
+
+func newSerialNode(t *testing.T, features s3server.Features) *node {
+	t.Helper()
 	n := &node{t: t, bucket: s3server.NewBucket(t, features), ahead: new(atomic.Int64)}
 	n.proxy, n.dir = n.bucket.Proxy(t), t.TempDir()
 
@@ -129,6 +134,15 @@ func (n *node) put(name string, data []byte) {
 	if err := n.tryPut(name, data); err != nil {
 		n.t.Fatalf("storing %s: got %v, want no error", name, err)
 	}
+}
+
+// putEventually stores an empty blob like a client, which repeats its call until it succeeds.
+func (n *node) putEventually(name string) {
+	n.t.Helper()
+	eventually(n.t, "an upload", func() bool {
+		err := n.tryPut(name, nil)
+		return err == nil || errors.Is(err, blob.ErrExists)
+	})
 }
 
 // read reads a range of a blob as the blob server does.

@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -133,10 +134,15 @@ func TestStartWithMillionObjects(t *testing.T) {
 
 	const objects = 1_000_000
 
-	n := newNode(t, s3server.Locking).start()
-	wantError(t, "comparing", n.Maintenance().Compare(t.Context()), nil)
+	n := newSerialNode(t, s3server.Locking).start() // other tests would count towards heap and CPU
 	n.stop()
 	fillIndex(t, n.dir, objects)
+
+	n.open() // not as the owner, which would soon find that the objects are missing
+	cpu := cpuTime()
+	all, err := n.List(ns, "", time.Time{})
+	listed, listing := len(all), cpuTime()-cpu
+	n.stop()
 
 	before := liveHeap()
 	n.proxy.Reset()
@@ -144,21 +150,23 @@ func TestStartWithMillionObjects(t *testing.T) {
 
 	n.start()
 	started := time.Since(began)
-	requests, heap := n.proxy.Counts(), liveHeap()-before
-
-	n.put("p-new", nil)
-	began = time.Now()
-	all, err := n.List(ns, "", time.Time{})
-	listed := time.Since(began)
+	requests, heap := len(slices.DeleteFunc(n.proxy.Requests(), isAboutBlob)), liveHeap()-before
 
 	file, _ := os.Stat(filepath.Join(n.dir, "index.db"))
-	t.Logf("start until writable: %v, requests %v, heap %d kB; index file %d MB; listing all %v",
-		started, requests, heap/1000, file.Size()/1e6, listed)
+	t.Logf("start until writable: %v, %d requests, heap %d kB; index file %d MB; CPU for listing all: %v",
+		started, requests, heap/1000, file.Size()/1e6, listing)
 
-	if len(all) != objects+1 || heap > 10e6 || len(n.proxy.Requests()) > 60 {
-		t.Errorf("got %d blobs (%v), %d bytes of heap and the requests %v; want %d, less than 10 MB and 60",
-			len(all), err, heap, requests, objects+1)
+	if listed != objects || heap > 10e6 || requests > 60 {
+		t.Errorf("got %d blobs (%v), %d bytes of heap and %d requests; want %d, at most 10 MB and at most 60",
+			listed, err, heap, requests, objects)
 	}
+}
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
+
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // fillIndex adds objects with names, versions and locks like real ones.
@@ -192,6 +200,7 @@ func fillIndex(t *testing.T, dir string, count int) {
 func liveHeap() int64 {
 	var stats runtime.MemStats
 	runtime.GC()
+	runtime.GC() // empties the pools
 	runtime.ReadMemStats(&stats)
 
 	return int64(stats.HeapAlloc)

@@ -2,7 +2,9 @@ package bucket_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/bucket"
 	"bcm/fsm/usage"
+	"bcm/testenv"
 	"bcm/testenv/s3server"
 )
 
@@ -70,7 +73,7 @@ func TestOwnerYieldsToLaterFence(t *testing.T) {
 	})
 
 	wantText(t, old.tryPut("p1", nil), "later fence")
-	eventually(t, "an upload of the new owner", func() bool { return recovered.tryPut("p1", nil) == nil })
+	recovered.putEventually("p1")
 	recovered.wantTampering(false)
 }
 
@@ -83,17 +86,44 @@ func TestForgedOwnerIsOverwritten(t *testing.T) {
 		"too large":        strings.Repeat("x", 10_000),
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "abandoned" {
+				testenv.Long(t, "waits until a claim is abandoned")
+			}
+
 			n := newNode(t, s3server.Locking)
 			n.opt.LockFor = 48 * time.Second // shortens the intervals
 			n.start().overwrite("owner", []byte(forged))
 
 			eventually(t, "tampering in the report", func() bool { return n.Report().Tampering.Objects > 0 })
-			n.put("p1", nil)
+			eventually(t, "the node's own fence", func() bool {
+				got, _, _ := n.direct().ReadAll(t.Context(), "owner", "", mebibyte)
+				return string(got) == `{"epoch":0,"index":1,"node":"storage1"}`
+			})
 
-			got, _, err := n.direct().ReadAll(t.Context(), "owner", "", mebibyte)
-			if want := `{"epoch":0,"index":1,"node":"storage1"}`; string(got) != want {
-				t.Errorf("got %.50s, %v; want %s", got, err, want)
-			}
+			n.putEventually("p1")
 		})
 	}
+}
+
+// A server refuses to serve an object that was encrypted with a key of the uploader's.
+func TestUnreadableOwnerIsOverwritten(t *testing.T) {
+	n := newNode(t, s3server.Locking).start()
+	n.stop()
+
+	var overwritten atomic.Bool
+	n.proxy.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if !strings.HasSuffix(r.URL.Path, "/owner") || overwritten.Load() {
+			return false
+		}
+		if r.Method == http.MethodPut {
+			overwritten.Store(r.Header.Get("If-None-Match") == "")
+			return false
+		}
+
+		http.Error(w, "<Error><Code>InvalidRequest</Code></Error>", http.StatusBadRequest)
+		return true
+	})
+
+	n.start().put("p1", nil)
+	n.wantTampering(true)
 }

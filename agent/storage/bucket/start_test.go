@@ -99,7 +99,7 @@ func TestStartDuringOutage(t *testing.T) {
 
 	n.proxy.SetDown(false)
 	eventually(t, "the end of the outage", func() bool { return n.Report().Outage == bucket.Outage{} })
-	eventually(t, "an upload", func() bool { return n.tryPut("p2", nil) == nil || len(n.versions("p2")) > 0 })
+	n.putEventually("p2")
 }
 
 func TestDataOfOthersIsRefused(t *testing.T) {

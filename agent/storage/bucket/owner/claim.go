@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,7 @@ func (o *Owner) rewriteEvery() time.Duration {
 // claim writes the fence to the bucket unless a rival has a better right. interrupted reports that
 // another node may have changed the bucket since the last call.
 func (o *Owner) claim(ctx context.Context, fence fsm.Fence, confirmedAt time.Time) (interrupted bool, err error) {
-	found, current, err := o.read(ctx)
+	found, current, err := o.read(ctx, fence)
 	if err != nil {
 		return false, err
 	}
@@ -60,8 +61,8 @@ func (o *Owner) claim(ctx context.Context, fence fsm.Fence, confirmedAt time.Tim
 	return found.fence() != fence, o.write(ctx, fence, current)
 }
 
-// read returns the current claim. It is zero if the object is missing or has other content.
-func (o *Owner) read(ctx context.Context) (found claim, current s3.Object, err error) {
+// read returns the current claim. It is zero if the object is missing, unreadable or has other content.
+func (o *Owner) read(ctx context.Context, own fsm.Fence) (found claim, current s3.Object, err error) {
 	data, current, err := o.cfg.Client.ReadAll(ctx, Key, "", maxClaimSize)
 	switch {
 	case errors.Is(err, s3.ErrMissing):
@@ -70,12 +71,14 @@ func (o *Owner) read(ctx context.Context) (found claim, current s3.Object, err e
 		}
 
 		return claim{}, s3.Object{}, nil
-	case errors.Is(err, s3.ErrTooLarge), errors.Is(err, s3.ErrChecksum), errors.Is(err, s3.ErrArchived):
-		if current, err = o.cfg.Client.Head(ctx, Key, ""); err != nil {
+	case s3.IsOutage(err), errors.Is(err, s3.ErrChanged), ctx.Err() != nil:
+		return claim{}, s3.Object{}, cmp.Or(err, ctx.Err())
+	case err != nil: // such as an object that is too large, archived, or encrypted with somebody's key
+		if err := o.cfg.Verify(ctx, own); err != nil { // the keys may be unable to read anything
 			return claim{}, s3.Object{}, err
 		}
-	case err != nil:
-		return claim{}, s3.Object{}, err
+
+		current.Key = Key
 	}
 
 	if json.Unmarshal(data, &found) != nil || found.fence() == (fsm.Fence{}) {
@@ -120,7 +123,7 @@ func (o *Owner) write(ctx context.Context, fence fsm.Fence, current s3.Object) e
 
 	upload := s3.NewUpload(Key, data)
 	upload.IfMatch = current.ETag
-	upload.IfAbsent = current.ETag == "" && o.written.Key == ""
+	upload.IfAbsent = current.Key == "" && o.written.Key == ""
 
 	stored, err := o.cfg.Client.Put(ctx, upload)
 	if errors.Is(err, s3.ErrExists) && stored.ETag == "" { // some servers count a delete marker as an object

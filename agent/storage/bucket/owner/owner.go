@@ -37,7 +37,8 @@ type Config struct {
 	// LockPeriod shortens the intervals if it is short, so that a forged fence can't outlast the locks.
 	LockPeriod time.Duration
 
-	// Verify is called before the node writes a new fence. An error keeps it from doing so.
+	// Verify is called before the node writes a new fence, or overwrites an object that it can't read.
+	// An error keeps it from doing so.
 	Verify func(context.Context, fsm.Fence) error
 	// TakeOver is called after that. Uploads and deletions wait until it has succeeded.
 	TakeOver func(context.Context, fsm.Fence) error
