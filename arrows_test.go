@@ -160,7 +160,7 @@ var libraryUsers = map[string][]string{
 		"bcm/cmd/bcm/service",
 		"bcm/cmd/sesamsim",
 	},
-	"go.etcd.io/bbolt":           {"bcm/cluster/raftstore"},
+	"go.etcd.io/bbolt":           {"bcm/agent/storage/bucket/index", "bcm/cluster/raftstore"},
 	"github.com/libp2p/go-yamux": {"bcm/agent/tunnel"},
 	"filippo.io/age":             {"bcm/kit"},
 }
