@@ -228,4 +228,9 @@ func testLockedBackupsSurviveAnIntruder(t *testing.T, server *s3server.Server) {
 	intruder.forgeOwner(time.Now().Unix())
 	w.Reopen()
 	check("after the attack on the repository", beforeAttack)
+
+	present := w.withoutCache()
+	if _, err := present.engine.Snapshots(t.Context(), present.repo, backup.Filter{}); err == nil {
+		t.Error("reading the present repository: got no error, want the garbage to be noticed")
+	}
 }

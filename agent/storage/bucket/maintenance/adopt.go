@@ -78,8 +78,8 @@ func (e *examination) fromListing(listed s3.Object) index.Object {
 		Version:   listed.VersionID,
 		ETag:      listed.ETag,
 		Size:      listed.Size,
-		Created:   listed.Modified,
-		Arrived:   listed.Modified,
+		Created:   arrivalOf(listed),
+		Arrived:   arrivalOf(listed),
 	}
 }
 
@@ -89,7 +89,7 @@ func (e *examination) fromCopy(listed s3.Object) (index.Object, bool) {
 		return index.Object{}, false
 	}
 
-	o := e.copy.distrust(*e.copied, listed.Modified)
+	o := e.copy.distrust(*e.copied, arrivalOf(listed))
 	o.Version, o.ETag = listed.VersionID, listed.ETag
 	o.Size = listed.Size
 

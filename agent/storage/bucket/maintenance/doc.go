@@ -38,4 +38,5 @@
 // A lock is renewed when between a half and a third of the period is left. The moment depends on a
 // hash of the blob and its lock, so the blobs of one large backup spread out further with each round.
 // If the bucket refuses to change the mode of a lock, the blob gets the new mode when its lock ends.
+// If the bucket refuses even then, all existing blobs keep their mode.
 package maintenance

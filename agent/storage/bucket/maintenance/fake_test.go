@@ -30,7 +30,8 @@ const (
 
 // fakeBucket is a bucket in memory, for tests in which hours pass. It treats locks as MinIO does.
 type fakeBucket struct {
-	hasVersions bool
+	hasVersions   bool
+	modesAreFinal bool // as on versitygw, even after the end of a lock
 
 	mu       sync.Mutex
 	objects  map[string][]*fakeVersion // oldest first
@@ -253,7 +254,9 @@ func (b *fakeBucket) ExtendLock(_ context.Context, key, versionID string, lock s
 	if err != nil {
 		return err
 	}
-	if v.Lock.Until.After(b.Now()) && (lock.Mode != v.Lock.Mode || lock.Until.Before(v.Lock.Until)) {
+
+	keepsMode := v.Lock.Until.After(b.Now()) || b.modesAreFinal && v.Lock.Mode != bucket.NoLock
+	if keepsMode && lock.Mode != v.Lock.Mode || lock.Until.Before(v.Lock.Until) {
 		return &s3.Error{Kind: s3.ErrLocked, Key: key}
 	}
 

@@ -169,6 +169,25 @@ func TestBackdatedBlobIsNotSeenInThePast(t *testing.T) {
 	})
 }
 
+func TestArrival(t *testing.T) {
+	modified := time.Date(2026, 12, 26, 2, 45, 29, 0, time.UTC)
+	tests := map[string]time.Time{
+		"01MAR3T6VQW8R2NKB96WBY5EV1":           modified.Truncate(time.Minute).Add(24 * time.Second),
+		"71MAR3T6VQW8R2NKB96WBY5EV1":           modified,
+		"00000000000000000000000001":           modified,
+		"3HL4kqtJlcpXroDTDmJ.rmSpXd":           modified,
+		"0c5c3b0e-5f3a-4d53-9a3e-6c1f1f0f2a11": modified,
+		"":                                     modified,
+	}
+
+	for id, want := range tests {
+		got := arrivalOf(s3.Object{VersionID: id, Modified: modified})
+		if !got.Truncate(time.Second).Equal(want) {
+			t.Errorf("version %q: got %v, want %v", id, got, want)
+		}
+	}
+}
+
 func TestFailedRebuildStaysIncomplete(t *testing.T) {
 	for _, failure := range []error{s3.ErrUnavailable, s3.ErrDenied} {
 		withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {

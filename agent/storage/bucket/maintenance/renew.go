@@ -107,7 +107,8 @@ func (w *Worker) startRenewals(renewals *batch) error {
 
 func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	id := fingerprintOf(o)
-	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o))
+	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o), o.Mode)
+	retryAt, mustEndFirst := w.nextAttempt(lock)
 
 	switch {
 	case errors.Is(err, s3.ErrMissing):
@@ -115,8 +116,8 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	case err != nil:
 		w.renewal.noteSetback(id, setback{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
 		return err
-	case lock.Mode != w.cfg.Mode:
-		w.renewal.noteSetback(id, setback{retryAt: lock.Until})
+	case mustEndFirst:
+		w.renewal.noteSetback(id, setback{retryAt: retryAt})
 	default:
 		w.renewal.succeed(id, w.client.Now())
 	}
@@ -126,9 +127,13 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 
 // extend locks a version for the whole period. If the bucket refuses because of the lock that the
 // version has, extend returns that one: it is long enough, or has another mode and must end first.
-func (w *Worker) extend(ctx context.Context, key, version string) (s3.Lock, error) {
-	now := w.client.Now()
-	wanted := s3.Lock{Mode: w.cfg.Mode, Until: now.Add(w.cfg.Period + time.Second - 1).Truncate(time.Second)}
+func (w *Worker) extend(ctx context.Context, key, version string, mode bucket.LockMode) (s3.Lock, error) {
+	now, modesAreFinal := w.client.Now(), w.readState().ModesAreFinal
+	if !modesAreFinal || mode == bucket.NoLock {
+		mode = w.cfg.Mode
+	}
+
+	wanted := s3.Lock{Mode: mode, Until: now.Add(w.cfg.Period + time.Second - 1).Truncate(time.Second)}
 
 	err := w.client.ExtendLock(ctx, key, version, wanted)
 	if err == nil || isTemporary(ctx, err) || errors.Is(err, s3.ErrMissing) {
@@ -136,14 +141,37 @@ func (w *Worker) extend(ctx context.Context, key, version string) (s3.Lock, erro
 	}
 
 	actual, readErr := w.client.GetLock(ctx, key, version)
-	left := actual.Until.Sub(now)
-	mustEndFirst := actual.Mode != w.cfg.Mode && left > -clockTolerance
 
-	if readErr == nil && (left > w.cfg.Period/2 || mustEndFirst) {
+	switch left := actual.Until.Sub(now); {
+	case readErr == nil && left > w.cfg.Period/2:
+		return actual, nil
+	case readErr != nil || actual.Mode == mode || actual.Mode == bucket.NoLock:
+		return s3.Lock{}, err
+	case !modesAreFinal && left > -clockTolerance:
 		return actual, nil
 	}
 
-	return s3.Lock{}, err
+	// Some servers keep the mode even of a lock that has ended. The old mode is better than no lock.
+	wanted.Mode = actual.Mode
+
+	err = w.client.ExtendLock(ctx, key, version, wanted)
+	if err != nil || modesAreFinal {
+		return wanted, err
+	}
+
+	w.log.Warn("the bucket can't change the mode of a lock; existing blobs keep theirs", "mode", actual.Mode)
+
+	return wanted, w.changeState(func(s *state) { s.ModesAreFinal = true })
+}
+
+// nextAttempt returns when to try again if extend has returned a lock that must end first.
+func (w *Worker) nextAttempt(lock s3.Lock) (at time.Time, mustEndFirst bool) {
+	now := w.client.Now()
+	if lock.Until.After(now) {
+		return lock.Until, lock.Until.Sub(now) <= w.cfg.Period/2
+	}
+
+	return now.Add(time.Second), true
 }
 
 // clockTolerance is how far the bucket's clock may differ from the client's idea of it.

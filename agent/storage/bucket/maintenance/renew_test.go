@@ -203,6 +203,28 @@ func TestChangedLockSettings(t *testing.T) {
 	}
 }
 
+func TestBucketThatNeverChangesAMode(t *testing.T) {
+	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+		b.modesAreFinal = true
+		n.put("p1", "p2")
+		n.cfg.Mode = bucket.Governance
+		n.restart()
+		n.run()
+
+		time.Sleep(period + 5*time.Second)
+		wantLocks(t, b, blobs, bucket.Compliance, period*9/10)
+
+		// The locks don't end a second time.
+		n.restart()
+		n.run()
+		b.forgetRequests()
+
+		time.Sleep(period * 7 / 10)
+		wantLocks(t, b, blobs, bucket.Compliance, period*3/4)
+		wantRequests(t, b, extendRequest, blobs, 2)
+	})
+}
+
 func TestLockSwitchedOff(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1", "p2")

@@ -11,12 +11,14 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm/bucket"
+	"bcm/testenv/s3server"
 )
 
 // generatedBucket has any number of packs without storing them.
@@ -57,7 +59,11 @@ func (b *generatedBucket) ListVersions(ctx context.Context, prefix string) iter.
 	}
 }
 
-func (b *generatedBucket) Head(_ context.Context, key, _ string) (s3.Object, error) {
+func (b *generatedBucket) Head(ctx context.Context, key, versionID string) (s3.Object, error) {
+	if !strings.HasPrefix(key, blobs) {
+		return b.fakeBucket.Head(ctx, key, versionID)
+	}
+
 	b.heads.Add(1)
 	number, err := strconv.Atoi(strings.TrimPrefix(key, blobs+"p")[:8])
 
@@ -71,29 +77,65 @@ func (b *generatedBucket) Head(_ context.Context, key, _ string) (s3.Object, err
 // 1000000x. The bucket answers at once.
 func BenchmarkLargeStore(b *testing.B) {
 	generated := &generatedBucket{fakeBucket: newFakeBucket(true), packs: b.N, began: time.Now()}
-	cfg := Config{Client: generated, Mode: bucket.Compliance, Period: 30 * day}
+
+	measureSteps(b, generated, func() any { return fmt.Sprint(generated.heads.Swap(0), " HEAD") })
+}
+
+// BenchmarkStoreOnServer does the same with real objects on MinIO, and counts all requests.
+func BenchmarkStoreOnServer(b *testing.B) {
+	direct := s3server.NewBucket(b, s3server.Locking)
+	writer := openNode(b, Config{Client: direct.Client(b, "bcm/"), Mode: bucket.Compliance, Period: 30 * day})
+	writer.put(packNames(b.N)...)
+
+	proxy := direct.Proxy(b)
+	client := proxy.Bucket.Client(b, "bcm/")
+	client.SetCapabilities(bucket.Capabilities{Versions: true})
+
+	measureSteps(b, client, func() any {
+		defer proxy.Reset()
+		return proxy.Counts()
+	})
+}
+
+// measureSteps logs the cost of a node's work on a bucket that has b.N blobs.
+func measureSteps(b *testing.B, client Client, requests func() any) {
+	if b.N == 1 { // the trial run would fill the log
+		return
+	}
 
 	measure := func(name string, step func()) {
-		began := time.Now()
+		began, cpuBefore := time.Now(), cpuTime(b)
 		step()
 
 		var memory runtime.MemStats
 		runtime.ReadMemStats(&memory)
-		b.Logf("%s of %d objects: %v, %d HEAD requests, heap at most %d MB so far",
-			name, b.N, time.Since(began).Round(time.Millisecond), generated.heads.Swap(0), memory.HeapSys/1e6)
+		b.Logf("%s: %.2f s, %.2f s of CPU, requests: %v, largest heap so far: %d MB", name,
+			time.Since(began).Seconds(), (cpuTime(b) - cpuBefore).Seconds(), requests(), memory.HeapSys/1e6)
 	}
 
 	var n *node
-	measure("rebuild without a copy", func() { n = openNode(b, cfg) })
-	measure("comparison", n.takeOver)
+	measure("rebuild without a copy", func() {
+		n = openNode(b, Config{Client: client, Mode: bucket.Compliance, Period: 30 * day})
+	})
+	measure("takeover with a comparison", n.takeOver)
 	measure("copy", func() { noError(b, n.SaveCopy(b.Context())) })
 	measure("start after a clean stop", n.restart)
 
 	file, err := os.Stat(n.indexFile())
 	noError(b, err)
-	b.Logf("index: %d MB, copy: %d MB", file.Size()/1e6, generated.versions(copyKey)[0].Size/1e6)
+	copied, err := client.Head(b.Context(), copyKey, "")
+	noError(b, err)
+	b.Logf("index: %d kB, copy: %d kB", file.Size()/1000, copied.Size/1000)
 
 	n.crash()
 	noError(b, os.Remove(n.indexFile()))
+	requests()
 	measure("rebuild with a copy", n.open)
+}
+
+func cpuTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	noError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -6,6 +6,7 @@ import (
 
 	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm/bucket"
+	"bcm/testenv"
 	"bcm/testenv/s3server"
 )
 
@@ -48,7 +49,7 @@ func TestLocksOnRealServers(t *testing.T) {
 		n.run()
 
 		eventually(t, "new locks, and only the blobs in use in the bucket", func() bool {
-			renewed := n.Locks().FirstEnd.Time().After(firstEnd) && n.object("p1").Mode == bucket.Compliance
+			renewed := n.object("p1").LockedUntil.After(firstEnd) && n.Locks().FirstEnd.Time().After(firstEnd)
 			return renewed && len(b.Versions(t, "bcm/"+blobs)) == 3
 		})
 
@@ -60,6 +61,9 @@ func TestLocksOnRealServers(t *testing.T) {
 			o := n.object(name)
 			got, err := client.GetLock(t.Context(), o.Key(), o.Version)
 			want := s3.Lock{Mode: bucket.Compliance, Until: o.LockedUntil.UTC()}
+			if name == "p1" && server.Kind == s3server.Versitygw {
+				want.Mode = bucket.Governance
+			}
 
 			if err != nil || got != want {
 				t.Errorf("lock of %s: got %v and %v, want %v", name, got, err, want)
@@ -78,4 +82,34 @@ func TestLocksOnRealServers(t *testing.T) {
 			t.Errorf("got the renewals %v, want at most %d of p2 and none of p4", renewals, most)
 		}
 	})
+}
+
+// A bad network causes neither losses nor reports of tampering.
+func TestMaintenanceThroughFaultyProxy(t *testing.T) {
+	testenv.Long(t, "retries wait for the real clock")
+
+	proxy := s3server.NewBucket(t, s3server.Locking).Proxy(t)
+	client := proxy.Bucket.Client(t, "bcm/")
+	client.SetCapabilities(bucket.Capabilities{Versions: true, ObjectLock: true})
+
+	n := startOwner(t, locked(client))
+	n.put(packNames(20)...)
+
+	for seed := range uint64(8) {
+		proxy.SetFaults(s3server.Faults{Seed: seed, Rates: s3server.AllFaults(0.03), StallFor: 50 * time.Millisecond})
+
+		n.scrub("run", true)
+		if seed%2 == 1 {
+			noError(t, n.SaveCopy(t.Context()))
+		}
+
+		n = startOwner(t, locked(client))
+		n.compare()
+
+		proxy.SetFaults(s3server.Faults{})
+		n.wantServed(packNames(20)...)
+		n.wantTampering()
+	}
+
+	t.Log("injected faults:", proxy.Injected())
 }

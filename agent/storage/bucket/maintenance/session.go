@@ -151,7 +151,7 @@ func (w *Worker) Reviving(ctx context.Context, o index.Object) (index.Object, er
 		return o, err
 	}
 
-	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o))
+	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o), o.Mode)
 	if err != nil {
 		return o, err
 	}

@@ -36,17 +36,17 @@ func (w *Worker) renewStore(ctx context.Context) error {
 	}
 
 	err := w.extendStore(ctx)
-	next := setback{failure: err}
+	lock := w.renewal.store.Lock
+	retryAt, mustEndFirst := w.nextAttempt(lock)
+	next := setback{retryAt: retryAt, failure: err}
 
-	switch lock := w.renewal.store.Lock; {
+	switch {
 	case err != nil:
 		next.retryAt = now.Add(w.retryInterval())
 		w.renewal.store = s3.Object{}
 	case lock.Mode == bucket.NoLock:
 		next.retryAt = now.Add(w.cfg.Period / 4) // the bucket has no such object
-	case lock.Mode != w.cfg.Mode:
-		next.retryAt = lock.Until
-	default:
+	case !mustEndFirst:
 		next.retryAt = lock.Until.Add(-w.cfg.Period / 2)
 	}
 
@@ -69,7 +69,7 @@ func (w *Worker) extendStore(ctx context.Context) (err error) {
 	}
 
 	if store.Lock.Until.Sub(w.client.Now()) <= w.cfg.Period/2 {
-		store.Lock, err = w.extend(ctx, storeKey, store.VersionID)
+		store.Lock, err = w.extend(ctx, storeKey, store.VersionID, store.Lock.Mode)
 	}
 
 	return err

@@ -44,8 +44,10 @@ func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, e
 	// A listing has no checksum, so it may have changed on the way. Its times are more precise, though.
 	o = withLock(o, head.Lock)
 	o.Size, o.ETag = head.Size, head.ETag
-	if !head.Modified.IsZero() && head.Modified.Sub(o.Arrived).Abs() > clockTolerance {
-		o.Arrived = head.Modified
+
+	arrived := arrivalOf(head)
+	if !arrived.IsZero() && arrived.Sub(o.Arrived).Abs() > clockTolerance {
+		o.Arrived = arrived
 	}
 
 	created, sum, ok := index.ParseMetadata(head.Metadata)

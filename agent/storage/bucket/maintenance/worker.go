@@ -96,6 +96,9 @@ type state struct {
 	// UnverifiedSince is when objects were taken from a copy of the index; zero once all are verified.
 	UnverifiedSince time.Time `json:"unverified_since,omitzero"`
 
+	// ModesAreFinal is set once the bucket has refused to change the mode of a lock that had ended.
+	ModesAreFinal bool `json:"modes_are_final,omitempty"`
+
 	Copy    copyState            `json:"copy,omitzero"`
 	Uploads map[uint64]time.Time `json:"uploads,omitempty"` // set by a clean stop
 }
