@@ -83,6 +83,18 @@ func TestRebuildCountsLackingBlobsAsLost(t *testing.T) {
 	})
 }
 
+func TestRebuildTakesTheOldestVersion(t *testing.T) {
+	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+		n.put("p1")
+		foreign := n.upload(newObject("p1", "foreign"), "foreign")
+		n.forgeCopy(func(o *index.Object) { *o = foreign })
+
+		rebuilt := startOwner(t, locked(b))
+		rebuilt.wantServed("p1")
+		rebuilt.wantTampering(finding("p1", overwritten), finding("p1", differsFromCopy))
+	})
+}
+
 func TestRebuildPrefersAnIntactDuplicate(t *testing.T) {
 	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
 		n.put("p1")
