@@ -15,6 +15,12 @@ import (
 	"bcm/fsm/grid"
 )
 
+// Commands for next steps.
+const (
+	checkCommand        = "bcm agent --check --config /etc/bcm/agent.yaml"
+	storageTokenCommand = "bcm token create --roles " + grid.RoleStorage
+)
+
 // checkBuckets reports the problems of all buckets. Alerts about locks and tampering don't depend
 // on the storage: they also come while it is dead, removed or in maintenance.
 func (a *collector) checkBuckets() {
@@ -58,7 +64,7 @@ func (a *collector) checkBucketReport(b *bucket.Bucket, owner *grid.Node) {
 			harm:     fmt.Sprintf("%s can't store or read backups: bucket %s is unavailable", owner.Name, b.Name),
 			cause:    capitalise(r.Outage.Reason),
 			nextStep: "Check the network, the provider and the keys. Try the bucket on " + owner.Name,
-			command:  "bcm agent --check",
+			command:  checkCommand,
 		})
 
 		return
@@ -78,7 +84,7 @@ func (a *collector) checkBucketReport(b *bucket.Bucket, owner *grid.Node) {
 			harm:     fmt.Sprintf("Bucket %s has failed a check, so its backups may fail or be unsafe", b.Name),
 			cause:    strings.Join(causes, " "),
 			nextStep: "Fix the cause. The storage repeats the check within five minutes. Try it on " + owner.Name,
-			command:  "bcm agent --check",
+			command:  checkCommand,
 		})
 	}
 
@@ -91,7 +97,7 @@ func (a *collector) checkBucketReport(b *bucket.Bucket, owner *grid.Node) {
 			harm:     fmt.Sprintf("Some backups in bucket %s are not protected against deletion", b.Name),
 			cause:    withReason("Locks are missing on "+fsm.Plural(r.Locks.Unlocked, "blob"), r.Locks.Failure),
 			nextStep: "The storage sets them by itself. If that fails, try the bucket on " + owner.Name,
-			command:  "bcm agent --check",
+			command:  checkCommand,
 		})
 	}
 }
@@ -129,13 +135,11 @@ func (a *collector) checkLockEnd(b *bucket.Bucket, owner *grid.Node) {
 	default:
 		p.cause = withReason(name+" has not renewed their locks", cmp.Or(b.Report.Outage.Reason, locks.Failure))
 		p.nextStep = "Check that its keys have the right s3:PutObjectRetention. Try the bucket on " + name
-		p.command = "bcm agent --check"
+		p.command = checkCommand
 	}
 
 	a.add(p)
 }
-
-const storageTokenCommand = "bcm token create --roles " + grid.RoleStorage
 
 // checkTampering reports changes in a bucket that its storage didn't make.
 func (a *collector) checkTampering(b *bucket.Bucket) {

@@ -108,7 +108,7 @@ async function fullScrub(window, grid) {
   await window.picture('repository-in-bucket')
 
   await page.getByRole('button', { name: 'Full scrub…' }).click()
-  await page.getByText(/downloads 3\.\d\d MiB for about <0\.01 USD/).waitFor()
+  await page.getByText(/downloads 3\.\d\d MiB for less than 0\.01 USD/).waitFor()
   await window.picture('full-scrub')
   await page.getByRole('button', { name: 'Start full scrub' }).click()
 

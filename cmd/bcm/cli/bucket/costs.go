@@ -30,9 +30,10 @@ func costs(a *command.App) *cobra.Command {
 		Long: `Show the requests, traffic, stored bytes and costs of a month, by repository and in total.
 Months begin at midnight UTC; this month and the last one are kept.
 
-STORED is the average of the month. COST is an estimate up to now, from storage.bucket.prices
-in the configuration of the storage. The row (other) has the use that belongs to no repository,
-such as checks, lists and copies of the cluster's state.`,
+Stored bytes are averaged over the month, so new data counts only in part. The cost is an
+estimate up to now, from storage.bucket.prices in the configuration of the storage. The row
+(other) has the use that belongs to no repository, such as checks, lists and copies of the
+cluster's state.`,
 		Example: "  bcm bucket costs\n  bcm bucket costs --month previous --repository web-1",
 		Args:    usage.Args("[BUCKET]"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -144,12 +145,12 @@ func (o *costOptions) print(a *command.App, cmd *cobra.Command, all *client.Buck
 func (o *costOptions) printNotes(w io.Writer, all *client.BucketCosts) {
 	var sums []string
 	for _, sum := range all.Sums {
-		sums = append(sums, format.Money(sum.Amount, sum.Currency))
+		sums = append(sums, format.Estimate(sum.Amount, sum.Currency))
 	}
 
 	summary := "month " + all.Month
 	if len(sums) > 0 && o.repository == "" {
-		summary += ": about " + strings.Join(sums, " and ")
+		summary += ": " + strings.Join(sums, " and ")
 	}
 
 	fmt.Fprintln(w, format.Line(summary))
@@ -181,7 +182,7 @@ func costColumns() []format.Column[client.RepositoryCost] {
 	return []format.Column[client.RepositoryCost]{
 		{Title: "repository", Cell: func(r client.RepositoryCost) string { return r.Repository }},
 		{Title: "bucket", Cell: func(r client.RepositoryCost) string { return r.Bucket }},
-		figure("stored", func(u client.BucketUse) string { return format.Size(u.StoredBytes) }),
+		figure("avg stored", func(u client.BucketUse) string { return format.Size(u.StoredBytes) }),
 		figure("writes", func(u client.BucketUse) string { return format.Count(u.Writes) }),
 		figure("lists", func(u client.BucketUse) string { return format.Count(u.Lists) }),
 		figure("reads", func(u client.BucketUse) string { return format.Count(u.Reads) }),

@@ -56,7 +56,7 @@ func fields(a *command.App, b client.Bucket) []format.Field {
 		{"Used", format.Size(b.Used) + "; " + limit},
 		{"Deleted but locked", a.LockedText(b.LockedBytes, b.LockedUntil)},
 		{"Lock", lockText(b)},
-		{"First lock ends", a.Time(format.Value(locks.FirstEnd))},
+		{"Locked at least until", a.Time(format.Value(locks.FirstEnd))},
 		{"Last renewal", a.Time(format.Value(locks.RenewedAt))},
 		{"Renewal failed", locks.Error},
 		{"Blobs without a lock", format.NonZero(locks.UnlockedBlobs, format.Count)},

@@ -13,7 +13,7 @@ func FullScrubText(s client.FullScrub) string {
 		return format.Size(s.Bytes)
 	}
 
-	return format.Size(s.Bytes) + " for about " + format.Money(s.Cost.Amount, s.Cost.Currency)
+	return format.Size(s.Bytes) + " for " + format.Estimate(s.Cost.Amount, s.Cost.Currency)
 }
 
 // LockedText describes deleted data that waits for the end of its locks, or returns "" if there is

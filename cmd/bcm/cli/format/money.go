@@ -17,3 +17,8 @@ func Money(amount float64, currency string) string {
 
 	return strings.TrimSpace(figure + " " + currency)
 }
+
+// Estimate formats an amount within a sentence: "about 12.50 USD" or "less than 0.01 USD".
+func Estimate(amount float64, currency string) string {
+	return strings.Replace("about "+Money(amount, currency), "about <", "less than ", 1)
+}

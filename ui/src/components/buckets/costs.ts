@@ -46,5 +46,7 @@ export function requestsOf(use: BucketUse): number {
 
 /** Says what a full scrub downloads and costs: "1.20 TiB for about 108.00 USD". */
 export function fullScrubText(scrub: FullScrub): string {
-  return scrub.cost ? `${bytes(scrub.bytes)} for about ${money(scrub.cost)}` : bytes(scrub.bytes)
+  if (!scrub.cost) return bytes(scrub.bytes)
+
+  return `${bytes(scrub.bytes)} for about ${money(scrub.cost)}`.replace('about <', 'less than ')
 }

@@ -55,7 +55,7 @@ function CostTable({ costs }: { costs: BucketCosts }) {
         <thead>
           <tr>
             <th scope="col">Repository</th>
-            <th scope="col">Stored</th>
+            <th scope="col">Avg. size</th>
             <th scope="col" className="costs-detail">
               Requests
             </th>
@@ -87,7 +87,7 @@ function CostTable({ costs }: { costs: BucketCosts }) {
           ? `An estimate from your prices: ${part(cost.storage)} for storage, ${part(cost.requests)} for requests ` +
             `and ${part(cost.download)} for downloads.`
           : 'To see money, set storage.bucket.prices in the configuration of the storage.'}{' '}
-        Stored is the average of the month.
+        Sizes are averaged over the month, so new data counts only in part.
         {unlisted > 0 && ` The total includes ${plural(unlisted, 'smaller repository')}.`}
         {costs.partial && ' Repositories that you may not see are left out.'}
       </p>
