@@ -270,6 +270,10 @@ func TestAcknowledgeAndGiveUpBucket(t *testing.T) {
 	w.Must(t, "node:s10", &bucketcmd.ReportBucket{Report: other})
 	removeStorage9(t, w)
 
+	if got := w.ask(t, "GET", "/v1/alerts", "").Body.String(); strings.Contains(got, "copy_missing") {
+		t.Errorf("got %s, want no advice to add another copy while the bucket has one", got)
+	}
+
 	w.checkSteps(t, nil, []bucketStep{
 		{"DELETE /v1/buckets/vault", 409, "use one of their ids: store-1, store-2"},
 		{"GET /v1/buckets/storage-9", 200, `"status":"no_storage"`},

@@ -44,7 +44,7 @@ func (a *collector) checkMissingCopies(r *catalog.Repository, repository naming.
 	v, clients := a.View, a.clientsOf(r)
 	existing, wanted := 0, v.WantedCopies(r.ID)
 	for _, storage := range r.Storages {
-		if _, ok := v.Nodes.Get(storage); ok {
+		if _, ok := v.StorageNode(storage); ok {
 			existing++
 		}
 	}

@@ -22,7 +22,7 @@ export async function buckets(report, browser, grid) {
     await report.check('a bucket shows its lock and its costs by repository', () => costs(window))
     await report.check('the costs of a bucket fit on a phone', () => phone(browser, grid, manager))
     await report.check('a storage in a bucket has no limit', () => capacity(window, storage))
-    await report.check('a full scrub shows its price first', () => fullScrub(window, grid))
+    await report.check('a verification and a full scrub show their price first', () => fullScrub(window, grid))
     await report.check('a bucket without a storage can be given up', () => giveUp(window, grid, storage))
     await report.check('the pages of buckets logged no errors', async () => {
       expect(window.errors.length === 0, window.errors.join('\n'))
@@ -106,6 +106,10 @@ async function fullScrub(window, grid) {
   await window.go(`/repositories?repository=${client}`)
   await page.getByText(/this month: \d+ requests/).waitFor()
   await window.picture('repository-in-bucket')
+
+  await page.getByRole('button', { name: 'Verify all data' }).click()
+  await page.getByText(/The verification downloads up to 3\.\d\d MiB/).waitFor()
+  await page.getByRole('button', { name: 'Cancel' }).click()
 
   await page.getByRole('button', { name: 'Full scrub…' }).click()
   await page.getByText(/downloads 3\.\d\d MiB for less than 0\.01 USD/).waitFor()

@@ -23,7 +23,10 @@ func repositoryVerify(a *command.App) *cobra.Command {
 	cmd.Short = "Verify that all data of a repository is readable"
 	cmd.Long = `Verify that all data of a repository is readable. With --percent 0, only check that it is
 complete. If data is missing or damaged, "bcm job show" of the verification lists the
-backups that can't be restored completely.`
+backups that can't be restored completely.
+
+If the first storage has a bucket, this downloads the data. "bcm repository show" has the price
+of reading all of it, as for a full scrub.`
 
 	return cmd
 }

@@ -1,5 +1,5 @@
 import { useState } from 'react'
-import type { CopyInBucket } from '../../api/types'
+import type { CopyInBucket, Repository } from '../../api/types'
 import { BucketLink } from '../../components/buckets/BucketLink'
 import { fullScrubText, money, requestsOf, useCosts } from '../../components/buckets/costs'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -54,6 +54,36 @@ export function FullScrubAction({ bucket, disabledReason, onConfirm }: Props) {
           {!bucket.full_scrub.cost && ' The provider may charge for that.'}
         </p>
         <p>An ordinary scrub checks that all objects are there, and reads only a sample.</p>
+      </ConfirmTyped>
+    </>
+  )
+}
+
+interface VerifyProps {
+  repository: Repository
+  disabledReason: string | undefined
+  onConfirm: () => Promise<void>
+}
+
+/** Verifies all data of a repository. If that is downloaded from buckets, it shows the price first. */
+export function VerifyAction({ repository, disabledReason, onConfirm }: VerifyProps) {
+  const [asking, setAsking] = useState(false)
+  const buckets = (repository.volumes ?? [repository]).flatMap(({ copies }) => copies[0]?.bucket ?? [])
+  const downloads = buckets.map(({ name, full_scrub }) => `${fullScrubText(full_scrub)} from bucket ${name}`)
+
+  return (
+    <>
+      <Action onClick={() => (buckets.length > 0 ? setAsking(true) : void onConfirm())} disabledReason={disabledReason}>
+        Verify all data
+      </Action>
+      <ConfirmTyped
+        opened={asking}
+        onClose={() => setAsking(false)}
+        title="Download all data?"
+        confirmLabel="Verify"
+        onConfirm={onConfirm}
+      >
+        <p>The verification downloads up to {downloads.join(', and ')}.</p>
       </ConfirmTyped>
     </>
   )

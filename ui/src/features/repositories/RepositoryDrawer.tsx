@@ -16,6 +16,7 @@ import { isRemote } from '../../components/sesam/origin'
 import { bytes } from '../../text/format'
 import { FullIn, RepositoryBadge, Used } from './columns'
 import { AutoExtend, ExtendForm } from './ExtendForm'
+import { VerifyAction } from './InBucket'
 import { QuotaForm } from './QuotaForm'
 import { repositorySearch } from './search'
 import { VolumeDetails, Volumes } from './Volumes'
@@ -80,9 +81,7 @@ function Body({ repository }: { repository: Repository }) {
         <Action onClick={() => setSearch({ edit: 'extend' })} disabledReason={cannotWrite ?? noData}>
           Extend
         </Action>
-        <Action onClick={() => void verify()} disabledReason={cannotRun ?? noData}>
-          Verify all data
-        </Action>
+        <VerifyAction repository={repository} disabledReason={cannotRun ?? noData} onConfirm={verify} />
       </div>
       {editing && <QuotaForm repository={repository} onDone={() => setEditing(false)} />}
       {search.edit === 'extend' && <ExtendForm repository={repository} onDone={() => setEditing(false)} />}
