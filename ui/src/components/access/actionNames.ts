@@ -83,6 +83,7 @@ export const actionNames: Record<string, string> = {
   'recovery.kit': 'Recovery kit created',
   'recovery.rehearse': 'Recovery rehearsed',
   'repository.extend': 'Repository extended',
+  'repository.full': 'Full storage reported',
   'repository.place': 'Storages of a volume changed',
   'repository.promote': 'Primary storage changed',
   'repository.purge': 'Old copy deleted',
