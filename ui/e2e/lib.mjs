@@ -47,7 +47,7 @@ const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, has
 /** A browser window for one manager that collects errors and warnings. */
 export class Window {
   errors = []
-  expected = []
+  expected = [/status of 412/] // a form reads its object again if that has changed just before it is saved
   loading = new Set() // requests without a response
 
   static async open(browser, base, { small = false, dark = false, zoomed = false, medium = false } = {}) {
