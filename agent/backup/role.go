@@ -170,6 +170,9 @@ func (r linkedRole) prepareAndStore(
 	return out, all, err
 }
 
+var errRefilling = errors.New("the storage has lost this repository and is getting it back from a copy; " +
+	"run the backup again when the alert storage_put_back has ended")
+
 // store makes a backup. It creates the repository if there is none yet.
 func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
 	if o.Source == nil {
@@ -189,6 +192,9 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 
 	opt.Division = division
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
+	if errors.Is(err, ErrNoRepository) && o.Repository.Refilling {
+		return fsm.Outcome{}, nil, errRefilling
+	}
 	if errors.Is(err, ErrNoRepository) {
 		r.log.Info("creating the repository", "namespace", repo.Namespace, "run", o.ID)
 		err = r.engine.Create(ctx, repo)

@@ -189,6 +189,24 @@ func TestRoleReportsMissingPaths(t *testing.T) {
 	}
 }
 
+// A second repository in the namespace would have other keys than the backups that come back.
+func TestNoRepositoryIsCreatedDuringRefill(t *testing.T) {
+	r := newTestEnv(t)
+	during := r.backupOf("b1", tree(t))
+	during.Repository.Refilling = true
+
+	_, err := r.role.Do(t.Context(), during, func(fsm.Progress) {})
+	if blobs := r.Store.Stored("ns").Blobs; err == nil || blobs > 0 {
+		t.Fatalf("got %d blobs and the error %v, want an error and no blobs", blobs, err)
+	}
+
+	for _, o := range []fsm.Order{r.backupOf("b2", tree(t)), during} {
+		if _, err := r.role.Do(t.Context(), o, func(fsm.Progress) {}); err != nil {
+			t.Errorf("backup %s: got %v, want success once the repository may exist", o.ID, err)
+		}
+	}
+}
+
 func TestInvalidOrders(t *testing.T) {
 	r := newTestEnv(t)
 	for name, change := range map[string]func(*fsm.Order){

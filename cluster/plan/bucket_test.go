@@ -382,6 +382,32 @@ func TestRefillFromBucketComesFirst(t *testing.T) {
 	g.wantIntact("s1", "k2")
 }
 
+// Backups go on while a disk is refilled from another disk, but know that they must create no repository.
+func TestBackupsAreToldOfRefill(t *testing.T) {
+	g := newBucketGrid(t, 2)
+	g.add("s1", "s1", "")
+	g.backUp()
+	g.add("s2", "s2", "")
+	id := g.backUp()
+	b, _ := g.view().Backups.Get(id)
+
+	g.mark("s2", grid.Offline)
+	clear(g.content["disk of s1"])
+	g.start("s1", "")
+
+	if !dispatch.BackupOrder(g.view(), b).Repository.Refilling {
+		t.Error("got an ordinary order, want one that tells of the refill")
+	}
+
+	g.mark("s2", grid.Online)
+	g.settle()
+	g.wantIntact("s1", "s2")
+
+	if dispatch.BackupOrder(g.view(), b).Repository.Refilling {
+		t.Error("got an order that tells of a refill, want an ordinary one after its end")
+	}
+}
+
 // The state is older than the copy in the bucket.
 func TestUnrecordedCopyInBucketIsUsed(t *testing.T) {
 	g := newBucketGrid(t, 1)

@@ -134,6 +134,9 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 	if b.Level == fsm.Full {
 		o.Level = fsm.Full
 	}
+	if o.Repository != nil {
+		o.Repository.Refilling = isRefilling(v, b.Repository, b.Storages)
+	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {
 		taskOptions := t.TaskOptions

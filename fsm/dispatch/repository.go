@@ -78,3 +78,17 @@ func offlineRank(v *fsm.View, node string) int {
 	}
 	return 1
 }
+
+// isRefilling reports whether one of the storages is getting a repository back from a copy that still
+// exists.
+func isRefilling(v *fsm.View, repository string, storages []string) bool {
+	r, ok := v.Repositories.Get(repository)
+	if !ok {
+		return false
+	}
+
+	return slices.ContainsFunc(storages, func(storage string) bool {
+		c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))
+		return ok && slices.Contains(r.Storages, c.RefillFrom)
+	})
+}

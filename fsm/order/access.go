@@ -29,6 +29,10 @@ type RepositoryAccess struct {
 	Storages  []Peer `cbor:"storages"`           // in the order of preference
 	AsOf      Time   `cbor:"as_of,omitempty"`    // the repository is read as it was then; 0 means as it is now
 
+	// Refilling says that the storage is getting the repository back from a copy. If a backup finds no
+	// repository there, it must not create one, whose keys would not open the older backups.
+	Refilling bool `cbor:"refilling,omitempty"`
+
 	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
 }
 

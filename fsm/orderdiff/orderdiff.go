@@ -37,7 +37,7 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	onlyAdditions := onlyAdded(old.Tasks, v.Tasks) &&
 		onlyAdded(old.Clients, v.Clients) &&
 		onlyAdded(old.Repositories, v.Repositories)
-	if storageChanged || !onlyAdditions {
+	if storageChanged || !onlyAdditions || !sameRefills(old, v) {
 		for _, b := range v.Backups.Walk("active", false, nil) {
 			nodes[b.Node] = true
 		}
@@ -56,6 +56,20 @@ func Changed(old, v *fsm.View) (nodes map[string]bool, all bool) {
 	}
 
 	return nodes, false
+}
+
+// sameRefills reports whether the same storages are getting repositories back in both views.
+func sameRefills(old, v *fsm.View) bool {
+	source := func(c *catalog.RepositoryCopy) string {
+		if c == nil {
+			return ""
+		}
+		return c.RefillFrom
+	}
+
+	return everyChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) bool {
+		return source(before) == source(after)
+	})
 }
 
 // markOwners adds the nodes that have won or lost a bucket, or own it under another fence.
