@@ -175,12 +175,22 @@ func (c *CreateJob) setSubject(tx *fsm.Tx, j *catalog.Job) error {
 	if !ok {
 		return errcode.Missing("repository", c.Repository)
 	}
-	if !r.HasData {
+	if !r.HasData && !c.readsUnknownData(tx, r) {
 		return fsm.Errorf(fsm.Conflict, "repository %s is empty: there is nothing stored to %s", r.Name, c.Kind)
 	}
 
 	j.Repository = r.ID
 	return nil
+}
+
+// unknownDataSince is the first version in which a snapshot can be restored from a repository that
+// the state takes for empty.
+const unknownDataSince = 8
+
+// readsUnknownData reports whether the job names a snapshot that the repository may have although
+// the state knows of none: a recovered state can be older than the repository's first backup.
+func (c *CreateJob) readsUnknownData(tx *fsm.Tx, r *catalog.Repository) bool {
+	return c.Snapshot != "" && len(r.Storages) > 0 && tx.Version() >= unknownDataSince
 }
 
 // setPlacement finds the node that the job should run on, and the storage that it should
