@@ -2,6 +2,7 @@ package statecopy
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/bucket"
 	"bcm/fsm/command/bucketcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 	"bcm/kit"
 )
 
@@ -106,6 +109,26 @@ func TestRehearsalReadsFromTheBucket(t *testing.T) {
 	const want = "no storage returned the copy"
 	if got := w.step().Rehearsal.Error; !strings.Contains(got, want) {
 		t.Errorf("without the bucket: got error %q, want %q", got, want)
+	}
+}
+
+// A recovered state takes lost storages for online at first. The copy doesn't wait for them after
+// the cluster knows better.
+func TestCopyGivesUpOnALostStorage(t *testing.T) {
+	w := newTestEnv(t, "", "")
+	w.setPassphrase()
+	recovered := w.state.Now()
+
+	w.storages[1].Kill()
+	w.do("plan:members", &gridcmd.MarkNode{
+		ID:       "s2",
+		From:     grid.Online,
+		To:       grid.Offline,
+		LastSeen: fsm.At(w.now),
+	})
+
+	if _, err := w.keeper.copyState(t.Context(), recovered, recovered.StateCopies()); !errors.Is(err, errNotServing) {
+		t.Errorf("got error %v, want %q", err, errNotServing)
 	}
 }
 

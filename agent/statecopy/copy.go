@@ -1,6 +1,7 @@
 package statecopy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"bcm/agent/storage/blob"
+	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/grid"
@@ -123,12 +125,7 @@ func (k *Keeper) send(
 			}
 		}
 
-		ctx, c, err := k.client(ctx, v, n)
-		if err == nil {
-			_, err = c.Put(ctx, name, file, false)
-		}
-
-		if err != nil {
+		if err := k.put(ctx, v, n, name, file); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", n.Name, err))
 			continue
 		}
@@ -141,6 +138,48 @@ func (k *Keeper) send(
 	}
 
 	return storageIDs, nil
+}
+
+// errNotServing says that a storage went offline or was removed while it should take a copy.
+var errNotServing = errors.New("the storage is no longer online")
+
+// put stores a copy on one storage. It gives up as soon as the cluster knows that the storage is
+// gone: a recovered state takes all lost storages for online at first.
+func (k *Keeper) put(ctx context.Context, v *fsm.View, n *grid.Node, name string, file fileBody) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	go func() { cancel(k.awaitLoss(ctx, n.ID)) }()
+
+	fenced, c, err := k.client(ctx, v, n)
+	if err != nil {
+		return err
+	}
+
+	if _, err := c.Put(fenced, name, file, false); err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+
+	return nil
+}
+
+// awaitLoss returns an error when a storage no longer serves, or when ctx ends.
+func (k *Keeper) awaitLoss(ctx context.Context, id string) error {
+	for {
+		v, err := k.cfg.Cluster.View(ctx, fsm.Local())
+		if err != nil {
+			return err
+		}
+
+		n, ok := v.Nodes.Get(id)
+		if !ok || !n.Serves() {
+			return errNotServing
+		}
+
+		if err := backoff.Sleep(ctx, minInterval); err != nil {
+			return err
+		}
+	}
 }
 
 // checkReached returns an error unless enough storages and all buckets have a copy.
