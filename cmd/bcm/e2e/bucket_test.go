@@ -12,6 +12,7 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/testenv"
+	"bcm/testenv/s3server"
 )
 
 // bucketScene is the state that the parts of [TestBucket] share.
@@ -27,9 +28,10 @@ type bucketScene struct {
 func TestBucket(t *testing.T) {
 	t.Parallel() // mostly waits
 
+	server := s3server.Shared(t, s3server.MinIO)
 	s := &bucketScene{
-		offsite: newBucketStorage(t, "offsite", "lock_for: 30d", "prices: {currency: EUR, storage: 20, writes: 5}"),
-		brief:   newBucketStorage(t, "brief", "lock_for: "+briefLock.String()),
+		offsite: newBucketStorage(t, server, "offsite", "lock_for: 30d", "prices: {currency: EUR, writes: 5}"),
+		brief:   newBucketStorage(t, server, "brief", "lock_for: "+briefLock.String()),
 	}
 
 	runOnOneCluster(t, []gridPart{
@@ -85,7 +87,7 @@ func (s *bucketScene) testBackups(t *testing.T, g *testGrid, source string) {
 func (s *bucketScene) testPrune(t *testing.T, g *testGrid, source string) {
 	testenv.Long(t, "a prune is due once a minute at most")
 
-	g.mustRun("backup", "delete", s.first.ID, "--yes")
+	g.mustRun("backup", "remove", s.first.ID, "--yes")
 	g.mustRun("settings", "set", "--prune-every", "1m")
 	g.awaitTotal("/v1/jobs?kind=prune&status=succeeded", 1)
 	g.mustRun("settings", "set", "--prune-every", "24h")

@@ -28,7 +28,7 @@ type recordedBackup struct {
 func TestBackupsThroughAFaultyProxy(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	storage := newBucketStorage(t, "offsite")
+	storage := newBucketStorage(t, s3server.Shared(t, s3server.MinIO), "offsite")
 	g := newTestGrid(t, "--demo=false", "--managers=1", "--storages=0")
 	storage.start(g)
 
@@ -46,12 +46,14 @@ func TestBackupsThroughAFaultyProxy(t *testing.T) {
 	}
 	faults.Rates[s3server.EmptyPage] = 0.3 // there are few listings
 	faults.Rates[s3server.EarlyEnd] = 0.3
+	faults.Rates[s3server.RepeatedPage] = 0.8
 	storage.proxy.SetFaults(faults)
 
 	var backups []recordedBackup
 	random := rand.NewChaCha8([32]byte{})
 
-	for round := range testenv.Size(16, 200) / faultyClients {
+	// The long run has more objects than fit on one page of a listing.
+	for round := range testenv.Size(16, 360) / faultyClients {
 		for i, source := range sources {
 			data := make([]byte, random.Uint64()%(2<<20))
 			_, err := random.Read(data)
@@ -82,6 +84,7 @@ func TestBackupsThroughAFaultyProxy(t *testing.T) {
 	injected := storage.proxy.Injected()
 	t.Logf("%d backups, %d requests, faults: %v", len(backups), len(storage.proxy.Requests()), injected)
 
+	// Only these faults are frequent enough to occur in every run.
 	for _, fault := range []s3server.Fault{s3server.SlowDown, s3server.Stall, s3server.Cut} {
 		if injected[fault] == 0 {
 			t.Errorf("got the faults %v, want %q among them", injected, fault)

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcmbench/rival"
 	"bcm/testenv"
+	"bcm/testenv/s3server"
 )
 
 // lostSite is a grid whose only storage is in a bucket, with a backup from before the last copy of
@@ -22,15 +24,16 @@ type lostSite struct {
 	storage *bucketStorage
 
 	known, later             shownRun
+	first                    shownRun // of a client that had no backup at the time of the copy
 	knownSource, laterSource string
 }
 
 // newLostSite starts the grid, follows the manual's preparations and makes the backups.
-func newLostSite(t *testing.T, page string, prepare func(*manualEnv)) *lostSite {
+func newLostSite(t *testing.T, server *s3server.Server, page string, prepare func(*manualEnv)) *lostSite {
 	t.Helper()
 
 	s := &lostSite{
-		storage:     newBucketStorage(t, "storage-1"),
+		storage:     newBucketStorage(t, server, "storage-1"),
 		knownSource: t.TempDir(),
 		laterSource: t.TempDir(),
 	}
@@ -48,7 +51,10 @@ func newLostSite(t *testing.T, page string, prepare func(*manualEnv)) *lostSite 
 	g.addClientAt("web-1", "place=storage-1", s.knownSource)
 	s.known = g.waitFor(g.backup("web-1"), "succeeded")
 
+	g.addClientAt("web-2", "place=storage-1", s.knownSource)
+	g.awaitStorages("web-2", "storage-1")
 	prepare(s.manualEnv)
+	s.first = g.waitFor(g.backup("web-2"), "succeeded")
 
 	makeTree(t, s.laterSource, 20, 2)
 	g.mustRun("task", "add", "later", "--client", "web-1", "--path", s.laterSource)
@@ -109,6 +115,10 @@ func (s *lostSite) recoverAndRestore(section string) {
 	sameTree(t, s.knownSource, restored)
 	sameTree(t, s.laterSource, restored+"-later")
 
+	target := t.TempDir()
+	s.mustRun("repository", "restore", "web-2", s.first.Snapshot, "--node", "backup-1", "--target", target, "--wait")
+	sameTree(t, s.knownSource, target)
+
 	s.waitFor(s.backup("web-1"), "succeeded")
 	s.awaitNoAlerts("bucket_")
 	s.awaitNoAlerts("backups_lost")
@@ -118,7 +128,9 @@ func (s *lostSite) recoverAndRestore(section string) {
 func TestRecoveryFromABucketAsInTheManual(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, "recovery-bucket.md", func(h *manualEnv) { h.runSection("Before anything is lost") })
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery-bucket.md", func(h *manualEnv) {
+		h.runSection("Before anything is lost")
+	})
 
 	var copies struct {
 		Rehearsal struct {
@@ -143,7 +155,11 @@ func TestRecoveryFromABucketAndAKitAsInTheManual(t *testing.T) {
 	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
 	t.Parallel() // mostly waits
 
-	s := newLostSite(t, "recovery-bucket.md", func(h *manualEnv) {
+	s3server.Each(t, testRecoveryWithAKit)
+}
+
+func testRecoveryWithAKit(t *testing.T, server *s3server.Server) {
+	s := newLostSite(t, server, "recovery-bucket.md", func(h *manualEnv) {
 		h.mustRun("operator", "recovery-kit", "--passphrase-file", filepath.Join(h.dir, "passphrase"),
 			filepath.Join(h.dir, "bcm.kit"))
 	})
@@ -194,6 +210,16 @@ func testInvalidStorageConfigs(t *testing.T, s *lostSite) {
 	}
 }
 
+// kopiaPolicy is a format string for the rights that kopia needs to read a bucket.
+const kopiaPolicy = `{"Version": "2012-10-17", "Statement": [{
+	"Effect": "Allow",
+	"Action": [
+		"s3:ListBucket", "s3:GetBucketLocation", "s3:GetObject",
+		"s3:ListBucketVersions", "s3:GetBucketVersioning", "s3:GetObjectVersion"
+	],
+	"Resource": ["arn:aws:s3:::%[1]s", "arn:aws:s3:::%[1]s/*"]
+}]}`
+
 // The commands of the manual restore a backup from a bucket with kopia's own program.
 func TestReadingABucketWithoutBcmAsInTheManual(t *testing.T) {
 	testenv.Long(t, "it builds kopia's own program")
@@ -201,7 +227,7 @@ func TestReadingABucketWithoutBcmAsInTheManual(t *testing.T) {
 	kopia, err := rival.BuildKopia(t.Context(), binary(t))
 	check(t, err)
 
-	s := newLostSite(t, "without-bcm.md", func(h *manualEnv) {
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "without-bcm.md", func(h *manualEnv) {
 		h.mustRun("operator", "state-copies", "set", "--passphrase-file", filepath.Join(h.dir, "passphrase"))
 		h.mustRun("operator", "state-copies", "copy")
 	})
@@ -217,14 +243,26 @@ func TestReadingABucketWithoutBcmAsInTheManual(t *testing.T) {
 	check(t, os.Remove(filepath.Join(s.dir, "bcm")))
 	check(t, os.Symlink(kopia, filepath.Join(s.dir, "kopia")))
 
-	reader := s.storage.writer.Reader(t)
-	runOnStorage(s.manualEnv, strings.NewReplacer(
+	reader := s.storage.writer.WithPolicy(t, fmt.Sprintf(kopiaPolicy, s.storage.writer.Name))
+	connect := strings.NewReplacer(
 		"AKIA…", reader.AccessKey,
 		"/etc/bcm/bucket-key", reader.SecretKeyFile,
 		"s3.eu-central-1.amazonaws.com", strings.TrimPrefix(reader.Endpoint, "https://"),
 		"company-backups", reader.Name+" --root-ca-pem-path "+reader.CAFile,
-	).Replace(s.section("Open a bucket")[0].text))
+	).Replace(s.section("Open a bucket")[0].text)
 
-	runOnStorage(s.manualEnv, strings.ReplaceAll(s.section("Restore with kopia")[1].text, "SNAPSHOT", s.later.Snapshot))
-	runOnStorage(s.manualEnv, "diff -r --no-dereference restored "+s.laterSource)
+	restore := strings.ReplaceAll(s.section("Restore with kopia")[1].text, "SNAPSHOT", s.later.Snapshot)
+	compare := "diff -r --no-dereference restored " + s.laterSource + "; rm -r restored .cache .config"
+	runOnStorage(s.manualEnv, connect+restore+compare)
+
+	// Hidden objects are found with a time before the attack.
+	before := time.Now().Format(time.RFC3339Nano)
+	client := s.storage.writer.Client(t, "")
+
+	for _, object := range s.storage.writer.Versions(t, bucketPrefix+"blobs/") {
+		check(t, client.Delete(t.Context(), object.Key, ""))
+	}
+
+	connect = strings.Replace(connect, "--readonly", "--readonly --point-in-time "+before, 1)
+	runOnStorage(s.manualEnv, connect+restore+compare)
 }

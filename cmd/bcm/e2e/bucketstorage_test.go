@@ -33,13 +33,13 @@ type bucketStorage struct {
 
 // newBucketStorage creates the bucket and the configuration. Each setting is a further line below
 // bucket. The storage has its name as the label "place".
-func newBucketStorage(t *testing.T, name string, settings ...string) *bucketStorage {
+func newBucketStorage(t *testing.T, server *s3server.Server, name string, settings ...string) *bucketStorage {
 	t.Helper()
 
 	s := &bucketStorage{
 		t:      t,
 		name:   name,
-		writer: s3server.NewBucket(t, s3server.Locking).Writer(t),
+		writer: server.NewBucket(t, s3server.Locking).Writer(t),
 		dir:    filepath.Join(t.TempDir(), "data"),
 	}
 	s.proxy = s.writer.Proxy(t)

@@ -98,8 +98,8 @@ func testInvalidPasswordSources(t *testing.T, h *manualEnv) {
 		code int
 		want string
 	}{
-		{"", 2, "needs either --kit FILE or --storage-dir DIR"},
-		{"--kit " + kit + " --storage-dir " + h.dir, 2, "needs either"},
+		{"", 2, "needs one of --kit FILE, --storage-dir DIR or --storage-config FILE"},
+		{"--kit " + kit + " --storage-dir " + h.dir, 2, "needs one of"},
 		{"--kit " + kit + " --passphrase-file " + wrong, 1, "the passphrase is wrong"},
 		{"--kit " + wrong + " --passphrase-file " + wrong, 1, "this is not a recovery kit"},
 	} {

@@ -31,7 +31,7 @@ bcm. So can anyone else who gets both: store the output like the passphrase.`,
 		Args:    usage.Args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if flags.sources() != 1 {
-				return usage.Errorf("%s needs either --kit FILE, --storage-dir DIR or --storage-config FILE",
+				return usage.Errorf("%s needs one of --kit FILE, --storage-dir DIR or --storage-config FILE",
 					cmd.CommandPath())
 			}
 
