@@ -73,7 +73,8 @@ func (r *Router) send(ctx context.Context, to Location, do request) error {
 
 func (r *Router) clientOf(volume Location) (*blob.Client, error) {
 	if volume.URL == "" {
-		return nil, fmt.Errorf("%w: no storage can serve all of it now", blob.ErrUnavailable)
+		return nil, fmt.Errorf("%w: no online storage has the volume; bcm repository show lists its copies",
+			blob.ErrUnavailable)
 	}
 
 	r.mu.Lock()
