@@ -136,7 +136,7 @@ restore from one of them can restore from all.`,
 
 	c.flags(cmd)
 	cmd.Flags().StringVar(&repository, "repository", "", "share this repository instead of creating one")
-	cmd.Flags().StringVar(&quota, "quota", "", "maximum size of its repository on each storage, such as 500GB or 2TiB")
+	cmd.Flags().StringVar(&quota, "quota", "", "maximum size of each copy of its repository, such as 500GB or 2TiB")
 	r.Flags(cmd)
 
 	return cmd

@@ -189,7 +189,7 @@ function Repository({
       {draft.repository === '' && (
         <TextInput
           label="Quota in GiB"
-          description="Per storage. Empty for no limit."
+          description="For each copy. Empty for no limit."
           inputMode="decimal"
           value={draft.quota}
           onChange={(e) => set({ quota: e.currentTarget.value })}
