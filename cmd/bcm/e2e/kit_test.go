@@ -123,6 +123,8 @@ func testInvalidKits(t *testing.T, h *manualEnv) {
 		{"--kit " + kit + "x --passphrase-file " + phrase, 1, "no such file"},
 		{"--kit " + kit, 2, "--passphrase-file"},
 		{"--storage-dir " + h.dir + " --passphrase-file " + phrase, 1, "has no copy of the cluster's state"},
+		{"--storage-dir " + h.member("storage-1").DataDir + " --as-of 7d", 1, "state from before"},
+		{"--kit " + kit + " --as-of 7d", 2, "has only one state"},
 		{"--storage-dir " + h.dir + " --kit " + kit, 2, "give one of"},
 		{"--snapshot " + kit + " --kit " + kit, 2, "give one of"},
 		{"--passphrase-file " + phrase, 2, "--passphrase-file needs"},
