@@ -196,7 +196,8 @@ func TestNoRepositoryIsCreatedDuringRefill(t *testing.T) {
 	during.Repository.Refilling = true
 
 	_, err := r.role.Do(t.Context(), during, func(fsm.Progress) {})
-	if blobs := r.Store.Stored("ns").Blobs; err == nil || blobs > 0 {
+	blobs := r.Store.Stored("ns").Blobs
+	if err == nil || blobs > 0 {
 		t.Fatalf("got %d blobs and the error %v, want an error and no blobs", blobs, err)
 	}
 

@@ -161,7 +161,11 @@ func TestPruneKeepsLargeDirectory(t *testing.T) {
 
 	w.write(func(ctx context.Context, rw repo.RepositoryWriter) error {
 		noError(t, rw.Refresh(ctx))
-		if _, err := rw.VerifyObject(ctx, unused.ObjectID); err == nil {
+
+		// Depending on the second in which it was deleted, the content is still listed.
+		id, _, _ := unused.ObjectID.ContentID()
+		info, err := rw.ContentInfo(ctx, id)
+		if err == nil && !info.Deleted {
 			t.Error("got the unused file, want it to be deleted")
 		}
 
