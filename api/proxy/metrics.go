@@ -103,7 +103,7 @@ func (m *metrics) counters(kind, node string) *counters {
 }
 
 // finished counts a request that has been answered.
-func (c *counters) finished(status int, took time.Duration, to, from int64) {
+func (c *counters) finished(status int, took time.Duration, toServer, fromServer int64) {
 	c.inFlight.Dec()
 	if status == http.StatusOK {
 		c.ok.Inc()
@@ -112,8 +112,8 @@ func (c *counters) finished(status int, took time.Duration, to, from int64) {
 	}
 
 	c.duration.Observe(took.Seconds())
-	c.bytesToServer.Add(float64(to))
-	c.bytesFromServer.Add(float64(from))
+	c.bytesToServer.Add(float64(toServer))
+	c.bytesFromServer.Add(float64(fromServer))
 }
 
 // refused counts a request that the limits did not allow.
@@ -128,7 +128,7 @@ func (m *metrics) countConnection(kind, node, result string) {
 
 // trackOpenConnection counts an open TCP connection until closed is called. It returns the counters
 // for the bytes in both directions.
-func (m *metrics) trackOpenConnection(kind, node string) (to, from prometheus.Counter, closed func()) {
+func (m *metrics) trackOpenConnection(kind, node string) (toServer, fromServer prometheus.Counter, closed func()) {
 	open := m.open.WithLabelValues(kind, node)
 	open.Inc()
 	return m.bytes.WithLabelValues(kind, node, "to"), m.bytes.WithLabelValues(kind, node, "from"), open.Dec

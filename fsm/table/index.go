@@ -14,9 +14,9 @@ type sortedRows[T any] interface {
 	load(rows []*T)
 	// walk yields the rows with their keys, ascending or descending. It begins after
 	// from, or with the first row when that is nil.
-	walk(down bool, from *Position, yield func(key string, row *T) bool)
-	// by yields the rows with one key.
-	by(key string, yield func(row *T) bool)
+	walk(descending bool, from *Position, yield func(key string, row *T) bool)
+	// withKey yields the rows with one key.
+	withKey(key string, yield func(row *T) bool)
 	// count returns the number of rows with one key without visiting them.
 	count(key string) int
 	copy() sortedRows[T]
@@ -31,18 +31,18 @@ type Index[T any] struct {
 	create func(meta func(*T) *Meta) sortedRows[T]
 }
 
-// ByText is an index by a string field. It contains only the rows for which when returns
+// ByText is an index by a string field. It contains only the rows for which include returns
 // true; nil stands for all.
-func ByText[T any](name string, field func(*T) *string, when func(*T) bool) Index[T] {
-	return byField(name, when,
+func ByText[T any](name string, field func(*T) *string, include func(*T) bool) Index[T] {
+	return byField(name, include,
 		func(row *T) string { return *field(row) },
 		func(row *T) string { return *field(row) },
 		func(row *T, key string) { *field(row) = key })
 }
 
-// ByNumber is an index by a number or a [Time]. For when see [ByText].
-func ByNumber[T any, N ~int64 | ~uint64](name string, field func(*T) *N, when func(*T) bool) Index[T] {
-	return byField(name, when,
+// ByNumber is an index by a number or a [Time]. For include see [ByText].
+func ByNumber[T any, N ~int64 | ~uint64](name string, field func(*T) *N, include func(*T) bool) Index[T] {
+	return byField(name, include,
 		func(row *T) N { return *field(row) },
 		func(row *T) string { return numberKey(uint64(*field(row))) },
 		func(row *T, key string) {
@@ -54,7 +54,7 @@ func ByNumber[T any, N ~int64 | ~uint64](name string, field func(*T) *N, when fu
 
 // byField is an index whose key is a field of the row. It stores only pointers to rows and
 // reads the keys from them, which takes a third of the memory of stored keys.
-func byField[T any, K cmp.Ordered](name string, when func(*T) bool, value func(*T) K,
+func byField[T any, K cmp.Ordered](name string, include func(*T) bool, value func(*T) K,
 	key func(*T) string, set func(*T, string)) Index[T] {
 	return Index[T]{name, func(meta func(*T) *Meta) sortedRows[T] {
 		return newOrdered(order[T, *T]{
@@ -70,7 +70,7 @@ func byField[T any, K cmp.Ordered](name string, when func(*T) bool, value func(*
 				return row
 			},
 			items: func(row *T, emit func(*T)) {
-				if when == nil || when(row) {
+				if include == nil || include(row) {
 					emit(row)
 				}
 			},
@@ -78,17 +78,17 @@ func byField[T any, K cmp.Ordered](name string, when func(*T) bool, value func(*
 	}}
 }
 
-// ByPriority orders a queue: by rank, the lowest first, then by time of creation. For when
+// ByPriority orders a queue: by rank, the lowest first, then by time of creation. For include
 // see [ByText].
 func ByPriority[T any](
 	name string,
 	rank func(*T) uint8,
 	setRank func(*T, uint8),
 	created func(*T) *Time,
-	when func(*T) bool,
+	include func(*T) bool,
 ) Index[T] {
 	urgency := func(row *T) uint64 { return uint64(rank(row))<<56 | uint64(max(*created(row), 0))>>7 }
-	return byField(name, when, urgency,
+	return byField(name, include, urgency,
 		func(row *T) string { return numberKey(urgency(row)) },
 		func(row *T, key string) {
 			if len(key) == 8 {

@@ -31,10 +31,10 @@ func (x *lazyIndex[T]) copy() sortedRows[T] {
 
 func (x *lazyIndex[T]) load(rows []*T) { x.current().load(rows) }
 
-func (x *lazyIndex[T]) walk(down bool, from *Position, yield func(key string, row *T) bool) {
-	x.current().walk(down, from, yield)
+func (x *lazyIndex[T]) walk(descending bool, from *Position, yield func(key string, row *T) bool) {
+	x.current().walk(descending, from, yield)
 }
 
-func (x *lazyIndex[T]) by(key string, yield func(row *T) bool) { x.current().by(key, yield) }
+func (x *lazyIndex[T]) withKey(key string, yield func(row *T) bool) { x.current().withKey(key, yield) }
 
 func (x *lazyIndex[T]) count(key string) int { return x.current().count(key) }

@@ -141,10 +141,10 @@ func (x *ordered[T, I]) load(rows []*T) {
 	x.tree.ScanMut(func(I) bool { return true }) // see [store.load]
 }
 
-func (x *ordered[T, I]) walk(down bool, from *Position, yield func(string, *T) bool) {
+func (x *ordered[T, I]) walk(descending bool, from *Position, yield func(string, *T) bool) {
 	visit := func(i I) bool { return yield(x.key(i), x.row(i)) }
 	if from == nil {
-		if down {
+		if descending {
 			x.tree.Reverse(visit)
 		} else {
 			x.tree.Scan(visit)
@@ -155,14 +155,14 @@ func (x *ordered[T, I]) walk(down bool, from *Position, yield func(string, *T) b
 
 	pivot := x.pivot(from.Key, from.ID)
 	behind := func(i I) bool { return x.cmp(i, pivot) == 0 || visit(i) }
-	if down {
+	if descending {
 		x.tree.Descend(pivot, behind)
 	} else {
 		x.tree.Ascend(pivot, behind)
 	}
 }
 
-func (x *ordered[T, I]) by(key string, yield func(*T) bool) {
+func (x *ordered[T, I]) withKey(key string, yield func(*T) bool) {
 	pivot := x.pivot(key, "")
 	x.tree.Ascend(pivot, func(i I) bool { return x.compare(i, pivot) == 0 && yield(x.row(i)) })
 }

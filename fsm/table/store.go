@@ -90,7 +90,7 @@ func (t *store[T]) After(id string) iter.Seq[*T] {
 
 func (t *store[T]) By(index, key string) iter.Seq[*T] {
 	x := t.index(index)
-	return func(yield func(*T) bool) { x.by(key, yield) }
+	return func(yield func(*T) bool) { x.withKey(key, yield) }
 }
 
 func (t *store[T]) Count(index, key string) int { return t.index(index).count(key) }

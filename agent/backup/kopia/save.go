@@ -33,7 +33,7 @@ func (b *backupRun) previousRoots(stored []*snapshot.Manifest) []*tree.Entry {
 	for _, m := range stored {
 		afterLast := last == nil || m.StartTime.After(last.StartTime)
 		resumable := m.IncompleteReason != "" && afterLast
-		joined := b.join != nil && b.join.Takes(m.ID)
+		joined := b.join != nil && b.join.UsesSnapshot(m.ID)
 		if m.RootEntry != nil && (m == last || resumable) && !joined {
 			previous = append(previous, tree.Root(m))
 		}

@@ -70,7 +70,7 @@ func (it *iterator) Next(ctx context.Context) (fs.Entry, error) {
 
 	if len(names) == 0 {
 		it.ended = true
-		return it.correction(ctx)
+		return it.summaryCorrection(ctx)
 	}
 
 	if err := it.waitForTurn(ctx); err != nil {
@@ -79,9 +79,9 @@ func (it *iterator) Next(ctx context.Context) (fs.Entry, error) {
 
 	it.Reader.Prepare(names)
 	next := &directory{
-		entry: entry{tree.BatchName(it.batches)},
-		of:    it,
-		names: names,
+		entry:  entry{tree.BatchName(it.batches)},
+		parent: it,
+		names:  names,
 	}
 
 	it.batches++
@@ -116,8 +116,8 @@ func (it *iterator) waitForTurn(ctx context.Context) error {
 	}
 }
 
-// correction waits for all batches and returns the last entry.
-func (it *iterator) correction(ctx context.Context) (fs.Entry, error) {
+// summaryCorrection waits for all batches and returns the last entry.
+func (it *iterator) summaryCorrection(ctx context.Context) (fs.Entry, error) {
 	for range AtOnce {
 		if err := it.waitForTurn(ctx); err != nil {
 			return nil, err
@@ -154,8 +154,8 @@ func (entry) LocalFilesystemPath() string { return "" }
 // directory is a batch.
 type directory struct {
 	entry
-	of    *iterator
-	names []string
+	parent *iterator
+	names  []string
 }
 
 func (*directory) SupportsMultipleIterations() bool { return false }
@@ -163,12 +163,12 @@ func (*directory) SupportsMultipleIterations() bool { return false }
 func (*directory) Child(context.Context, string) (fs.Entry, error) { return nil, fs.ErrEntryNotFound }
 
 func (d *directory) Iterate(context.Context) (fs.DirectoryIterator, error) {
-	return failingIterator{d.of.Reader.Entries(d.names)}, nil
+	return failingIterator{d.parent.Reader.Entries(d.names)}, nil
 }
 
 func (d *directory) Close() {
-	d.of.Reader.Finish(d.names)
-	<-d.of.running
+	d.parent.Reader.Finish(d.names)
+	<-d.parent.running
 }
 
 // failingIterator fails the backup on an error. kopia would skip the batch and store the directory

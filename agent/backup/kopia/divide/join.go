@@ -19,9 +19,9 @@ import (
 type Join struct {
 	Files, Bytes      int64 // that the parts have counted as done
 	NewBytes          int64
-	Stored, Unchanged int64 // files
-	Repaired          int64 // contents that the storage had lost
-	Work              time.Duration
+	Stored, Unchanged int64         // files
+	Repaired          int64         // contents that the storage had lost
+	Work              time.Duration // that the readers have spent, added up
 
 	Findings []share.Findings
 	Warnings []backup.Warning
@@ -166,8 +166,8 @@ func (j *Join) add(p *part, stored *storedPart) {
 	}
 }
 
-// Takes reports whether the join takes its entries from a snapshot.
-func (j *Join) Takes(id manifest.ID) bool {
+// UsesSnapshot reports whether the join takes its entries from a snapshot.
+func (j *Join) UsesSnapshot(id manifest.ID) bool {
 	return slices.ContainsFunc(j.reports, func(r *Report) bool { return r.Snapshot == id })
 }
 
