@@ -32,8 +32,8 @@ func (w *Worker) hasVersions() bool {
 		return true
 	}
 
-	for o := range w.index.All("", "") {
-		return !isUnversioned(o.Version)
+	for o, err := range w.index.All("", "") {
+		return err != nil || !isUnversioned(o.Version)
 	}
 
 	return false

@@ -169,7 +169,10 @@ func (w *Worker) Locked(ns string) (bytes int64, until time.Time) {
 	}
 
 	space = waitingSpace{totals: totals, validUntil: now.Add(w.partOfPeriod(60, 0, 5*time.Minute))}
-	for o := range w.index.Deleted(ns) { // the removal reports a damaged index
+	for o, err := range w.index.Deleted(ns) {
+		if err != nil { // the removal reports a damaged index
+			break
+		}
 		if !o.LockedUntil.After(now) {
 			continue
 		}
