@@ -189,8 +189,8 @@ func (p *probe) removeOwn(ctx context.Context) {
 // abandonedAfter is the age at which a probe can't belong to a check that is still running.
 const abandonedAfter = time.Hour
 
-// removeLeftovers deletes the probes of earlier checks. Those that are still locked stay for the
-// next.
+// removeLeftovers deletes the probes of earlier checks. A probe that is still locked stays until a
+// later check.
 func (p *probe) removeLeftovers(ctx context.Context) {
 	if !p.found.DeleteVersions {
 		return

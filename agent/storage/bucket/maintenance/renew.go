@@ -69,7 +69,7 @@ func (w *Worker) Renew(ctx context.Context) error {
 	return errors.Join(err, renewals.wait(), w.surveyLocks())
 }
 
-// startRenewals begins with the locks that end first. Those that have failed before come last and in
+// startRenewals begins with the locks that end first. Renewals that have failed before come last and in
 // random order, so that they can't keep others from their turn.
 func (w *Worker) startRenewals(renewals *batch) error {
 	start := func(o index.Object) bool {

@@ -11,8 +11,8 @@ import (
 // uploadMemory is how long after its start an upload may still arrive, with all its retries.
 const uploadMemory = 2 * time.Hour
 
-// uploads remembers the uploads that this node has begun. One that seemed to fail may still arrive,
-// and isn't tampering.
+// uploads remembers the uploads that this node has begun. An upload can arrive in the bucket after
+// it seemed to fail, and must not count as tampering.
 type uploads struct {
 	mu    sync.Mutex
 	begun map[uint64]time.Time // by fingerprint of key and checksum
