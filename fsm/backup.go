@@ -186,3 +186,14 @@ func (t *Tables) UsageOf(repository, storage string) *usage.Copy {
 
 	return &usage.Copy{Report: usage.Report{Repository: repository}, Storage: storage}
 }
+
+// RefillFrom returns the storage from which another is getting a repository back, "" if there is none
+// or the repository has left it.
+func (t *Tables) RefillFrom(r *catalog.Repository, storage string) string {
+	c, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	if !ok || !slices.Contains(r.Storages, c.RefillFrom) {
+		return ""
+	}
+
+	return c.RefillFrom
+}

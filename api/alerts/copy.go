@@ -147,8 +147,7 @@ func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository nam
 	clients := joinNames(a.clientsOf(r))
 	cause := "The disk of " + storage + " was lost or restored from an older image"
 
-	replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if ok && replica.RefillFrom != "" && slices.Contains(r.Storages, replica.RefillFrom) {
+	if source := v.RefillFrom(r, r.Storages[0]); source != "" {
 		a.add(problem{
 			severity: warning,
 			kind:     "storage_put_back",
@@ -156,7 +155,7 @@ func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository nam
 			object:   repository,
 			cause:    cause,
 			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
-				storage, clients, naming.Node(v, replica.RefillFrom)),
+				storage, clients, naming.Node(v, source)),
 			nextStep: "Keep both storages online",
 		})
 	}

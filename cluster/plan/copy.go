@@ -94,7 +94,7 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		return
 	}
 
-	if primary.RefillFrom != "" && slices.Contains(r.Storages, primary.RefillFrom) {
+	if c.v.RefillFrom(r, first) != "" {
 		// Restore the primary's missing data first. Until then, the other copies must not be
 		// compared with it: they would count as complete, or lose data that it lacks.
 		c.createJob(r, primary, jobcmd.CreateJob{Node: first, Storage: primary.RefillFrom}, primary)

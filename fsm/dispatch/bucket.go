@@ -40,14 +40,14 @@ func BucketRefill(v *fsm.View, r *catalog.Repository) string {
 		return ""
 	}
 
-	primary, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
-	if !ok || !slices.Contains(r.Storages, primary.RefillFrom) {
+	source := v.RefillFrom(r, r.Storages[0])
+	if source == "" {
 		return ""
 	}
 
-	for _, id := range []string{primary.Storage, primary.RefillFrom} {
+	for _, id := range []string{r.Storages[0], source} {
 		if _, inBucket := v.BucketOf(id); inBucket {
-			return primary.RefillFrom
+			return source
 		}
 	}
 

@@ -83,12 +83,6 @@ func offlineRank(v *fsm.View, node string) int {
 // exists.
 func isRefilling(v *fsm.View, repository string, storages []string) bool {
 	r, ok := v.Repositories.Get(repository)
-	if !ok {
-		return false
-	}
 
-	return slices.ContainsFunc(storages, func(storage string) bool {
-		c, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(repository, storage))
-		return ok && slices.Contains(r.Storages, c.RefillFrom)
-	})
+	return ok && slices.ContainsFunc(storages, func(storage string) bool { return v.RefillFrom(r, storage) != "" })
 }

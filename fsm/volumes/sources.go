@@ -40,15 +40,12 @@ func RefillSource(t *fsm.Tables, volume *catalog.Repository) string {
 		return ""
 	}
 
-	primary, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(volume.ID, volume.Storages[0]))
-	if !ok || !slices.Contains(volume.Storages, primary.RefillFrom) {
-		return ""
-	}
-	if _, exists := t.StorageNode(primary.RefillFrom); !exists {
+	source := t.RefillFrom(volume, volume.Storages[0])
+	if _, exists := t.StorageNode(source); !exists {
 		return ""
 	}
 
-	return primary.RefillFrom
+	return source
 }
 
 // UnrecordedCopy returns a storage that has data of a volume although a restored state doesn't
