@@ -69,7 +69,7 @@ $(TOOLS)/nfpm $(TOOLS)/cyclonedx-gomod $(TOOLS)/ociimage: deploy/dist/go.mod
 run: build
 	@exec bin/bcm dev --data-dir .dev
 
-RUN_TESTS = BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
+RUN_TESTS = PATH="$$PATH:$(TOOLS)" BCM_TEST_PROGRAMS='$(CURDIR)/bin' exec .ci/test $(TOOLS)/runner
 
 ## test: the tests for every change, as CI runs them; ends with a line that counts them
 test: $(STAMPS)/system minio build $(TOOLS)/runner
