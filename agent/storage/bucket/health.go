@@ -15,7 +15,6 @@ import (
 )
 
 const (
-	checkEvery = 24 * time.Hour
 	// A check that failed is repeated after these pauses, so that the node notices the remedy.
 	firstRecheck, slowestRecheck = 2 * time.Second, 5 * time.Minute
 
@@ -87,7 +86,7 @@ func (s *Store) Maintain(ctx context.Context) error {
 
 func (s *Store) repeatCheck(ctx context.Context) {
 	for failures := 0; ; {
-		last, pause := s.lastCheck.Load(), checkEvery
+		last, pause := s.lastCheck.Load(), s.opt.CheckEvery
 		if last.interrupted || len(last.Problems) > 0 {
 			failures++
 			pause = backoff.Delay(firstRecheck, slowestRecheck, failures)

@@ -74,6 +74,19 @@ func TestUnsafeBucketStaysRestorable(t *testing.T) {
 	}
 }
 
+func TestCheckIsRepeated(t *testing.T) {
+	n := newNode(t, s3server.Locking)
+	n.opt.CheckEvery = time.Second
+	n.start().put("p1", []byte("data"))
+
+	n.bucket.SetLifecycle(t, "<Rule><ID>old</ID><Status>Enabled</Status><Filter></Filter>"+
+		"<Expiration><Days>30</Days></Expiration></Rule>")
+	eventually(t, "a problem in the report", func() bool { return len(n.Report().Check.Problems) > 0 })
+
+	wantText(t, n.tryPut("p2", nil), "remove the rule")
+	n.wantBlob("p1", []byte("data"))
+}
+
 func TestStartDuringOutage(t *testing.T) {
 	n := newNode(t, s3server.Locking).start()
 	n.put("p1", []byte("data"))

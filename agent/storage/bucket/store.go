@@ -46,6 +46,8 @@ type Options struct {
 	// Patience is how long a call waits for the bucket; 0 means 45 seconds. It must be shorter than
 	// the stall timeout of [blob.Client].
 	Patience time.Duration
+	// CheckEvery is the time between two checks of a bucket without problems; 0 means a day.
+	CheckEvery time.Duration
 	// Clock replaces the time of blobs and deletions in tests. Locks and requests use the real time.
 	Clock func() time.Time
 }
@@ -99,6 +101,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 	opt.MinAge = cmp.Or(opt.MinAge, time.Hour)
 	opt.CacheSize = cmp.Or(opt.CacheSize, 1<<30)
 	opt.Patience = cmp.Or(opt.Patience, 45*time.Second)
+	opt.CheckEvery = cmp.Or(opt.CheckEvery, 24*time.Hour)
 
 	s := &Store{
 		dir:        dir,
