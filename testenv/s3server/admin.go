@@ -120,7 +120,7 @@ func (s *Server) call(ctx context.Context, method, path string, body []byte) ([]
 }
 
 func (s *Server) callOnce(ctx context.Context, method, path string, body []byte) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, method, s.Endpoint+path, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, s.Endpoint+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (s *Server) callOnce(ctx context.Context, method, path string, body []byte)
 	request.Header.Set("Content-Md5", base64.StdEncoding.EncodeToString(md5Sum[:]))
 	request.Header.Set("X-Amz-Content-Sha256", hex.EncodeToString(sha256Sum[:]))
 
-	response, err := s.transport.RoundTrip(signer.SignV4(*request, s.AccessKey, s.SecretKey, "", Region))
+	response, err := s.send(signer.SignV4(*request, s.AccessKey, s.SecretKey, "", Region), body)
 	if err != nil {
 		return nil, err
 	}
@@ -147,4 +147,18 @@ func (s *Server) callOnce(ctx context.Context, method, path string, body []byte)
 	}
 
 	return answer, nil
+}
+
+// send sends a request with a body to the server. After some refusals, MinIO closes the connection
+// without announcing it, so the transport must be allowed to repeat the next request on another one.
+func (s *Server) send(request *http.Request, body []byte) (*http.Response, error) {
+	request.Header["Idempotency-Key"] = nil // not sent
+	request.Body, request.ContentLength = http.NoBody, int64(len(body))
+
+	if len(body) > 0 {
+		request.Body = io.NopCloser(bytes.NewReader(body))
+		request.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+	}
+
+	return s.transport.RoundTrip(request)
 }

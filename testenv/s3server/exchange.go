@@ -1,7 +1,6 @@
 package s3server
 
 import (
-	"bytes"
 	"fmt"
 	"html"
 	"io"
@@ -133,24 +132,31 @@ func (e *exchange) forward(body []byte) {
 	out.URL.Scheme, out.URL.Host = "https", strings.TrimPrefix(server.Endpoint, "https://")
 	out.RequestURI = ""
 	out.Header.Del("Expect")
-	out.Body, out.ContentLength = http.NoBody, int64(len(body))
 
-	if len(body) > 0 {
-		out.Body = io.NopCloser(bytes.NewReader(body))
-	}
-
-	response, err := server.transport.RoundTrip(out)
+	response, err := server.send(out, body)
 	if err != nil {
-		hangUp()
+		e.giveUp(err)
 	}
 	defer response.Body.Close()
 
 	answer, err := io.ReadAll(response.Body)
-	if err != nil || e.fault == LostAnswer {
+	if err != nil {
+		e.giveUp(err)
+	}
+	if e.fault == LostAnswer {
 		hangUp()
 	}
 
 	e.relay(response, answer)
+}
+
+// giveUp closes the connection after a failure that isn't one of the planned faults, and logs it.
+func (e *exchange) giveUp(err error) {
+	if e.request.Context().Err() == nil {
+		e.proxy.logf("the proxy could not forward %s %s: %v", e.request.Method, e.request.URL, err)
+	}
+
+	hangUp()
 }
 
 func (e *exchange) relay(response *http.Response, answer []byte) {

@@ -19,6 +19,7 @@ type Proxy struct {
 	// Bucket is the bucket as seen through the proxy.
 	Bucket Bucket
 
+	logf   func(format string, args ...any)
 	closed chan struct{}
 
 	mutex     sync.Mutex
@@ -38,6 +39,7 @@ func (b Bucket) Proxy(t testing.TB) *Proxy {
 
 	p := &Proxy{
 		Bucket:    b,
+		logf:      t.Logf,
 		closed:    make(chan struct{}),
 		endedLast: make(map[string]bool),
 		lastPages: make(map[string][]byte),
