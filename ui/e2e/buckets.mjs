@@ -8,7 +8,7 @@ const client = 'e2e-cloud'
 
 /** Backs up into a real bucket, and follows it through the console until it is given up. */
 export async function buckets(report, browser, grid) {
-  if (!hasMinio) return console.error('SKIPPED: the checks of buckets need minio on the PATH')
+  if (!hasMinio) return report.skip('buckets', 'minio was not found')
 
   const storage = new BucketStorage()
   const manager = await grid.leader()

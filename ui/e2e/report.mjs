@@ -24,6 +24,10 @@ export class Report {
     return true
   }
 
+  skip(name, reason) {
+    this.print('skip', name, 0, reason)
+  }
+
   fail(name, message, seconds = 0) {
     this.failed++
     this.print('fail', name, seconds, message)
@@ -32,6 +36,7 @@ export class Report {
 
 function printLine(action, name, seconds, message) {
   if (action === 'pass') console.log(`ok    ${name} (${seconds.toFixed(1)} s)`)
+  if (action === 'skip') console.log(`skip  ${name}: ${message}`)
   if (action === 'fail') console.log(`FAIL  ${name}: ${message.split('\n').slice(0, 20).join('\n      ')}`)
 }
 

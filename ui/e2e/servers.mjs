@@ -4,10 +4,8 @@ import { expect, until } from './lib.mjs'
 export async function servers(report, window, grid) {
   const { page } = window
   const [server] = grid.sesam
-  if (!server) {
-    console.log('skip  SEP sesam servers: this grid has none')
-    return
-  }
+  if (!server) return report.skip('SEP sesam servers', 'this grid has none')
+
   const state = async () => (await grid.ask('GET', '/v1/sync')).items.find((s) => s.node === server.name)
 
   await report.check('a SEP sesam server is added after its certificate was trusted', async () => {
