@@ -220,7 +220,7 @@ func APITokenNoun() rest.Noun[access.Token, APIToken] {
 				Key: func(v *fsm.View, value string) (string, error) {
 					u, ok := v.Users.Find(value)
 					if !ok {
-						return "", rest.Invalid("user", "no user %q", value)
+						return "", rest.Unknown("user", "user", value)
 					}
 					return u.ID, nil
 				},
@@ -337,7 +337,7 @@ func createAPIToken(c *rest.Call, in *APITokenInput) (MadeAPIToken, error) {
 	if in.User != "" {
 		u, ok := c.View.Users.Find(in.User)
 		if !ok {
-			return MadeAPIToken{}, rest.Invalid("user", "no user %q", in.User)
+			return MadeAPIToken{}, rest.Unknown("user", "user", in.User)
 		}
 		user = u.ID
 	}

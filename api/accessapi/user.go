@@ -156,7 +156,7 @@ func UserNoun() rest.Noun[access.User, User] {
 						return value, nil
 					}
 
-					return "", rest.Invalid("group", "no group %q", value)
+					return "", rest.Unknown("group", "group", value)
 				},
 				Has: func(u *access.User, key string) bool { return slices.Contains(u.Groups, key) },
 			},

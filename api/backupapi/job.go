@@ -240,7 +240,7 @@ func JobNoun() rest.Noun[catalog.Job, Job] {
 			Key: func(v *fsm.View, value string) (string, error) {
 				r, ok := v.Repositories.Find(value)
 				if !ok {
-					return "", rest.Invalid("repository", "no repository %q", value)
+					return "", rest.Unknown("repository", "repository", value)
 				}
 				return r.ID, nil
 			},
@@ -283,7 +283,7 @@ func commonJobNoun(kind catalog.JobKind) rest.Noun[catalog.Job, Job] {
 				Index:   "backup",
 				Key: func(v *fsm.View, value string) (string, error) {
 					if _, ok := v.Backups.Get(value); !ok {
-						return "", rest.Invalid("backup", "no backup %q", value)
+						return "", rest.Unknown("backup", "backup", value)
 					}
 					return value, nil
 				},

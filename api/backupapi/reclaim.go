@@ -35,7 +35,7 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 	if in.Repository != "" {
 		r, ok := c.View.Repositories.Find(in.Repository)
 		if !ok || !c.Sees(r) {
-			return Reclaimed{}, rest.Invalid("repository", "no repository %q", in.Repository)
+			return Reclaimed{}, rest.Unknown("repository", "repository", in.Repository)
 		}
 
 		chosen = volumesToReclaim(c.View, r, n.ID)

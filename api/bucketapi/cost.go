@@ -112,7 +112,7 @@ func costListing(month buckets.Month) *listing.Listing[catalog.Usage] {
 			Key: func(v *fsm.View, value string) (string, error) {
 				r, ok := v.Repositories.Find(value)
 				if !ok {
-					return "", rest.Invalid("repository", "no repository %q", value)
+					return "", rest.Unknown("repository", "repository", value)
 				}
 
 				return r.ID, nil

@@ -307,7 +307,7 @@ var errManagedByACME = fsm.Errorf(fsm.Conflict,
 func findCertificateTarget(c *rest.Call, ref string) (sesamstate.CertificateTarget, error) {
 	n, ok := c.View.Nodes.Find(ref)
 	if !ok {
-		return sesamstate.CertificateTarget{}, rest.Invalid("node", "no node %q", ref)
+		return sesamstate.CertificateTarget{}, rest.Unknown("node", "node", ref)
 	}
 
 	target, err := c.View.CertificateTarget(n.ID)

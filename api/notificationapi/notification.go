@@ -69,7 +69,7 @@ func NotificationNoun() rest.Noun[alerting.Notification, Notification] {
 					if r, ok := v.Receivers.Find(value); ok {
 						return r.ID, nil
 					}
-					return "", rest.Invalid("receiver", "no receiver %q", value)
+					return "", rest.Unknown("receiver", "receiver", value)
 				},
 			},
 		},

@@ -83,7 +83,7 @@ func bindNoContent[I any](h func(c *Call, in *I) error) Binder {
 	return func(a *API, r Route) {
 		huma.Register(a.Huma, a.Operation(r, http.StatusNoContent), func(ctx context.Context, in *I) (*noBody, error) {
 			c := CallOf(ctx)
-			if err := h(c, in); err != nil {
+			if err := c.runHandler(func() error { return h(c, in) }); err != nil {
 				return nil, c.HumaError(err)
 			}
 			return &noBody{}, nil
@@ -147,7 +147,12 @@ func bindJSON[I, O any](status int, base string, h func(c *Call, in *I) (O, erro
 	return func(a *API, r Route) {
 		huma.Register(a.Huma, a.Operation(r, status), func(ctx context.Context, in *I) (*jsonAnswer[O], error) {
 			c := CallOf(ctx)
-			out, err := h(c, in)
+
+			var out O
+			err := c.runHandler(func() (err error) {
+				out, err = h(c, in)
+				return err
+			})
 			if err != nil {
 				return nil, c.HumaError(err)
 			}

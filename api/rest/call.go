@@ -31,6 +31,7 @@ type Call struct {
 	response           response // the writer below all wrappers
 	pathParams         []pathParam
 	hasClientRequestID bool
+	sentChange         bool            // a change went to the leader
 	filter             *hiding.Filter  // see [Call.Filter]
 	watch              *watchedRequest // nil if the call is not watched
 }
@@ -105,6 +106,7 @@ func (c *Call) ApplyBy(ctx context.Context, by string, cmd fsm.Command) (fsm.Res
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
+	c.sentChange = true
 	begin := time.Now()
 	result, err := c.Cluster.Apply(ctx, by, cmd)
 	c.Metrics.Applied(cmd, err, time.Since(begin))

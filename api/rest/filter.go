@@ -20,7 +20,7 @@ func ByNode[T any](index string, has func(row *T, key string) bool) listing.Filt
 		Has:     has,
 		IDs:     func(v *fsm.View, value string) []string { return naming.IDs(v, v.Nodes, value) },
 		Key: func(_ *fsm.View, value string) (string, error) {
-			return "", Invalid("node", "no node %q", value)
+			return "", Unknown("node", "node", value)
 		},
 	}
 }
@@ -39,7 +39,7 @@ func ByClient[T any](index string, has func(row *T, key string) bool) listing.Fi
 			if v.Backups.Count("client", value) > 0 || foreign.Has(v, fsm.ServerClient, value) {
 				return value, nil
 			}
-			return "", Invalid("client", "no client %q", value)
+			return "", Unknown("client", "client", value)
 		},
 	}
 }
@@ -58,7 +58,7 @@ func ByTask[T any](index string, has func(row *T, key string) bool) listing.Filt
 			if v.Backups.Count("task", value) > 0 || foreign.Has(v, fsm.ServerTask, value) {
 				return value, nil
 			}
-			return "", Invalid("task", "no task %q", value)
+			return "", Unknown("task", "task", value)
 		},
 	}
 }

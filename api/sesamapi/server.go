@@ -155,7 +155,7 @@ func SealAccounts(c *rest.Call, server string, in *[]GroupAccountInput) (*[]sesa
 	for _, a := range *in {
 		g, ok := c.View.Groups.Find(a.Group)
 		if !ok {
-			return nil, rest.Invalid("accounts", "no group %q", a.Group)
+			return nil, rest.Unknown("accounts", "group", a.Group)
 		}
 
 		account := sesamstate.GroupAccount{Group: g.ID, Account: a.User}

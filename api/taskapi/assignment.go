@@ -258,7 +258,7 @@ type Verdict struct {
 func explainAssignment(c *rest.Call, in *ExplainInput) (PlacementExplanation, error) {
 	client, ok := c.View.Clients.Find(in.Client)
 	if !ok {
-		return PlacementExplanation{}, rest.Invalid("client", "no client %q", in.Client)
+		return PlacementExplanation{}, rest.Unknown("client", "client", in.Client)
 	}
 	if err := c.MustSee(c.View.GuardsOf(client)); err != nil {
 		return PlacementExplanation{}, err

@@ -124,7 +124,7 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 				Key: func(v *fsm.View, value string) (string, error) {
 					r, ok := v.Repositories.Find(value)
 					if !ok {
-						return "", rest.Invalid("repository", "no repository %q", value)
+						return "", rest.Unknown("repository", "repository", value)
 					}
 					return r.ID, nil
 				},

@@ -136,7 +136,7 @@ func TaskNoun() rest.Noun[catalog.Task, Task] {
 						return value, nil
 					}
 
-					return "", rest.Invalid("schedule", "no schedule %q", value)
+					return "", rest.Unknown("schedule", "schedule", value)
 				},
 				HasInView: func(v *fsm.View, t *catalog.Task, key string) bool {
 					m, ok := v.RemoteObjects.Get(t.ID)
