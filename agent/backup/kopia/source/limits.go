@@ -14,9 +14,10 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// A local source is read by one of kopia's workers for each CPU. A remote source spends its time
-// waiting for the server. So kopia gets many workers for it, and the limits here decide how many of
-// them may use the source, the memory and the repository.
+// A local source is read by one of kopia's workers for each CPU, and one more, because a worker that
+// fills a pack waits until the storage has it. A remote source spends its time waiting for the
+// server. So kopia gets many workers for it, and the limits here decide how many of them may use the
+// source, the memory and the repository.
 
 const (
 	// writerMemory is about the most memory that the object writer of a file holds.
@@ -60,7 +61,7 @@ func (s *Source) LimitReads(maxReads, parallel int) {
 func (s *Source) Workers() int { return s.reader.limits.workers }
 
 func newReadLimits(maxReads, parallel int, hasRemote bool) *readLimits {
-	parallel = cmp.Or(parallel, runtime.NumCPU())
+	parallel = cmp.Or(parallel, runtime.NumCPU()+1)
 	limiter := inflight.NewLimiter(maxReads)
 	ceiling := limiter.Ceiling()
 
