@@ -23,7 +23,7 @@ import (
 type Options struct {
 	Log hclog.Logger
 
-	// files read from local disks or written at once; default: the number of CPUs, at least 8 for restores
+	// files read from local disks or written at once; default: about one for each CPU, at least 8 for restores
 	Parallel           int
 	CheckpointInterval time.Duration // interval at which a running backup is saved; default 5 minutes, at most 45
 	CancelGrace        time.Duration // how long a cancelled backup may take to save its state; default 8 seconds
@@ -35,7 +35,8 @@ type Options struct {
 	CacheBytes int64
 	CacheDir   string // the CacheDir of the repositories; unused caches in it are removed; if empty, none are
 
-	// number of entries above which a backup keeps those of a directory in temporary files; default 20,000
+	// number of entries above which a backup keeps those of a directory in temporary files, and number of
+	// files that restores and verifications sort by their packs at once; default 20,000
 	HugeFolder int
 
 	Division divide.Tuning // thresholds of divided backups

@@ -64,6 +64,7 @@ func (e *Engine) verify(
 		err := work(ctx, h.rep, verify.Request{
 			Options: o,
 			Workers: e.workers(),
+			Batch:   e.opt.HugeFolder,
 			Meter:   meter,
 		})
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"bcm/agent/backup/kopia/filedata"
 	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/panics"
 
@@ -21,17 +22,24 @@ const (
 	// remoteWalkers is the number of directories worked on at once there. The kernel creates only one
 	// file at a time in a directory, so the writers need files from many.
 	remoteWalkers = 16
+	// shortQueue is the number of files that wait for the writers if they aren't sorted.
+	shortQueue = 256
 	// finishBatchSize is the number of directories that are sorted by depth to be finished together.
 	finishBatchSize = 1024
 )
 
 // setConcurrency decides how much is done at once. On a network file system, most time is spent
-// waiting for the server.
-func (r *restorer) setConcurrency(writers int, parts []restorePart) {
-	r.writers = writers
-	if slices.ContainsFunc(parts, restorePart.isRemote) {
-		r.writers = max(writers, remoteWriters)
+// waiting for the server, so its files aren't sorted by their packs.
+func (r *restorer) setConcurrency(req Request, parts []restorePart) {
+	r.writers, r.queue = req.Writers, make(chan job, shortQueue)
+
+	switch {
+	case slices.ContainsFunc(parts, restorePart.isRemote):
+		r.writers = max(req.Writers, remoteWriters)
 		r.walkerSlots = make(chan struct{}, remoteWalkers)
+	case !r.dryRun:
+		r.queue = make(chan job, req.HugeFolder) // one batch is written while the next is collected
+		r.packOrder = filedata.NewPackOrder(r.rep, req.HugeFolder, r.pass)
 	}
 }
 

@@ -13,11 +13,8 @@ import (
 	"bcm/agent/backup/kopia/tree"
 )
 
-const (
-	// spillBytesPerEntry scales the memory for sorting with [Request.HugeFolder].
-	spillBytesPerEntry = 400
-	defaultSpillBytes  = 8 << 20
-)
+// spillBytesPerEntry scales the memory for sorting with [Request.HugeFolder].
+const spillBytesPerEntry = 400
 
 // jobSorter keeps jobs for the end of a restore, in a temporary file if there are many. It returns
 // them in the order of their keys. add is safe for concurrent use.

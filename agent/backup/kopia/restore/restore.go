@@ -30,7 +30,7 @@ type Request struct {
 	Writers  int // number of files written at once to a local file system
 	Meter    *backup.Meter
 
-	HugeFolder int    // scales how many entries are held in memory, not in temporary files; 0 for a default
+	HugeFolder int    // scales how many entries are held in memory, not in temporary files
 	TempDir    string // empty for the system's directory
 
 	// ClaimInterval is how long a reader may write without checking that it still has its part.
@@ -62,7 +62,6 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		rep:           rep,
 		meter:         req.Meter,
 		dryRun:        req.Target.DryRun,
-		queue:         make(chan job, 256),
 		fileReader:    filedata.NewReader(rep),
 		problems:      backup.WarningList{OnAdd: req.Target.Warn},
 		workspaceID:   workspaceID(req),
@@ -72,13 +71,13 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 		return nil, nil, provider.ClassifyRead(err)
 	}
 
-	spillBytes := cmp.Or(req.HugeFolder*spillBytesPerEntry, defaultSpillBytes)
+	spillBytes := req.HugeFolder * spillBytesPerEntry
 	r.newSorter = func() *spill.Sorter { return spill.NewSorter(req.TempDir, spillBytes) }
 	r.pendingDirs.records, r.hardLinks.records = r.newSorter(), r.newSorter()
 	context.AfterFunc(ctx, r.pendingDirs.close)
 	context.AfterFunc(ctx, r.hardLinks.close)
 
-	r.setConcurrency(req.Writers, parts)
+	r.setConcurrency(req, parts)
 	return r, parts, r.prepare(ctx, req.Snapshot, req.Path, req.Target)
 }
 
@@ -86,7 +85,8 @@ func newRestorer(ctx context.Context, rep repo.DirectRepository, req Request) (*
 type restorer struct {
 	rep        repo.DirectRepository
 	meter      *backup.Meter
-	queue      chan job // files and links
+	queue      chan job                 // files and links
+	packOrder  *filedata.PackOrder[job] // sorts the files for the queue; nil to keep the order of the walk
 	fileReader *filedata.Reader
 	objectIDOf source.ObjectIDFunc
 	owners     *attributes.LocalOwners // nil to restore numeric IDs
@@ -177,6 +177,10 @@ func (r *restorer) run(ctx context.Context, parts []restorePart) error {
 		if targets, err = r.walkAll(ctx, parts); err != nil {
 			return err
 		}
+		if err := r.packOrder.Flush(ctx); err != nil { // these files needn't wait for the readers
+			return err
+		}
+
 		return r.coordinator.runParts(ctx)
 	})
 

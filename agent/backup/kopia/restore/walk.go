@@ -198,6 +198,18 @@ func (r *restorer) walkEntry(ctx context.Context, p *tree.Selection, j job) erro
 
 // enqueue queues a file or link for the writers.
 func (r *restorer) enqueue(ctx context.Context, j job) error {
+	if r.packOrder == nil {
+		return r.pass(ctx, j)
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	return r.packOrder.Add(ctx, j, j.entry.ObjectID)
+}
+
+// pass passes a file or link to the writers.
+func (r *restorer) pass(ctx context.Context, j job) error {
 	select {
 	case r.queue <- j:
 		return nil

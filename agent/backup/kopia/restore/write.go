@@ -31,7 +31,9 @@ func (r *restorer) write(ctx context.Context, walk func(context.Context) error) 
 	var err error
 	func() {
 		defer panics.Recover(r.abort)
-		err = walk(ctx)
+		if err = walk(ctx); err == nil {
+			err = r.packOrder.Flush(ctx)
+		}
 	}()
 
 	r.walking.Wait()

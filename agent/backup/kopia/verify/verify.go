@@ -28,6 +28,7 @@ import (
 type Request struct {
 	Options backup.VerifyOptions
 	Workers int // number of files read at once
+	Batch   int // number of files that are sorted by their packs at once
 	Meter   *backup.Meter
 }
 
@@ -99,6 +100,7 @@ type verification struct {
 	meter   *backup.Meter
 	seen    *objectSet // used only by the goroutine that walks the directories
 	queue   chan verifyItem
+	order   *filedata.PackOrder[verifyItem] // sorts the files for the queue
 	content *filedata.Reader
 
 	knownDamage map[object.ID]error // found by the parts of a divided verification
@@ -121,7 +123,7 @@ type verifyItem struct {
 }
 
 func newVerification(rep repo.DirectRepository, req Request) *verification {
-	return &verification{
+	v := &verification{
 		rep:            rep,
 		percent:        req.Options.Percent,
 		workers:        req.Workers,
@@ -130,10 +132,17 @@ func newVerification(rep repo.DirectRepository, req Request) *verification {
 		damaged:        map[object.ID]error{},
 		searchedDirs:   newObjectSet(),
 		dirsWithDamage: map[object.ID]bool{},
-		queue:          make(chan verifyItem, 256),
+		queue:          make(chan verifyItem, max(req.Batch, 256)),
 		content:        filedata.NewReader(rep),
 		problems:       backup.WarningList{OnAdd: req.Options.Warn},
 	}
+
+	v.order = filedata.NewPackOrder(rep, req.Batch, func(_ context.Context, item verifyItem) error {
+		v.queue <- item
+		return nil
+	})
+
+	return v
 }
 
 // run checks the files that walk queues. It returns an error if anything is damaged.
@@ -158,6 +167,7 @@ func (v *verification) run(ctx context.Context, walk func(context.Context)) erro
 	}
 
 	walk(ctx)
+	_ = v.order.Flush(ctx) // queueing can't fail
 	close(v.queue)
 	all.Wait()
 	if ctx.Err() != nil {
@@ -184,7 +194,7 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 	}
 
 	if item.entry.Type != snapshot.EntryTypeDirectory {
-		v.queue <- item
+		v.enqueue(ctx, item)
 		return
 	}
 
@@ -204,6 +214,16 @@ func (v *verification) walk(ctx context.Context, item verifyItem) {
 	if err := v.knownDamage[item.entry.ObjectID]; err != nil { // its files weren't read
 		v.recordDamage(ctx, item, err)
 	}
+}
+
+// enqueue queues a file for the workers. The order matters only if they read data.
+func (v *verification) enqueue(ctx context.Context, item verifyItem) {
+	if v.percent == 0 {
+		v.queue <- item
+		return
+	}
+
+	_ = v.order.Add(ctx, item, item.entry.ObjectID) // queueing can't fail
 }
 
 // checkFile reads a random selection of files completely. For all others, it checks that the
