@@ -16,7 +16,8 @@ var processTests = []string{"./cmd/bcm/e2e", "./cmd/bcmbench/chaos", "./deploy"}
 var defaultRacePackages = []string{
 	"./agent",
 	"./agent/backup",
-	"./agent/storage/...",
+	"./agent/storage",
+	"./agent/storage/disk",
 	"./agent/tunnel",
 	"./api/proxy",
 	"./cluster",
