@@ -221,8 +221,10 @@ func (m *Member) Wait() error {
 
 // Leave stops the member in an orderly way, and returns the result of its Run.
 func (m *Member) Leave() error {
+	m.c.faults++ // a leader hands over, and the last members to leave must elect a new one later
 	m.markStopped()
 	m.cancelRun()
+
 	return <-m.stopped
 }
 
