@@ -107,11 +107,12 @@ func (w *Worker) startRenewals(renewals *batch) error {
 
 func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	id := fingerprintOf(o)
-	lock, err := w.extend(s3.WithAccount(ctx, o.Namespace), o.Key(), w.versionID(o), o.Mode)
+	ctx = s3.WithAccount(ctx, o.Namespace)
+	lock, err := w.extend(ctx, o.Key(), w.versionID(o), o.Mode)
 	retryAt, mustEndFirst := w.nextAttempt(lock)
 
 	switch {
-	case errors.Is(err, s3.ErrMissing):
+	case errors.Is(err, s3.ErrMissing) && w.isGone(ctx, o):
 		return w.update(ctx, o, w.setMissing)
 	case err != nil:
 		w.renewal.noteSetback(id, setback{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
@@ -123,6 +124,20 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 	}
 
 	return w.update(ctx, o, func(o index.Object) error { return w.index.Put(withLock(o, lock)) })
+}
+
+// isGone asks for an object while nothing else changes its name. Some servers don't find a version
+// while another one of its key is being removed.
+func (w *Worker) isGone(ctx context.Context, o index.Object) bool {
+	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
+	if err != nil {
+		return false
+	}
+	defer unlock()
+
+	_, err = w.client.Head(ctx, o.Key(), w.versionID(o))
+
+	return errors.Is(err, s3.ErrMissing)
 }
 
 // extend locks a version for the whole period. If the bucket refuses because of the lock that the

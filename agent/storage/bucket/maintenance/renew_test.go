@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -154,6 +155,22 @@ func TestFailedRenewalsStopNoOthers(t *testing.T) {
 		if got.Failure != "" || got.Unlocked != 0 {
 			t.Errorf("after the right was granted: got %+v, want no problem", got)
 		}
+	})
+}
+
+func TestRenewalConfirmsALoss(t *testing.T) {
+	withOwner(t, func(t *testing.T, b *fakeBucket, n *node) {
+		n.put("p1", "p2")
+		b.destroy(blobs + "p2")
+		b.setRefusal(refusing(extendRequest, blobs+"p1", s3.ErrMissing))
+		time.Sleep(period * 3 / 4)
+
+		if err := n.Renew(t.Context()); !errors.Is(err, s3.ErrMissing) {
+			t.Errorf("got %v, want the failure of p1", err)
+		}
+
+		n.wantLost("p2")
+		n.wantTampering(finding("p2", removed))
 	})
 }
 
