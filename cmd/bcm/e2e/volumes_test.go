@@ -16,7 +16,8 @@ import (
 func TestRepositoryOutgrowsItsStorage(t *testing.T) {
 	t.Parallel() // mostly waits
 
-	disks := map[string]string{"one": smallDisk(t, "64m"), "two": smallDisk(t, "64m"), "three": t.TempDir()}
+	// The third storage needs a disk of its own too, because that of the machine may count as full.
+	disks := map[string]string{"one": smallDisk(t, "64m"), "two": smallDisk(t, "64m"), "three": smallDisk(t, "256m")}
 	g := newTestGrid(t, "--managers", "1", "--storages", "1", "--sesam", "0")
 
 	stops := map[string]func(syscall.Signal){}
