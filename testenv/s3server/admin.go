@@ -105,8 +105,7 @@ func (b Bucket) configure(t testing.TB, setting, document string) {
 
 var errStarting = errors.New("the server is still starting")
 
-// call makes a request as the administrator. MinIO serves buckets before it can manage users, so call
-// waits for that.
+// call makes a request as the administrator. It waits while the server says that it is starting.
 func (s *Server) call(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()

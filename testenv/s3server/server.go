@@ -262,6 +262,9 @@ func (s *Server) awaitReady(running context.Context) error {
 
 	for {
 		_, err := s.call(ctx, http.MethodGet, "/", nil)
+		if err == nil && s.Kind == MinIO {
+			err = s.awaitMinIOUsers(ctx)
+		}
 		if err == nil {
 			return nil
 		}
@@ -270,4 +273,12 @@ func (s *Server) awaitReady(running context.Context) error {
 			return fmt.Errorf("the server didn't become ready: %w", err)
 		}
 	}
+}
+
+// awaitMinIOUsers waits until MinIO has loaded its users. It accepts new ones before that, but then
+// may forget their rights. The list of groups is only sent after the loading.
+func (s *Server) awaitMinIOUsers(ctx context.Context) error {
+	_, err := s.call(ctx, http.MethodGet, "/minio/admin/v3/groups", nil)
+
+	return err
 }
