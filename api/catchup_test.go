@@ -6,6 +6,9 @@ import (
 
 	"bcm/api/rest"
 	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/pki"
 )
 
 // laggingFollower is a manager whose own state is behind the leader's.
@@ -26,6 +29,16 @@ func (f laggingFollower) View(ctx context.Context, fresh fsm.Freshness) (*fsm.Vi
 	return f.soloCluster.View(ctx, fresh)
 }
 
+// fallBehind turns the manager into a follower that has only the local state and no leader.
+func (w *testEnv) fallBehind(t *testing.T, local *fsm.View) *laggingFollower {
+	t.Helper()
+
+	follower := &laggingFollower{soloCluster: w.soloCluster, local: local, isolated: true}
+	w.rebuild(t, rest.Config{Cluster: follower, Key: w.key, Now: w.Clock})
+
+	return follower
+}
+
 func TestChangeAtLaggingFollower(t *testing.T) {
 	for _, c := range []struct {
 		name, method, path, body string
@@ -40,14 +53,70 @@ func TestChangeAtLaggingFollower(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newTestEnv(t)
-			follower := &laggingFollower{soloCluster: w.soloCluster, local: w.State.Now(), isolated: true}
+			before := w.State.Now()
 			w.want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery"}`)
-			w.rebuild(t, rest.Config{Cluster: follower, Key: w.key, Now: w.Clock})
+			follower := w.fallBehind(t, before)
 
 			w.want(t, c.wantIsolated, c.method, c.path, c.body)
 
 			follower.isolated = false
 			w.want(t, c.want, c.method, c.path, c.body)
 		})
+	}
+}
+
+func TestExtendToNewStorageAtLaggingFollower(t *testing.T) {
+	const extend, body = "/v1/repositories/c1/extend", `{"storage":"storage-9"}`
+
+	w := newPopulatedEnv(t)
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.updateBackupManagers(t)
+
+	before := w.State.Now()
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	follower := w.fallBehind(t, before)
+
+	w.want(t, 503, "POST", extend, body)
+
+	follower.isolated = false
+	w.want(t, 200, "POST", extend, body)
+}
+
+// A node tries again after 429 and 503, but gives up after 401.
+func TestJoinAtLaggingFollower(t *testing.T) {
+	w := newTestEnv(t)
+	before := w.State.Now()
+	valid := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n8", grid.RoleStorage)
+
+	token, err := pki.ParseToken(valid.Token)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	unknown := newNewcomer(t, pki.NewToken(false, token.Pin).String(), "n9", grid.RoleStorage)
+	follower := w.fallBehind(t, before)
+
+	w.want(t, 503, "POST", "/v1/join", valid.body(t), "Authorization", "")
+	w.want(t, 503, "POST", "/v1/join", unknown.body(t), "Authorization", "")
+
+	follower.isolated = false
+	w.want(t, 200, "POST", "/v1/join", valid.body(t), "Authorization", "")
+	w.want(t, 401, "POST", "/v1/join", unknown.body(t), "Authorization", "")
+}
+
+func TestManyJoinsAtLaggingFollower(t *testing.T) {
+	w := newTestEnv(t)
+	before := w.State.Now()
+	node := newNewcomer(t, w.joinToken(t, "1", `["backup-storage"]`), "n9", grid.RoleStorage)
+	w.fallBehind(t, before)
+
+	statuses := map[int]int{}
+	for range 50 {
+		statuses[w.ask(t, "POST", "/v1/join", node.body(t), "Authorization", "").Code]++
+	}
+
+	if statuses[429] == 0 || statuses[429]+statuses[503] != 50 {
+		t.Errorf("got the statuses %v, want 503 and, above the limit, 429", statuses)
 	}
 }

@@ -56,6 +56,10 @@ func storagesOfVolume(c *rest.Call, r *catalog.Repository, in *ExtendInput) ([]s
 		return nil, rest.Invalid("storage", "name the storage that has the volume, or any if it is lost")
 	}
 
+	if _, known := c.View.Nodes.Find(in.Storage); in.Storage != "" && !known {
+		return nil, rest.Unknown("storage", "storage", in.Storage)
+	}
+
 	storages, err := placement.New(c.View, c.Now()).PlannedVolume(r, in.Storage)
 	if err != nil {
 		return nil, err

@@ -188,7 +188,7 @@ func (n *JoinNode) check(token pki.Token, now time.Time) error {
 }
 
 // viewWithToken returns a view that has the token. If this manager doesn't have it yet, it
-// waits for the newest state.
+// waits for the newest state, because a node gives up when its token is refused.
 func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 	known := func(v *fsm.View) bool {
 		t, ok := v.Tokens.Get(token.ID)
@@ -198,14 +198,20 @@ func viewWithToken(c *rest.Call, token pki.Token) (*fsm.View, error) {
 		return c.View, nil
 	}
 
-	if c.Limits.AllowLookup(c.ClientIP()) {
-		v, err := c.LatestView(rest.LookupTimeout)
-		if err == nil && known(v) {
-			return v, nil
-		}
+	if !c.Limits.AllowLookup(c.ClientIP()) {
+		return nil, fsm.Errorf(fsm.Exhausted, "too many unknown tokens from this address; try again in a moment")
 	}
 
-	return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
+	v, err := c.LatestView(rest.LookupTimeout)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Unavailable,
+			"the join token can't be checked, because this manager can't reach the leader; try again")
+	}
+	if !known(v) {
+		return nil, fsm.Errorf(fsm.Unauthorized, "this join token is not known here; make a new one: bcm token create")
+	}
+
+	return v, nil
 }
 
 // joinResponse returns the answer for a node that has joined with the certificate serial.
