@@ -56,7 +56,8 @@ func storagesOfVolume(c *rest.Call, r *catalog.Repository, in *ExtendInput) ([]s
 		return nil, rest.Invalid("storage", "name the storage that has the volume, or any if it is lost")
 	}
 
-	if _, known := c.View.Nodes.Find(in.Storage); in.Storage != "" && !known {
+	_, known := c.View.Nodes.Find(in.Storage)
+	if in.Storage != "" && !known {
 		return nil, rest.Unknown("storage", "storage", in.Storage)
 	}
 
