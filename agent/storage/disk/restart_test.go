@@ -114,13 +114,14 @@ func TestStoreHidesDamagedBlobs(t *testing.T) {
 			return os.WriteFile(p, append(header{size: int64(len(data))}.encode(), append(data, 'x')...), 0o600)
 		},
 		"head overwritten": func(p string) error {
-			f, err := os.OpenFile(p, os.O_RDWR, 0)
+			file, err := os.ReadFile(p)
 			if err != nil {
 				return err
 			}
 
-			_, err = f.WriteAt([]byte{0xff}, 12)
-			return errors.Join(err, f.Close())
+			file[12]++ // in the time of creation, so any fixed value may be there already
+
+			return os.WriteFile(p, file, 0o600)
 		},
 		"foreign":  func(p string) error { return os.WriteFile(p, data, 0o600) },
 		"misnamed": func(p string) error { return os.Rename(p, p+"x") },
