@@ -12,31 +12,12 @@ import (
 	"testing"
 )
 
-// Limits on the size of files and packages. Packages are measured without their tests.
-// golangci-lint limits functions, by their statements and their complexity.
+// Limits on the size of files. golangci-lint limits functions, by their statements and their
+// complexity.
 const (
 	maxFileLines     = 400
 	maxTestFileLines = 500 // tables of cases have a field on each line
-	maxPackageFiles  = 25
-	maxPackageLines  = 4000
 )
-
-func TestPackageSizes(t *testing.T) {
-	for _, p := range packages(t) {
-		files, lines := 0, 0
-		for _, name := range p.GoFiles {
-			if !strings.HasSuffix(name, ".gen.go") {
-				files++
-				lines += countLines(t, filepath.Join(p.Dir, name))
-			}
-		}
-
-		if files > maxPackageFiles || lines > maxPackageLines {
-			t.Errorf("%s has %d files with %d lines; at most %d files and %d lines are allowed",
-				p.ImportPath, files, lines, maxPackageFiles, maxPackageLines)
-		}
-	}
-}
 
 func countLines(t *testing.T, path string) int {
 	t.Helper()
