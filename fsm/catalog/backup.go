@@ -28,6 +28,8 @@ type Backup struct {
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
+	// when a node last saw that the storage has all that a restore needs; 0 if none has
+	ProvedAt table.Time `cbor:"proved_at,omitempty" since:"9"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion run.Status `cbor:"was,omitempty" since:"2"`
 	Protection
