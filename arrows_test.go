@@ -1,5 +1,5 @@
 // Package bcm_test checks the structure of the repository: which packages may import each
-// other, where a library may be used, and how large files, functions and packages may be.
+// other, where a library may be used, and how large files and functions may be.
 package bcm_test
 
 import (
@@ -146,6 +146,7 @@ var libraryUsers = map[string][]string{
 	"github.com/hashicorp/memberlist": {"bcm/cluster/gossip"},
 	"golang.org/x/crypto/acme":        {"bcm/agent/httpscert"},
 	"github.com/danielgtaylor/huma":   {"bcm/api/rest", "bcm/api/openapi", "bcm/api/model"},
+	"github.com/gin-gonic/gin":        {"bcm/api/rest"},
 	"github.com/kopia/kopia":          {"bcm/agent/backup/kopia/..."},
 	"github.com/minio/minio-go":       {"bcm/agent/storage/bucket/s3", "bcm/testenv/s3server"},
 	"github.com/tidwall/btree":        {"bcm/fsm/table"},
@@ -173,6 +174,31 @@ func TestPackagesThatUseLibraries(t *testing.T) {
 					t.Errorf("%s must not use %s; only %v may", p.ImportPath, i, users)
 				}
 			}
+		}
+	}
+}
+
+// The design card names these packages. The program must be built with each of them.
+func TestPackagesOfTheDesignCard(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./cmd/bcm").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+
+	linked := strings.Fields(string(out))
+	for _, library := range []string{
+		"github.com/hashicorp/raft",
+		"github.com/hashicorp/raft-boltdb/v2",
+		"github.com/hashicorp/memberlist",
+		"github.com/hashicorp/go-hclog",
+		"github.com/gin-gonic/gin",
+		"github.com/prometheus/client_golang/prometheus",
+	} {
+		used := slices.ContainsFunc(packages(t), func(p goPackage) bool {
+			return slices.Contains(linked, p.ImportPath) && slices.Contains(p.Imports, library)
+		})
+		if !used {
+			t.Errorf("no package of bcm imports %s", library)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/gin-gonic/gin"
 	"github.com/hashicorp/go-hclog"
 
 	"bcm/api/agentapi"
@@ -62,7 +63,7 @@ type Contents func(v *fsm.View) (kit.Contents, error)
 type API struct {
 	Config
 	Logger      hclog.Logger
-	router      router
+	router      *gin.Engine
 	Huma        huma.API
 	Document    *openapi.Document
 	crossOrigin *http.CrossOriginProtection
@@ -131,6 +132,7 @@ func New(cfg Config, define func(*API) []Definition) (*API, error) {
 		return nil, err
 	}
 
+	a.initRouter()
 	a.Document = openapi.New(cfg.Version, CookieName)
 	a.Huma = huma.NewAPI(a.Document.Config(a.convertError), humaAdapter{a})
 	for _, n := range define(a) {
@@ -168,15 +170,11 @@ func (a *API) Handler() http.Handler {
 			a.SesamProxy.ServeHTTP(w, r)
 			return
 		}
-		a.serve(w, r)
+		a.router.ServeHTTP(w, r)
 	})
 
 	return a.Proxies.Handler(CookieName, h, func(w http.ResponseWriter, err error) { problem.Write(a.Logger, w, err) })
 }
-
-// ServedRoutes returns the method and the path of everything that the router serves, such as
-// "GET /v1/users/{user}".
-func (a *API) ServedRoutes() []string { return slices.Clone(a.router.patterns) }
 
 // Agents returns the API for the agents of nodes.
 func (a *API) Agents() *agentapi.API { return a.agents }

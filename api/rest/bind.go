@@ -119,7 +119,7 @@ func Raw(mediaTypes string, h func(c *Call) error) Binder {
 
 // addRaw adds a handler to the router that writes the answer itself, unless it returns an error.
 func (a *API) addRaw(r Route, h func(c *Call) error) {
-	a.router.add(r, func(c *Call) {
+	a.addRoute(r, func(c *Call) {
 		if err := h(c); err != nil {
 			c.refuse(err)
 		}

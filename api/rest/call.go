@@ -2,12 +2,15 @@ package rest
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gin-gonic/gin"
 
 	"bcm/api/hiding"
 	"bcm/fsm"
@@ -28,8 +31,7 @@ type Call struct {
 	View     *fsm.View // the state that the handler reads
 	minIndex uint64    // index of the state that authorised the user; reads must not use an older one
 
-	response           response // the writer below all wrappers
-	pathParams         []pathParam
+	gin                *gin.Context // has the writer below all wrappers; gin reuses it after the request
 	hasClientRequestID bool
 	sentChange         bool            // a change went to the leader
 	filter             *hiding.Filter  // see [Call.Filter]
@@ -52,14 +54,16 @@ func CallOf(ctx context.Context) *Call {
 func (c *Call) Context() context.Context { return c.Request.Context() }
 
 // PathParam returns a parameter of the path by its name, or "" if the route has no such parameter.
-func (c *Call) PathParam(name string) string {
-	for _, p := range c.pathParams {
-		if p.name == name {
-			return p.value
-		}
-	}
+func (c *Call) PathParam(name string) string { return c.gin.Param(name) }
 
-	return ""
+// SetHeader sets a header of the response.
+func (c *Call) SetHeader(name, value string) { c.Writer.Header().Set(name, value) }
+
+// SendText answers with a status and plain text.
+func (c *Call) SendText(status int, text string) {
+	c.SetHeader("Content-Type", "text/plain; charset=utf-8")
+	c.Writer.WriteHeader(status)
+	_, _ = io.WriteString(c.Writer, text) // it fails only if the client has disconnected
 }
 
 // ClientIP returns the client's IP address, or "" if it is unknown. For a request from a trusted

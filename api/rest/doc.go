@@ -7,6 +7,7 @@
 // result becomes JSON, and its error a problem (package problem). Handlers work the same on all
 // managers, whether they lead or follow.
 //
+// gin routes the requests and runs the middleware.
 // huma binds and validates bodies, and generates the OpenAPI document from the types.
 // Query parameters are checked here instead, because huma ignores unknown ones and can't list the
 // known ones.

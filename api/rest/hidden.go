@@ -57,12 +57,12 @@ var pathNouns = map[string]string{
 // It lets changes pass that the state machine refuses itself, so that the audit trail records the
 // refusal.
 func (c *Call) checkPathVisible() error {
-	for _, p := range c.pathParams {
-		if c.Route.Method != http.MethodGet && p.name != "node" && p.name != "certificate" {
+	for _, p := range c.gin.Params {
+		if c.Route.Method != http.MethodGet && p.Key != "node" && p.Key != "certificate" {
 			continue
 		}
 
-		row := hiding.Find(c.View, pathNouns[p.name], p.value)
+		row := hiding.Find(c.View, pathNouns[p.Key], p.Value)
 		if row == nil {
 			continue
 		}
@@ -86,8 +86,8 @@ func (c *Call) redacted(err error) error {
 // RequestText returns the parts of the request in which the user can name objects.
 func (c *Call) RequestText() string {
 	parts := []string{string(c.body)}
-	for _, p := range c.pathParams {
-		parts = append(parts, p.value)
+	for _, p := range c.gin.Params {
+		parts = append(parts, p.Value)
 	}
 
 	for _, values := range c.Query {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gin-gonic/gin"
+
 	"bcm/api/openapi"
 	"bcm/api/problem"
 	"bcm/api/proxy"
@@ -49,62 +51,35 @@ const (
 // Anyone is the right of routes that need no login.
 const Anyone = openapi.Anyone
 
-// serve answers a request with its route, or else with the console or an error.
-func (a *API) serve(w http.ResponseWriter, r *http.Request) {
-	c := &Call{
-		API:      a,
-		Request:  r,
-		response: response{ResponseWriter: w, status: http.StatusOK},
-	}
+// measure counts the request in the metrics, under the path of its route.
+func (a *API) measure(g *gin.Context) {
+	done := a.Metrics.StartRequest(g.Request.Method)
+	defer func() { done(g.FullPath(), g.Writer.Status()) }()
 
-	c.Writer = &c.response
-	c.dispatch()
-	c.response.sendHeader()
+	g.Next()
 }
 
-// dispatch routes the call, and counts it in the metrics.
-func (c *Call) dispatch() {
-	defer c.recoverPanic()
-
-	var label string
-	done := c.Metrics.StartRequest(c.Request.Method)
-	defer func() { done(label, c.response.status) }()
-
-	var handle func()
-	path := c.Request.URL.Path
-	if e := c.router.find(c.Request.Method, path); e != nil {
-		label = e.label
-		handle = func() { c.serveEndpoint(e) }
-	} else if allowed := c.router.allowedMethods(path); len(allowed) > 0 {
-		c.SetHeader("Allow", strings.Join(allowed, ", "))
-		handle = func() { c.refuse(problem.NoMethod(c.Writer, c.Request)) }
-	} else {
-		handle = c.serveUnknownPath
-	}
-
-	c.setCommonHeaders()
-	if err := c.assignRequestID(); err != nil {
-		c.refuse(err)
-		return
-	}
-
-	handle()
-}
-
-// recoverPanic answers a panic with an internal error, so that the manager keeps running.
+// recoverPanic runs the following steps. It answers a panic with an internal error, so that the
+// manager keeps running.
 func (c *Call) recoverPanic() {
-	p := recover()
-	if p == nil {
-		return
-	}
+	defer func() {
+		if p := recover(); p != nil {
+			c.gin.Abort()
+			c.answerPanic(p)
+		}
+	}()
 
+	c.gin.Next()
+}
+
+func (c *Call) answerPanic(p any) {
 	err, ok := p.(error)
 	if ok && errors.Is(err, http.ErrAbortHandler) {
 		panic(p) // a handler closes the connection on purpose
 	}
 
 	err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-	if !c.response.headerSent {
+	if !c.gin.Writer.Written() {
 		c.refuse(err)
 		return
 	}
@@ -113,14 +88,19 @@ func (c *Call) recoverPanic() {
 	panic(http.ErrAbortHandler)
 }
 
-// setCommonHeaders sets the headers that all answers have.
-func (c *Call) setCommonHeaders() {
+// identify sets the headers that all answers have, among them the id of the request.
+func (c *Call) identify() {
 	c.SetHeader("X-Content-Type-Options", "nosniff")
 	c.SetHeader("Referrer-Policy", "no-referrer")
 	c.SetHeader(ServedByHeader, c.Name)
 
 	if host, _, _ := strings.Cut(c.Request.Host, ":"); host != "localhost" {
 		c.SetHeader("Strict-Transport-Security", "max-age=31536000")
+	}
+
+	if err := c.assignRequestID(); err != nil {
+		c.refuse(err)
+		c.gin.Abort()
 	}
 }
 
@@ -144,46 +124,6 @@ func (c *Call) assignRequestID() error {
 func isValidRequestID(id string) bool {
 	unprintable := func(r rune) bool { return r <= ' ' || r > '~' }
 	return id != "" && len(id) <= maxRequestID && !strings.ContainsFunc(id, unprintable)
-}
-
-// serveUnknownPath answers requests for paths that are not in the table of routes. They belong to
-// the console, except for those below the API's own prefixes.
-func (c *Call) serveUnknownPath() {
-	path := c.Request.URL.Path
-	belongsToAPI := path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/sesam"
-	if belongsToAPI || c.Console == nil {
-		c.refuse(problem.NoPath(c.Request))
-		return
-	}
-
-	c.Console.ServeHTTP(c.Writer, c.Request)
-}
-
-// serveEndpoint authenticates the client, checks its rights and the request, and then calls the
-// route's handler.
-func (c *Call) serveEndpoint(e *endpoint) {
-	proxied := e.route.Method == openapi.AnyMethod
-	if !proxied {
-		c.SetHeader("Cache-Control", "no-store")
-		c.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
-	}
-
-	c.Route = e.route
-	c.Query = c.Request.URL.Query()
-	c.pathParams = e.pathParams(c.Request.URL.Path)
-	c.Request = c.Request.WithContext(withCall(c.Context(), c))
-	defer c.endWatch()
-
-	if err := c.checkRequest(e.queryParams); err != nil {
-		c.refuse(err)
-		return
-	}
-
-	if !proxied && c.handleRedirectParam() {
-		return
-	}
-
-	e.handle(c)
 }
 
 // checkRequest checks the origin and the query, authenticates the client, reads the body, and gets

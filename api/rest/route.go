@@ -137,11 +137,11 @@ type humaAdapter struct{ *API }
 // Handle adds a route to the router. It implements huma.Adapter.
 func (m humaAdapter) Handle(op *huma.Operation, handler func(huma.Context)) {
 	r, _ := op.Metadata[routeKey].(Route)
-	m.router.add(r, func(c *Call) { handler(humago.NewContext(op, c.Request, c.Writer)) })
+	m.addRoute(r, func(c *Call) { handler(humago.NewContext(op, c.Request, c.Writer)) })
 }
 
 // ServeHTTP implements huma.Adapter. Only huma's own tests call it.
-func (m humaAdapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.serve(w, r) }
+func (m humaAdapter) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.router.ServeHTTP(w, r) }
 
 const routeKey = "route"
 

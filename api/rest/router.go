@@ -1,182 +1,119 @@
 package rest
 
 import (
-	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/gin-gonic/gin"
+
+	"bcm/api/openapi"
+	"bcm/api/problem"
 )
 
-// router finds the endpoint for a method and a path. [http.ServeMux] can't do this job: it
-// redirects paths with dots or doubled slashes, and SEP sesam servers must get those unchanged.
-//
-// The router compares the decoded path. A literal segment takes precedence over a parameter.
-type router struct {
-	methods  []string            // in the order of their first use, which the Allow header keeps
-	roots    map[string]*segment // by method
-	patterns []string            // method and path of each endpoint
+func init() { gin.SetMode(gin.ReleaseMode) } // in its default mode, gin prints to standard output
+
+// newRouter returns a router without routes. It neither cleans nor redirects paths, because SEP
+// sesam servers must get dots and doubled slashes unchanged.
+func newRouter() *gin.Engine {
+	router := gin.New()
+	router.RedirectTrailingSlash = false
+	router.HandleMethodNotAllowed = true
+
+	return router
 }
 
-// endpoint is a route as the router serves it.
-type endpoint struct {
-	route       Route
-	label       string   // of the route in metrics
-	queryParams []string // names, sorted
-	handle      func(c *Call)
+// initRouter sets up the middleware of all requests, and the answers to those without a route.
+func (a *API) initRouter() {
+	a.router = newRouter()
+	a.router.Use(a.beginCall, a.measure, step((*Call).recoverPanic), step((*Call).identify))
+	a.router.NoRoute(step((*Call).serveUnknownPath))
+	a.router.NoMethod(step(func(c *Call) { c.refuse(problem.NoMethod(c.Writer, c.Request)) }))
 }
 
-// segment is a node in the tree of paths. It stands for the text between two slashes.
-type segment struct {
-	literals map[string]*segment
-	param    *segment  // matches any one segment
-	endpoint *endpoint // of the path that ends here
-	subtree  *endpoint // of all paths below
+// addRoute serves all methods of a route: first the middleware that checks the request, then handle.
+func (a *API) addRoute(r Route, handle func(c *Call)) {
+	a.router.Match(r.Methods(), routerPath(r.Path), step(authorise(r)), step(handle))
 }
 
-// pathParam is the value of a parameter in the path of a request.
-type pathParam struct{ name, value string }
+// routerPath returns a route's path in gin's syntax, which the metrics show too: {user} becomes
+// :user, and {path}, which matches all paths below, becomes *path.
+func routerPath(path string) string {
+	return strings.NewReplacer("{path}", "*path", "{", ":", "}", "").Replace(path)
+}
 
-// subtreeParam ends the path of a route that matches all paths below it.
-const subtreeParam = "{path}"
+// ServedRoutes returns the method and the path of everything that the router serves, such as
+// "GET /v1/users/{user}".
+func (a *API) ServedRoutes() []string {
+	var served []string
+	for _, r := range a.router.Routes() {
+		segments := strings.Split(r.Path, "/")
+		for i, s := range segments {
+			if name := strings.TrimLeft(s, ":*"); name != s {
+				segments[i] = "{" + name + "}"
+			}
+		}
 
-func newEndpoint(r Route, handle func(c *Call)) *endpoint {
-	e := &endpoint{
-		route:  r,
-		label:  metricsLabel(r.Path),
-		handle: handle,
+		served = append(served, r.Method+" "+strings.Join(segments, "/"))
 	}
 
+	return served
+}
+
+// beginCall creates the call that the following steps share.
+func (a *API) beginCall(g *gin.Context) {
+	c := &Call{API: a, Writer: g.Writer, gin: g}
+	g.Request = g.Request.WithContext(withCall(g.Request.Context(), c))
+	c.Request = g.Request
+}
+
+// step turns a function of a call into a handler of gin.
+func step(do func(c *Call)) gin.HandlerFunc {
+	return func(g *gin.Context) { do(CallOf(g.Request.Context())) }
+}
+
+// authorise returns the middleware that authenticates the client, and checks its rights and the
+// request.
+func authorise(r Route) func(c *Call) {
+	var queryParams []string
 	for _, p := range r.QueryParams() {
-		e.queryParams = append(e.queryParams, p.Name)
+		queryParams = append(queryParams, p.Name)
 	}
 
-	slices.Sort(e.queryParams)
+	slices.Sort(queryParams)
+	proxied := r.Method == openapi.AnyMethod
 
-	return e
-}
-
-// metricsLabel returns a route's path as metrics show it: {user} as :user, and {path} as *path.
-func metricsLabel(path string) string {
-	return strings.NewReplacer(subtreeParam, "*path", "{", ":", "}", "").Replace(path)
-}
-
-// add registers a handler for all methods of a route. It panics if another route has the same
-// method and path.
-func (rt *router) add(r Route, handle func(c *Call)) {
-	e := newEndpoint(r, handle)
-	for _, method := range r.Methods() {
-		slot := rt.root(method).slot(r.Path)
-		if *slot != nil {
-			panic(fmt.Sprintf("api: two routes match %s %s", method, r.Path))
+	return func(c *Call) {
+		if !proxied {
+			c.SetHeader("Cache-Control", "no-store")
+			c.SetHeader("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 		}
 
-		*slot = e
-		rt.patterns = append(rt.patterns, method+" "+r.Path)
-	}
-}
+		c.Route = r
+		c.Query = c.Request.URL.Query()
+		defer c.endWatch()
 
-// root returns the tree of a method, and creates it if necessary.
-func (rt *router) root(method string) *segment {
-	if rt.roots == nil {
-		rt.roots = make(map[string]*segment)
-	}
-
-	if rt.roots[method] == nil {
-		rt.roots[method] = newSegment()
-		rt.methods = append(rt.methods, method)
-	}
-
-	return rt.roots[method]
-}
-
-func newSegment() *segment { return &segment{literals: make(map[string]*segment)} }
-
-// slot creates the segments of a route's path, and returns the field for its endpoint.
-func (s *segment) slot(path string) **endpoint {
-	for text := range strings.SplitSeq(path[1:], "/") {
-		switch {
-		case text == subtreeParam:
-			return &s.subtree
-		case strings.HasPrefix(text, "{"):
-			if s.param == nil {
-				s.param = newSegment()
-			}
-			s = s.param
-		default:
-			if s.literals[text] == nil {
-				s.literals[text] = newSegment()
-			}
-			s = s.literals[text]
-		}
-	}
-
-	return &s.endpoint
-}
-
-// find returns the endpoint for a request, or nil.
-func (rt *router) find(method, path string) *endpoint {
-	root := rt.roots[method]
-	if root == nil || !strings.HasPrefix(path, "/") {
-		return nil
-	}
-
-	return root.find(path)
-}
-
-// find returns the endpoint for the remainder of a path, which is empty or begins with a slash.
-func (s *segment) find(path string) *endpoint {
-	if path == "" {
-		return s.endpoint
-	}
-
-	text, remainder := cutSegment(path)
-	if literal := s.literals[text]; literal != nil {
-		if e := literal.find(remainder); e != nil {
-			return e
-		}
-	}
-
-	if s.param != nil && path != "/" { // a trailing slash is not an empty parameter
-		if e := s.param.find(remainder); e != nil {
-			return e
-		}
-	}
-
-	return s.subtree
-}
-
-// allowedMethods returns the methods that have an endpoint for a path.
-func (rt *router) allowedMethods(path string) []string {
-	var allowed []string
-	for _, method := range rt.methods {
-		if rt.find(method, path) != nil {
-			allowed = append(allowed, method)
-		}
-	}
-
-	return allowed
-}
-
-// pathParams returns the parameters in a path that matches the endpoint. The value of {path} begins
-// with a slash.
-func (e *endpoint) pathParams(path string) []pathParam {
-	var params []pathParam
-	for pattern := range strings.SplitSeq(e.route.Path[1:], "/") {
-		value, remainder := cutSegment(path)
-		if pattern == subtreeParam {
-			value = path
-		}
-		if strings.HasPrefix(pattern, "{") {
-			params = append(params, pathParam{strings.Trim(pattern, "{}"), value})
+		switch err := c.checkRequest(queryParams); {
+		case err != nil:
+			c.refuse(err)
+		case proxied || !c.handleRedirectParam():
+			c.gin.Next()
 		}
 
-		path = remainder
+		c.gin.Abort() // or gin would call the handler of a request that is answered already
 	}
-
-	return params
 }
 
-// cutSegment splits "/a/b/c" into "a" and "/b/c".
-func cutSegment(path string) (first, remainder string) {
-	first, _, _ = strings.Cut(path[1:], "/")
-	return first, path[1+len(first):]
+// serveUnknownPath answers requests for paths that are not in the table of routes. They belong to
+// the console, except for those below the API's own prefixes.
+func (c *Call) serveUnknownPath() {
+	path := c.Request.URL.Path
+	belongsToAPI := path == "/v1" || strings.HasPrefix(path, "/v1/") || path == "/sesam"
+	if belongsToAPI || c.Console == nil {
+		c.refuse(problem.NoPath(c.Request))
+		return
+	}
+
+	c.gin.Status(http.StatusOK) // gin has prepared 404
+	c.Console.ServeHTTP(c.Writer, c.Request)
 }

@@ -2,12 +2,19 @@ package rest
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/gin-gonic/gin"
 )
 
 func TestRouter(t *testing.T) {
-	var rt router
+	router := newRouter()
+	echo := func(g *gin.Context) { g.String(http.StatusOK, "%s %v", g.FullPath(), g.Params) }
+
 	for _, r := range []Route{
 		Get("/v1/nodes", Anyone, "", "", nil),
 		Get("/v1/nodes/{node}", Anyone, "", "", nil),
@@ -19,7 +26,7 @@ func TestRouter(t *testing.T) {
 		Get("/v1/stream", Anyone, "", "", nil).Streaming(),
 		ProxyRoute("/v1/nodes/{node}/proxy/{path}", Anyone, "", "", nil),
 	} {
-		rt.add(r, nil)
+		router.Match(r.Methods(), routerPath(r.Path), echo)
 	}
 
 	for request, want := range map[string]string{
@@ -44,9 +51,12 @@ func TestRouter(t *testing.T) {
 		"CONNECT ":                       "allowed: []",
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		got := fmt.Sprint("allowed: ", rt.allowedMethods(path))
-		if e := rt.find(method, path); e != nil {
-			got = fmt.Sprint(e.label, " ", e.pathParams(path))
+		w := httptest.NewRecorder()
+		router.ServeHTTP(w, &http.Request{Method: method, URL: &url.URL{Path: path}})
+
+		got := w.Body.String()
+		if w.Code != http.StatusOK {
+			got = fmt.Sprint("allowed: ", strings.Fields(strings.ReplaceAll(w.Header().Get("Allow"), ",", "")))
 		}
 
 		if got != want {

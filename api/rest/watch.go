@@ -50,7 +50,7 @@ func (c *Call) endWatch() {
 		return
 	}
 
-	c.Writer = &c.response
+	c.Writer = c.gin.Writer
 	if reason := c.watch.End(); reason != nil {
 		c.refuse(reason)
 	}
