@@ -123,6 +123,35 @@ func Start(kind Kind) (*Server, error) {
 	return s, nil
 }
 
+// Reopen runs MinIO without TLS on a copy of the folder that another server has left, until the
+// test ends. It skips the test if MinIO isn't installed.
+func Reopen(t testing.TB, folder, address, accessKey, secretKey string) {
+	t.Helper()
+
+	program, err := findProgram(MinIO)
+	if err != nil {
+		t.Skipf("SKIPPED: %v", err)
+	}
+
+	s := &Server{
+		Kind:      MinIO,
+		Endpoint:  "http://" + address,
+		AccessKey: accessKey,
+		SecretKey: secretKey,
+		dir:       t.TempDir(),
+		transport: new(http.Transport),
+	}
+
+	if err := os.CopyFS(filepath.Join(s.dir, "data"), os.DirFS(folder)); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.run(program, address); err != nil {
+		t.Fatalf("starting %s: %v", program, err)
+	}
+
+	t.Cleanup(s.Close)
+}
+
 // Close stops the server and removes its data.
 func (s *Server) Close() {
 	s.transport.CloseIdleConnections()
@@ -156,6 +185,11 @@ func (s *Server) start(program, address string) error {
 		return err
 	}
 
+	return s.run(program, address)
+}
+
+// run starts the server on its directory, and waits until it is ready.
+func (s *Server) run(program, address string) error {
 	log, err := os.Create(filepath.Join(s.dir, "log"))
 	if err != nil {
 		return err

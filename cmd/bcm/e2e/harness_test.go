@@ -94,6 +94,14 @@ func newTestGrid(t *testing.T, args ...string) *testGrid {
 	return g
 }
 
+// within returns the running cluster for a subtest, which must not start or stop it.
+func (g *testGrid) within(t *testing.T) *testGrid {
+	inner := *g
+	inner.t = t
+
+	return &inner
+}
+
 // startForTest starts the cluster. It is stopped when the test ends, even if it never becomes
 // healthy.
 func (g *testGrid) startForTest(args ...string) {

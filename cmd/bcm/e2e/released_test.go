@@ -14,9 +14,11 @@ import (
 	"syscall"
 	"testing"
 
+	"bcm/cmd/bcm/bcmtest"
 	"bcm/cmd/bcm/dev"
 	"bcm/fsm/grid"
 	"bcm/testdata/released"
+	"bcm/testenv/s3server"
 )
 
 // releasedHost is the address of the members in the released data.
@@ -67,6 +69,10 @@ func testReleasedData(t *testing.T, version released.Version) {
 	if version != released.First {
 		g.checkSecondRelease(root)
 	}
+	if version == released.Third {
+		g.checkReleasedVolumes(root)
+		t.Run("bucket", func(t *testing.T) { g.within(t).checkReleasedBucket(root) })
+	}
 
 	g.waitFor(g.backup(g.newTask(filepath.Join(root, "data"))), "succeeded")
 	if out, err := g.run("operator", "snapshot", "inspect", filepath.Join(root, "saved.snapshot")); err != nil {
@@ -103,6 +109,38 @@ func (g *testGrid) checkSecondRelease(root string) {
 	dump := g.t.TempDir()
 	check(g.t, os.WriteFile(filepath.Join(dump, "numbers.txt"), numbers, 0o600))
 	g.restoresReleased("dump", "", "backup-1", dump)
+}
+
+// checkReleasedVolumes restores a divided backup from two volumes.
+func (g *testGrid) checkReleasedVolumes(root string) {
+	second := filepath.Join(g.dir, "backup-2")
+	endCertificate(g.t, filepath.Join(g.dir, "manager-1"), second)
+	g.agent("--data-dir", second, "--roles", grid.RoleBackupManager)
+	g.statusOf("backup-2", "online")
+	g.restoresReleased("divided", "/srv/released/data", "backup-2", filepath.Join(root, "data"))
+}
+
+// checkReleasedBucket restores a backup that only a bucket has, and adds another to its repository.
+func (g *testGrid) checkReleasedBucket(root string) {
+	key, err := os.ReadFile(filepath.Join(root, "bucket-key"))
+	check(g.t, err)
+	s3server.Reopen(g.t, filepath.Join(root, "minio"), releasedHost+":17071", "test", strings.TrimSpace(string(key)))
+
+	config := filepath.Join(root, "cloud.yaml")
+	text, err := os.ReadFile(config)
+	check(g.t, err)
+	bcmtest.WriteFile(g.t, config, strings.ReplaceAll(string(text), "ROOT", root))
+
+	cloud := filepath.Join(root, "cloud")
+	endCertificate(g.t, filepath.Join(g.dir, "manager-1"), cloud)
+	g.agent("--data-dir", cloud, "--config", config)
+	g.statusOf("cloud", "online")
+
+	data := filepath.Join(root, "data")
+	g.restoresReleased("offsite", "/srv/released/data", "backup-1", data)
+	g.mustRun("task", "add", "again", "--client", "offsite", "--path", data)
+	g.mustRun("backup", "run", "again", "--wait")
+	g.restoresReleased("again", data, "backup-1", data)
 }
 
 // restoresReleased restores a path of the newest backup of a task, and compares it with a
