@@ -217,6 +217,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	}
 	if err == nil {
 		out.Snapshot = string(snap.ID)
+		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
 	}
 
 	return out, snap.Warnings, err

@@ -100,6 +100,7 @@ func (b *Backup) Do(ctx context.Context, o fsm.Order, progress func(fsm.Progress
 
 	if o.Kind == fsm.BackupOrder {
 		out.Snapshot = fmt.Sprintf("sim-%016x", random.Uint64())
+		out.Proved = true
 		out.Stats.NewBytes = bytes / 20
 		out.Stats.NewFiles = 1 + total.TotalFiles/20
 		if random.Float64() < b.cfg.WarningRate {

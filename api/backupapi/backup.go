@@ -64,6 +64,10 @@ type Backup struct {
 	// Whether the backup is kept for ever and protected from deletion
 	Pinned bool `json:"pinned"`
 
+	// Time when a node last saw that the storage has all that a restore needs: at the end of the
+	// backup, or in a verification. Absent if no node has
+	ProvedAt *time.Time `json:"proved_at,omitempty"`
+
 	// Time of the last successful restore drill of the backup
 	TestedAt *time.Time `json:"restore_tested_at"`
 
@@ -106,6 +110,7 @@ func showBackup(a *rest.API, v *fsm.View, b *catalog.Backup) Backup {
 		Priority:   b.Priority,
 		Pinned:     b.Pinned,
 		Hold:       showHold(b.Hold),
+		ProvedAt:   model.TimeOrNil(b.ProvedAt),
 		TestedAt:   lastSuccessfulDrill(v, b),
 		Lost:       v.IsBackupLost(b),
 		Anomaly:    b.Anomaly,

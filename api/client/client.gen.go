@@ -362,6 +362,9 @@ type Backup struct {
 	// Progress Progress; only while it runs
 	Progress *Progress `json:"progress,omitempty"`
 
+	// ProvedAt Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has
+	ProvedAt *time.Time `json:"proved_at,omitempty"`
+
 	// Repository Name of the repository
 	Repository string `json:"repository"`
 

@@ -224,6 +224,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Pinned": "Whether the backup is kept for ever and protected from deletion",
 
+	"bcm/api/backupapi.Backup.ProvedAt": "Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has",
+
 	"bcm/api/backupapi.Backup.Repository": "Name of the repository",
 
 	"bcm/api/backupapi.Backup.Slot": "Scheduled time of the run",

@@ -26,6 +26,10 @@ type Repository struct {
 
 	FullAt       table.Time `cbor:"full_at,omitempty" since:"8"`        // when its primary storage last refused data
 	VolumeLostAt table.Time `cbor:"volume_lost_at,omitempty" since:"8"` // when a further volume may have lost data
+
+	// Key is the repository's key file, which its password encrypts. It is empty until a node reports it.
+	Key       []byte     `cbor:"key,omitempty" since:"9"`
+	KeyFaults []KeyFault `cbor:"key_faults,omitempty" since:"9"`
 }
 
 // RepositorySchema describes the table and its indexes.
@@ -58,6 +62,9 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 		}),
 		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return len(r.Volumes) > 0
+		}),
+		table.ByText("key-fault", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
+			return len(r.KeyFaults) > 0
 		}),
 	},
 })

@@ -31,7 +31,7 @@ func JobOrder(v *fsm.View, j *catalog.Job) fsm.Order {
 		fill(v, j, &o)
 	}
 	if o.Role == grid.RoleStorage && o.Repository != nil {
-		o.Repository.Sealed = nil // a storage never holds a key
+		o.Repository.Sealed, o.Repository.Key = nil, nil // a storage never holds a key
 	}
 
 	o.Repository = withVolumes(v, o.Repository, sourceChoiceOf(j))

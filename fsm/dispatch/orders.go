@@ -135,7 +135,7 @@ func BackupOrder(v *fsm.View, b *catalog.Backup) fsm.Order {
 		o.Level = fsm.Full
 	}
 	if o.Repository != nil {
-		o.Repository.Refilling = isRefilling(v, b.Repository, b.Storages)
+		o.Repository.Refilling = isRefilling(v, b.Repository, b.Storages) || mayReplaceKey(v, b.Node, o.Repository)
 	}
 
 	if t, ok := v.Tasks.Get(b.Task); ok {

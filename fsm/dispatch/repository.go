@@ -29,12 +29,23 @@ func repositoryAccess(v *fsm.View, repository string, storages []string) *fsm.Re
 		return nil
 	}
 
-	a := &fsm.RepositoryAccess{Namespace: r.ID, Sealed: r.Password}
+	a := &fsm.RepositoryAccess{
+		Namespace:  r.ID,
+		Sealed:     r.Password,
+		Key:        r.Key,
+		KeepsKeys:  v.Version() >= catalog.KeySince,
+		HasBackups: v.HasBackups(r.ID),
+	}
+
 	for _, id := range storages {
 		n, ok := v.Nodes.Get(id)
 		if ok && n.Addresses.Storage != "" {
 			a.Storages = append(a.Storages, fsm.Peer{ID: n.ID, Address: n.Addresses.Storage})
 		}
+	}
+
+	if len(a.Storages) > 0 {
+		a.KeyFault = string(r.KeyProblemOn(a.Storages[0].ID))
 	}
 
 	return a
@@ -77,6 +88,14 @@ func offlineRank(v *fsm.View, node string) int {
 		return 0
 	}
 	return 1
+}
+
+// mayReplaceKey reports whether the node of a backup would give an existing repository a new key if
+// the storage didn't find the old one. Programs before [catalog.KeySince] do, unless their order says
+// that the storage is being refilled.
+func mayReplaceKey(v *fsm.View, node string, a *fsm.RepositoryAccess) bool {
+	n, ok := v.Nodes.Get(node)
+	return ok && n.Understands < catalog.KeySince && (a.HasBackups || a.Key != nil)
 }
 
 // isRefilling reports whether one of the storages is getting a repository back from a copy that still

@@ -33,6 +33,11 @@ type RepositoryAccess struct {
 	// repository there, it must not create one, whose keys would not open the older backups.
 	Refilling bool `cbor:"refilling,omitempty"`
 
+	Key        []byte `cbor:"key,omitempty"`         // the key file that the cluster remembers
+	KeyFault   string `cbor:"key_fault,omitempty"`   // what was last reported about the key on the first storage
+	KeepsKeys  bool   `cbor:"keeps_keys,omitempty"`  // the cluster accepts reports about keys
+	HasBackups bool   `cbor:"has_backups,omitempty"` // the cluster knows backups in the repository
+
 	Volumes []VolumeAccess `cbor:"volumes,omitempty"` // the further volumes, the oldest first
 }
 

@@ -39,6 +39,8 @@ type Outcome struct {
 	AllTried bool `cbor:"spoken,omitempty"`
 
 	AllWarnings *warninglist.List `cbor:"all_warnings,omitempty" since:"3"`
+	// of a backup: the node has seen that the storage has all that a restore needs
+	Proved bool `cbor:"proved,omitempty" since:"9"`
 
 	Cleanup *Cleanup `cbor:"-"` // of a backup with a command after it; the agent reports it separately
 }

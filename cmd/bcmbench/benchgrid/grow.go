@@ -209,6 +209,7 @@ func (w *stateBuilder) grow(s Size) {
 			Outcome: fsm.Outcome{
 				Status:   fsm.Succeeded,
 				Snapshot: id,
+				Proved:   true,
 				Stats:    fsm.Stats{Files: 1000, Bytes: 1 << 30},
 			},
 		})

@@ -302,6 +302,9 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 		b.Snapshot = c.Outcome.Snapshot
 		b.Stats = c.Outcome.Stats
 		b.Missing = c.Outcome.Missing
+		if b.IsGood() && c.Outcome.Proved {
+			b.ProvedAt = tx.At
+		}
 		if b.IsGood() && tx.Version() >= 2 {
 			if b.Anomaly = detectAnomaly(tx, b); b.Anomaly != "" {
 				b.Status = fsm.Warning

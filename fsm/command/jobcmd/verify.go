@@ -27,7 +27,46 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), maxDamagedSnapshots)]
-	if j.Status == fsm.Succeeded && j.Backup == "" {
+	if j.Status != fsm.Succeeded {
+		return
+	}
+
+	if j.Backup == "" {
 		catalogcmd.ChangeRepository(tx, j.Repository, func(r *catalog.Repository) { r.VerifiedAt = tx.At })
 	}
+	if tx.Version() < catalog.ProofSince {
+		return
+	}
+
+	for _, old := range verifiedBackups(tx, j) {
+		b := *old
+		b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+		fsm.Put(tx, tx.Backups, &b)
+	}
+}
+
+// verifiedBackups returns the good backups that a verification has looked for. It may have missed
+// those that ended after it had begun.
+func verifiedBackups(tx *fsm.Tx, j *catalog.Job) (all []*catalog.Backup) {
+	if j.Backup != "" {
+		b, ok := tx.Backups.Get(j.Backup)
+		if ok && b.IsGood() {
+			all = append(all, b)
+		}
+
+		return all
+	}
+
+	n, ok := tx.Nodes.Get(j.Node)
+	if !ok || n.Understands < 2 {
+		return nil // its order listed no snapshots
+	}
+
+	for b := range tx.BackupsIn(j.Repository) {
+		if b.FinishedAt < j.AssignedAt {
+			all = append(all, b)
+		}
+	}
+
+	return all
 }

@@ -3146,6 +3146,11 @@ export interface components {
             priority: number;
             /** @description Progress; only while it runs */
             progress?: components["schemas"]["Progress"];
+            /**
+             * Format: date-time
+             * @description Time when a node last saw that the storage has all that a restore needs: at the end of the backup, or in a verification. Absent if no node has
+             */
+            proved_at?: string;
             /** @description Name of the repository */
             repository: string;
             /**

@@ -271,6 +271,7 @@ func backupFields(a *command.App, b client.Backup) []format.Field {
 		{"Stored", stored},
 		{"Unusual", anomalyText(b)},
 		{"Protected", protectionText(a, b)},
+		{"Proved", a.Time(format.Value(b.ProvedAt))},
 		{"Restore tested", a.Time(format.Value(b.RestoreTestedAt))},
 		{"Processed", processed},
 		{"Warnings", warnings},

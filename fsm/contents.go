@@ -1,0 +1,28 @@
+package fsm
+
+import (
+	"iter"
+
+	"bcm/fsm/catalog"
+)
+
+// BackupsIn returns the good backups that the clients of a repository have in it, lost ones included.
+func (t *Tables) BackupsIn(repository string) iter.Seq[*catalog.Backup] {
+	return func(yield func(*catalog.Backup) bool) {
+		for c := range t.Clients.By("repository", repository) {
+			for b := range t.Backups.By("restorable", c.ID) {
+				if b.Repository == repository && !yield(b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// HasBackups reports whether the cluster knows a good backup in a repository, even a lost one.
+func (t *Tables) HasBackups(repository string) bool {
+	for range t.BackupsIn(repository) {
+		return true
+	}
+	return false
+}

@@ -1,0 +1,154 @@
+package machine
+
+import (
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
+)
+
+func init() {
+	addGoldenStep("keys", func(l *testEnv) {
+		l.addKeyedClient()
+		l.startKeyed("keyed-1")
+		l.mustApply("node:keyer",
+			&catalogcmd.ProposeKey{Backup: "keyed-1", Key: []byte("key")},
+			&catalogcmd.ReportKey{Run: "keyed-1", Storage: "vault", Key: []byte("key")},
+			&catalogcmd.ReportKey{Run: "keyed-1", Storage: "vault", Problem: catalog.KeyBypassed})
+		l.finishKeyed("keyed-1", true)
+		l.startVerification("keyed-check", "")
+		l.finishVerification("keyed-check", fsm.Succeeded)
+	})
+}
+
+// addKeyedClient adds a client with an empty repository, and nodes for it.
+func (l *testEnv) addKeyedClient() {
+	l.join("vault", grid.RoleStorage)
+	l.join("keyer", grid.RoleBackupManager)
+
+	repository := catalog.NewRepository{ID: "r-keyed", Password: []byte("sealed")}
+	l.mustApply("user:root", &catalogcmd.CreateClient{ID: "keyed", Name: "keyed", Repository: repository})
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: "keyed", Storages: []string{"vault"}})
+}
+
+func (l *testEnv) startKeyed(id string) {
+	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "keyed", Source: &fsm.Source{Paths: []string{"/x"}}})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		ID:       id,
+		From:     fsm.Queued,
+		Node:     "keyer",
+		Storages: []string{"vault"},
+	})
+}
+
+func (l *testEnv) finishKeyed(id string, proved bool) {
+	outcome := fsm.Outcome{Status: fsm.Succeeded, Snapshot: "snap-" + id, Proved: proved}
+	l.mustApply("node:keyer", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: outcome})
+}
+
+// startVerification starts a verification of a backup or, without one, of the repository.
+func (l *testEnv) startVerification(id, backup string) {
+	create := &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: backup}
+	if backup == "" {
+		create.Repository = "r-keyed"
+	}
+
+	l.mustApply("user:root", create)
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "keyer"})
+}
+
+func (l *testEnv) finishVerification(id string, status fsm.Status) {
+	l.mustApply("node:keyer", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: status}})
+}
+
+func keyedEnv(t *testing.T) *testEnv {
+	l := populatedEnv(t)
+	l.upgrade()
+	l.addKeyedClient()
+	return l
+}
+
+// wantKey checks what the order of a backup says about the key.
+func (l *testEnv) wantKey(backup, key string, problem catalog.KeyProblem) {
+	l.t.Helper()
+	b, _ := l.view().Backups.Get(backup)
+	a := dispatch.BackupOrder(l.view(), b).Repository
+	if string(a.Key) != key || a.KeyFault != string(problem) {
+		l.t.Errorf("the order has key %q with problem %q, want %q with %q", a.Key, a.KeyFault, key, problem)
+	}
+}
+
+func TestFirstKeyWins(t *testing.T) {
+	l := keyedEnv(t)
+	l.startKeyed("one")
+	l.startKeyed("two")
+
+	if _, err := l.try("node:b1", &catalogcmd.ProposeKey{Backup: "one", Key: []byte("stranger")}); err == nil {
+		t.Error("a node without the run has proposed a key")
+	}
+
+	l.mustApply("node:keyer",
+		&catalogcmd.ProposeKey{Backup: "two", Key: []byte("first")},
+		&catalogcmd.ProposeKey{Backup: "one", Key: []byte("second")})
+	l.wantKey("one", "first", "")
+
+	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault", Key: []byte("stored")})
+	l.wantKey("one", "stored", "")
+
+	l.finishKeyed("two", true)
+	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault", Key: []byte("later")})
+	l.wantKey("one", "stored", catalog.KeyForeign)
+
+	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "one", Storage: "vault"})
+	l.wantKey("one", "stored", "")
+}
+
+func TestNoNewKeyForBackups(t *testing.T) {
+	l := keyedEnv(t)
+	l.startKeyed("old")
+	l.finishKeyed("old", false)
+	l.startKeyed("new")
+
+	_, err := l.try("node:keyer", &catalogcmd.ProposeKey{Backup: "new", Key: []byte("new")})
+	if fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a new key for a repository with backups: %v", err)
+	}
+
+	l.mustApply("node:keyer", &catalogcmd.ReportKey{Run: "new", Storage: "vault", Key: []byte("old")})
+	l.wantKey("new", "old", "")
+}
+
+func TestProofOfBackups(t *testing.T) {
+	l := keyedEnv(t)
+	want := func(when string, proved map[string]bool) {
+		t.Helper()
+		for id, want := range proved {
+			if b, _ := l.view().Backups.Get(id); (b.ProvedAt != 0) != want {
+				t.Errorf("%s: backup %s was proved at %v, want a proof: %t", when, id, b.ProvedAt, want)
+			}
+		}
+	}
+
+	for _, id := range []string{"proved", "a", "b"} {
+		l.startKeyed(id)
+		l.finishKeyed(id, id == "proved")
+	}
+
+	l.startVerification("fails", "")
+	l.finishVerification("fails", fsm.Failed)
+	want("at first", map[string]bool{"proved": true, "a": false, "b": false})
+
+	l.startVerification("one", "a")
+	l.finishVerification("one", fsm.Succeeded)
+	want("after a verification of one", map[string]bool{"a": true, "b": false})
+
+	l.startKeyed("late")
+	l.startVerification("all", "")
+	l.finishKeyed("late", false)
+	l.finishVerification("all", fsm.Succeeded)
+	want("after a verification of all", map[string]bool{"b": true, "late": false})
+}
