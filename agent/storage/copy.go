@@ -34,30 +34,20 @@ func isLost(err error) bool {
 	return errors.Is(err, blob.ErrMissing) || errors.Is(err, blob.ErrDamaged) || errors.Is(err, backend.ErrCorrupt)
 }
 
-const (
-	// parallelFetches is the number of blobs fetched in parallel.
-	parallelFetches = 4
-	// maxTrimDivisor limits an unconfirmed trim to 1/maxTrimDivisor of the copy's bytes.
-	maxTrimDivisor = 4
-	// minKeepDivisor is the share (1/minKeepDivisor) of the bytes of each kind of blob that must
-	// stay after an unconfirmed trim. Indexes and directories are small compared with data, but
-	// nothing can be read without them. The limit is in bytes, not blobs, because the engine
-	// replaces twenty index blobs by one of the same total size.
-	minKeepDivisor = 4
-)
+// parallelFetches is the number of blobs fetched in parallel.
+const parallelFetches = 4
 
 // copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
 // interrupted copy continues where it stopped.
 type copyRun struct {
-	store                backend.Backend
-	source               *blob.Client
-	ns                   string
-	repairOnly           bool
-	mayBeOtherRepository bool // the blobs here may belong to an earlier repository
-	trim                 catalog.Trim
-	quota                int64
-	throttle             backend.Throttle
-	progress             func(fsm.Progress)
+	store      backend.Backend
+	source     *blob.Client
+	ns         string
+	repairOnly bool
+	trim       catalog.Trim
+	quota      int64
+	throttle   backend.Throttle
+	progress   func(fsm.Progress)
 
 	mu       sync.Mutex
 	copied   fsm.Progress
@@ -67,12 +57,14 @@ type copyRun struct {
 
 // run copies the namespace. An error means that the copy is incomplete.
 func (c *copyRun) run(ctx context.Context) error {
-	if err := c.checkSameRepository(ctx); err != nil {
-		return err
-	}
-
 	theirs, err := c.source.ListAll(ctx)
 	if err != nil {
+		return err
+	}
+	if _, err := c.store.List(c.ns, keysBlob, time.Time{}); err != nil { // notices a damaged key
+		return err
+	}
+	if err := c.checkSameRepository(ctx); err != nil {
 		return err
 	}
 
@@ -99,27 +91,34 @@ func (c *copyRun) run(ctx context.Context) error {
 // keysBlob holds the keys of a repository. It is written once, when the repository is created.
 const keysBlob = "kopia.repository"
 
-var errOtherRepository = errors.New("this storage has an old copy from before the repository was created anew, " +
-	"and mixing the two would damage both; choose another storage")
+var errOtherRepository = errors.New("the two storages have different keys for the repository, because it was " +
+	"created anew on one of them, and mixing them would damage both; nothing was copied. " +
+	"See the backups of each with: bcm repository snapshots NAME --storage STORAGE")
 
-// checkSameRepository returns an error if a copy that may belong to an earlier repository has other
-// keys than the source.
+// checkSameRepository returns an error if the source has another key. A missing key is fetched first,
+// because the store refuses another one than it has had.
 func (c *copyRun) checkSameRepository(ctx context.Context) error {
-	if !c.mayBeOtherRepository {
+	theirs, err := c.source.Stat(ctx, keysBlob)
+	if isLost(err) {
 		return nil
 	}
-
-	mine, errHere := stat(c.store, c.ns, keysBlob)
-	theirs, errThere := c.source.Stat(ctx, keysBlob)
-
-	switch err := errors.Join(errHere, errThere); {
-	case isLost(err):
-		return nil
-	case err == nil && mine.Sum != theirs.Sum:
-		return errOtherRepository
-	default:
+	if err != nil {
 		return err
 	}
+
+	mine, err := stat(c.store, c.ns, keysBlob)
+	switch {
+	case isLost(err):
+		c.copied.TotalFiles++
+		c.copied.TotalBytes += theirs.Size
+
+		return c.fetch(ctx, keysBlob, false)
+	case err == nil && mine.Sum != theirs.Sum:
+		c.report.Differing++
+		return errOtherRepository
+	}
+
+	return err
 }
 
 // compare returns the blobs to fetch, data before indexes, and existing blobs whose size or
@@ -145,6 +144,8 @@ func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, er
 		differs := local.Size != info.Size || !local.Created.Equal(info.Created)
 
 		switch {
+		case info.Lost && !exists && !c.repairOnly:
+			c.addProblem(info.Name, "is lost on the source, and not here either")
 		case info.Lost || blob.IsSessionMarker(info.Name):
 		case exists && !c.repairOnly && differs:
 			differing = append(differing, info)
@@ -271,112 +272,4 @@ func (c *copyRun) addProblem(name, why string) {
 	if len(c.problems) < backend.MaxProblems {
 		c.problems = append(c.problems, name+": "+why)
 	}
-}
-
-// trimExtra removes blobs that the source no longer has, within the limits of the trim (see the
-// package documentation).
-func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
-	atSource := make(map[string]bool, len(theirs))
-	for _, info := range theirs {
-		atSource[info.Name] = true
-	}
-
-	mine, err := c.store.List(c.ns, "", time.Time{})
-	if err != nil {
-		return err
-	}
-
-	if c.trim != catalog.TrimNone && len(theirs) > 0 {
-		// If the source lists a lost blob neither as stored nor as lost, it has pruned it or given
-		// it up.
-		gone := slices.DeleteFunc(c.store.Lost(c.ns), func(name string) bool { return atSource[name] })
-		if _, err := c.store.GiveUp(ctx, c.ns, gone, c.throttle); err != nil {
-			return err
-		}
-	}
-
-	var extra []blob.Info
-	var all, bytes int64
-	for _, info := range mine {
-		all += info.Size
-		if !atSource[info.Name] && !blob.IsSessionMarker(info.Name) && !strings.HasPrefix(info.Name, "kopia.") {
-			extra = append(extra, info)
-			bytes += info.Size
-		}
-	}
-
-	c.report.Extra = int64(len(extra))
-	if c.trim == catalog.TrimNone || len(extra) == 0 {
-		return nil
-	}
-
-	if c.trim == catalog.TrimBounded && (bytes > all/maxTrimDivisor || len(theirs) == 0) {
-		c.addProblem(c.ns, fmt.Sprintf(
-			"the source has lost or pruned %d blobs with %d of %d bytes; "+
-				"they are kept here until a user confirms their removal",
-			len(extra), bytes, all))
-		return nil
-	}
-
-	kind, left := depletedKind(mine, extra)
-	if c.trim == catalog.TrimBounded && kind != "" {
-		c.addProblem(c.ns, fmt.Sprintf(
-			"the source has lost or pruned nearly all %s blobs, %d bytes would be left; "+
-				"they are kept here until a user confirms their removal",
-			kind, left))
-		return nil
-	}
-
-	for _, info := range extra {
-		err := c.store.Delete(c.ns, info.Name, false)
-		if errors.Is(err, blob.ErrTooYoung) || errors.Is(err, blob.ErrMissing) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-
-		c.report.Trimmed++
-		c.report.Extra--
-	}
-
-	return nil
-}
-
-// depletedKind returns the first kind of blob of which too little would stay after removing the
-// given ones, and the bytes that would stay; "" if there is none.
-func depletedKind(all, without []blob.Info) (kind string, left int64) {
-	before := make(map[string]int64)
-	stays := make(map[string]int64)
-	for _, info := range all {
-		before[kindOf(info.Name)] += info.Size
-		stays[kindOf(info.Name)] += info.Size
-	}
-
-	for _, info := range without {
-		stays[kindOf(info.Name)] -= info.Size
-	}
-
-	for _, kind := range []string{"data", "directory", "index"} {
-		emptied := before[kind] > 0 && stays[kind] == 0
-		if emptied || stays[kind] < before[kind]/minKeepDivisor {
-			return kind, stays[kind]
-		}
-	}
-
-	return "", 0
-}
-
-// kindOf returns the kind of a blob by its name, "" if it isn't needed for reading.
-func kindOf(name string) string {
-	switch name[0] {
-	case 'p':
-		return "data"
-	case 'q':
-		return "directory"
-	case 'x', 'n', 'm':
-		return "index"
-	}
-
-	return ""
 }

@@ -198,9 +198,24 @@ func copyResumes(t *testing.T, start startTwo) {
 	}
 }
 
+// garblingWriter sends ones instead of the body.
+type garblingWriter struct{ http.ResponseWriter }
+
+func (w garblingWriter) Write(p []byte) (int, error) {
+	return w.ResponseWriter.Write(bytes.Repeat([]byte{1}, len(p)))
+}
+
 func TestCopyFromDamagedSource(t *testing.T) {
 	a, b := twoStorages(t, disk.Options{})
-	flip(t, a, "p3")
+	a.Wrap(func(h http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "/p3") {
+				w = garblingWriter{w}
+			}
+			h.ServeHTTP(w, r)
+		})
+	})
+
 	out, err := b.Copy(t.Context(), a, ns)
 	if !errors.Is(err, blob.ErrDamaged) || out.Copy.Refused != 1 || out.Copy.Blobs != 9 || len(out.Warnings) != 1 {
 		t.Fatalf("from a damaged source: %+v %v", out.Copy, err)
@@ -215,11 +230,11 @@ func TestCopyFromDamagedSource(t *testing.T) {
 	}
 
 	want := all(t, b, time.Time{})
-	if err := a.Store.Delete(ns, "kopia.repository", false); err != nil {
+	if err := a.Store.Delete(ns, "x1", false); err != nil {
 		t.Fatal(err)
 	}
 
-	put(t, a, "kopia.repository", []byte("another key"))
+	put(t, a, "x1", []byte("another index"))
 	out, err = b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Trim = catalog.TrimAll })
 	if err != nil || out.Copy.Differing != 1 || len(out.Warnings) != 1 {
 		t.Errorf("a source with other bytes: %+v %v", out.Copy, err)
@@ -335,12 +350,12 @@ func reopened(t *testing.T, s *storagetest.Storage, opt disk.Options) *disk.Stor
 	return store
 }
 
-func TestOldCopyIsNotMixedWithAnotherRepository(t *testing.T) {
+func TestCopyIsNotMixedWithAnotherRepository(t *testing.T) {
 	for keys, want := range map[string]int{"format": 10, "other keys": 1} {
 		a, b := twoStorages(t, disk.Options{})
 		put(t, b, "kopia.repository", []byte(keys))
 
-		_, err := b.Copy(t.Context(), a, ns, func(o *fsm.Order) { o.Doubted = true })
+		_, err := b.Copy(t.Context(), a, ns)
 
 		got := b.Store.Stored(ns).Blobs
 		if got != want || (err != nil) != (want == 1) {

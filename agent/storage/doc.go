@@ -17,7 +17,8 @@
 // identity. Existing blobs stay. Fetched blobs are checked against their checksum and keep the
 // time at which the source stored them, so that "as of" means the same on every storage. If the
 // source has other bytes under an existing name, the copy keeps its own and reports the
-// difference. So a compromised source can add to a copy but can't change it.
+// difference. So a compromised source can add to a copy but can't change it. A source with another
+// key for the repository is refused before anything is fetched.
 //
 // Blobs that the source no longer has are removed from a copy ("trim") only under these
 // conditions, which no backup manager can change:
@@ -26,6 +27,7 @@
 //     and only while no storage that backups write to has lost blobs.
 //   - The blob has reached the minimum age, isn't reported as lost by the source, and
 //     isn't one that all reading depends on (kopia.*).
+//   - The source has the key and all its indexes, and lacks nothing newer than its last prune.
 //   - At most a quarter of all bytes is removed, and at least a quarter of the bytes of
 //     each kind of blob (data, directories, indexes) stays, unless a user confirms more.
 //

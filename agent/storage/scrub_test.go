@@ -233,20 +233,20 @@ func TestReplacedBlobsAreKept(t *testing.T) {
 func TestDeletedBlobsAreKept(t *testing.T) {
 	s := storagetest.Start(t, disk.Options{MinAge: time.Nanosecond, KeepDeleted: time.Hour})
 	put(t, s, "p1", []byte("old"))
-	put(t, s, "kopia.repository", []byte("the key"))
+	put(t, s, "x1", []byte("the one"))
 	whole, before := all(t, s, time.Time{}), time.Now()
 
-	for _, name := range []string{"p1", "kopia.repository"} {
+	for _, name := range []string{"p1", "x1"} {
 		if err := s.Store.Delete(ns, name, false); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	put(t, s, "kopia.repository", []byte("another key"))
+	put(t, s, "x1", []byte("another one"))
 	for range 2 {
 		same(t, "as of before", whole, all(t, s, before))
 		now := all(t, s, time.Time{})
-		if len(now) != 1 || now["kopia.repository"] == whole["kopia.repository"] {
+		if len(now) != 1 || now["x1"] == whole["x1"] {
 			t.Errorf("now: %v", now)
 		}
 

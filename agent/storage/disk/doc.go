@@ -11,7 +11,7 @@
 //	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while
 //	{dir}/quarantine/{namespace}/{file}~{time}  damaged files, never removed automatically
 //	{dir}/mark                                  time of the last upload, to detect a restored older image
-//	{dir}/ledger                                names of all blobs that should exist
+//	{dir}/ledger                                names of all blobs that should exist, checksums of keys
 //	{dir}/clock                                 last reading of the host's clock, and its earlier jumps
 //	{dir}/samples                               free space, hour by hour
 //	{dir}/scrub-{namespace}.json                position of an unfinished scrub
@@ -47,7 +47,11 @@
 // # Damage
 //
 // A scrub moves damaged files to the quarantine. Their blobs count as lost, as do those that are
-// in the ledger but not on disk.
+// in the ledger but not on disk. Between scrubs, listings and reads notice files that have vanished
+// or come back, and a read of a whole blob notices changed content. Storing a lost blob repairs it.
+//
+// The name of a repository's key file is never given to other content, even after the file was lost
+// or deleted. Only the purge of the namespace frees it.
 //
 // If a directory was restored from an older image, neither the files nor the ledger show that
 // blobs are missing. The cluster then knows a later mark than the directory has, and orders the

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bufio"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -19,7 +20,8 @@ type blobKey struct{ ns, name string }
 
 // ledger is an append-only file with the names of all blobs that should exist; it is the only
 // way to notice that a file has vanished. It isn't synced: after a power loss a scrub may miss
-// the loss of the latest blobs, which has no other effect.
+// the loss of the latest blobs, which has no other effect. It also has the checksum of each
+// repository's key, in lines that earlier versions ignore.
 type ledger struct {
 	mu       sync.Mutex
 	file     *os.File
@@ -33,32 +35,32 @@ const (
 	ledgerVersion = 1
 )
 
-// readLedger returns the names in a ledger, none if there is no file. It ignores an incomplete
-// last line, which a power loss can leave.
-func readLedger(path string) (names map[blobKey]bool, err error) {
-	names = make(map[blobKey]bool)
+// readLedger returns the names and the checksums of keys in a ledger, none if there is no file. It
+// ignores an incomplete last line, which a power loss can leave.
+func readLedger(path string) (names map[blobKey]bool, keys map[string][32]byte, err error) {
+	names, keys = make(map[blobKey]bool), make(map[string][32]byte)
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return names, nil
+		return names, keys, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("storage: %w", err)
+		return nil, nil, fmt.Errorf("storage: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 
 	for lines := bufio.NewReaderSize(f, 64<<10); ; {
 		text, err := lines.ReadString('\n')
 		if errors.Is(err, io.EOF) {
-			return names, nil
+			return names, keys, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("storage: %w", err)
+			return nil, nil, fmt.Errorf("storage: %w", err)
 		}
 
 		text = strings.TrimSuffix(text, "\n")
 		if version, ok := strings.CutPrefix(text, ledgerPrefix); ok {
 			if err := checkVersion(path, version, ledgerVersion); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			continue
 		}
@@ -69,6 +71,10 @@ func readLedger(path string) (names map[blobKey]bool, err error) {
 			names[blobKey{ns, name}] = true
 		case '-':
 			delete(names, blobKey{ns, name})
+		case '=':
+			if sum, _ := hex.DecodeString(name); len(sum) == len(keys[ns]) {
+				keys[ns] = [32]byte(sum)
+			}
 		}
 	}
 }
@@ -87,8 +93,8 @@ func parseLine(text string) (sign byte, ns, name string) {
 	return text[0], ns, name
 }
 
-// newLedger replaces the ledger with one that has these names.
-func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
+// newLedger replaces the ledger with one that has these names and keys.
+func newLedger(path string, names map[blobKey]bool, keys map[string][32]byte) (*ledger, error) {
 	next := path + ".new"
 	f, err := os.OpenFile(next, os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
@@ -102,6 +108,10 @@ func newLedger(path string, names map[blobKey]bool) (*ledger, error) {
 			break
 		}
 		_, err = fmt.Fprintf(out, "+%s/%s\n", k.ns, k.name)
+	}
+
+	for ns, sum := range keys {
+		_, _ = fmt.Fprintf(out, "=%s/%x\n", ns, sum) // Flush returns the error
 	}
 
 	err = errors.Join(err, out.Flush(), f.Sync())
@@ -129,6 +139,9 @@ func (l *ledger) record(sign byte, ns, name string) {
 		l.writeErr = err
 	}
 }
+
+// recordKey records the checksum of a repository's key; zero means that it has none.
+func (l *ledger) recordKey(ns string, sum [32]byte) { l.record('=', ns, hex.EncodeToString(sum[:])) }
 
 // close closes the file and returns the first error.
 func (l *ledger) close() error { return errors.Join(l.writeErr, l.file.Close()) }

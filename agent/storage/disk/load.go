@@ -17,10 +17,15 @@ const parallelLoads = 8
 
 // load reads the headers of all blobs into memory and finds missing blobs.
 func (s *Store) load() error {
-	names, err := readLedger(s.ledgerPath())
+	names, keys, err := readLedger(s.ledgerPath())
 	if err != nil {
 		return err
 	}
+
+	for ns, sum := range keys {
+		s.ensureNamespace(ns).key = sum
+	}
+
 	if err := s.loadBlobs(); err != nil {
 		return err
 	}
@@ -30,7 +35,7 @@ func (s *Store) load() error {
 		_, exists := sp.blobs[k.name]
 		if !exists && sp.lost[k.name] == "" {
 			s.log.Error("blob missing", "namespace", k.ns, "blob", k.name)
-			sp.lost[k.name] = "missing"
+			sp.lost[k.name] = reasonMissing
 		}
 	}
 
@@ -45,9 +50,13 @@ func (s *Store) load() error {
 		for name := range sp.lost {
 			names[blobKey{ns, name}] = true
 		}
+
+		if sp.key != [32]byte{} {
+			keys[ns] = sp.key
+		}
 	}
 
-	s.ledger, err = newLedger(s.ledgerPath(), names)
+	s.ledger, err = newLedger(s.ledgerPath(), names, keys)
 	return err
 }
 
@@ -72,7 +81,7 @@ func (s *Store) loadBlobs() error {
 
 	for name := range s.namespaces {
 		shards, err := os.ReadDir(filepath.Join(s.blobsDir(), name))
-		if err != nil {
+		if ignoreMissing(err) != nil {
 			return fmt.Errorf("storage: %w", err)
 		}
 
@@ -152,7 +161,12 @@ func (s *Store) headerAt(path string) (h header, err error) {
 func (sp *namespace) add(name string, h header) {
 	sp.used += h.size - sp.blobs[name].size
 	sp.blobs[name] = entry{size: h.size, created: h.created.UnixNano()}
+	sp.removeDamagedFile(name)
 	delete(sp.lost, name)
+
+	if name == keyBlob {
+		sp.key = h.sum
+	}
 }
 
 // remove removes a blob. The caller holds the store's lock.

@@ -116,18 +116,15 @@ func (s *Store) detach(ns string) error {
 
 	// On a full disk, the ledger has no room to record the deletions until the blobs are gone. Then
 	// a restart counts the blobs as lost, and the old copy shows up again for a user to release.
-	blobs, err := s.List(ns, "", time.Time{})
-	if err != nil {
-		return err
-	}
-
-	for _, b := range blobs {
+	for _, b := range s.list(ns, "", time.Time{}) {
 		s.ledger.record('-', ns, b.Name)
 	}
 
 	for _, name := range s.Lost(ns) {
 		s.ledger.record('-', ns, name)
 	}
+
+	s.ledger.recordKey(ns, [32]byte{})
 
 	if err := ignoreMissing(os.Rename(filepath.Join(s.blobsDir(), ns), s.purgedDir())); err != nil {
 		return err
@@ -137,6 +134,7 @@ func (s *Store) detach(ns string) error {
 	sp := s.namespaces[ns]
 	sp.blobs, sp.lost = map[string]entry{}, map[string]string{}
 	sp.used, sp.damagedFiles = 0, 0
+	sp.key = [32]byte{}
 	s.releases.MarkPurged(ns)
 	s.mu.Unlock()
 

@@ -146,7 +146,7 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, os.ErrNotExist):
-		why = "missing"
+		why = reasonMissing
 	case errors.Is(err, errNewerVersion):
 		return fmt.Errorf("storage: blob %s: %w", name, err)
 	case err != nil:
@@ -203,7 +203,7 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	path := s.path(sc.ns, name)
 	now, err := os.Stat(path)
 	switch {
-	case err == nil && why == "missing":
+	case err == nil && why == reasonMissing:
 		return false, nil // stored meanwhile
 	case err == nil:
 		if f != nil {
@@ -228,14 +228,8 @@ func (sc *scrubRun) markLost(f *os.File, name, why string) (found bool, err erro
 	if !listed && sp.lost[name] == "" {
 		return false, nil // deleted meanwhile
 	}
-	if listed {
-		sp.remove(name)
-	}
 
-	sp.removeDamagedFile(name)
-	sp.lost[name] = why
-	s.log.Error("blob lost", "namespace", sc.ns, "blob", name, "reason", why)
-
+	s.setLostLocked(sc.ns, name, why)
 	return true, nil
 }
 
@@ -323,7 +317,7 @@ func (sc *scrubRun) quarantineIfStray(path string) error {
 
 // quarantine moves a file to the quarantine directory, where it can be examined.
 func (s *Store) quarantine(ns, path string) error {
-	dir := filepath.Join(s.dir, "quarantine", ns)
+	dir := filepath.Join(s.quarantineDir(), ns)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}

@@ -74,6 +74,7 @@ type namespace struct {
 	deletedBytes     int64                    // bytes of the deleted blobs that are still kept
 	reserved         int64                    // bytes of uploads in progress
 	damagedFiles     int                      // files that aren't complete blobs
+	key              [32]byte                 // checksum of the key blob, even if it is gone; zero if unknown
 	lastQuotaRefusal usage.Refusal
 }
 
@@ -142,8 +143,9 @@ func (s *Store) Close() error {
 	return errors.Join(s.closeMark(), s.clock.saveTime(), s.ledger.close(), s.lock.Unlock())
 }
 
-func (s *Store) tmpDir() string   { return filepath.Join(s.dir, "tmp") }
-func (s *Store) blobsDir() string { return filepath.Join(s.dir, "blobs") }
+func (s *Store) quarantineDir() string { return filepath.Join(s.dir, "quarantine") }
+func (s *Store) tmpDir() string        { return filepath.Join(s.dir, "tmp") }
+func (s *Store) blobsDir() string      { return filepath.Join(s.dir, "blobs") }
 
 // shard returns the directory of the blob's file.
 func (s *Store) shard(ns, name string) string {
@@ -194,7 +196,8 @@ func (s *Store) lookup(ns, name string) (entry, bool) {
 }
 
 // Get opens a blob for reading. The blob stays readable if it is deleted meanwhile. If it
-// doesn't exist, the error wraps [blob.ErrMissing]. The content isn't verified.
+// doesn't exist, the error wraps [blob.ErrMissing]. A blob whose file turns out to be missing or
+// damaged becomes lost.
 func (s *Store) Get(ns, name string) (*backend.Reader, error) {
 	return s.GetAsOf(ns, name, time.Time{})
 }
@@ -206,6 +209,33 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 		return nil, err
 	}
 
+	r, err := s.open(ns, name, asOf)
+	if err == nil || !s.expects(ns, name) {
+		return r, err
+	}
+	if err := s.compareFile(ns, name); err != nil {
+		return nil, err
+	}
+
+	return s.open(ns, name, asOf)
+}
+
+// expects reports whether a blob is stored or lost.
+func (s *Store) expects(ns, name string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	sp := s.namespaces[ns]
+	if sp == nil {
+		return false
+	}
+
+	_, listed := sp.blobs[name]
+	return listed || sp.lost[name] != ""
+}
+
+// open is like GetAsOf, but takes no commit lock.
+func (s *Store) open(ns, name string, asOf time.Time) (*backend.Reader, error) {
 	path := s.pathAsOf(ns, name, asOf)
 	if path == "" {
 		return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
@@ -225,7 +255,7 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 	}
 
 	return &backend.Reader{
-		ReadSeekCloser: blobFile{io.NewSectionReader(f, headerSize, h.size), f},
+		ReadSeekCloser: s.newBlobFile(ns, name, f, h),
 		Info: blob.Info{
 			Name:    name,
 			Size:    h.size,
@@ -233,12 +263,6 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 			Sum:     h.sum,
 		},
 	}, nil
-}
-
-// blobFile is the content of a blob's file.
-type blobFile struct {
-	*io.SectionReader
-	io.Closer
 }
 
 func (s *Store) headerOf(f *os.File) (header, error) {

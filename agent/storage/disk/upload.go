@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -15,9 +16,12 @@ import (
 // Put stores a blob of exactly o.Size bytes read from body. The blob is durable when Put
 // returns without an error. Possible errors are [blob.ErrExists], with the Info of the existing
 // blob, [blob.ErrNoRoom], [blob.ErrName], and one that wraps io.ErrUnexpectedEOF if the body is
-// too short. After an error nothing has changed.
+// too short. After an error nothing has changed. A damaged blob doesn't hold its name.
 func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 	if err := o.Check(); err != nil {
+		return blob.Info{}, err
+	}
+	if err := s.verify(o.Namespace, o.Name); err != nil {
 		return blob.Info{}, err
 	}
 	if info, err := s.checkNameFree(o); err != nil {
@@ -54,20 +58,19 @@ func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
 
 // checkNameFree returns an error if the name is taken and may not be replaced.
 func (s *Store) checkNameFree(o backend.Upload) (blob.Info, error) {
-	_, taken := s.lookup(o.Namespace, o.Name)
-	if !taken || o.Replace {
-		return blob.Info{}, nil
+	if o.Replace {
+		return blob.Info{}, s.checkKey(o)
 	}
 
-	info, err := s.Stat(o.Namespace, o.Name)
+	r, err := s.open(o.Namespace, o.Name, time.Time{})
 	if errors.Is(err, blob.ErrMissing) {
-		return blob.Info{}, nil // deleted meanwhile
+		return blob.Info{}, s.checkKey(o)
 	}
 	if err != nil {
 		return blob.Info{}, err
 	}
 
-	return info, fmt.Errorf("%w: %s", blob.ErrExists, o.Name)
+	return r.Info, errors.Join(fmt.Errorf("%w: %s", blob.ErrExists, o.Name), r.Close())
 }
 
 // reserve reserves space for an upload and returns the function that releases it.
@@ -170,6 +173,10 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	}
 
 	s.ledger.record('+', o.Namespace, o.Name)
+	if o.Name == keyBlob {
+		s.ledger.recordKey(o.Namespace, h.sum)
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -171,13 +171,26 @@ func (s *Store) diskSpace() (capacity, avail int64, err error) {
 
 // List returns the blobs whose names begin with prefix, sorted by name. If asOf isn't zero, it
 // returns those that existed at that time, including blobs deleted since as long as they are
-// kept. An unknown namespace is empty.
+// kept. An unknown namespace is empty. Blobs whose files are gone become lost.
 func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return nil, err
 	}
 
-	var all []blob.Info
+	if strings.HasPrefix(keyBlob, prefix) {
+		if err := s.verify(ns, keyBlob); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.compareFiles(ns, prefix); err != nil {
+		return nil, err
+	}
+
+	return s.list(ns, prefix, asOf), nil
+}
+
+// list is like List, but trusts what the store holds in memory.
+func (s *Store) list(ns, prefix string, asOf time.Time) (all []blob.Info) {
 	s.mu.RLock()
 	if sp := s.namespaces[ns]; sp != nil {
 		for name, e := range sp.blobs {
@@ -197,5 +210,5 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 
 	s.mu.RUnlock()
 	slices.SortFunc(all, func(a, b blob.Info) int { return cmp.Compare(a.Name, b.Name) })
-	return all, nil
+	return all
 }

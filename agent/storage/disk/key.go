@@ -1,0 +1,58 @@
+package disk
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"bcm/agent/storage/backend"
+)
+
+// keyBlob holds the key of a repository. No other blob can be read without it.
+const keyBlob = "kopia.repository"
+
+// checkKey refuses an upload that would give a repository another key than it has had here.
+func (s *Store) checkKey(o backend.Upload) error {
+	if o.Name != keyBlob {
+		return nil
+	}
+
+	known := s.knownKeys(o.Namespace)
+	isCopy := !o.Created.IsZero()
+
+	switch {
+	case slices.Contains(known, o.Sum):
+		return nil
+	case len(known) == 0 && (isCopy || !slices.Contains(s.Lost(o.Namespace), keyBlob)):
+		return nil
+	}
+
+	return &backend.RefusedError{Cause: fmt.Errorf("repository %s has had a key file (%s) on this storage, and "+
+		"another one would make its backups unreadable; repair it from a copy, or give the client a new repository",
+		o.Namespace, keyBlob)}
+}
+
+// knownKeys returns the checksum of a namespace's key. Earlier versions recorded none, so it may have
+// to come from the files in the quarantine and the trash.
+func (s *Store) knownKeys(ns string) (sums [][32]byte) {
+	s.mu.RLock()
+	if sp := s.namespaces[ns]; sp != nil && sp.key != [32]byte{} {
+		sums = append(sums, sp.key)
+	}
+	s.mu.RUnlock()
+
+	if len(sums) > 0 {
+		return sums
+	}
+
+	for _, dir := range []string{s.quarantineDir(), s.trashDir()} {
+		paths, _ := filepath.Glob(filepath.Join(dir, ns, keyBlob+"~*")) // only a wrong pattern is an error
+		for _, path := range paths {
+			if h, err := s.headerAt(path); err == nil {
+				sums = append(sums, h.sum)
+			}
+		}
+	}
+
+	return sums
+}

@@ -1,0 +1,210 @@
+package disk
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"os"
+	"strings"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// reasonMissing is the reason of a lost blob that has no file.
+const reasonMissing = "missing"
+
+// maxSizeChecks is the number of files in a directory up to which a listing looks at each one. Of
+// more files it reads only the names, because a cold disk would need minutes for all inodes.
+const maxSizeChecks = 32
+
+// noFile stands for the size of a file that doesn't exist.
+const noFile = -1
+
+// compareFiles notices the blobs with a prefix whose files have vanished, changed their size or come
+// back.
+func (s *Store) compareFiles(ns, prefix string) error {
+	for dir, expected := range s.expectedFiles(ns, prefix) {
+		if len(expected) > maxSizeChecks {
+			if err := dropConfirmed(dir, expected); err != nil {
+				return err
+			}
+		}
+
+		for name, size := range expected {
+			info, err := os.Stat(dir + "/" + name)
+			if err == nil && info.Size() == size || errors.Is(err, os.ErrNotExist) && size == noFile {
+				continue
+			}
+			if err := s.compareFile(ns, name); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
+
+// expectedFiles returns the sizes that the files of the blobs with a prefix should have, by directory
+// and name.
+func (s *Store) expectedFiles(ns, prefix string) map[string]map[string]int64 {
+	all := make(map[string]map[string]int64)
+	add := func(name string, size int64) {
+		if strings.HasPrefix(name, prefix) {
+			dir := s.shard(ns, name)
+			if all[dir] == nil {
+				all[dir] = make(map[string]int64)
+			}
+			all[dir][name] = size
+		}
+	}
+
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	if sp := s.namespaces[ns]; sp != nil {
+		for name, e := range sp.blobs {
+			add(name, headerSize+e.size)
+		}
+
+		for name, why := range sp.lost {
+			if why == reasonMissing {
+				add(name, noFile)
+			}
+		}
+	}
+
+	return all
+}
+
+// dropConfirmed removes the files that should exist, and do, from the expected ones of a directory.
+func dropConfirmed(dir string, expected map[string]int64) error {
+	files, err := os.ReadDir(dir)
+	if ignoreMissing(err) != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+
+	for _, file := range files {
+		if expected[file.Name()] != noFile {
+			delete(expected, file.Name())
+		}
+	}
+
+	return nil
+}
+
+// compareFile makes a blob lost if its file is missing or incomplete, and serves a missing blob again
+// if its file is back. It reads only the header.
+func (s *Store) compareFile(ns, name string) error {
+	lock := s.commitLock(ns, name)
+	lock.Lock()
+	defer lock.Unlock()
+
+	h, err := s.headerAt(s.path(ns, name))
+	why := ""
+
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		why = reasonMissing
+	case errors.Is(err, backend.ErrCorrupt):
+		why = reasonDamagedInPlace
+	case err != nil:
+		return fmt.Errorf("storage: blob %s: %w", name, err)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	sp := s.namespaces[ns]
+	_, listed := sp.blobs[name]
+
+	switch {
+	case why == "" && sp.lost[name] == reasonMissing:
+		sp.add(name, h)
+		s.log.Info("lost blob is back", "namespace", ns, "blob", name)
+	case why != "" && listed:
+		s.setLostLocked(ns, name, why)
+	}
+
+	return nil
+}
+
+// setLostLocked records that a blob can't be served. The caller holds the store's lock.
+func (s *Store) setLostLocked(ns, name, why string) {
+	sp := s.namespaces[ns]
+	sp.remove(name)
+	sp.removeDamagedFile(name)
+
+	if why == reasonDamagedInPlace {
+		sp.damagedFiles++
+	}
+	if !blob.IsSessionMarker(name) {
+		sp.lost[name] = why
+		s.log.Error("blob lost", "namespace", ns, "blob", name, "reason", why)
+	}
+}
+
+// verify reads a blob, if there is one, and makes it lost if it is damaged.
+func (s *Store) verify(ns, name string) error {
+	if _, listed := s.lookup(ns, name); !listed {
+		return nil
+	}
+
+	r, err := s.Get(ns, name)
+	if err == nil {
+		_, err = io.Copy(io.Discard, r)
+		err = errors.Join(err, r.Close())
+	}
+	if errors.Is(err, blob.ErrMissing) || errors.Is(err, backend.ErrCorrupt) {
+		return nil
+	}
+
+	return err
+}
+
+// blobFile is the content of a blob's file. If it is read from its start to its end and differs from
+// its checksum, the blob becomes lost, and the last read fails.
+type blobFile struct {
+	*io.SectionReader
+	io.Closer
+	store  *Store
+	key    blobKey
+	want   [32]byte
+	sum    hash.Hash
+	hashed int64 // bytes from the start
+}
+
+func (s *Store) newBlobFile(ns, name string, f *os.File, h header) *blobFile {
+	return &blobFile{
+		SectionReader: io.NewSectionReader(f, headerSize, h.size),
+		Closer:        f,
+		store:         s,
+		key:           blobKey{ns, name},
+		want:          h.sum,
+		sum:           sha256.New(),
+	}
+}
+
+func (b *blobFile) Read(p []byte) (int, error) {
+	at, _ := b.Seek(0, io.SeekCurrent) // can't fail
+	n, err := b.SectionReader.Read(p)
+	if at != b.hashed || n == 0 {
+		return n, err
+	}
+
+	b.sum.Write(p[:n])
+	b.hashed += int64(n)
+	if b.hashed < b.Size() || [32]byte(b.sum.Sum(nil)) == b.want {
+		return n, err
+	}
+
+	sc := &scrubRun{store: b.store, ns: b.key.ns}
+	if err := sc.check(context.Background(), b.key.name); err != nil {
+		return 0, err
+	}
+
+	return 0, fmt.Errorf("%w: %s does not match its checksum", backend.ErrCorrupt, b.key.name)
+}
