@@ -156,6 +156,8 @@ type Orders struct {
 
 	// folders that managers want to list; added by the manager that sends the orders
 	Folders []FolderRequest `cbor:"folders,omitempty"`
+	// storages whose addresses the node should try; added by the manager, and not part of Version
+	Probes []Peer `cbor:"probes,omitempty"`
 }
 
 // At identifies the state that the answer was read from. Another epoch than before means

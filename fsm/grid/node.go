@@ -32,6 +32,9 @@ const (
 	Maintenance NodeMode = "maintenance" // runs nothing and raises no alerts
 )
 
+// ModeTimeSince is the first version of the stored formats with [Node.ModeChangedAt].
+const ModeTimeSince = 9
+
 // Node is a machine or process that belongs to the grid.
 type Node struct {
 	table.Meta
@@ -57,6 +60,8 @@ type Node struct {
 	KeyPair     KeyPairState    `cbor:"pair,omitzero"` // of a manager: the state of its HTTPS certificate
 	// of a manager: the entrances that it could not open, with the reasons
 	FailedEntrances map[int]string `cbor:"closed,omitempty"`
+
+	ModeChangedAt table.Time `cbor:"mode_changed_at,omitempty" since:"9"` // 0 if it is not known
 
 	Bucket bucket.Attachment `cbor:"bucket,omitzero" since:"8"` // of a storage in a bucket
 

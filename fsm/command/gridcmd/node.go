@@ -101,6 +101,9 @@ func (c *UpdateNode) Apply(tx *fsm.Tx) (string, error) {
 	if n.Mode != old.Mode {
 		n.Drained = false
 		tx.Detail = fmt.Sprintf("mode %s → %s", old.Mode, n.Mode)
+		if tx.Version() >= grid.ModeTimeSince {
+			n.ModeChangedAt = tx.At
+		}
 	}
 
 	fsm.Put(tx, tx.Nodes, &n)
