@@ -20,7 +20,7 @@ import (
 )
 
 // maxDrillBytes limits the data that a drill restores, in bytes, so that it doesn't fill the node's
-// disk.
+// disk. Of files that don't fit, it reads ranges.
 const maxDrillBytes = 1 << 30
 
 // drill restores a sample of a snapshot into a scratch directory, compares it with the data
@@ -115,8 +115,12 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 	remaining := d.maxBytes
 	ranks := drawRanks(id, total, wanted)
 	files := make(map[int64]rankedFile, wanted)
+	var large []rankedFile
 
 	for i, rank := range ranks {
+		if int(d.files)+len(d.mismatches)+len(large) == wanted {
+			break
+		}
 		if i%wanted == 0 { // the spare ranks are rarely needed
 			next := slices.Sorted(slices.Values(ranks[i:min(i+wanted, len(ranks))]))
 			if err := d.findRanks(ctx, "/", 0, next, files); err != nil {
@@ -125,7 +129,11 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 		}
 
 		name, entry := files[rank].path, files[rank].entry
-		if name == "" || entry.Size > remaining {
+		if name == "" {
+			continue
+		}
+		if entry.Size > remaining {
+			large = append(large, files[rank])
 			continue
 		}
 
@@ -138,21 +146,17 @@ func (d *drill) run(ctx context.Context, id string, wanted int) error {
 		}
 
 		d.meter.AddDone(1, entry.Size)
-		if d.files+int64(len(d.mismatches)) == int64(wanted) {
-			break
-		}
 	}
 
-	if total > 0 && d.files == 0 && len(d.mismatches) == 0 {
-		return fmt.Errorf("%w: no file is small enough for a drill, which restores %d bytes at most",
-			ErrTarget, d.maxBytes)
+	if total > 0 && int(d.files)+len(d.mismatches)+len(large) == 0 {
+		return fmt.Errorf("%w: the folders of the backup count %d files, but none was found", ErrCorrupt, total)
 	}
 
-	return nil
+	return d.checkLargeFiles(ctx, large, remaining)
 }
 
 // drawRanks returns different numbers below total in a random order determined by id. It returns
-// more than wanted, because not every file can be used.
+// more than wanted, in case a file is not found.
 func drawRanks(id string, total int64, wanted int) []int64 {
 	seed := sha256.Sum256([]byte(id))
 	random := rand.New(rand.NewPCG(binary.BigEndian.Uint64(seed[:]), binary.BigEndian.Uint64(seed[8:])))
@@ -308,9 +312,7 @@ func (d *drill) checkFile(ctx context.Context, name, to string) error {
 
 // storedChecksum returns the checksum of a file, read from the storage without a cache.
 func (d *drill) storedChecksum(ctx context.Context, name string) ([]byte, error) {
-	uncached := d.repo
-	uncached.CacheDir = ""
-	f, err := d.engine.Open(ctx, uncached, d.snapshot, name)
+	f, err := d.openUncached(ctx, name)
 	if err != nil {
 		return nil, err
 	}

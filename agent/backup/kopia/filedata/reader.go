@@ -55,7 +55,7 @@ func (r *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) 
 		return r.rep.OpenObject(ctx, id) // metadata, or in a format of old repositories
 	}
 
-	chunks, err := r.readChunkList(ctx, list)
+	chunks, err := r.Chunks(ctx, list)
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +67,8 @@ func (r *Reader) Open(ctx context.Context, id object.ID) (io.ReadCloser, error) 
 	}, nil
 }
 
-// readChunkList reads the list of the chunks of a large file.
-func (r *Reader) readChunkList(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
+// Chunks reads the list of the chunks of a large file.
+func (r *Reader) Chunks(ctx context.Context, id object.ID) ([]object.IndirectObjectEntry, error) {
 	encoded, err := r.Open(ctx, id) // a very long list has chunks itself
 	if err != nil {
 		return nil, err

@@ -1,5 +1,5 @@
 // Package verify checks that the snapshots in an open repository can be restored. [Run] walks their
-// directories, reads a share of the files, and checks that the storage has the packs of the others.
+// directories, reads a share of the data, and checks that the storage has the packs of the rest.
 //
 // # Divided verifications
 //

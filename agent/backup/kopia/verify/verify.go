@@ -2,9 +2,7 @@ package verify
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
 	"path"
@@ -96,6 +94,7 @@ type verification struct {
 	rep     repo.DirectRepository
 	workers int
 	percent float64
+	sample  *sample
 	packs   map[kopiablob.ID]kopiablob.Metadata // packs in the storage; nil in a part
 	meter   *backup.Meter
 	seen    *objectSet // used only by the goroutine that walks the directories
@@ -126,6 +125,7 @@ func newVerification(rep repo.DirectRepository, req Request) *verification {
 	v := &verification{
 		rep:            rep,
 		percent:        req.Options.Percent,
+		sample:         newSample(req.Options.Percent),
 		workers:        req.Workers,
 		meter:          req.Meter,
 		seen:           newObjectSet(),
@@ -226,22 +226,28 @@ func (v *verification) enqueue(ctx context.Context, item verifyItem) {
 	_ = v.order.Add(ctx, item, item.entry.ObjectID) // queueing can't fail
 }
 
-// checkFile reads a random selection of files completely. For all others, it checks that the
-// storage has all their data.
+// checkFile reads a random selection of the small files, and of the chunks of large ones. For the rest,
+// it checks that the storage has all data.
 func (v *verification) checkFile(ctx context.Context, item verifyItem) {
 	v.meter.SetItem(item.path)
 	v.checkedFiles.Add(1)
 	v.checkedBytes.Add(item.entry.FileSize)
 
 	err := v.knownDamage[item.entry.ObjectID]
+	list, isLarge := item.entry.ObjectID.IndexObjectID()
+	sampled := isLarge && v.percent > 0 && v.percent < 100
+
 	switch {
 	case err != nil:
-	case 100*rand.Float64() < v.percent:
+	case !sampled && 100*rand.Float64() < v.percent:
 		err = v.read(ctx, item.entry)
 	case v.packs != nil:
 		err = v.checkPacks(ctx, item.entry.ObjectID)
 	}
 
+	if err == nil && sampled {
+		err = v.readSample(ctx, item.entry, list)
+	}
 	if err != nil {
 		v.recordDamage(ctx, item, err)
 	}
@@ -275,24 +281,17 @@ func (v *verification) checkPacks(ctx context.Context, id object.ID) error {
 	return nil
 }
 
-// read reads a whole object; kopia verifies the checksums.
+// read reads a whole file or link.
 func (v *verification) read(ctx context.Context, e *tree.Entry) error {
 	defer v.content.Reserve(e.FileSize)()
 
-	r, err := v.content.Open(ctx, e.ObjectID)
-	if err != nil {
-		return err
+	size := e.FileSize
+	if e.Type != snapshot.EntryTypeFile {
+		size = -1
 	}
 
-	n, err := io.Copy(io.Discard, r)
 	v.readFiles.Add(1)
-	v.readBytes.Add(n)
-
-	if err == nil && e.Type == snapshot.EntryTypeFile && n != e.FileSize {
-		err = fmt.Errorf("%w: %d bytes of %d", backup.ErrCorrupt, n, e.FileSize)
-	}
-
-	return errors.Join(err, r.Close())
+	return v.readObject(ctx, e.ObjectID, size)
 }
 
 // recordDamage records damage. It ignores errors caused by the end of the verification.
