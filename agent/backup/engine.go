@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/backup/volume"
 	"bcm/fsm"
+	"bcm/fsm/result"
 )
 
 // Types of the cluster state that engines use unchanged.
@@ -176,7 +177,8 @@ type Snapshot struct {
 	NewFiles           int64 // not in the previous snapshot
 	NewBytes           int64 // uploaded; set only in the result of Backup
 
-	MissingPaths int // source paths that didn't exist; set only in the result of Backup
+	MissingPaths int           // source paths that didn't exist; set only in the result of Backup
+	Sizes        *result.Sizes // of each source path; set only in the result of Backup
 	WarningCount int64
 	Warnings     []Warning // limited in number
 	// files left out on purpose, and what a command wrote to stderr; set only in the result of
@@ -190,6 +192,7 @@ type Warning struct {
 	Path    string
 	Reason  string
 	Missing bool // the path couldn't be read by the backup
+	Partial bool // the backup has the path, but not all of its attributes
 }
 
 func (w Warning) String() string { return w.Path + ": " + w.Reason }
@@ -227,8 +230,8 @@ type Entry struct {
 type VerifyOptions struct {
 	Snapshots []SnapshotID // empty for all
 	Expected  []SnapshotID // when all are verified: the snapshots that must exist; a missing one counts as damage
-	// Percent is the percentage of files whose data is read, chosen at random. For the others,
-	// Verify only checks that the storage has all their blobs.
+	// Percent is the percentage of the data that is read, chosen at random. For the rest,
+	// Verify only checks that the storage has all its blobs.
 	Percent float64
 	// Division lets other nodes read a share of the data; nil doesn't.
 	Division *Division

@@ -57,6 +57,8 @@ func (r *Role) attachWarnings(out *fsm.Outcome, all []Warning) {
 		paths[i] = warninglist.Warning{Path: w.Path, Reason: w.Reason}
 		if w.Missing {
 			missing = append(missing, truncateWarning(w.Path))
+		} else if w.Partial {
+			missing = append(missing, truncateWarning("the attributes of "+w.Path))
 		}
 	}
 

@@ -144,6 +144,10 @@ func (s *serverState) mount(r request, answer *reply) error {
 
 	// Without timeouts in the options, the kernel caches neither names nor attributes.
 	files := fs.NewNodeFS(root, &fs.Options{NullPermissions: true})
+	if r.Options.Ghosts {
+		files = &ghostFS{RawFileSystem: files}
+	}
+
 	m := newDelayedFS(files, r.Options, s.shared)
 	s.mounts[r.Dir] = m
 

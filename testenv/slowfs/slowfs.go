@@ -18,6 +18,11 @@ var ErrUnavailable = errors.New("a slow file system needs root and /dev/fuse")
 type Options struct {
 	Delay time.Duration // added to each operation, except for closing a file
 	Limit int           // operations that are served at once, while others wait; 0 means no limit
+
+	// Ghosts makes listed names fail with "no such file", as SMB does for names that it can't translate. Such
+	// a name contains "ghost-" and the kind of operation that fails: lookup, open, opendir, readdir,
+	// readlink or listxattr. An extended attribute with "ghost-" in its name is listed, but has no value.
+	Ghosts bool
 }
 
 // Counters describe the operations since the start or the last reset.

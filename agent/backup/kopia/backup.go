@@ -6,17 +6,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
-	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
+	"bcm/fsm/result"
 
-	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
 	"github.com/kopia/kopia/snapshot/upload"
@@ -73,6 +71,7 @@ type backupRun struct {
 	repairWriter *repairWriter // nil if the storage has lost no data
 	join         *joinRun      // nil unless parts were read
 	isPart       bool
+	sizes        *result.Sizes
 }
 
 func (e *Engine) newBackupRun(r backup.Repo, s backup.Source, o backup.BackupOptions, m *backup.Meter) *backupRun {
@@ -167,7 +166,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 	snap := manifests.Describe(manifest)
 	snap.NewBytes = b.meter.UploadedBytes()
 	snap.Warnings, snap.WarningCount = b.warnings.All()
-	snap.MissingPaths = len(b.src.Missing)
+	snap.MissingPaths, snap.Sizes = len(b.src.Missing), b.sizes
 
 	snap.Notes = b.src.Notes(!snap.Incomplete)
 	if b.join != nil {
@@ -236,6 +235,12 @@ func (b *backupRun) upload(ctx context.Context, w repo.RepositoryWriter) (*snaps
 		return nil, err
 	}
 
+	if manifest.IncompleteReason == "" {
+		if b.sizes, err = b.src.Sizes(ctx, w, tree.Root(manifest), b.source); err != nil {
+			return nil, err
+		}
+	}
+
 	b.meter.SetPhase("save")
 	if err := checkpoints.Finish(ctx); err != nil {
 		return nil, err
@@ -285,7 +290,7 @@ func (b *backupRun) sourceOptions(previous []*tree.Entry) source.Options {
 		HugeFolder:      b.engine.opt.HugeFolder,
 		TempDir:         b.repo.CacheDir,
 		Meter:           b.meter,
-		Warn:            b.warnings.Add,
+		Warn:            b.warnings.AddWarning,
 		Stopping:        b.op.Stopping,
 		TestHook:        b.engine.opt.testHook,
 		Warnings:        b.warnings.All,
@@ -340,55 +345,4 @@ func (b *backupRun) readSource(
 	}
 
 	return manifest, nil
-}
-
-// estimate sets the expected size of the backup: that of the previous one, or else the result
-// of a count that runs during the backup. The returned function stops the count.
-func (b *backupRun) estimate(ctx context.Context, previous []*tree.Entry) (end func()) {
-	for _, root := range previous {
-		sum := root.DirSummary
-		if sum != nil && sum.IncompleteReason == "" {
-			b.meter.SetTotal(sum.TotalFileCount, sum.TotalFileSize)
-			return func() {}
-		}
-	}
-
-	if b.src.IsCommand || b.join != nil { // the cut has set the total
-		return func() {}
-	}
-
-	ctx, cancel := context.WithCancel(ctx)
-	var counting sync.WaitGroup
-	counting.Go(func() {
-		defer panics.Recover(b.op.Fail)
-		if files, bytes, err := b.src.Size(ctx, b.source); err == nil { // the backup itself reports errors
-			b.meter.SetTotal(files, bytes)
-		}
-	})
-
-	return func() {
-		cancel()
-		counting.Wait()
-	}
-}
-
-// correctStats replaces kopia's statistics with those of this package: kopia doesn't know which
-// files are unchanged, and counts deleted ones as errors.
-func (b *backupRun) correctStats(manifest *snapshot.Manifest) {
-	if b.src.IsCommand || manifest.RootEntry == nil || manifest.RootEntry.DirSummary == nil {
-		return
-	}
-
-	stored, unchanged := b.src.FileCounts()
-	manifest.Stats.NonCachedFiles = int32(stored)
-	manifest.Stats.CachedFiles = int32(unchanged)
-	list, count := b.warnings.All()
-	sum := manifest.RootEntry.DirSummary
-	sum.FatalErrorCount = 0
-	sum.IgnoredErrorCount = int(count)
-
-	sum.FailedEntries = nil
-	for _, w := range list[:min(len(list), fs.MaxFailedEntriesPerDirectorySummary)] {
-		sum.FailedEntries = append(sum.FailedEntries, &fs.EntryWithError{EntryPath: w.Path, Error: w.Reason})
-	}
 }

@@ -152,9 +152,9 @@ func (j *joinRun) addTo(o *source.Options) {
 	o.Share, o.Adopted = j.Begin(), j.Findings
 
 	warn := o.Warn
-	o.Warn = func(path, reason string) {
-		if !j.HasWarning(backup.Warning{Path: path, Reason: reason}) {
-			warn(path, reason)
+	o.Warn = func(w backup.Warning) {
+		if !j.HasWarning(w) {
+			warn(w)
 		}
 	}
 }

@@ -2,10 +2,10 @@ package kopia
 
 import (
 	"errors"
-	"os"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/backup/kopia/source"
 	"bcm/agent/panics"
 
 	"github.com/kopia/kopia/snapshot/upload"
@@ -37,12 +37,12 @@ func (p *progress) FinishedHashingFile(string, int64) {
 	}
 }
 
-// Error is called for files that can't be backed up. It ignores files that were deleted after
-// their directory was listed, and those that a cancelled backup didn't finish.
+// Error is called for files that can't be backed up. It ignores those that the source reports
+// itself, and those that a cancelled backup didn't finish.
 func (p *progress) Error(path string, err error, _ bool) {
 	defer panics.Recover(p.op.Fail)
 
-	if errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, source.ErrLeftOut) {
 		return
 	}
 

@@ -3,6 +3,7 @@ package attributes
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -52,7 +53,7 @@ func (x xattrs) all() (map[string][]byte, error) {
 		}
 
 		value, err := readGrowing(func(to []byte) (int, error) { return x.get(name, to) })
-		if errors.Is(err, unix.ENODATA) {
+		if errors.Is(err, unix.ENODATA) && !x.mayList(name) {
 			continue // removed in the meantime
 		}
 		if err != nil {
@@ -63,6 +64,12 @@ func (x xattrs) all() (map[string][]byte, error) {
 	}
 
 	return found, nil
+}
+
+// mayList reports whether an attribute is still listed, or whether that is unknown.
+func (x xattrs) mayList(name string) bool {
+	names, err := readGrowing(x.list)
+	return err != nil || slices.Contains(strings.Split(string(names), "\x00"), name)
 }
 
 // readGrowing calls a function that fills a buffer, and repeats it with larger ones until the data

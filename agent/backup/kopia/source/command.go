@@ -39,7 +39,7 @@ func openCommand(s backup.Source, runner backup.Runner) (*Source, error) {
 			modified: now,
 		},
 		open: func(ctx context.Context) (io.ReadCloser, error) {
-			return startCommand(ctx, s, runner, r.addNotes, r.Warn)
+			return startCommand(ctx, s, runner, r.addNotes, r.warn)
 		},
 	}
 

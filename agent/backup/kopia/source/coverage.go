@@ -68,6 +68,10 @@ func (s *reader) rootAttributes() attributes.Root {
 		return attributes.Root{}
 	}
 
+	if s.top != nil { // kopia closes it only after it is stored
+		s.top.settleDoubts(0)
+	}
+
 	skipped := s.unreadable()
 
 	s.mu.Lock()

@@ -91,11 +91,7 @@ func (n *diskNode) openFD(flags int) (fd int, err error) {
 	})
 
 	if err != nil {
-		return -1, &os.PathError{
-			Op:   "open",
-			Path: n.snapshotPath(),
-			Err:  err,
-		}
+		return -1, &os.PathError{Op: "open", Path: n.snapshotPath(), Err: err}
 	}
 
 	return fd, nil
@@ -135,11 +131,7 @@ func (s *reader) nodeAt(in *dirNode, fd *os.File, diskName, name string) diskNod
 }
 
 func (n *diskNode) statError(err error) error {
-	return &os.PathError{
-		Op:   "stat",
-		Path: n.snapshotPath(),
-		Err:  err,
-	}
+	return &os.PathError{Op: "stat", Path: n.snapshotPath(), Err: err}
 }
 
 // newEntry returns the entry for a node with the given state.
@@ -175,6 +167,7 @@ type dirNode struct {
 	previous  previous.Dirs // entries of the directory in earlier snapshots
 	record    *tree.DirAttributes
 	batches   *tree.Batches // nil unless it is huge
+	doubts    doubts
 	once      sync.Once
 	published atomic.Pointer[node] // properties for kopia, which also reads them while the directory is being opened
 
@@ -208,6 +201,11 @@ func (d *dirNode) Child(context.Context, string) (fs.Entry, error) { return nil,
 
 // Iterate opens the directory. If its content is excluded, it appears empty.
 func (d *dirNode) Iterate(ctx context.Context) (fs.DirectoryIterator, error) {
+	entries, err := d.iterate(ctx)
+	return entries, d.readError(err)
+}
+
+func (d *dirNode) iterate(ctx context.Context) (fs.DirectoryIterator, error) {
 	found := inodeOf(&d.stat)
 	if err := d.open(); err != nil {
 		return nil, err
@@ -260,6 +258,7 @@ func (d *dirNode) open() error {
 // Close closes the directory after everything in it was read.
 func (d *dirNode) Close() {
 	d.once.Do(func() {
+		d.settleDoubts(0)
 		d.source.leaveDir(d)
 		if d.opened != nil {
 			_ = d.opened.Close() // it was only read from
@@ -316,11 +315,7 @@ func (l *linkNode) Readlink(context.Context) (string, error) {
 		n, err := unix.Readlinkat(int(l.fd.Fd()), l.diskName, buf)
 		if err != nil {
 			l.source.recordVanished(inodeOf(&l.stat))
-			return "", &os.PathError{
-				Op:   "readlink",
-				Path: l.snapshotPath(),
-				Err:  err,
-			}
+			return "", l.readError(&os.PathError{Op: "readlink", Path: l.snapshotPath(), Err: err})
 		}
 
 		if n < len(buf) {
@@ -341,8 +336,8 @@ type unreadableNode struct {
 	err error
 }
 
-func newUnreadableNode(name string, err error) *unreadableNode {
-	return &unreadableNode{node{name: tree.StoredName(name)}, err}
+func newUnreadableNode(name string) *unreadableNode {
+	return &unreadableNode{node: node{name: tree.StoredName(name)}}
 }
 
 func (b *unreadableNode) ErrorInfo() error { return b.err }

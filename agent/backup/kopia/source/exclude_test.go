@@ -156,7 +156,7 @@ func TestUnreadableEntryIsExcludedOnlyIfADirectoryWouldBe(t *testing.T) {
 	}
 
 	for name, want := range map[string]bool{"data": false, "other": true} {
-		if got := src.reader.excluded(root.(*dirNode), name, newUnreadableNode(name, os.ErrPermission)); got != want {
+		if got := src.reader.excluded(root.(*dirNode), name, newUnreadableNode(name)); got != want {
 			t.Errorf("%s is excluded: got %v, want %v", name, got, want)
 		}
 	}

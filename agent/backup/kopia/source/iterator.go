@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -74,21 +73,36 @@ func (it *dirIterator) Next(ctx context.Context) (fs.Entry, error) {
 		name := it.names[0]
 		err := it.statFirst(&st)
 		it.names = it.names[1:]
-		if errors.Is(err, os.ErrNotExist) {
-			continue // deleted in the meantime
-		}
-
-		var e fs.Entry
-		if n := d.source.nodeAt(d, d.opened, name, name); err == nil {
-			e = d.source.newEntry(n, &st)
-		} else {
-			e = newUnreadableNode(name, n.statError(err))
-		}
-
-		if !d.source.excluded(d, name, e) {
+		if e := d.entry(name, &st, err); e != nil {
 			return e, nil
 		}
 	}
+}
+
+// entry returns the entry for the result of a lookup in the directory, or nil if it is excluded.
+func (d *dirNode) entry(name string, st *unix.Stat_t, err error) fs.Entry {
+	d.settleDoubts(maxDoubts)
+
+	n := d.source.nodeAt(d, d.opened, name, name)
+	if err != nil {
+		e := newUnreadableNode(name)
+		if d.source.excluded(d, name, e) {
+			return nil
+		}
+
+		e.err = n.readError(n.statError(err))
+		return e
+	}
+
+	e := d.source.newEntry(n, st)
+	if d.source.excluded(d, name, e) {
+		return nil
+	}
+	if f, ok := e.(*fileNode); ok {
+		f.warnOfDatabase()
+	}
+
+	return e
 }
 
 // Close waits for the operations that still use the directory.

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/share"
 	"bcm/agent/backup/kopia/tree"
 
@@ -20,8 +18,8 @@ import (
 )
 
 var (
-	// errPostponed leaves a file out of a part. Like a deleted file, it causes no warning.
-	errPostponed = fmt.Errorf("left to further parts: %w", os.ErrNotExist)
+	// errPostponed leaves a file out of a part.
+	errPostponed = fmt.Errorf("left to further parts: %w", ErrLeftOut)
 	errReplaced  = fmt.Errorf("%w: the file was replaced or has become shorter", backup.ErrNotFound)
 )
 
@@ -137,7 +135,8 @@ func (s *reader) storeJoined(
 
 	f.applyStat(&now)
 	if a, err = attributes.OfFile(fd, &now); err != nil {
-		s.Warn(j.Path, provider.Reason(err))
+		f.attributesFailed(j.Path, err)
+		a.Inode = 0 // so that the next backup tries again
 	}
 
 	a.RangeBytes, a.ChangeTime = j.RangeBytes, j.Changed
@@ -148,7 +147,7 @@ func (s *reader) storeJoined(
 		a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
 	}
 	if all.Changed {
-		s.Warn(j.Path, changedWhileRead)
+		s.warn(j.Path, changedWhileRead)
 	}
 
 	return dirEntry(&f.node, id, j.Size), a, nil

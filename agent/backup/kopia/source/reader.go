@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
 	"bcm/agent/backup/kopia/inflight"
 	"bcm/agent/backup/kopia/previous"
@@ -37,6 +38,7 @@ type reader struct {
 	dirWriter     *tree.Writer              // writes the directories
 	previousRoots previous.Dirs             // root entries of earlier snapshots
 	emptyObject   func() (object.ID, error) // returns the ID of an empty object
+	top           *dirNode                  // the root, unless it is virtual
 	zeros         *zeroObjects
 	fail          func(error) // ends the backup
 
@@ -101,7 +103,7 @@ func (s *reader) enterDir(d *dirNode) error {
 
 	a, err := attributes.OfFile(int(d.opened.Fd()), &st)
 	if err != nil {
-		s.Warn(d.rel, provider.Reason(err))
+		d.attributesFailed(d.rel, err)
 	}
 
 	s.TestHook()
@@ -135,6 +137,9 @@ func (s *reader) leaveDir(d *dirNode) {
 	d.previous.Close()
 	d.previous, d.record = nil, nil
 }
+
+// warn adds a warning about an entry that is in the backup.
+func (s *reader) warn(path, reason string) { s.Warn(backup.Warning{Path: path, Reason: reason}) }
 
 // addNotes adds lines to the log of the run.
 func (s *reader) addNotes(lines []string) {
@@ -170,7 +175,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 	}
 	if err != nil {
 		s.recordVanished(inodeOf(&f.stat))
-		return nil, err
+		return nil, f.readError(err)
 	}
 
 	s.Meter.AddDone(1, 0)
@@ -178,7 +183,7 @@ func (s *reader) fileEntry(ctx context.Context, f *fileNode) (*snapshot.DirEntry
 
 	rechecked := earlier != nil && earlier.Attributes.ChangeTime == a.ChangeTime
 	if rechecked && earlier.Attributes.RangeBytes == a.RangeBytes && earlier.ObjectID != e.ObjectID {
-		s.Warn(f.snapshotPath(),
+		s.warn(f.snapshotPath(),
 			"its content has changed, but its size and times have not: check the disk and the file system")
 	}
 
@@ -256,7 +261,7 @@ func (s *reader) storeSpecial(n *specialNode) (*snapshot.DirEntry, error) {
 func (s *reader) attributesByName(n *diskNode) attributes.Attributes {
 	a, err := attributes.OfPath(fmt.Sprintf("/proc/self/fd/%d/%s", n.fd.Fd(), n.diskName), &n.stat)
 	if err != nil {
-		s.Warn(n.snapshotPath(), provider.Reason(err))
+		n.attributesFailed(n.snapshotPath(), err)
 	}
 
 	a.Inode, a.ChangeTime = 0, 0

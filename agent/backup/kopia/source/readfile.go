@@ -12,7 +12,6 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/attributes"
-	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/share"
 
 	"github.com/kopia/kopia/repo"
@@ -80,7 +79,7 @@ func (s *reader) store(
 
 		if !stable {
 			a.Inode, a.ChangeTime = 0, 0 // so that the next backup reads it again
-			s.Warn(f.snapshotPath(), changedWhileRead)
+			s.warn(f.snapshotPath(), changedWhileRead)
 		}
 
 		return dirEntry(&f.node, id, size), a, nil
@@ -125,7 +124,8 @@ func (s *reader) storeOnce(
 	s.recordOpened(inodeOf(&f.stat), inodeOf(&before))
 	f.applyStat(&before)
 	if a, err = attributes.OfFile(fd, &before); err != nil {
-		s.Warn(f.snapshotPath(), provider.Reason(err))
+		f.attributesFailed(f.snapshotPath(), err)
+		a.Inode, a.ChangeTime = 0, 0 // so that the next backup tries again
 	}
 
 	id, size, err = s.storeContent(ctx, fd, &before)

@@ -46,7 +46,7 @@ type Options struct {
 	TempDir         string        // for temporary files; empty for the system's directory
 
 	Meter    *backup.Meter
-	Warn     func(path, reason string)
+	Warn     func(backup.Warning)
 	Warnings func() ([]backup.Warning, int64) // returns the first warnings so far, and the number of all
 	Stopping func() bool                      // reports whether to stop soon
 	TestHook func()                           // called for each file and block, for tests
@@ -142,7 +142,7 @@ func (s *Source) root() (fs.Directory, error) {
 
 	dir, ok := entries[0].(*dirNode)
 	if ok && s.singleDir {
-		dir.rel = "."
+		dir.rel, s.reader.top = ".", dir
 		return dir, nil
 	}
 

@@ -179,6 +179,10 @@ func (d *directoryWriter) Write(p []byte) (int, error) {
 		return len(p), err
 	}
 
+	if batches != nil { // an empty batch, which has the path of its directory but not its attributes
+		return d.Writer.Write(p)
+	}
+
 	end, err := d.ending()
 	if err != nil {
 		return 0, err

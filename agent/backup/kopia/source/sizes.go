@@ -1,0 +1,159 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"hash/crc32"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/backup/mounttable"
+	"bcm/fsm/result"
+
+	"github.com/kopia/kopia/repo"
+	"golang.org/x/sys/unix"
+)
+
+// transientMount matches the places where a machine mounts and unmounts file systems by itself.
+var transientMount = regexp.MustCompile(
+	`^/(dev|proc|run|snap|sys|tmp|var/tmp|var/lib/(containerd|containers|docker|kubelet|lxcfs|snapd))(/|$)` +
+		`|/\.zfs/snapshot/|/[.#~]snapshots?/|/\.mount_[^/]+$`)
+
+// Sizes returns what a complete snapshot has of each path of the source, and of the file systems that
+// are mounted below them. given is the argument of [Open]. It returns nil for a command.
+func (s *Source) Sizes(
+	ctx context.Context, rep repo.Repository, root *tree.Entry, given backup.Source,
+) (*result.Sizes, error) {
+	if s.IsCommand {
+		return nil, nil
+	}
+
+	all, _ := mounttable.Read() // without the table, no path has a mount point
+	all = slices.DeleteFunc(all, func(m mounttable.Mount) bool { return m.Type == "autofs" })
+
+	m := measurer{s, rep, root}
+	sizes := &result.Sizes{Filter: filterOf(given)}
+	for _, at := range given.Paths {
+		size, err := m.measure(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+
+		size.Mount, size.Bare = mountOf(all, resolveLinks(at)), size.Files == 0 && isBare(at)
+		sizes.Paths = append(sizes.Paths, size)
+	}
+
+	for _, at := range mountsBelow(all, given.Paths) {
+		size, err := m.measure(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+
+		sizes.Mounts = append(sizes.Mounts, size)
+	}
+
+	slices.SortStableFunc(sizes.Mounts, func(a, b result.PathSize) int { return cmp.Compare(b.Files, a.Files) })
+	sizes.Mounts = sizes.Mounts[:min(len(sizes.Mounts), result.MaxSizes)]
+	return sizes, nil
+}
+
+// filterOf returns a number that changes with the options that leave files out.
+func filterOf(s backup.Source) uint32 {
+	options := []string{strconv.FormatBool(s.OneFileSystem), strconv.FormatBool(s.ExcludeSnapshots)}
+	return crc32.ChecksumIEEE([]byte(strings.Join(append(options, s.Exclude...), "\x00")))
+}
+
+// measurer finds paths of this host in a snapshot of the source.
+type measurer struct {
+	source *Source
+	rep    repo.Repository
+	root   *tree.Entry
+}
+
+// locate returns the path in the snapshot of a path on this host.
+func (m measurer) locate(at string) (stored string, ok bool) {
+	longest := -1
+	for _, t := range m.source.sourcePaths {
+		rel, within := relativeTo(t.path, at)
+		if within && len(t.path) > longest {
+			if !m.source.singleDir {
+				rel = path.Join(t.name, rel)
+			}
+			stored, longest = tree.StoredName(rel), len(t.path)
+		}
+	}
+
+	return stored, longest >= 0
+}
+
+// measure returns the size of a path on this host, which is zero if the snapshot lacks the path.
+func (m measurer) measure(ctx context.Context, at string) (result.PathSize, error) {
+	size := result.PathSize{Path: strings.ToValidUTF8(at, "\uFFFD")}
+	stored, ok := m.locate(at)
+	if !ok {
+		return size, nil
+	}
+
+	e, err := tree.Find(ctx, m.rep, m.root, stored)
+	if err == nil {
+		size.Files, _, size.Bytes = e.TreeSize()
+	} else if errors.Is(err, backup.ErrNotFound) {
+		err = nil
+	}
+
+	return size, err
+}
+
+// isBare reports whether a path has no entries or doesn't exist.
+func isBare(at string) bool {
+	dir, err := os.OpenFile(at, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return true
+	}
+	defer func() { _ = dir.Close() }() // it was only read from
+
+	names, _ := dir.Readdirnames(1)
+	return len(names) == 0
+}
+
+// mountOf returns the mount point of the file system that has a path without links.
+func mountOf(all []mounttable.Mount, at string) (point string) {
+	for _, m := range all {
+		if _, within := relativeTo(m.Point, at); within {
+			point = max(point, m.Point)
+		}
+	}
+
+	return strings.ToValidUTF8(point, "\uFFFD")
+}
+
+// mountsBelow returns the lasting mounts below some paths, as they are reached from these.
+func mountsBelow(all []mounttable.Mount, paths []string) (points []string) {
+	for _, top := range paths {
+		resolved := resolveLinks(top)
+		for _, m := range all {
+			rel, within := relativeTo(resolved, m.Point)
+			image := m.Type == "overlay" || m.Type == "squashfs"
+			transient := transientMount.MatchString(m.Point) && !transientMount.MatchString(resolved)
+
+			if at := path.Join(top, rel); within && !image && !transient && !slices.Contains(paths, at) {
+				points = append(points, at)
+			}
+		}
+	}
+
+	return sortedSet(points)
+}
+
+// relativeTo returns the rest of a path that is top or lies below it.
+func relativeTo(top, at string) (rel string, within bool) {
+	rel, within = strings.CutPrefix(path.Clean(at)+"/", strings.TrimSuffix(path.Clean(top), "/")+"/")
+	return strings.Trim(rel, "/"), within
+}
