@@ -25,16 +25,31 @@ type storedRepository struct {
 	repo  repo.Repository
 }
 
-func openStoredRepository(g *testGrid) *storedRepository {
-	t, dir := g.t, g.t.TempDir()
-	passphrase := bcmtest.WriteFile(t, filepath.Join(dir, "passphrase"), "four words make sense\n")
+// repositoryPasswords returns the passwords of all repositories by their IDs.
+func (g *testGrid) repositoryPasswords() map[string]string {
+	dir := g.t.TempDir()
+	passphrase := bcmtest.WriteFile(g.t, filepath.Join(dir, "passphrase"), "four words make sense\n")
 	kit := filepath.Join(dir, "kit")
 	g.mustRun("operator", "recovery-kit", "--passphrase-file", passphrase, kit)
 
-	// The last line has the name, the ID and the password.
+	passwords := make(map[string]string)
 	table := g.mustRun("manager", "repository-passwords", "--kit", kit, "--passphrase-file", passphrase)
-	fields := strings.Fields(table)
-	id, password := fields[len(fields)-2], fields[len(fields)-1]
+	for line := range strings.Lines(table) {
+		if fields := strings.Fields(line); len(fields) == 3 && fields[1] != "ID" { // name, ID and password
+			passwords[fields[1]] = fields[2]
+		}
+	}
+
+	return passwords
+}
+
+func openStoredRepository(g *testGrid) *storedRepository {
+	t, dir := g.t, g.t.TempDir()
+
+	var id, password string
+	for id, password = range g.repositoryPasswords() {
+		break
+	}
 
 	r := &storedRepository{
 		grid:  g,
@@ -66,8 +81,6 @@ func (r *storedRepository) files(pattern string) []string {
 
 // copyBlobs copies the new files of the storage without their headers.
 func (r *storedRepository) copyBlobs() {
-	const headerBytes = 64
-
 	for _, path := range r.files("*") {
 		to := filepath.Join(r.plain, filepath.Base(path)+".f")
 		if _, err := os.Stat(to); err == nil {
@@ -80,7 +93,7 @@ func (r *storedRepository) copyBlobs() {
 		}
 
 		check(r.grid.t, err)
-		check(r.grid.t, os.WriteFile(to, data[headerBytes:], 0o600))
+		check(r.grid.t, os.WriteFile(to, data[blobHeaderBytes:], 0o600))
 	}
 }
 
