@@ -79,10 +79,10 @@ func (t *Tables) WantedCopies(repository string) int {
 }
 
 // EnrolledClient returns the client of a repository that has an agent of its own, nil when there is
-// none.
+// none. A former repository that the client has shared doesn't count: its agent must not read that.
 func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 	for c := range t.Clients.By("repository", repository) {
-		if c.Node != "" {
+		if c.Node != "" && (c.Repository == repository || t.Clients.Count("repository", repository) == 1) {
 			return c
 		}
 	}

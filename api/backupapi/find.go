@@ -129,7 +129,8 @@ func readableBackups(c *rest.Call, client *catalog.Client, from, to fsm.Time, ta
 	var all []*catalog.Backup
 	tasks := append(naming.IDs(c.View, c.View.Tasks, task), task)
 	for b := range c.View.Backups.By("client", client.ID) {
-		stored := b.Snapshot != "" && b.Status != fsm.Deleted && b.Repository == client.Repository
+		stored := b.Snapshot != "" && b.Status != fsm.Deleted &&
+			(b.Repository == client.Repository || !c.View.IsBackupLost(b))
 		inRange := b.StartedAt >= from && (to == 0 || b.StartedAt < to)
 		ofTask := task == "" || slices.Contains(tasks, b.Task)
 		if stored && inRange && ofTask && c.Sees(b) {
@@ -166,11 +167,11 @@ func timeRange(c *rest.Call) (from, to fsm.Time, err error) {
 // openBackups opens the backups of a client for reading.
 func openBackups(c *rest.Call, backups []*catalog.Backup) ([]backend.Stored, error) {
 	in := make([]backend.Stored, 0, len(backups))
-	for _, b := range backups {
-		if len(in) > 0 { // all are in one repository, which is opened once
+	for i, b := range backups {
+		if i > 0 && b.Repository == backups[i-1].Repository { // its access is worked out once
 			in = append(in, backend.Stored{
 				Backup:     b.ID,
-				Repository: in[0].Repository,
+				Repository: in[i-1].Repository,
 				Snapshot:   b.Snapshot,
 			})
 

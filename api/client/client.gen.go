@@ -833,6 +833,9 @@ type Client struct {
 	Copies    int64     `json:"copies"`
 	CreatedAt time.Time `json:"created_at"`
 
+	// FormerRepositories Names of the repositories that hold its earlier backups, the oldest first
+	FormerRepositories *[]string `json:"former_repositories,omitempty"`
+
 	// Id Unique id that never changes
 	Id string `json:"id"`
 
@@ -872,6 +875,9 @@ type ClientChange struct {
 	Copies *int64             `json:"copies,omitempty"`
 	Labels *map[string]string `json:"labels,omitempty"`
 	Name   *string            `json:"name,omitempty"`
+
+	// NewRepository Send new backups to a new repository. The present one stays readable, and keeps its backups
+	NewRepository *bool `json:"new_repository,omitempty"`
 
 	// Node Only empty: backup managers read the client's data again. Remove its own agent first
 	Node     *string `json:"node,omitempty"`

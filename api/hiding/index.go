@@ -55,7 +55,9 @@ func (f *Filter) addObject(noun, id string) {
 	case *catalog.Repository:
 		f.addRepository(row)
 		for c := range v.Clients.By("repository", id) {
-			f.addClient(c)
+			if c.Repository == id {
+				f.addClient(c)
+			}
 		}
 	}
 }
@@ -68,9 +70,11 @@ func (f *Filter) addClient(c *catalog.Client) {
 		f.index.add(v.Tasks.Name(), t.Name)
 	}
 
-	r, ok := v.Repositories.Get(c.Repository)
-	if ok && f.blockingACL(r) != nil {
-		f.addRepository(r)
+	for _, id := range c.Repositories() {
+		r, ok := v.Repositories.Get(id)
+		if ok && f.blockingACL(r) != nil {
+			f.addRepository(r)
+		}
 	}
 
 	if c.Node != "" {

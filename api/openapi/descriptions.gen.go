@@ -1536,6 +1536,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Client.Copies": "Number of storages that should hold the data",
 
+	"bcm/api/taskapi.Client.FormerRepositories": "Names of the repositories that hold its earlier backups, the oldest first",
+
 	"bcm/api/taskapi.Client.Node": "Name of the client's own agent, which reads its data; empty if backup managers do",
 
 	"bcm/api/taskapi.Client.Parallel": "Maximum number of concurrent backups; 0 for no limit",
@@ -1545,6 +1547,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Client.Repository": "Name of the repository that holds the client's data",
 
 	"bcm/api/taskapi.ClientChange.Copies": "Number of storages that should hold the data, at most 8",
+
+	"bcm/api/taskapi.ClientChange.NewRepository": "Send new backups to a new repository. The present one stays readable, and keeps its backups",
 
 	"bcm/api/taskapi.ClientChange.Node": "Only empty: backup managers read the client's data again. Remove its own agent first",
 

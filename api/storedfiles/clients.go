@@ -86,7 +86,7 @@ func (s *Search) Part(ctx context.Context, clients []Client, q backend.FileQuery
 // unreachable returns why the backups of a client can't be read, or nil if a storage with its data
 // is online.
 func (s *Search) unreachable(c Client) *backend.MissedClient {
-	r, ok := s.View.Repositories.Get(c.Repository)
+	r, ok := s.View.Repositories.Get(c.Backups[0].Repository)
 	if !ok {
 		return nil
 	}

@@ -1,6 +1,8 @@
 package taskapi
 
 import (
+	"slices"
+
 	"bcm/api/foreign"
 	"bcm/api/listing"
 	"bcm/api/model"
@@ -22,6 +24,9 @@ type Client struct {
 
 	// Name of the repository that holds the client's data
 	Repository string `json:"repository"`
+
+	// Names of the repositories that hold its earlier backups, the oldest first
+	FormerRepositories []string `json:"former_repositories,omitempty"`
 
 	// Number of storages that should hold the data
 	Copies int `json:"copies"`
@@ -77,6 +82,9 @@ type ClientChange struct {
 
 	// Only empty: backup managers read the client's data again. Remove its own agent first
 	Node *string `json:"node,omitempty"`
+
+	// Send new backups to a new repository. The present one stays readable, and keeps its backups
+	NewRepository bool `json:"new_repository,omitempty"`
 }
 
 func clientTable(v *fsm.View) fsm.Table[catalog.Client] { return v.Clients }
@@ -87,6 +95,11 @@ func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
 	node := ""
 	if c.Node != "" {
 		node = naming.Node(v, c.Node)
+	}
+
+	var former []string
+	for _, id := range c.Former {
+		former = append(former, naming.Repository(v, id))
 	}
 
 	return Client{
@@ -100,6 +113,8 @@ func showClient(_ *rest.API, v *fsm.View, c *catalog.Client) Client {
 		Parallel:   c.Parallel,
 		Node:       node,
 		Origin:     rest.OriginOf(v, c.ID),
+
+		FormerRepositories: former,
 	}
 }
 
@@ -128,7 +143,7 @@ func ClientNoun() rest.Noun[catalog.Client, Client] {
 					}
 					return r.ID, nil
 				},
-				Has: func(c *catalog.Client, key string) bool { return c.Repository == key },
+				Has: func(c *catalog.Client, key string) bool { return slices.Contains(c.Repositories(), key) },
 			},
 			rest.ByOrigin(clientMeta),
 		},
@@ -203,16 +218,18 @@ func newClient(c *rest.Call, in *ClientInput) (*catalog.NewClient, error) {
 	}
 
 	if in.Repository == "" {
-		id := pki.NewID()
-		password := pki.NewBearer("")
-		cmd.Repository = catalog.NewRepository{
-			ID:       id,
-			Quota:    in.Quota,
-			Password: pki.Seal(c.Key, "repository/"+id, []byte(password)),
-		}
+		cmd.Repository = *newRepository(c)
+		cmd.Repository.Quota = in.Quota
 	}
 
 	return cmd, nil
+}
+
+// newRepository returns an id and a sealed password for a repository.
+func newRepository(c *rest.Call) *catalog.NewRepository {
+	id := pki.NewID()
+
+	return &catalog.NewRepository{ID: id, Password: pki.Seal(c.Key, "repository/"+id, []byte(pki.NewBearer("")))}
 }
 
 func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
@@ -231,7 +248,7 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 			c.PathParam("client"))
 	}
 
-	return applyClientCommand(c, &catalogcmd.UpdateClient{
+	cmd := &catalogcmd.UpdateClient{
 		ID:        id,
 		IfIndex:   index,
 		Detach:    in.Node != nil,
@@ -241,7 +258,12 @@ func updateClient(c *rest.Call, in *ClientChange) (Client, error) {
 		Copies:    in.Copies,
 		Placement: in.Placement.ToStored(),
 		Parallel:  in.Parallel,
-	})
+	}
+	if in.NewRepository {
+		cmd.NewRepository = newRepository(c)
+	}
+
+	return applyClientCommand(c, cmd)
 }
 
 func removeClient(c *rest.Call) error {

@@ -25,9 +25,9 @@ func Assign(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 
 // assignPass decides about the clients of one view.
 type assignPass struct {
-	v        *fsm.View
-	chooser  *placement.Chooser
-	promoted map[string]bool // repositories that get another primary storage
+	v       *fsm.View
+	chooser *placement.Chooser
+	moving  map[string]bool // repositories for which the pass has a command of their own
 }
 
 func newAssignPass(v *fsm.View, now time.Time) *assignPass {
@@ -48,24 +48,14 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		return nil
 	}
 
-	successor := a.chooser.Replacement(r)
-	if successor != "" && !a.v.IsBeingChanged(r) {
-		if a.promoted[r.ID] {
-			return nil
-		}
-
-		a.promoted[r.ID] = true
-		return &catalogcmd.PromoteCopy{
-			Repository: r.ID,
-			From:       r.Index,
-			Storage:    successor,
-		}
+	if promote := a.promotion(r); promote != nil {
+		return a.once(r, promote)
 	}
 
 	managers := a.chooser.BackupManagers(c)
 	storages := a.chooser.Storages(r)
 	if slices.Equal(managers, have.Managers) && slices.Equal(storages, have.Storages) {
-		return nil
+		return a.placeFormer(c)
 	}
 
 	return &catalogcmd.PutAssignment{
@@ -74,6 +64,50 @@ func (a *assignPass) assign(c *catalog.Client) fsm.Command {
 		Managers: managers,
 		Storages: storages,
 	}
+}
+
+// promotion returns the command that replaces a primary storage that can't stay, nil if there is none.
+func (a *assignPass) promotion(r *catalog.Repository) fsm.Command {
+	successor := a.chooser.Replacement(r)
+	if successor == "" || a.v.IsBeingChanged(r) {
+		return nil
+	}
+
+	return &catalogcmd.PromoteCopy{Repository: r.ID, From: r.Index, Storage: successor}
+}
+
+// once returns the command, unless another client of the repository has caused one already.
+func (a *assignPass) once(r *catalog.Repository, cmd fsm.Command) fsm.Command {
+	if a.moving[r.ID] {
+		return nil
+	}
+
+	a.moving[r.ID] = true
+	return cmd
+}
+
+// placeFormer returns the next step that brings the former repositories of a client onto the right
+// storages. Those that other clients still write to move with the assignments of those clients.
+func (a *assignPass) placeFormer(c *catalog.Client) fsm.Command {
+	for _, id := range c.Former {
+		r, ok := a.v.Repositories.Get(id)
+		if !ok || a.v.CountWriters(id) > 0 {
+			continue
+		}
+		if promote := a.promotion(r); promote != nil {
+			return a.once(r, promote)
+		}
+
+		storages := a.chooser.Storages(r)
+		if len(storages) == 0 || slices.Equal(storages, r.Storages) {
+			continue
+		}
+		if slices.Index(r.Storages, storages[0]) == 0 || !a.v.IsBeingChanged(r) {
+			return a.once(r, &catalogcmd.PlaceVolume{ID: id, From: r.Index, Storages: storages})
+		}
+	}
+
+	return nil
 }
 
 // needsAssignment reports whether a client without an assignment should get one.
@@ -86,5 +120,5 @@ func (a *assignPass) needsAssignment(c *catalog.Client) bool {
 		return true
 	}
 
-	return false
+	return len(c.Former) > 0
 }

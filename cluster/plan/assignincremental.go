@@ -84,7 +84,9 @@ func (l *assignState) changedClients(v *fsm.View) (map[string]bool, bool) {
 	ids, shared := l.withCommands, make(map[string]bool)
 	ok := eachChange(l.view.Clients, v.Clients, func(before, after *catalog.Client) {
 		for c := range rowVersions(before, after) { // a client's constraints apply to its whole repository
-			shared[c.Repository] = true
+			for _, id := range c.Repositories() {
+				shared[id] = true
+			}
 		}
 	}) &&
 		eachChange(l.view.Repositories, v.Repositories, func(before, after *catalog.Repository) {

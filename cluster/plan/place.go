@@ -127,7 +127,7 @@ func (p *placePass) place(w waitingRun) fsm.Command {
 	if w.job != nil {
 		return p.placeJob(w.job)
 	}
-	return p.placeBackup(w.backup)
+	return p.placeBackup(p.v.NextAttempt(w.backup))
 }
 
 func (p *placePass) placeBackup(b *catalog.Backup) fsm.Command {

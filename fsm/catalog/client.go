@@ -20,7 +20,14 @@ type Client struct {
 	// Node is the id of the node that is the client's own agent; see [Enrolment]. "" means that
 	// backup managers read its data.
 	Node string `cbor:"node,omitempty" since:"5"`
+
+	// Former has the ids of the repositories that the client had before, the oldest first. Its earlier
+	// backups are still there.
+	Former []string `cbor:"former,omitempty" since:"9"`
 }
+
+// Repositories returns the ids of all repositories with data of the client, the present one first.
+func (c *Client) Repositories() []string { return append([]string{c.Repository}, c.Former...) }
 
 // ClientSchema describes the table and its indexes.
 var ClientSchema = table.Define(table.Schema[Client]{
@@ -29,7 +36,12 @@ var ClientSchema = table.Define(table.Schema[Client]{
 	Label: func(c *Client) *string { return &c.Name },
 	Indexes: []table.Index[Client]{
 		table.ByLabel(func(c *Client) *string { return &c.Name }),
-		table.ByText("repository", func(c *Client) *string { return &c.Repository }, nil),
+		// clients with data in a repository, even if their new backups go elsewhere
+		table.ByEach("repository", func(c *Client, emit func(string)) {
+			for _, id := range c.Repositories() {
+				emit(id)
+			}
+		}),
 	},
 	Texts: func(c *Client, emit func(string)) {
 		emit(c.Address)

@@ -31,6 +31,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 		return Wait{}
 	}
 
+	b = v.NextAttempt(b)
 	a, ok := v.Assignments.Get(b.Client)
 	if !ok || len(a.Storages) == 0 {
 		return noStorageWait(v, client)

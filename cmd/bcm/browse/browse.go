@@ -161,8 +161,8 @@ func (f Files) Walk(ctx context.Context, s backend.Stored, name string,
 	return f.apiError(err, name)
 }
 
-// Find searches backups for a file name.
-func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
+// findIn searches backups of one repository for a file name.
+func (f Files) findIn(ctx context.Context, q backend.FileQuery) (backend.FileFindings, error) {
 	repo, ids, runs, err := f.resolveBackups(q.Backups)
 	if err != nil {
 		return backend.FileFindings{}, err
@@ -198,8 +198,8 @@ func (f Files) Find(ctx context.Context, q backend.FileQuery) (backend.FileFindi
 	return out, nil
 }
 
-// History returns the versions of a path across backups.
-func (f Files) History(ctx context.Context, backups []backend.Stored, name string) ([]backend.FileVersion, error) {
+// historyIn returns the versions of a path across backups of one repository.
+func (f Files) historyIn(ctx context.Context, backups []backend.Stored, name string) ([]backend.FileVersion, error) {
 	repo, ids, runs, err := f.resolveBackups(backups)
 	if err != nil {
 		return nil, err

@@ -115,6 +115,9 @@ type UpdateClient struct {
 
 	// Detach lets backup managers read the client's data again. Its agent must have been removed.
 	Detach bool `cbor:"detach,omitempty" since:"5"`
+
+	// NewRepository gets the client's backups from now on.
+	NewRepository *catalog.NewRepository `cbor:"new_repository,omitempty" since:"9"`
 }
 
 // NewName returns the new name, "" when the name stays.
@@ -144,6 +147,12 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 
 	if err := checkClient(tx, &n); err != nil {
 		return "", err
+	}
+
+	if c.NewRepository != nil {
+		if err := switchRepository(tx, &n, *c.NewRepository); err != nil {
+			return "", err
+		}
 	}
 
 	fsm.Put(tx, tx.Clients, &n)
@@ -200,9 +209,11 @@ func (c *RemoveClient) DestructiveReason(tx *fsm.Tx) string {
 		return ""
 	}
 
-	r, ok := tx.Repositories.Get(row.Repository)
-	if ok && r.HasData {
-		return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
+	for _, id := range row.Repositories() {
+		r, ok := tx.Repositories.Get(id)
+		if ok && r.HasData {
+			return fmt.Sprintf("it removes client %s, of which repository %s has data", row.Name, r.Name)
+		}
 	}
 
 	return ""

@@ -119,7 +119,8 @@ func makePrimary(tx *fsm.Tx, old *catalog.Repository, first string) {
 	fsm.Put(tx, tx.Repositories, &r)
 	tx.Detail = "written to storage " + tx.NodeName(first) + " from now on"
 	for c := range tx.Clients.By("repository", r.ID) {
-		if a, ok := tx.Assignments.Get(c.ID); ok {
+		a, ok := tx.Assignments.Get(c.ID)
+		if ok && c.Repository == r.ID {
 			n := *a
 			n.Storages = r.Storages
 			fsm.Put(tx, tx.Assignments, &n)

@@ -174,7 +174,8 @@ func markVolumesOfBackup(tx *fsm.Tx, b *catalog.Backup) {
 	MarkVolumesChanged(tx, b.Repository, since, false)
 }
 
-// PlaceVolume sets the storages of a further volume, as [PutAssignment] does for a repository.
+// PlaceVolume sets the storages of a further volume or of a former repository, as [PutAssignment]
+// does for the present repository of a client.
 type PlaceVolume struct {
 	ID       string   `cbor:"id"`
 	From     uint64   `cbor:"from"` // index of the volume that the plan saw
@@ -187,7 +188,7 @@ type PlaceVolume struct {
 // there, and miss what it had stored.
 func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 	volume, ok := tx.Repositories.Get(c.ID)
-	if !ok || volume.Parent == "" {
+	if !ok || volume.Parent == "" && (tx.Version() < 9 || tx.CountWriters(c.ID) > 0) {
 		return "", errcode.Missing("volume", c.ID)
 	}
 	if volume.Index != c.From {
@@ -206,7 +207,7 @@ func (c *PlaceVolume) Apply(tx *fsm.Tx) (string, error) {
 	if err := checkMove(tx, volume, c.Storages); err != nil {
 		return "", err
 	}
-	if c.Storages[0] != volume.Storages[0] && tx.IsBeingChanged(volume) {
+	if len(volume.Storages) > 0 && c.Storages[0] != volume.Storages[0] && tx.IsBeingChanged(volume) {
 		return "", fsm.Errorf(fsm.Conflict, "a run uses volume %s", volume.Name)
 	}
 

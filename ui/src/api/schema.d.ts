@@ -3619,6 +3619,8 @@ export interface components {
             copies: number;
             /** Format: date-time */
             created_at: string;
+            /** @description Names of the repositories that hold its earlier backups, the oldest first */
+            former_repositories?: string[];
             /** @description Unique id that never changes */
             id: string;
             /**
@@ -3664,6 +3666,8 @@ export interface components {
                 [key: string]: string;
             };
             name?: string;
+            /** @description Send new backups to a new repository. The present one stays readable, and keeps its backups */
+            new_repository?: boolean;
             /** @description Only empty: backup managers read the client's data again. Remove its own agent first */
             node?: string;
             /** Format: int64 */

@@ -1,6 +1,9 @@
 package task
 
 import (
+	"cmp"
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"bcm/api/client"
@@ -53,6 +56,7 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 		{"Labels", format.Labels(c.Labels)},
 		{"Own agent", c.Node},
 		{"Repository", c.Repository},
+		{"Earlier backups in", formerRepositories(c)},
 		{"Copies", format.Count(c.Copies)},
 		{"Managers", constraintText(c.Placement.Managers)},
 		{"Storages", constraintText(c.Placement.Storages)},
@@ -62,6 +66,13 @@ func clientFields(a *command.App, c client.Client) []format.Field {
 		{"Added", a.Time(c.CreatedAt)},
 		{"Changed", a.Time(c.UpdatedAt)},
 	}
+}
+
+func formerRepositories(c client.Client) string {
+	if c.FormerRepositories == nil {
+		return ""
+	}
+	return strings.Join(*c.FormerRepositories, ", ")
 }
 
 // clientFlags are the flags of "client add" and "client update".
@@ -145,13 +156,17 @@ restore from one of them can restore from all.`,
 func clientUpdate(a *command.App) *cobra.Command {
 	var c clientFlags
 	var r command.Output
-	var detach bool
+	var detach, newRepository bool
 	cmd := &cobra.Command{
 		Use:   "update CLIENT",
 		Short: "Change a client",
 		Long: `Change a client. New labels and sites replace the present ones; --label "" removes all.
 If the placement changes, the data moves in the background: a storage drops its copy only
-when another one has a complete copy.`,
+when another one has a complete copy.
+
+With --new-repository, new backups go to a new, empty repository, for example because the
+present one is damaged. That one keeps its backups, which are restored, verified and expired as
+before. It is renamed to CLIENT-old, unless other clients use it. Nothing is deleted.`,
 		Args: usage.Args("CLIENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := c.body(cmd)
@@ -164,7 +179,18 @@ when another one has a complete copy.`,
 				body["node"] = ""
 			}
 
-			return a.Update(cmd, clientPath(args[0]), body, &r, "client "+args[0])
+			if !newRepository {
+				return a.Update(cmd, clientPath(args[0]), body, &r, "client "+args[0])
+			}
+
+			body["new_repository"] = true
+			changed, data, err := command.Decode[client.Client](a.Send(cmd, "PATCH", clientPath(args[0]), body))
+			if err != nil {
+				return err
+			}
+
+			return r.Write(cmd, data, "new backups of %s go to the new repository %s; earlier ones stay in %s",
+				changed.Name, changed.Repository, cmp.Or(formerRepositories(changed), "the old one"))
 		},
 	}
 
@@ -172,6 +198,8 @@ when another one has a complete copy.`,
 	cmd.Flags().StringVar(&c.name, "name", "", "new name")
 	cmd.Flags().BoolVar(&detach, "no-agent", false,
 		"let backup managers read the client's data again, after its own agent was removed")
+	cmd.Flags().BoolVar(&newRepository, "new-repository", false,
+		"send new backups to a new repository; the present one stays readable")
 	r.Flags(cmd)
 
 	return cmd

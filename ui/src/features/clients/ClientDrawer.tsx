@@ -18,6 +18,7 @@ import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
+import { NewRepository } from './NewRepository'
 import { Responsible } from './Responsible'
 
 interface Props {
@@ -65,6 +66,7 @@ function Body({ client, onEdit, onInstallAgent, onRemove }: { client: Client } &
             Install agent…
           </Action>
         )}
+        <NewRepository client={client} />
         <Action variant="subtle" color="danger" onClick={() => onRemove(client)} disabledReason={cannotWrite}>
           Remove…
         </Action>
@@ -159,6 +161,7 @@ function facts(client: Client): [string, ReactNode][] {
       : ['Backup managers', placementText(placement.managers)],
     ['Storages', placementText(placement.storages)],
   ]
+  if (client.former_repositories) rows.splice(2, 0, ['Earlier backups in', client.former_repositories.join(', ')])
   if (placement.spread) rows.push(['Copies spread by', placement.spread.replace(/^label:/, 'the label ')])
   const labels = Object.entries(client.labels)
   if (labels.length > 0) rows.push(['Labels', labels.map(([key, value]) => `${key}=${value}`).join(', ')])

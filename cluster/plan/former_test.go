@@ -1,0 +1,41 @@
+package plan_test
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/grid"
+)
+
+func (g *volumeGrid) newRepository(id string) {
+	g.t.Helper()
+	g.do("user:admin", &catalogcmd.UpdateClient{
+		ID:            "c1",
+		NewRepository: &catalog.NewRepository{ID: id, Password: []byte("sealed")},
+	})
+}
+
+func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.copyToS2()
+	g.newRepository("fresh")
+	g.backUp()
+	g.mode("s1", grid.Draining)
+	g.settle()
+	g.settle()
+
+	for _, name := range []string{"c1", "c1-old"} {
+		if on := g.repository(name).Storages; len(on) != 2 || slices.Contains(on, "s1") {
+			t.Errorf("repository %s is on %v", name, on)
+		}
+	}
+
+	if a, _ := g.view().Assignments.Get("c1"); !slices.Equal(a.Storages, g.repository("c1").Storages) {
+		t.Errorf("the client is assigned to %v, its repository is on %v", a.Storages, g.repository("c1").Storages)
+	}
+	if n, _ := g.view().Nodes.Get("s1"); !n.Drained {
+		t.Error("the drain doesn't end")
+	}
+}

@@ -1,0 +1,95 @@
+package machine
+
+import (
+	"slices"
+	"testing"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/dispatch"
+)
+
+func init() {
+	addGoldenStep("new repository", func(l *testEnv) {
+		l.mustApply("user:root", &catalogcmd.CreateClient{ID: "c-left", Name: "left", SharedRepository: "r1"})
+		l.mustApply("user:root", newRepository("c-left", "r-left"))
+	})
+}
+
+func newRepository(client, id string) *catalogcmd.UpdateClient {
+	return &catalogcmd.UpdateClient{ID: client, NewRepository: &catalog.NewRepository{ID: id, Password: []byte("new")}}
+}
+
+// assignStorage gives a client a storage, as the plan does.
+func (l *testEnv) assignStorage(client, storage string) {
+	l.t.Helper()
+	a, _ := l.view().Assignments.Get(client)
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{
+		Client:   client,
+		From:     a.Index,
+		Managers: []string{"b1"},
+		Storages: []string{storage},
+	})
+}
+
+func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
+	l := populatedEnv(t)
+	l.upgrade()
+	l.mustApply("user:root",
+		&catalogcmd.UpdateRepository{ID: "r1", Quota: new(int64(5 << 30))},
+		&accesscmd.PutACL{Noun: "repositories", Object: "r1", Users: []string{"op"}},
+		newRepository("c1", "fresh"))
+
+	v := l.view()
+	old, _ := v.Repositories.Get("r1")
+	fresh, _ := v.Repositories.Get("fresh")
+	if old.Name != "web-old" || fresh.Name != "web" || fresh.Quota != old.Quota || fresh.HasData {
+		t.Errorf("old %+v, new %+v", old, fresh)
+	}
+
+	client, _ := v.Clients.Get("c1")
+	outsider, _ := v.Users.Named("ru")
+	if v.BlockingACL(outsider, v.GuardsOf(client)...) == nil {
+		t.Error("the access list of the old repository doesn't protect the new one")
+	}
+
+	l.mustApply("user:root", &jobcmd.CreateJob{ID: "all", Kind: catalog.VerifyJob, Repository: "web-old"})
+	l.mustApply("plan:place", &jobcmd.AssignJob{ID: "all", From: fsm.Queued, Node: "b2"})
+	job, _ := l.view().Jobs.Get("all")
+	if got := dispatch.JobOrder(l.view(), job).Expected; !slices.Equal(got, []string{"snap"}) {
+		t.Errorf("a verification of the old repository expects %v", got)
+	}
+
+	if _, err := l.try("user:root", newRepository("c1", "again")); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("replacing an unused repository: %v", err)
+	}
+
+	checkInvariants(l)
+}
+
+func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
+	l := populatedEnv(t)
+	l.upgrade()
+	l.mustApply("user:op",
+		&catalogcmd.CreateClient{ID: "c3", Name: "mail", SharedRepository: "web"},
+		newRepository("c3", "own"))
+	l.enrol("mail-agent", "c3")
+
+	if r, _ := l.view().Repositories.Get("r1"); r.Name != "web" {
+		t.Errorf("the shared repository is now called %s", r.Name)
+	}
+
+	_, err := l.try("user:root", &jobcmd.CreateJob{
+		ID:      "steal",
+		Kind:    catalog.RestoreJob,
+		Backup:  "done",
+		Node:    "mail-agent",
+		Restore: fsm.Restore{Target: "/tmp/r"},
+	})
+	if fsm.CodeOf(err) != fsm.Invalid {
+		t.Errorf("the agent gets the password of another client's data: %v", err)
+	}
+}
