@@ -54,8 +54,8 @@ func (s *Store) commit(ctx context.Context, u *upload) (blob.Info, error) {
 	return o.Info(), nil
 }
 
-// verifiedObjects returns the objects of a name with checksums that can be trusted. The caller holds
-// the name's lock.
+// verifiedObjects returns the objects of a name with checksums that can be trusted, after asking
+// again for a lost one. The caller holds the name's lock.
 func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.Object, error) {
 	all, err := s.index.Get(ns, name)
 	if err != nil {
@@ -63,56 +63,18 @@ func (s *Store) verifiedObjects(ctx context.Context, ns, name string) ([]index.O
 	}
 
 	for _, o := range all {
-		if !o.Unverified || o.Lost != "" {
-			continue
+		if o.Lost == "" {
+			_, err = s.worker.VerifyLocked(ctx, o)
+		} else {
+			_, err = s.worker.RecoverLocked(ctx, o)
 		}
 
-		_, err := s.worker.VerifyLocked(ctx, o)
 		if err != nil && !errors.Is(err, blob.ErrMissing) {
 			return nil, err
 		}
 	}
 
 	return s.index.Get(ns, name)
-}
-
-// clearName prepares a name whose objects are all deleted or lost. It returns those that are still in
-// the bucket, and fails if one of them has other content and must stay.
-func (s *Store) clearName(ctx context.Context, u *upload, others []index.Object) (kept []index.Object, err error) {
-	for _, old := range others {
-		_, err := s.client.Head(ctx, old.Key(), s.versionID(old))
-
-		switch gone := errors.Is(err, s3.ErrMissing); {
-		case gone && old.IsDeleted():
-			err = s.index.Remove(old)
-		case gone, err == nil && old.Sum == u.Sum:
-			kept, err = append(kept, old), nil
-		case err == nil:
-			err = s.removeOtherContent(ctx, old)
-		}
-
-		if err != nil {
-			return nil, err
-		}
-	}
-
-	return kept, nil
-}
-
-// removeOtherContent removes an object whose name is needed for other content, if it needn't stay.
-func (s *Store) removeOtherContent(ctx context.Context, old index.Object) error {
-	stillKept := old.IsDeleted() && !old.Discarded && s.now().Before(old.Deleted.Add(s.opt.KeepDeleted))
-	if stillKept || s.client.Now().Before(old.LockedUntil) {
-		return s.refuse("it keeps an earlier blob %s with other content until %s; "+
-			"wait until then, or use a repository with another id",
-			old.Key(), old.RemovableAt(s.opt.KeepDeleted).UTC().Format(time.RFC3339))
-	}
-
-	if err := s.client.Delete(ctx, old.Key(), s.versionID(old)); err != nil {
-		return err
-	}
-
-	return s.index.Remove(old)
 }
 
 // storeOrRevive returns the object that has the upload's name from now on. It is a deleted one with
@@ -147,13 +109,8 @@ func (s *Store) storeOrRevive(ctx context.Context, u *upload, others []index.Obj
 
 // store sends an upload to the bucket.
 func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsent bool) (index.Object, error) {
-	o := index.Object{
-		Namespace: u.Namespace,
-		Name:      u.Name,
-		Size:      u.Size,
-		Sum:       u.Sum,
-		Created:   created,
-	}
+	o := u.object()
+	o.Created = created
 
 	request := s3.Upload{
 		Key:      o.Key(),
@@ -174,8 +131,15 @@ func (s *Store) store(ctx context.Context, u *upload, created time.Time, ifAbsen
 
 	stored, err := s.client.Put(ctx, request)
 	if errors.Is(err, s3.ErrExists) && stored.ETag == "" { // some servers count a delete marker as an object
+		if err := s.client.ConfirmMissing(ctx, o.Key()); err != nil {
+			return o, err
+		}
+
 		request.IfAbsent = false
 		stored, err = s.client.Put(ctx, request)
+	}
+	if errors.Is(err, s3.ErrExists) && stored.Size == 0 && u.Size > 0 { // an emptied object has nothing to lose
+		return s.store(ctx, u, created, false)
 	}
 	if errors.Is(err, s3.ErrExists) {
 		return s.adopt(ctx, o, stored)
@@ -194,19 +158,16 @@ func (s *Store) adopt(ctx context.Context, wanted index.Object, found s3.Object)
 	o.Version, o.ETag = found.VersionID, found.ETag
 
 	created, sum, isBlob := index.ParseMetadata(found.Metadata)
-	if sum != wanted.Sum {
+	if isBlob && sum != wanted.Sum {
 		o.Size, o.Sum = found.Size, sum
 		o.Created, o.Arrived = created, found.Modified
 	}
 
 	// Anybody who may write can claim any checksum.
-	err := errDamaged
-	if isBlob {
-		err = s.fetchVerified(ctx, o)
-	}
+	err := s.fetchVerified(ctx, o)
 	if errors.Is(err, errDamaged) {
-		s.worker.Tampered(o.Key(), "was stored by somebody else")
-		return o, s.refuse("somebody else has stored an object as %s; delete it there", o.Key())
+		s.worker.Reject(o)
+		return o, s.refuse("somebody else has stored an object as %s; move it away", o.Key())
 	}
 	if err != nil {
 		return o, err

@@ -34,6 +34,8 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 		return err
 	case !found:
 		return missingError(name)
+	case o.IsUndescribed():
+		return s.refuse("%s is not deleted: %s", o.Key(), o.Lost)
 	case o.InUse() && !anyAge && age < s.opt.MinAge:
 		return backend.TooYoung(name, age, s.opt.MinAge)
 	case anyAge && blob.IsSessionMarker(name) && s.removeAtOnce(ctx, o):

@@ -104,6 +104,10 @@ func (s *Store) loadState() error {
 
 	s.lastCheck.Store(&checked)
 	s.client.SetCapabilities(checked.Capabilities)
+	if s.opt.S3.ReadOnly { // the owner has gone on working
+		election = savedFence{}
+	}
+
 	s.caughtUp.Store(election.fence())
 
 	return errors.Join(errIdentity, errCheck, errUse, errElection)

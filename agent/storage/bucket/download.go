@@ -51,7 +51,7 @@ func (s *Store) fetchOrLose(o index.Object) error {
 	ctx := s.requestContext(s.lifetime, o.Namespace)
 	err := s.fetchVerified(ctx, o)
 
-	why := "missing"
+	why := index.Missing
 	switch {
 	case errors.Is(err, errDamaged):
 		why = err.Error()

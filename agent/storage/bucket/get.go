@@ -33,6 +33,12 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 	}
 
 	for _, o := range all {
+		if o, err = s.recovered(o); err != nil {
+			return nil, err
+		}
+		if err := s.checkDescribed(o, asOf); err != nil {
+			return nil, err
+		}
 		if _, exists := o.AsOf(asOf); !exists {
 			continue
 		}
@@ -46,6 +52,54 @@ func (s *Store) GetAsOf(ns, name string, asOf time.Time) (*backend.Reader, error
 	}
 
 	return nil, missingError(name)
+}
+
+// recovered asks the bucket again for a blob that it has denied having.
+func (s *Store) recovered(o index.Object) (index.Object, error) {
+	if o.Lost == "" {
+		return o, nil
+	}
+
+	ctx, cancel := s.callContext(o.Namespace)
+	defer cancel()
+
+	o, err := s.worker.Recover(ctx, o)
+
+	return o, s.explain(err)
+}
+
+// checkDescribed returns an error for an object that may have been a blob at a time, but which the
+// bucket has refused to describe. Anybody who may write can add one, so earlier times aren't affected.
+func (s *Store) checkDescribed(o index.Object, asOf time.Time) error {
+	if !o.IsUndescribed() || o.Lost != index.Refused || !asOf.IsZero() && asOf.Before(o.Arrived) {
+		return nil
+	}
+
+	return s.tryAgain("%s: %s; check the rights of the keys and the provider's limits", o.Key(), o.Lost)
+}
+
+// confirm makes sure that the index can answer a listing. Backups and copies take the listings of all
+// blobs and of the packs as proof that these are in the bucket.
+func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
+	ctx, cancel := s.callContext(ns)
+	defer cancel()
+
+	proof := asOf.IsZero() && (prefix == "" || prefix == "p")
+	if err := s.worker.Confirm(ctx, ns, proof); err != nil || s.index.Totals(ns).Refused <= 0 {
+		return s.explain(err)
+	}
+
+	// The whole namespace waits, so that no prune works with a part of it.
+	for o, err := range s.index.Lost(ns) {
+		if err == nil {
+			err = s.checkDescribed(o, asOf)
+		}
+		if err != nil {
+			return s.explain(err)
+		}
+	}
+
+	return nil
 }
 
 // verified returns an object with a checksum that can be trusted. This costs one request for an
@@ -63,7 +117,7 @@ func (s *Store) verified(o index.Object) (index.Object, error) {
 	return o, s.explain(err)
 }
 
-// List implements [backend.Backend]. It sends no request.
+// List implements [backend.Backend]. It answers from the index, once that is confirmed.
 func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err error) {
 	if err := blob.CheckNamespace(ns); err != nil {
 		return nil, err
@@ -73,6 +127,9 @@ func (s *Store) List(ns, prefix string, asOf time.Time) (all []blob.Info, err er
 	}
 	if strings.ContainsRune(prefix, 0) { // separates the name from the version in the index
 		return nil, nil
+	}
+	if err := s.confirm(ns, prefix, asOf); err != nil {
+		return nil, err
 	}
 
 	for o, err := range s.index.All(ns, prefix) {

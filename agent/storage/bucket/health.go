@@ -163,12 +163,20 @@ func (s *Store) Report() bucket.Report {
 	problems := slices.Clone(checked.Problems)
 
 	failure := s.owner.Failure()
-	if failure != nil && !s3.IsOutage(failure) && len(problems) == 0 {
+	if s.opt.S3.ReadOnly && (failure == nil || errors.Is(failure, errReadOnly)) {
+		problems = append(problems, errReadOnly.Error())
+	} else if failure != nil && !s3.IsOutage(failure) && len(problems) == 0 {
 		problems = append(problems, failure.Error())
 	}
 
+	problems = append(problems, s.worker.Problems()...)
 	if s.index.Damaged() {
 		problems = append(problems, "the node's index of the bucket is damaged; restart the node to rebuild it")
+	}
+
+	tampering := s.worker.Tampering()
+	if s.opt.S3.ReadOnly { // the owner's work would look the same
+		tampering = bucket.Tampering{}
 	}
 
 	return bucket.Report{
@@ -178,7 +186,7 @@ func (s *Store) Report() bucket.Report {
 		Outage:    s.outage(),
 		Check:     bucket.Check{At: fsm.At(checked.At), Capabilities: checked.Capabilities, Problems: problems},
 		Locks:     s.worker.Locks(),
-		Tampering: s.worker.Tampering(),
+		Tampering: tampering,
 		Overhead:  s.meter.Months(overhead),
 	}
 }

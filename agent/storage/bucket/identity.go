@@ -1,6 +1,7 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -83,7 +84,7 @@ func (s *Store) connect(ctx context.Context) error {
 		s.log.Info("note about the bucket", "note", note)
 	}
 
-	s.identity = here
+	s.identity, s.moved = here, known.ID != ""
 	if err := s.markDir(); err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
@@ -154,7 +155,7 @@ func (s *Store) readStore(ctx context.Context) (found storeObject, err error) {
 	data, _, err := s.client.ReadAll(ctx, storeKey, version, maxStoreSize)
 	switch {
 	case errors.Is(err, s3.ErrMissing):
-		return found, errNoStore
+		return found, cmp.Or(s.client.ConfirmMissing(ctx, storeKey), errNoStore)
 	case err != nil && !errors.Is(err, s3.ErrTooLarge):
 		return found, err
 	case json.Unmarshal(data, &found) != nil || found.Format < 1 || found.ID == "":
@@ -211,7 +212,7 @@ func (s *Store) writeStore(ctx context.Context, object storeObject) (storeObject
 func (s *Store) verifyStore(ctx context.Context) error {
 	found, err := s.readStore(ctx)
 	if errors.Is(err, errNoStore) || errors.Is(err, errInvalidStore) {
-		s.worker.Tampered(storeKey, "was deleted or overwritten")
+		s.tampered(storeKey, "was deleted or overwritten")
 		found, err = s.writeStore(ctx, s.identity.storeObject)
 	}
 

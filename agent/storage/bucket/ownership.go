@@ -13,6 +13,9 @@ import (
 // maxSkew is the difference between the clocks at which a bucket refuses all requests.
 const maxSkew = 15 * time.Minute
 
+var errReadOnly = errors.New("storage.bucket.read_only is set, so the storage only serves restores; " +
+	"remove the setting unless this is a test of the recovery")
+
 // savedFence is a fence in the index.
 type savedFence struct {
 	Epoch uint64 `json:"epoch"`
@@ -37,18 +40,23 @@ func (s *Store) beforeClaim(ctx context.Context, election fsm.Fence) error {
 		return err
 	}
 
-	mayFail := len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
-	if !mayFail || *s.caughtUp.Load() == election {
-		return nil
-	}
-
 	// The keys may be unable to write the fence, or a forged one may be in the way. Restores must work
 	// anyway, and must see all that other owners have stored.
-	if err := s.worker.Rebuild(ctx); err != nil {
-		return err
+	mayFail := s.opt.S3.ReadOnly || len(s.lastCheck.Load().Problems) > 0 || s.owner.Failure() != nil
+	if mayFail && *s.caughtUp.Load() != election {
+		if err := s.worker.Rebuild(ctx); err != nil {
+			return err
+		}
+		if err := s.setCaughtUp(election); err != nil {
+			return err
+		}
 	}
 
-	return s.setCaughtUp(election)
+	if s.opt.S3.ReadOnly {
+		return errReadOnly
+	}
+
+	return nil
 }
 
 // takeOver runs after the node has written its fence to the bucket.
@@ -80,27 +88,39 @@ func (s *Store) waitReadable() error {
 		return nil
 	}
 
-	err := s.waitOwner()
+	s.wait(isCurrent)
 	if isCurrent() {
 		return nil
 	}
 
-	return err
+	if s.opt.S3.ReadOnly {
+		return s.tryAgain("%w", s.owner.Check())
+	}
+
+	return s.checkOwner()
 }
 
 // waitOwner waits a little for the right to change the bucket, because a request may arrive just
 // before the election.
 func (s *Store) waitOwner() error {
-	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience/4)
-	defer cancel()
-
-	_ = s.owner.Wait(ctx) // checkOwner finds the same reason
+	s.wait(func() bool { return s.opt.S3.ReadOnly })
 
 	return s.checkOwner()
 }
 
+// wait waits a little until the node is the owner, or needn't be.
+func (s *Store) wait(needless func() bool) {
+	ctx, cancel := context.WithTimeout(s.lifetime, s.opt.Patience/4)
+	defer cancel()
+
+	s.owner.Wait(ctx, needless)
+}
+
 // checkOwner returns an error unless the node may store and delete blobs now.
 func (s *Store) checkOwner() error {
+	if s.opt.S3.ReadOnly {
+		return s.refuse("%w", errReadOnly)
+	}
 	if err := s.owner.Check(); err != nil {
 		if refusal := s.finalOutage(); refusal != nil {
 			return refusal

@@ -123,6 +123,10 @@ func (s *Store) discard(ns string, names []string) error {
 
 		if found {
 			o.Deleted, o.Discarded = s.now(), true
+			if o.IsMissing() {
+				o.Lost = "purged" // a missing blob would return if the bucket has it after all
+			}
+
 			discarded = append(discarded, o)
 		}
 	}

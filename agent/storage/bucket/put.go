@@ -18,6 +18,16 @@ type upload struct {
 	blocks *blockSums
 }
 
+// object returns what is known about the upload's object before it is stored.
+func (u *upload) object() index.Object {
+	return index.Object{
+		Namespace: u.Namespace,
+		Name:      u.Name,
+		Size:      u.Size,
+		Sum:       u.Sum,
+	}
+}
+
 // replaces reports whether the upload may take the place of a blob in use.
 func replaces(o backend.Upload) bool { return o.Replace && !index.NeedsLock(o.Name) }
 

@@ -119,9 +119,10 @@ func TestObjectThatTheIndexLacks(t *testing.T) {
 	plant("p3", "fake", "data")
 	wantError(t, "a false checksum", n.tryPut("p3", []byte("data")), blob.ErrForbidden)
 	n.overwrite(key("p4"), []byte("data"))
-	wantError(t, "no metadata", n.tryPut("p4", []byte("data")), blob.ErrForbidden)
+	wantError(t, "other content without metadata", n.tryPut("p4", []byte("more")), blob.ErrForbidden)
+	n.put("p4", []byte("data"))
 
-	n.wantNames("p1", "p2")
+	n.wantNames("p1", "p2", "p4")
 	n.wantTampering(true)
 }
 

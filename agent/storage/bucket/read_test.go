@@ -33,8 +33,9 @@ func TestReadsCostLittle(t *testing.T) {
 	n.wantBlob("q1", directories)
 	n.wantRequests("opening, listing, and reading what the node has stored")
 
+	listings := n.downloaded()
 	got, err := n.read("p1", mebibyte, mebibyte)
-	if err != nil || !bytes.Equal(got, pack[mebibyte:2*mebibyte]) || n.downloaded() != mebibyte {
+	if err != nil || !bytes.Equal(got, pack[mebibyte:2*mebibyte]) || n.downloaded()-listings != mebibyte {
 		t.Errorf("got %v after %d downloaded bytes, want the segment and nothing else", err, n.downloaded())
 	}
 	n.wantRequests("a segment", s3server.Get)

@@ -60,6 +60,7 @@ type Store struct {
 	log      hclog.Logger
 	dirLock  *agent.DirLock
 	identity identity
+	moved    bool // the endpoint has changed since the last start
 
 	client   *s3.Client
 	index    *index.Index
@@ -110,7 +111,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 		namespaces: map[string]*namespace{},
 	}
 
-	opt.S3.OnUse = s.count
+	opt.S3.OnUse, opt.S3.OnNoBucket = s.count, s.doubt
 	if s.client, err = s3.New(opt.S3); err != nil {
 		return nil, fmt.Errorf("storage.bucket: %w", err)
 	}
@@ -138,7 +139,7 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 		LockPeriod: s.opt.LockFor,
 		Verify:     s.beforeClaim,
 		TakeOver:   s.takeOver,
-		Tampered:   func(key, what string) { s.worker.Tampered(key, what) },
+		Tampered:   s.tampered,
 		Log:        s.log,
 	})
 
@@ -153,14 +154,31 @@ func (s *Store) startWorker(ctx context.Context) (err error) {
 		Owner:       s.owner.Claimed,
 		Log:         s.log,
 	})
-	if err != nil || !s.worker.Incomplete() {
+	if err != nil {
 		return err
+	}
+	if !s.worker.Incomplete() && !s.moved {
+		return nil
 	}
 	if err := s.worker.Rebuild(ctx); err != nil {
 		return fmt.Errorf("storage: building the index from the bucket: %w", err)
 	}
 
 	return nil
+}
+
+// doubt takes note of a sign that the bucket was emptied. Before the worker exists, the takeover
+// is still to come, and notices that by itself.
+func (s *Store) doubt() {
+	if s.worker != nil {
+		s.worker.Doubt()
+	}
+}
+
+// tampered reports a change of one of the store's own objects.
+func (s *Store) tampered(key, what string) {
+	s.doubt()
+	s.worker.Tampered(key, what)
 }
 
 // Close interrupts the transfers that have outlasted their calls, and releases the directory. No

@@ -24,6 +24,7 @@ type Bucket struct {
 	SecretKeyFile string `yaml:"secret_key_file"`
 	CAFile        string `yaml:"ca_file"` // CA of the server's certificate, in addition to the system's CAs
 	AllowHTTP     bool   `yaml:"allow_http"`
+	ReadOnly      bool   `yaml:"read_only"` // serve restores, and leave the bucket to its owner
 
 	Lock    string        `yaml:"lock"`     // compliance or governance; see LockMode
 	LockFor time.Duration `yaml:"lock_for"` // see LockPeriod
@@ -88,6 +89,7 @@ func (b Bucket) ClientConfig() (s3.Config, error) {
 		SecretKey:    secretKey,
 		CA:           ca,
 		AllowHTTP:    b.AllowHTTP,
+		ReadOnly:     b.ReadOnly,
 		MaxRequests:  b.MaxRequests,
 		UploadRate:   b.UploadRate,
 		DownloadRate: b.DownloadRate,

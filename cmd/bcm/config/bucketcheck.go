@@ -73,7 +73,7 @@ func (c Config) checkBucket(ctx context.Context, manager bool) (*bucketFindings,
 
 	location, can := client.Location(), result.Capabilities
 
-	return &bucketFindings{
+	found := &bucketFindings{
 		Address: strings.Join([]string{location.Endpoint, location.Name, location.Prefix}, "/"),
 		Features: []bucketFeature{
 			{"read_write", true, "list, read and store objects"},
@@ -85,7 +85,12 @@ func (c Config) checkBucket(ctx context.Context, manager bool) (*bucketFindings,
 			{"conditional_replace", can.ConditionalReplace, "replace only a known version (If-Match)"},
 		},
 		notes: append(result.Notes, c.bucketNotes(manager)...),
-	}, nil
+	}
+	if settings.ReadOnly { // the other features can only be found by writing
+		found.Features = []bucketFeature{{"list", true, "list objects"}}
+	}
+
+	return found, nil
 }
 
 // bucketNotes returns the remarks that need no request.

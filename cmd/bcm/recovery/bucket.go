@@ -80,7 +80,7 @@ func (s *bucketSearch) newestCopy(ctx context.Context) (*openedKit, error) {
 
 // list returns the versions of all copies, with the newest copy first.
 func (s *bucketSearch) list(ctx context.Context) ([]s3.Object, error) {
-	versions, err := s.collect(s.client.ListVersions(ctx, copiesPrefix))
+	versions, err := s.collect(s.client.ListAllVersions(ctx, copiesPrefix))
 	denied := errors.Is(err, s3.ErrDenied)
 	if denied || errors.Is(err, s3.ErrUnsupported) {
 		versions, err = s.collect(s.client.List(ctx, copiesPrefix))

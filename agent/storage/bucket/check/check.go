@@ -35,7 +35,8 @@ var (
 )
 
 // Run checks the client's bucket and gives the client the capabilities of the result. It stores
-// nothing if the address, the keys, the clock or the bucket's settings are wrong.
+// nothing if the address, the keys, the clock or the bucket's settings are wrong, or if the client is
+// read-only.
 func Run(ctx context.Context, client *s3.Client, options Options) Result {
 	c := &checker{
 		client:  client.WithCapabilities(bucket.Capabilities{}),
@@ -55,9 +56,8 @@ type checker struct {
 	options Options
 	result  Result
 
-	leftovers   []s3.Object // of earlier checks
-	listDenied  error       // set if the keys may list objects, but not versions
-	rulesHidden bool        // the lifecycle rules couldn't be read
+	leftovers  []s3.Object // of earlier checks
+	listDenied error       // set if the keys may list objects, but not versions
 }
 
 func (c *checker) run(ctx context.Context) {
@@ -74,6 +74,13 @@ func (c *checker) run(ctx context.Context) {
 	ctx = s3.WithPatience(ctx, cmp.Or(c.options.Patience, afterContact))
 
 	c.checkClock()
+
+	if c.client.ReadOnly() {
+		c.listLeftovers(ctx)
+		c.note("read_only is set: the storage only serves restores, and neither stores data nor renews locks")
+
+		return
+	}
 
 	for _, step := range []func(context.Context){c.listLeftovers, c.checkLockSettings, c.checkLifecycle} {
 		if c.result.Readable() {

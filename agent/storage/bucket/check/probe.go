@@ -81,7 +81,7 @@ func (p *probe) write(ctx context.Context) {
 		p.failed(p.listDenied, Unusable, "list the versions of objects", "s3:ListBucketVersions")
 	}
 
-	if object.Expires && p.rulesHidden {
+	if object.Expires {
 		p.problem(Unsafe, "a lifecycle rule deletes objects in %s, which would destroy backups; %s",
 			p.place(), removeRule)
 	}

@@ -56,7 +56,6 @@ func (c *checker) checkLifecycle(ctx context.Context) {
 	const action, right = "read the lifecycle rules", "s3:GetLifecycleConfiguration"
 
 	rules, err := c.client.LifecycleRules(ctx)
-	c.rulesHidden = err != nil
 
 	switch {
 	case errors.Is(err, s3.ErrDenied):
@@ -101,6 +100,9 @@ func (c *checker) checkRule(rule s3.LifecycleRule) {
 	case rule.DeletesNoncurrent && c.options.Lock == bucket.NoLock:
 		c.problem(Unsafe, "the lifecycle rule %q deletes noncurrent versions in %s, "+
 			"which would destroy backups that somebody has overwritten or hidden; %s", rule.ID, c.place(), removeRule)
+	case rule.Unknown != "":
+		c.note("the lifecycle rule %q has the unknown element %s; "+
+			"make sure that it neither deletes nor archives the backups", rule.ID, rule.Unknown)
 	case rule.DeletesNoncurrent:
 		c.note("the lifecycle rule %q deletes noncurrent versions; "+
 			"only their locks protect backups that somebody has overwritten or hidden", rule.ID)

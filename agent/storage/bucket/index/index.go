@@ -55,7 +55,9 @@ type Totals struct {
 	Deleted      int64 `json:"deleted"` // objects that wait for their removal
 	DeletedBytes int64 `json:"deleted_bytes"`
 	Lost         int64 `json:"lost"`
-	Unlocked     int64 `json:"unlocked"` // blobs in use that need a lock and never had one
+	Unlocked     int64 `json:"unlocked"`          // blobs in use that need a lock and never had one
+	Refused      int64 `json:"refused,omitempty"` // part of Lost, like Bare
+	Bare         int64 `json:"bare,omitempty"`
 }
 
 // add counts an object (sign 1) or takes it back (sign -1).
@@ -64,6 +66,10 @@ func (t *Totals) add(o Object, sign int64) {
 	case o.IsDeleted():
 		t.Deleted += sign
 		t.DeletedBytes += sign * o.Size
+	case o.Lost == Refused:
+		t.Lost, t.Refused = t.Lost+sign, t.Refused+sign
+	case o.Lost == Bare:
+		t.Lost, t.Bare = t.Lost+sign, t.Bare+sign
 	case o.Lost != "":
 		t.Lost += sign
 	default:

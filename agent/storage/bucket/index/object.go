@@ -43,6 +43,22 @@ type Period struct {
 	Until int64 `cbor:"2,keyasint"`
 }
 
+// KeyName is the name of a repository's key file.
+const KeyName = "kopia.repository"
+
+// Reasons why an object is lost that say nothing against its content. They are stored.
+const (
+	Missing = "missing"
+	Refused = "the server refuses to serve it"
+	Bare    = "lacks the metadata; copy with `rclone copy -M`"
+)
+
+// IsMissing reports whether the bucket has answered that it lacks the object.
+func (o Object) IsMissing() bool { return o.Lost == Missing }
+
+// IsUndescribed reports whether only a listing knows the object, so that it has no checksum.
+func (o Object) IsUndescribed() bool { return !o.IsDeleted() && (o.Lost == Refused || o.Lost == Bare) }
+
 // NeedsLock reports whether blobs of this name get an object lock. Session markers and the one
 // replaceable blob don't, because they live only for minutes and no backup depends on them.
 func NeedsLock(name string) bool { return !blob.IsSessionMarker(name) && !blob.IsReplaceable(name) }

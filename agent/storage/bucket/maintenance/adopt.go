@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
@@ -33,12 +32,11 @@ func (e *examination) adoptPlain(ctx context.Context) error {
 	listed := e.versions[0]
 
 	o, err := e.fromBucket(s3.WithAccount(ctx, e.blob.Namespace), listed)
-	if errors.Is(err, errNoBlob) {
-		e.reject(listed)
-		return nil
+	if isTemporary(ctx, err) {
+		return err
 	}
 	if err != nil {
-		return e.tolerate(ctx, listed, err)
+		return e.run(ctx)
 	}
 
 	e.compareWithCopy(o)
@@ -120,9 +118,14 @@ func (e *examination) examineUnknown(ctx context.Context, listed s3.Object) erro
 		return err
 	case isBlob && !index.NeedsLock(o.Name):
 		return e.examineReplaceable(o)
-	case found:
+	case found && original.IsUndescribed():
+		o.Unverified = !isBlob
+		return e.examineSuccessor(original, o, listed)
+	case found && index.NeedsLock(o.Name):
 		return e.examineRival(ctx, original, o, listed)
-	case isBlob && e.mayBeOurs(o):
+	case !isBlob:
+		return e.examineBare(ctx, o, listed)
+	case e.mayBeOurs(o):
 		return e.adopt(ctx, o, listed)
 	}
 
@@ -166,9 +169,9 @@ func (e *examination) adopt(ctx context.Context, o index.Object, listed s3.Objec
 	}
 
 	// The copy alone must not make a blob count as lost.
-	result, err := e.download(ctx, o, backend.Throttle{})
+	result, err := e.download(ctx, o, noThrottle)
 	if err == nil {
-		_, err = e.record(o, result)
+		_, err = e.record(ctx, o, result)
 	}
 
 	return err
@@ -245,7 +248,7 @@ func (e *examination) hasSameContent(ctx context.Context, original, rival index.
 	}
 
 	rival.Sum = original.Sum
-	result, err := e.download(ctx, rival, backend.Throttle{})
+	result, err := e.download(ctx, rival, noThrottle)
 	if err == nil && result.damage == missing {
 		err = &s3.Error{Kind: s3.ErrMissing, Key: e.key}
 	}
@@ -256,11 +259,11 @@ func (e *examination) hasSameContent(ctx context.Context, original, rival index.
 // keepIntact keeps the original if it is intact, and otherwise an intact duplicate.
 func (e *examination) keepIntact(ctx context.Context, original, duplicate index.Object) error {
 	if original.InUse() {
-		result, err := e.download(ctx, original, backend.Throttle{})
+		result, err := e.download(ctx, original, noThrottle)
 		if err != nil {
 			return err
 		}
-		if original, err = e.record(original, result); err != nil {
+		if original, err = e.record(ctx, original, result); err != nil {
 			return err
 		}
 	}
@@ -274,7 +277,7 @@ func (e *examination) keepIntact(ctx context.Context, original, duplicate index.
 	replacement.Mode, replacement.LockedUntil = duplicate.Mode, duplicate.LockedUntil
 	replacement.Lost = ""
 
-	result, err := e.download(ctx, replacement, backend.Throttle{})
+	result, err := e.download(ctx, replacement, noThrottle)
 	if err != nil {
 		return err
 	}

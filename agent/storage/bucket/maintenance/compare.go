@@ -68,16 +68,20 @@ func (w *Worker) compareIfDue(ctx context.Context) error {
 }
 
 func (c *comparison) run(ctx context.Context) (err error) {
-	if err := c.comparing.Acquire(ctx, 1); err != nil {
-		return err
+	// The owner's comparison of one namespace needs only the locks of names. Backups wait for it.
+	if c.namespace == "" || c.catchUp {
+		if err := c.comparing.Acquire(ctx, 1); err != nil {
+			return err
+		}
+		defer c.comparing.Release(1)
 	}
-	defer c.comparing.Release(1)
+
 	defer func() { err = errors.Join(err, c.findings.save()) }()
 
 	began := time.Now()
 	c.listed, c.seen = map[uint64]bool{}, map[uint64]bool{}
 
-	if c.catchUp {
+	if c.catchUp && c.namespace == "" {
 		if c.copy, err = c.openCopy(ctx); err != nil {
 			return err
 		}
@@ -90,12 +94,13 @@ func (c *comparison) run(ctx context.Context) (err error) {
 		}
 	}
 
-	if c.catchUp && c.unreadable != nil && c.objectCount() == 0 {
-		return fmt.Errorf("no object can be read: %w", c.unreadable)
-	}
-
+	c.doubts.noteComparison(c.namespace, began)
 	if c.namespace != "" {
 		return nil
+	}
+
+	if c.catchUp && c.unreadable != nil && c.objectCount() == c.refusedCount() {
+		return fmt.Errorf("no object can be read: %w", c.unreadable)
 	}
 
 	c.uploads.forget(began)
@@ -125,7 +130,7 @@ func (c *comparison) examineListed(ctx context.Context) error {
 	examinations.SetLimit(parallelExaminations)
 
 	var failure error
-	for h, err := range c.histories(ctx, prefix, c.hasVersions()) {
+	for h, err := range c.histories(ctx, prefix, c.catchUp) {
 		if err == nil {
 			err = c.triage(ctx, h, examinations)
 		}
@@ -223,7 +228,7 @@ func (c *comparison) examineUnlisted(ctx context.Context) error {
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(examinations.Wait(), err)
 		}
-		if c.listed[fingerprint(o.Key())] || o.Lost != "" && !c.copy.hasDropped(o.Key()) {
+		if c.listed[fingerprint(o.Key())] || o.Lost != "" && !o.IsUndescribed() && !c.copy.hasDropped(o.Key()) {
 			continue
 		}
 
@@ -266,6 +271,13 @@ func listedFingerprint(listed s3.Object, kind string) uint64 {
 // reportListed reports a change that stays in the bucket. It counts once, however often it is listed.
 func (c *comparison) reportListed(listed s3.Object, what string) {
 	c.reportOnce(listedFingerprint(listed, what), listed.Key, what)
+}
+
+func (c *comparison) noteRefusal(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	c.unreadable = err
 }
 
 // reportForeign reports a version that is never adopted or examined again.

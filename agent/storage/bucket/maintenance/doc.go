@@ -33,6 +33,15 @@
 // served. The owner removes delete markers and foreign versions of blobs that it stored itself, so
 // that its own versions are current again. It leaves all other foreign objects to the operator.
 //
+// # Absence
+//
+// A blob that the bucket denies having is lost, but its name stays taken, and no deletion is sent for
+// it. It is asked for again after growing pauses, and whenever somebody needs it. Its removal counts as
+// tampering only if a listing agrees.
+//
+// A rebuild keeps objects that the bucket refuses to describe, or that lack their metadata, as lost
+// blobs without a checksum, unless the copy of the index has one that fits.
+//
 // # Locks
 //
 // A lock is renewed when between a half and a third of the period is left. The moment depends on a

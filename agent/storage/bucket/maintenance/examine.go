@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"bcm/agent/storage/backend"
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/bucket/s3"
 )
@@ -43,16 +42,13 @@ func (e *examination) matches(known []index.Object) bool {
 		if !found || looksChanged(o, listed) || isArchived(listed) {
 			return false
 		}
-		if hasReturned(o) || e.mustUndelete(o) || lacksVersion(o, listed) {
+		if mayReturn(o) || e.mustUndelete(o) || lacksVersion(o, listed) {
 			return false
 		}
 	}
 
 	return true
 }
-
-// hasReturned reports whether a listed object was missing before.
-func hasReturned(o index.Object) bool { return o.Lost == missing && !o.IsDeleted() }
 
 // lacksVersion reports whether an object was stored before the bucket had versions.
 func lacksVersion(o index.Object, listed s3.Object) bool {
@@ -103,6 +99,9 @@ func (e *examination) examineVersions(ctx context.Context) error {
 			err = e.examineAbsent(ctx, o)
 		}
 
+		if isRefusal(ctx, err) && o.Lost != "" {
+			continue // it stays lost, and is asked for again
+		}
 		if err := e.tolerate(ctx, s3.Object{Key: e.key, VersionID: o.Version}, err); err != nil {
 			return err
 		}
@@ -116,7 +115,7 @@ func (e *examination) examineVersions(ctx context.Context) error {
 		if slices.ContainsFunc(known, func(o index.Object) bool { return isVersionOf(o, listed) }) {
 			continue
 		}
-		if err := e.tolerate(ctx, listed, e.examineUnknown(ctx, listed)); err != nil {
+		if err := e.tolerateUnknown(ctx, listed, e.examineUnknown(ctx, listed)); err != nil {
 			return err
 		}
 	}
@@ -127,8 +126,7 @@ func (e *examination) examineVersions(ctx context.Context) error {
 // tolerate keeps the comparison going if the bucket refuses a single object. Anybody who may write
 // can store one that others can't read.
 func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error) error {
-	_, fromBucket := errors.AsType[*s3.Error](err)
-	if !fromBucket || isTemporary(ctx, err) {
+	if !isRefusal(ctx, err) {
 		return err
 	}
 
@@ -145,13 +143,44 @@ func (e *examination) tolerate(ctx context.Context, listed s3.Object, err error)
 	}
 
 	e.reportListed(listed, unreadable)
-
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	e.comparison.unreadable = err
+	e.noteRefusal(err)
 
 	return nil
+}
+
+// tolerateUnknown is like tolerate, for a version that the index lacks. If it may be a blob, it is
+// kept as lost: leaving it out would give short lists.
+func (e *examination) tolerateUnknown(ctx context.Context, listed s3.Object, refusal error) error {
+	if !isRefusal(ctx, refusal) {
+		return refusal
+	}
+
+	_, taken, err := e.original()
+	if err != nil {
+		return err
+	}
+
+	isReported := e.findings.isListed(listedFingerprint(listed, unreadable))
+	if taken || isReported || !index.NeedsLock(e.blob.Name) || !e.mayBeOurs(e.fromListing(listed)) {
+		return e.tolerate(ctx, listed, refusal)
+	}
+
+	confirmed, err := e.isListedAgain(ctx, listed)
+	if err != nil || !confirmed {
+		e.displace()
+		return err
+	}
+
+	e.noteRefusal(refusal)
+
+	return e.keepUndescribed(listed, index.Refused)
+}
+
+// isRefusal reports whether an error is the bucket's answer about a single object.
+func isRefusal(ctx context.Context, err error) bool {
+	_, fromBucket := errors.AsType[*s3.Error](err)
+
+	return fromBucket && !isTemporary(ctx, err)
 }
 
 // examineKnown examines an object that is in the index and in the listing.
@@ -174,11 +203,15 @@ func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s
 		}
 	}
 
-	if !looksChanged(o, listed) && !hasReturned(o) {
+	if o.IsUndescribed() {
+		_, err = e.describeAgain(ctx, o)
+		return err
+	}
+	if !looksChanged(o, listed) && !mayReturn(o) {
 		return nil
 	}
 
-	result, err := e.download(ctx, o, backend.Throttle{})
+	result, err := e.download(ctx, o, noThrottle)
 	switch {
 	case err != nil:
 		return err
@@ -188,7 +221,7 @@ func (e *examination) examineKnown(ctx context.Context, o index.Object, listed s
 		e.findings.add(e.key, overwritten)
 	}
 
-	_, err = e.record(o, result)
+	_, err = e.record(ctx, o, result)
 
 	return err
 }
@@ -208,17 +241,23 @@ func (e *examination) undeleted(o index.Object) (index.Object, error) {
 // examineAbsent examines an object of the index that the listing lacks.
 func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
 	dropped := len(e.versions)+len(e.markers) == 0 && e.copy.hasDropped(e.key)
-	if o.Lost != "" && !dropped {
+	if o.Lost != "" && !o.IsUndescribed() && !dropped {
 		return nil
 	}
 
 	// The object may have been stored after the listing passed its key.
-	if _, err := e.client.Head(ctx, e.key, e.versionID(o)); !errors.Is(err, s3.ErrMissing) {
+	_, refusal := e.client.Head(ctx, e.key, e.versionID(o))
+	if !isRefusal(ctx, refusal) {
+		return refusal
+	}
+	if moved, err := e.followMove(ctx, o); moved || err != nil {
 		return err
 	}
 
 	switch {
-	case dropped || !index.NeedsLock(o.Name):
+	case !errors.Is(refusal, s3.ErrMissing):
+		return refusal
+	case dropped || !index.NeedsLock(o.Name) || o.IsUndescribed():
 		return e.index.Remove(o)
 	case o.IsDeleted():
 		if !e.catchUp && !e.isRemovable(o) {
@@ -234,4 +273,36 @@ func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
 	}
 
 	return e.setLost(o, missing)
+}
+
+// followMove looks for the content of an object that is gone in a version that the index lacks. A bucket
+// that was copied to another server has other version IDs, and other locks.
+func (e *examination) followMove(ctx context.Context, o index.Object) (moved bool, err error) {
+	known, err := e.index.Get(o.Namespace, o.Name)
+	if err != nil || o.Lost != "" {
+		return false, err
+	}
+
+	for _, listed := range e.versions {
+		if slices.ContainsFunc(known, func(other index.Object) bool { return isVersionOf(other, listed) }) {
+			continue
+		}
+
+		found, err := e.fromBucket(ctx, listed)
+		if err == nil || errors.Is(err, errNoBlob) {
+			moved, err = e.hasSameContent(ctx, o, found)
+		}
+		if err != nil {
+			return false, err
+		}
+
+		if moved {
+			next := withLock(o, s3.Lock{Mode: found.Mode, Until: found.LockedUntil})
+			next.Version, next.ETag = found.Version, found.ETag
+
+			return true, e.index.Apply(index.Change{Remove: []index.Object{o}, Put: []index.Object{next}})
+		}
+	}
+
+	return false, nil
 }

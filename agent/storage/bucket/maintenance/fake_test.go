@@ -101,6 +101,10 @@ func (b *fakeBucket) ListVersions(_ context.Context, prefix string) iter.Seq2[s3
 	return b.list(prefix)
 }
 
+func (b *fakeBucket) ListAllVersions(_ context.Context, prefix string) iter.Seq2[s3.Object, error] {
+	return b.list(prefix)
+}
+
 func (b *fakeBucket) list(prefix string) iter.Seq2[s3.Object, error] {
 	return func(yield func(s3.Object, error) bool) {
 		b.mu.Lock()

@@ -63,6 +63,7 @@ func (c *comparison) examineLacking(ctx context.Context, copied index.Object) er
 
 	o := c.copy.distrust(copied, c.copy.modified)
 	o.Lost = missing
+	c.doubts.noteLoss(o.Namespace)
 
 	return c.adoptLater(o)
 }

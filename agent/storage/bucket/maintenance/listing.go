@@ -49,11 +49,14 @@ func (w *Worker) versionID(o index.Object) string {
 	return o.Version
 }
 
-// histories lists the keys that begin with prefix.
-func (w *Worker) histories(ctx context.Context, prefix string, versions bool) iter.Seq2[history, error] {
-	list := w.client.List
-	if versions {
-		list = w.client.ListVersions
+// histories lists the keys that begin with prefix. With crossCheck, further requests make sure that
+// the server hasn't cut the listing.
+func (w *Worker) histories(ctx context.Context, prefix string, crossCheck bool) iter.Seq2[history, error] {
+	list := w.client.ListVersions
+	if !w.hasVersions() {
+		list = w.client.List
+	} else if crossCheck {
+		list = w.client.ListAllVersions
 	}
 
 	return func(yield func(history, error) bool) {
@@ -95,7 +98,7 @@ func (h *history) add(object s3.Object) {
 
 // historyOf lists one key.
 func (w *Worker) historyOf(ctx context.Context, key string) (history, error) {
-	for h, err := range w.histories(ctx, key, w.hasVersions()) {
+	for h, err := range w.histories(ctx, key, false) {
 		if err != nil || h.key == key {
 			return h, err
 		}
@@ -104,6 +107,14 @@ func (w *Worker) historyOf(ctx context.Context, key string) (history, error) {
 	}
 
 	return history{key: key}, nil
+}
+
+// IsListed reports whether a listing shows an object.
+func (w *Worker) IsListed(ctx context.Context, o index.Object) (bool, error) {
+	h, err := w.historyOf(ctx, o.Key())
+	_, found := h.find(o)
+
+	return found, err
 }
 
 // isVersionOf reports whether a listed version of an object's key is that object.

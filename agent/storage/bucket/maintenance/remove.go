@@ -119,6 +119,10 @@ func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err err
 		return false, err
 	}
 
+	if o.IsMissing() {
+		return w.removeMissing(ctx, o)
+	}
+
 	err = w.client.Delete(ctx, o.Key(), w.versionID(o))
 	if err == nil {
 		return true, w.index.Remove(o)
@@ -140,6 +144,38 @@ func (w *Worker) remove(ctx context.Context, o index.Object) (gone bool, err err
 	w.removal.postpone(fingerprintOf(o), w.refusalInterval())
 
 	return false, errors.Join(errRefused, err)
+}
+
+// removeMissing forgets a blob that was given up as missing. The bucket may have been wrong, so no
+// deletion is sent: if the object is still there, the blob returns. The caller holds the lock of the name.
+func (w *Worker) removeMissing(ctx context.Context, o index.Object) (gone bool, err error) {
+	listed, err := w.IsListed(ctx, o)
+	if err != nil {
+		return false, err
+	}
+	if !listed {
+		return true, w.index.Remove(o)
+	}
+
+	result, err := w.download(ctx, o, noThrottle)
+	if err != nil || result.damage == missing {
+		w.removal.postpone(fingerprintOf(o), w.cfg.Now().Sub(o.Deleted)/2)
+		return false, err
+	}
+
+	_, taken, err := w.index.Current(o.Namespace, o.Name)
+
+	switch {
+	case err != nil:
+		return false, err
+	case taken || result.damage != "":
+		o.Lost = surplus
+	default:
+		o.Lost, o.Deleted = "", time.Time{}
+		o.Discarded = false
+	}
+
+	return false, w.index.Put(o)
 }
 
 // distrustRemoved keeps an object from being used again after a removal without an answer, which the

@@ -113,7 +113,7 @@ func (w *Worker) renew(ctx context.Context, o index.Object) error {
 
 	switch {
 	case errors.Is(err, s3.ErrMissing) && w.isGone(ctx, o):
-		return w.update(ctx, o, w.setMissing)
+		return w.MarkLost(ctx, o, missing)
 	case err != nil:
 		w.renewal.noteSetback(id, setback{retryAt: w.client.Now().Add(w.retryInterval()), failure: err})
 		return err

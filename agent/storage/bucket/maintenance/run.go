@@ -39,6 +39,7 @@ func (w *Worker) Run(ctx context.Context) {
 	jobs := []job{
 		{"removal", reap, w.removalInterval},
 		{"comparison", w.compareIfDue, w.pollInterval},
+		{"lost blobs", w.retryLost, func() time.Duration { return firstRetry }},
 		{"index copy", w.saveCopyIfDue, w.pollInterval},
 		{"findings", func(context.Context) error { return w.findings.save() }, w.pollInterval},
 	}

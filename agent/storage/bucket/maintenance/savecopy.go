@@ -140,7 +140,7 @@ func (w *Worker) writeCopy(out io.Writer) (digest []byte, omitted map[uint64]boo
 	omitted = map[uint64]bool{}
 	for o, err := range w.index.All("", "") {
 		switch {
-		case err != nil || !index.NeedsLock(o.Name):
+		case err != nil || !index.NeedsLock(o.Name) || o.IsUndescribed():
 		case o.IsDeleted():
 			omitted[fingerprintOf(o)] = true
 		default:
@@ -163,7 +163,7 @@ func (w *Worker) replaceCopy(ctx context.Context, upload s3.Upload, digest []byt
 	var current s3.Object
 	var obsolete []s3.Object
 
-	for h, err := range w.histories(ctx, ownPrefix, w.hasVersions()) {
+	for h, err := range w.histories(ctx, ownPrefix, false) {
 		if err != nil {
 			return "", err
 		}

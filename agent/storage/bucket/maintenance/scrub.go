@@ -113,6 +113,8 @@ func (s *scrub) run(ctx context.Context) (backend.ScrubReport, error) {
 		if err := c.run(ctx); err != nil {
 			return s.Report, err
 		}
+	} else if err := s.Confirm(ctx, s.namespace, false); err != nil {
+		return s.Report, err
 	}
 
 	if err := errors.Join(s.recheckLost(ctx), s.readSample(ctx)); err != nil {
@@ -139,7 +141,7 @@ func (s *scrub) run(ctx context.Context) (backend.ScrubReport, error) {
 // finds the missing ones that are back.
 func (s *scrub) recheckLost(ctx context.Context) error {
 	for o, err := range s.index.Lost(s.namespace) {
-		if err == nil && o.Lost != missing {
+		if err == nil && !mayReturn(o) {
 			_, err = s.check(ctx, o, s.throttle)
 		}
 		if err != nil {
@@ -237,7 +239,7 @@ func (w *Worker) check(ctx context.Context, o index.Object, t backend.Throttle) 
 			return nil
 		}
 
-		current, err = w.record(current, result)
+		current, err = w.record(ctx, current, result)
 		lost = current.Lost != "" && !current.IsDeleted()
 
 		return err
@@ -247,7 +249,7 @@ func (w *Worker) check(ctx context.Context, o index.Object, t backend.Throttle) 
 }
 
 // GiveUp accepts the loss of the named blobs, and returns their number. A blob that can be read again
-// is served instead.
+// is served instead. A key file is never given up, because its name would be free for another key.
 func (w *Worker) GiveUp(ctx context.Context, ns string, names []string, t backend.Throttle) (count int64, err error) {
 	for _, name := range names {
 		gone, err := w.giveUp(ctx, ns, name, t)
@@ -264,12 +266,16 @@ func (w *Worker) GiveUp(ctx context.Context, ns string, names []string, t backen
 
 func (w *Worker) giveUp(ctx context.Context, ns, name string, t backend.Throttle) (gone bool, err error) {
 	o, found, err := w.index.Current(ns, name)
-	if err != nil || !found || o.Lost == "" {
+	if err != nil || !found || o.Lost == "" || name == index.KeyName {
 		return false, err
 	}
 
-	lost, err := w.check(ctx, o, t)
-	if err != nil || !lost {
+	if o.IsUndescribed() {
+		_, err = w.Recover(ctx, o)
+	} else {
+		_, err = w.check(ctx, o, t)
+	}
+	if err != nil {
 		return false, err
 	}
 
@@ -280,6 +286,9 @@ func (w *Worker) giveUp(ctx context.Context, ns, name string, t backend.Throttle
 		}
 
 		w.log.Warn("gave up a lost blob", "namespace", ns, "blob", name)
+		if o.IsUndescribed() {
+			return w.forgetUndescribed(o)
+		}
 		if o.Lost == missing {
 			o.LockedUntil = time.Time{}
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
 	"bcm/fsm/bucket"
 	"bcm/fsm/table"
 )
@@ -84,6 +86,17 @@ func (w *Worker) Tampered(key, what string) {
 	}
 }
 
+// Reject reports an object that somebody else has stored under the name of an upload, and keeps
+// comparisons from taking it for that upload.
+func (w *Worker) Reject(o index.Object) {
+	w.findings.addListed(foreignFingerprint(o), o.Key(), notOurs)
+}
+
+// foreignFingerprint identifies the finding that an object is no blob.
+func foreignFingerprint(o index.Object) uint64 {
+	return listedFingerprint(s3.Object{Key: o.Key(), VersionID: o.Version, ETag: o.ETag}, "")
+}
+
 // add is like [Worker.Tampered], and leaves saving to the caller.
 func (f *findings) add(key, what string) {
 	f.mu.Lock()
@@ -106,6 +119,14 @@ func (f *findings) addListed(id uint64, key, what string) {
 		f.stored.Listed[id] = true
 		f.count(key, what)
 	}
+}
+
+// ignore keeps a listed version from being reported or examined.
+func (f *findings) ignore(id uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	f.stored.Listed[id], f.unsaved = true, true
 }
 
 func (f *findings) isListed(id uint64) bool {

@@ -18,13 +18,16 @@ import (
 
 // The reasons why a blob is lost.
 const (
-	missing   = "missing"
+	missing   = index.Missing
 	damaged   = "the content does not match the checksum"
 	inArchive = "it is in an archive class"
 )
 
 // maxDownloads is how often a blob is downloaded if each download differs from all before.
 const maxDownloads = 4
+
+// noThrottle is for downloads that are no part of a scrub.
+var noThrottle backend.Throttle
 
 // described asks the bucket for the time, checksum and lock of an object. With [errNoBlob], the result
 // lacks only the first two.
@@ -45,8 +48,9 @@ func (w *Worker) described(ctx context.Context, o index.Object) (index.Object, e
 	o = withLock(o, head.Lock)
 	o.Size, o.ETag = head.Size, head.ETag
 
+	// The earlier time counts, because older versions of Ceph change that of HEAD with each renewal.
 	arrived := arrivalOf(head)
-	if !arrived.IsZero() && arrived.Sub(o.Arrived).Abs() > clockTolerance {
+	if !arrived.IsZero() && (o.Arrived.IsZero() || o.Arrived.Sub(arrived) > clockTolerance) {
 		o.Arrived = arrived
 	}
 
@@ -78,7 +82,7 @@ func withLock(o index.Object, lock s3.Lock) index.Object {
 }
 
 // Verify replaces what a copy of the index says about an object with the bucket's own metadata. The
-// error wraps [blob.ErrMissing] if the object is gone, or is no blob.
+// error wraps [blob.ErrMissing] if the object is gone.
 func (w *Worker) Verify(ctx context.Context, o index.Object) (index.Object, error) {
 	unlock, err := w.index.Lock(ctx, o.Namespace, o.Name)
 	if err != nil {
@@ -108,10 +112,9 @@ func (w *Worker) VerifyLocked(ctx context.Context, o index.Object) (index.Object
 
 	switch {
 	case errors.Is(err, s3.ErrMissing):
-		return o, errors.Join(gone, w.setMissing(o))
+		return o, errors.Join(gone, w.setMissing(ctx, o))
 	case errors.Is(err, errNoBlob):
-		w.Tampered(copyKey, forged)
-		return o, errors.Join(gone, w.index.Remove(o))
+		verified.Unverified = false // each read compares the content with the checksum of the copy
 	case err != nil:
 		return o, err
 	case verified.Sum != o.Sum:
@@ -222,7 +225,7 @@ func (w *Worker) hashObject(ctx context.Context, o index.Object, t backend.Throt
 }
 
 // record stores the result of a download in the index. The caller holds the lock of the name.
-func (w *Worker) record(o index.Object, result downloadResult) (index.Object, error) {
+func (w *Worker) record(ctx context.Context, o index.Object, result downloadResult) (index.Object, error) {
 	before := o
 	if result.etag != "" {
 		o.ETag = result.etag
@@ -235,9 +238,11 @@ func (w *Worker) record(o index.Object, result downloadResult) (index.Object, er
 	case o.Lost == before.Lost && o.ETag == before.ETag:
 		return o, nil
 	case o.Lost == missing:
-		return o, w.setMissing(before)
+		return o, w.setMissing(ctx, before)
 	case o.Lost != "" && o.Lost != before.Lost:
 		return o, w.setLost(o, o.Lost)
+	case o.Lost == "" && before.Lost != "":
+		w.log.Info("a lost blob is back", "namespace", o.Namespace, "blob", o.Name)
 	}
 
 	return o, w.index.Put(o)
@@ -247,21 +252,26 @@ func (w *Worker) record(o index.Object, result downloadResult) (index.Object, er
 func (w *Worker) MarkLost(ctx context.Context, o index.Object, why string) error {
 	return w.update(ctx, o, func(o index.Object) error {
 		if why == missing {
-			return w.setMissing(o)
+			return w.setMissing(ctx, o)
 		}
 
 		return w.setLost(o, why)
 	})
 }
 
-// setMissing records that the bucket no longer has an object. The caller holds the lock of the name.
-func (w *Worker) setMissing(o index.Object) error {
-	if o.IsDeleted() || !index.NeedsLock(o.Name) {
-		return w.index.Remove(o)
-	}
+// setMissing records that the bucket has denied having an object. Only if a listing agrees is the object
+// forgotten, or its removal reported. The caller holds the lock of the name.
+func (w *Worker) setMissing(ctx context.Context, o index.Object) error {
+	h, err := w.historyOf(ctx, o.Key())
+	_, listed := h.find(o)
+	gone := err == nil && !listed
 
-	// On any other node than the owner, the index may just be outdated.
-	if o.Lost == "" && w.mayChange() {
+	switch isExpendable := o.IsDeleted() || !index.NeedsLock(o.Name); {
+	case isExpendable && gone:
+		return w.index.Remove(o)
+	case isExpendable:
+		return nil
+	case gone && len(h.versions) == 0 && o.Lost == "" && w.mayChange(): // elsewhere, the index may be outdated
 		w.findings.add(o.Key(), removed)
 	}
 
@@ -272,6 +282,7 @@ func (w *Worker) setMissing(o index.Object) error {
 func (w *Worker) setLost(o index.Object, why string) error {
 	w.log.Error("blob lost", "namespace", o.Namespace, "blob", o.Name, "reason", why)
 	o.Lost = why
+	defer w.doubts.noteLoss(o.Namespace)
 
 	return w.index.Put(o)
 }

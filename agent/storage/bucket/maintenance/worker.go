@@ -26,6 +26,7 @@ type Client interface {
 
 	List(ctx context.Context, prefix string) iter.Seq2[s3.Object, error]
 	ListVersions(ctx context.Context, prefix string) iter.Seq2[s3.Object, error]
+	ListAllVersions(ctx context.Context, prefix string) iter.Seq2[s3.Object, error]
 	Head(ctx context.Context, key, versionID string) (s3.Object, error)
 	Get(ctx context.Context, key, versionID string, offset, length int64) (io.ReadCloser, s3.Object, error)
 	ReadAll(ctx context.Context, key, versionID string, limit int64) ([]byte, s3.Object, error)
@@ -71,6 +72,7 @@ type Worker struct {
 	comparedAt      atomic.Pointer[time.Time]
 	storeComparedAt time.Time // guarded by comparing
 
+	doubts   doubts
 	session  session
 	uploads  uploads
 	findings findings
@@ -128,6 +130,13 @@ func New(cfg Config) (*Worker, error) {
 
 	w.current.Store(w.state.CleanStop)
 	w.uploads.begun, w.state.Uploads = w.state.Uploads, nil
+
+	w.doubts.comparedAt, w.doubts.lostAt = map[string]time.Time{}, map[string]time.Time{}
+	for ns, totals := range w.index.Namespaces() {
+		if totals.Lost > 0 {
+			w.doubts.noteLoss(ns)
+		}
+	}
 
 	return w, w.findings.load(w)
 }
@@ -190,6 +199,15 @@ func (w *Worker) update(ctx context.Context, o index.Object, change func(index.O
 func (w *Worker) objectCount() (count int64) {
 	for _, totals := range w.index.Namespaces() {
 		count += totals.Blobs + totals.Deleted + totals.Lost
+	}
+
+	return count
+}
+
+// refusedCount returns the number of objects that the bucket has refused to describe.
+func (w *Worker) refusedCount() (count int64) {
+	for _, totals := range w.index.Namespaces() {
+		count += totals.Refused
 	}
 
 	return count

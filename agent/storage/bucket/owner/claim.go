@@ -66,8 +66,13 @@ func (o *Owner) read(ctx context.Context, own fsm.Fence) (found claim, current s
 	data, current, err := o.cfg.Client.ReadAll(ctx, Key, "", maxClaimSize)
 	switch {
 	case errors.Is(err, s3.ErrMissing):
+		if err := o.cfg.Client.ConfirmMissing(ctx, Key); err != nil {
+			return claim{}, s3.Object{}, err
+		}
 		if o.written.Key != "" {
 			o.cfg.Tampered(Key, "was deleted or hidden")
+
+			return claim{}, s3.Object{}, o.cfg.Verify(ctx, own) // the whole bucket may have been emptied
 		}
 
 		return claim{}, s3.Object{}, nil

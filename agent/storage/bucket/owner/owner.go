@@ -165,18 +165,19 @@ func (o *Owner) check() (changed <-chan struct{}, err error) {
 	return o.changed, err
 }
 
-// Wait is like [Owner.Check], but waits for the right until ctx ends.
-func (o *Owner) Wait(ctx context.Context) error {
+// Wait waits until [Owner.Check] succeeds or ctx ends. It asks needless after each attempt to take
+// over, and returns if that is true.
+func (o *Owner) Wait(ctx context.Context, needless func() bool) {
 	for {
 		changed, err := o.check()
-		if err == nil {
-			return nil
+		if err == nil || needless() {
+			return
 		}
 
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return err
+			return
 		}
 	}
 }

@@ -214,6 +214,22 @@ func TestCheckRefusesRulesThatDelete(t *testing.T) {
 	wantProblem(t, check.Run(t.Context(), blind.Client(t, "bcm"), unlocked), check.Unsafe, "a lifecycle rule deletes")
 	wantNote(t, check.Run(t.Context(), b.Client(t, "bcm2"), unlocked), "")
 	wantObjects(t, b, 0)
+
+	// The header of an upload counts, whatever the server says about its rules.
+	proxy := b.Proxy(t)
+	for answer, note := range map[string]string{"<LifecycleConfiguration/>": "", "<Other/>": "doesn't show lifecycle"} {
+		proxy.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Query().Has("lifecycle") {
+				io.WriteString(w, answer)
+			}
+
+			return r.URL.Query().Has("lifecycle")
+		})
+
+		result := check.Run(t.Context(), proxy.Bucket.Client(t, "bcm"), unlocked)
+		wantProblem(t, result, check.Unsafe, "a lifecycle rule deletes")
+		wantNote(t, check.Run(t.Context(), proxy.Bucket.Client(t, "bcm2"), unlocked), note)
+	}
 }
 
 // MinIO accepts no transitions to Amazon's classes, so the proxy shows the rules.
@@ -228,6 +244,10 @@ func TestCheckJudgesLifecycleRules(t *testing.T) {
 
 	move := func(element, class string) string {
 		return fmt.Sprintf("<%s><Days>30</Days><StorageClass>%s</StorageClass></%[1]s>", element, class)
+	}
+
+	google := func(action, condition string) string {
+		return "<Action>" + action + "</Action><Condition>" + condition + "</Condition>"
 	}
 
 	proxy := s3server.NewBucket(t, s3server.Locking).Proxy(t)
@@ -250,6 +270,15 @@ func TestCheckJudgesLifecycleRules(t *testing.T) {
 		{on + "<Filter><Tag><Key>old</Key><Value>1</Value></Tag></Filter>" + expire, unlocked, "", ""},
 		{on + "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>", unlocked, "", ""},
 		{"<Status>Disabled</Status>" + expire, unlocked, "", ""},
+		{expire, unlocked, "deletes objects", ""},
+		{on + "<Shred><Days>1</Days></Shred>", unlocked, "", "unknown element Shred"},
+		{google("<Delete/>", "<Age>7</Age>"), compliant, "deletes objects", ""},
+		{google("<Delete/>", "<IsLive>false</IsLive>"), unlocked, "deletes noncurrent versions", ""},
+		{google("<Delete/>", "<MatchesPrefix><Prefix>logs/</Prefix></MatchesPrefix>"), unlocked, "", ""},
+		{google("<Delete/>", "<MatchesPrefix><Prefix>a</Prefix><Prefix>b</Prefix></MatchesPrefix>"),
+			unlocked, "deletes objects", ""},
+		{google("<SetStorageClass>NEARLINE</SetStorageClass>", ""), unlocked, "", "may cost extra"},
+		{google("<Shred/>", ""), unlocked, "", "unknown element Shred"},
 	} {
 		proxy.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Query().Has("lifecycle") {

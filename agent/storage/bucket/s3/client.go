@@ -128,6 +128,9 @@ func (c *Client) Location() bucket.Location {
 	}
 }
 
+// ReadOnly reports whether the client refuses to change the bucket.
+func (c *Client) ReadOnly() bool { return c.config.ReadOnly }
+
 // Capabilities returns the features that the client uses.
 func (c *Client) Capabilities() bucket.Capabilities { return *c.capabilities.Load() }
 

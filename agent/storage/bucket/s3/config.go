@@ -17,6 +17,7 @@ type Config struct {
 	SecretKey Secret
 	CA        []byte // PEM certificates to trust besides the system's
 	AllowHTTP bool
+	ReadOnly  bool // the client refuses all requests that would change the bucket
 
 	MaxRequests  float64 // a second; 0 for no limit
 	UploadRate   int64   // bytes a second; 0 for no limit
@@ -26,6 +27,8 @@ type Config struct {
 
 	// OnUse is called for every attempt, from many goroutines, with the account of [WithAccount].
 	OnUse func(account string, use bucket.Use)
+	// OnNoBucket is called whenever the server answers that the bucket doesn't exist.
+	OnNoBucket func()
 }
 
 // Secret is a key that is hidden when it is printed or encoded.

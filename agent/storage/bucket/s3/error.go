@@ -22,6 +22,7 @@ var (
 	ErrDenied      = errors.New("the keys lack the right")
 	ErrFull        = errors.New("the bucket is full")
 	ErrUnsupported = errors.New("the server doesn't support the request")
+	ErrReadOnly    = errors.New("storage.bucket.read_only is set")
 	ErrRefused     = errors.New("the server refused the request") // for any other reason
 
 	ErrKeys     = errors.New("the server doesn't accept the keys")

@@ -22,21 +22,22 @@ const (
 // List returns the current version of each object whose key begins with prefix. It either returns
 // all of them or ends with an error.
 func (c *Client) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
-	return c.list(ctx, prefix, false)
+	return c.list(ctx, prefix, "", false)
 }
 
 // ListVersions is like [Client.List], and returns all versions and delete markers. The entries of a
 // key follow each other, and its versions come newest first. If the server doesn't know versions,
 // the result is that of List.
 func (c *Client) ListVersions(ctx context.Context, prefix string) iter.Seq2[Object, error] {
-	return c.list(ctx, prefix, true)
+	return c.list(ctx, prefix, "", true)
 }
 
-func (c *Client) list(ctx context.Context, prefix string, versions bool) iter.Seq2[Object, error] {
+func (c *Client) list(ctx context.Context, prefix, after string, versions bool) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		l := &listing{
 			client:   c,
 			prefix:   prefix,
+			after:    after,
 			versions: versions,
 			visited:  map[marker]bool{{}: true},
 		}
@@ -69,6 +70,7 @@ type marker struct{ key, versionID string }
 type listing struct {
 	client   *Client
 	prefix   string
+	after    string // a plain listing may leave out the keys up to this one
 	versions bool
 
 	position marker
@@ -101,6 +103,8 @@ func (l *listing) request() request {
 
 	if l.position.key != "" {
 		query.Set(positionName, l.position.key)
+	} else if l.after != "" {
+		query.Set("start-after", l.client.config.Prefix+l.after)
 	}
 	if l.position.versionID != "" {
 		query.Set("version-id-marker", l.position.versionID)

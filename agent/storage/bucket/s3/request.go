@@ -48,6 +48,10 @@ func (r request) fail(kind, cause error) *Error {
 
 // send makes one attempt. It returns only successful answers, whose body the caller must close.
 func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
+	if c.config.ReadOnly && r.method != http.MethodGet && r.method != http.MethodHead {
+		return nil, r.fail(ErrRefused, ErrReadOnly)
+	}
+
 	region := *c.region.Load()
 	response, err := c.sendInRegion(ctx, r, region)
 
@@ -59,6 +63,9 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 
 	if ctx.Err() == nil {
 		c.outage.observe(err)
+	}
+	if errors.Is(err, ErrNoBucket) && c.config.OnNoBucket != nil {
+		c.config.OnNoBucket()
 	}
 
 	return response, err

@@ -1,0 +1,191 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// firstRetry is the time after a loss at which the bucket is asked again.
+const firstRetry = 2 * time.Second
+
+// doubts remembers which namespaces may differ from the index.
+type doubts struct {
+	mu         sync.Mutex
+	raisedAt   time.Time            // of the last sign that the bucket was emptied
+	comparedAt map[string]time.Time // start of the last comparison, by namespace; "" for the whole bucket
+	lostAt     map[string]time.Time // of the last loss, for the namespaces with lost blobs
+}
+
+// Doubt takes note of a sign that the bucket was emptied. Each namespace is compared before it is
+// listed again.
+func (w *Worker) Doubt() {
+	w.doubts.mu.Lock()
+	defer w.doubts.mu.Unlock()
+
+	w.doubts.raisedAt = time.Now()
+	w.comparedAt.Store(nil)
+}
+
+func (d *doubts) noteLoss(ns string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	d.lostAt[ns] = time.Now()
+}
+
+func (d *doubts) noteComparison(ns string, began time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	d.comparedAt[ns] = began
+}
+
+// isDoubted reports whether a namespace wasn't compared since the last loss in it, or since the last
+// sign that the bucket was emptied.
+func (d *doubts) isDoubted(ns string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	compared := d.lastComparison(ns)
+
+	return d.raisedAt.After(compared) || d.lostAt[ns].After(compared)
+}
+
+// lastComparison returns when the last comparison of a namespace began. The caller holds the lock.
+func (d *doubts) lastComparison(ns string) time.Time {
+	if d.comparedAt[ns].After(d.comparedAt[""]) {
+		return d.comparedAt[ns]
+	}
+
+	return d.comparedAt[""]
+}
+
+// Confirm makes sure that the index can answer a listing of a namespace. It compares the two if there
+// is a doubt, or if the namespace has lost blobs and fits into one request.
+//
+// With proof, the caller relies on the blobs being in the bucket. That costs one request: a small
+// namespace is compared, and a large one only if its sample is gone.
+func (w *Worker) Confirm(ctx context.Context, ns string, proof bool) error {
+	totals := w.index.Totals(ns)
+	count := totals.Blobs + totals.Deleted + totals.Lost
+	proof = proof && w.mayChange()
+	ctx = s3.WithAccount(ctx, ns)
+
+	switch {
+	case count == 0:
+		return nil
+	case w.doubts.isDoubted(ns), count < objectsPerPage && (proof || totals.Lost > 0):
+	case !proof:
+		return nil
+	default:
+		if intact, err := w.hasSample(ctx, ns); intact || err != nil {
+			return err
+		}
+	}
+
+	return w.compareNamespace(ctx, ns)
+}
+
+// hasSample reports whether the bucket has the key file of a namespace, or the first pack of a volume.
+// These are old, so a bucket that was emptied at any time lacks them.
+func (w *Worker) hasSample(ctx context.Context, ns string) (bool, error) {
+	for _, prefix := range []string{index.KeyName, "p", ""} {
+		for o, err := range w.index.All(ns, prefix) {
+			if err != nil {
+				return false, err
+			}
+			if !o.InUse() {
+				continue
+			}
+
+			head, err := w.client.Head(ctx, o.Key(), w.versionID(o))
+			if errors.Is(err, s3.ErrMissing) {
+				return false, nil
+			}
+
+			return err == nil && !looksChanged(o, head), err
+		}
+	}
+
+	return true, nil // no blob is listed
+}
+
+func (w *Worker) compareNamespace(ctx context.Context, ns string) error {
+	// Only the owner can tell tampering from the work of another owner.
+	follows := !w.mayChange()
+	c := &comparison{Worker: w, namespace: ns}
+	c.catchUp, c.readOnly = follows, follows
+
+	return c.run(ctx)
+}
+
+// retryLost compares the namespaces with lost blobs, because a bucket may deny for a while that it has
+// an object. The pauses grow with the age of the loss.
+func (w *Worker) retryLost(ctx context.Context) (err error) {
+	for _, ns := range w.dueRetries() {
+		err = errors.Join(err, w.compareNamespace(s3.WithAccount(ctx, ns), ns))
+	}
+
+	return err
+}
+
+func (w *Worker) dueRetries() (due []string) {
+	w.doubts.mu.Lock()
+	defer w.doubts.mu.Unlock()
+
+	for ns, lostAt := range w.doubts.lostAt {
+		compared := w.doubts.lastComparison(ns)
+
+		switch {
+		case w.index.Totals(ns).Lost == 0 && compared.After(lostAt):
+			delete(w.doubts.lostAt, ns)
+		case time.Since(compared) >= max(firstRetry, compared.Sub(lostAt)/2):
+			due = append(due, ns)
+		}
+	}
+
+	return due
+}
+
+// Recover asks the bucket again for a blob that it has denied or refused, because somebody needs it.
+// It returns the blob as the index has it afterwards.
+func (w *Worker) Recover(ctx context.Context, o index.Object) (index.Object, error) {
+	if !mayReturn(o) {
+		return o, nil
+	}
+
+	err := w.update(ctx, o, func(current index.Object) (err error) {
+		o, err = w.RecoverLocked(ctx, current)
+		return err
+	})
+
+	return o, err
+}
+
+// RecoverLocked is like [Worker.Recover], for callers that hold the lock of the name.
+func (w *Worker) RecoverLocked(ctx context.Context, o index.Object) (index.Object, error) {
+	switch {
+	case !mayReturn(o):
+		return o, nil
+	case o.IsUndescribed():
+		return w.describeAgain(ctx, o)
+	}
+
+	result, err := w.download(ctx, o, noThrottle)
+	if err != nil {
+		return o, fmt.Errorf("asking for a lost blob: %w", err)
+	}
+
+	return w.record(ctx, o, result)
+}
+
+// mayReturn reports whether a blob is lost only because of what the bucket has answered.
+func mayReturn(o index.Object) bool {
+	return !o.IsDeleted() && (o.Lost == missing || o.IsUndescribed())
+}

@@ -1,0 +1,107 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"bcm/agent/storage/bucket/index"
+	"bcm/agent/storage/bucket/s3"
+)
+
+// keepUndescribed records a listed object that may be a blob, but whose checksum the bucket doesn't
+// tell. It counts as lost, so its name is taken, a copy can repair it, and it is asked for again.
+func (e *examination) keepUndescribed(listed s3.Object, why string) error {
+	o := e.fromListing(listed)
+	o.Unverified = true
+
+	return e.setLost(o, why)
+}
+
+// examineBare examines a version without the metadata of a blob, of a name that the index lacks. Tools
+// that copy a bucket drop metadata, and the copy of the index may still have the checksum.
+func (e *examination) examineBare(ctx context.Context, o index.Object, listed s3.Object) error {
+	switch {
+	case !e.catchUp:
+		e.reject(listed)
+		return nil
+	case !index.NeedsLock(o.Name):
+		return e.index.Put(e.discarded(o)) // no backup depends on it
+	case e.copied == nil:
+		return e.keepUndescribed(listed, index.Bare)
+	}
+
+	isSame, err := e.hasSameContent(ctx, *e.copied, o)
+	if err != nil {
+		return err
+	}
+
+	o.Sum, o.Created = e.copied.Sum, notAfter(e.copied.Created, o.Arrived)
+	if isSame {
+		return e.adopt(ctx, o, listed)
+	}
+
+	e.reject(listed)
+
+	return nil
+}
+
+// describeAgain asks for the metadata of an undescribed object. The caller holds the lock of the name.
+func (w *Worker) describeAgain(ctx context.Context, o index.Object) (index.Object, error) {
+	described, err := w.described(s3.WithAccount(ctx, o.Namespace), o)
+	_, isAnswer := errors.AsType[*s3.Error](err)
+
+	switch {
+	case err == nil:
+		described.Lost = ""
+	case errors.Is(err, errNoBlob) && o.Lost != index.Bare:
+		described.Lost = index.Bare
+	case errors.Is(err, errNoBlob), isAnswer && !isTemporary(ctx, err):
+		return o, nil
+	default:
+		return o, err
+	}
+
+	return described, w.index.Put(described)
+}
+
+// examineSuccessor examines a further version of an undescribed object. Copying a bucket again with
+// its metadata adds such versions.
+func (e *examination) examineSuccessor(original, successor index.Object, listed s3.Object) error {
+	switch {
+	case original.Lost == index.Refused: // the oldest version decides, once it can be read
+		return nil
+	case successor.Unverified || successor.ETag != original.ETag:
+		e.reportForeign(listed, overwritten)
+		return nil
+	}
+
+	return e.index.Put(e.discarded(original), successor)
+}
+
+// forgetUndescribed gives up an undescribed object. It stays in the bucket, because nobody knows what
+// it is. The caller holds the lock of the name.
+func (w *Worker) forgetUndescribed(o index.Object) error {
+	w.findings.ignore(foreignFingerprint(o))
+
+	return errors.Join(w.findings.save(), w.index.Remove(o))
+}
+
+// Problems describes the objects that the storage can't use because their checksums are unknown.
+func (w *Worker) Problems() (problems []string) {
+	var bare, refused int64
+	for _, totals := range w.index.Namespaces() {
+		bare, refused = bare+totals.Bare, refused+totals.Refused
+	}
+
+	if bare > 0 {
+		problems = append(problems, fmt.Sprintf("the metadata is missing on %d of its objects; if the bucket was "+
+			"copied, copy it again with: rclone copy -M --ignore-times", bare))
+	}
+	if refused > 0 {
+		problems = append(problems, fmt.Sprintf("the server refuses to serve %d of its objects; "+
+			"check the rights of the keys and the provider's limits", refused))
+	}
+
+	return problems
+}
