@@ -42,9 +42,11 @@ func (r Connector) Repo(a fsm.RepositoryAccess) (Repo, error) {
 	storage := a.Storages[0]
 	repo := Repo{
 		Namespace: a.Namespace,
+		Storage:   storage.ID,
 		URLs:      []string{"https://" + storage.Address},
 		HTTP:      r.peers.Client(storage.ID),
 		Password:  a.Password,
+		Key:       Key{File: a.Key, HasBackups: a.HasBackups, Refilling: a.Refilling},
 		CacheDir:  r.cacheDir,
 		Volumes:   volume.Fixed(r.locations(&a)...),
 	}

@@ -33,12 +33,15 @@ type (
 // the original path on the client, unless the snapshot itself contains that path.
 type Engine interface {
 	// Create creates the repository. If it exists already, Create changes nothing and returns
-	// [ErrExists]; so does the slower of two concurrent calls.
+	// [ErrExists]; so does the slower of two concurrent calls. The error is [ErrNoKey] if the cluster
+	// or the storage knows of data that a new key would not open.
 	Create(ctx context.Context, r Repo) error
 
 	// Backup makes a snapshot of the source. It uploads data again that earlier snapshots share
-	// but the storage has lost. Warnings don't make a backup fail; they are part of the
-	// snapshot. If ctx ends, Backup returns [ErrCanceled] and keeps what it has stored as an
+	// but the storage has lost, and succeeds only after it has seen that the storage has all that a
+	// restore needs. The error is [ErrNoRepository] only if there has never been one. Warnings don't
+	// make a backup fail; they are part of the snapshot.
+	// If ctx ends, Backup returns [ErrCanceled] and keeps what it has stored as an
 	// incomplete snapshot, from which the next backup of the same client and task continues.
 	// The returned snapshot has no ID if there was no time left for that.
 	Backup(ctx context.Context, r Repo, s Source, o BackupOptions, ev Events) (Snapshot, error)
@@ -112,11 +115,13 @@ type Engine interface {
 // Repo says how to access a repository.
 type Repo struct {
 	Namespace string
+	Storage   string   // id of the storage node
 	URLs      []string // of one storage node; the next one is tried if one doesn't answer
 	// authenticates this node and verifies the storage's certificate; use the same client for every
 	// call
 	HTTP     *http.Client
 	Password string
+	Key      Key
 	CacheDir string    // cache directory shared by all repositories; empty disables the cache
 	Fence    Fence     // of the order being executed; zero if there is none
 	AsOf     time.Time // if set, the repository is read as it was at this time

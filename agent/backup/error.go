@@ -19,6 +19,16 @@ var (
 	ErrExists = errors.New("repository exists")
 	// ErrNoRepository: the namespace has no repository.
 	ErrNoRepository = errors.New("no repository in the namespace")
+	// ErrNoKey: the repository exists, but neither the storage nor the cluster has its key.
+	ErrNoKey = errors.New("the repository's key file (kopia.repository) is missing or unusable, " +
+		"and a new one would not open its backups")
+	// ErrOtherKey: the storage has data that the repository's key doesn't open.
+	ErrOtherKey = errors.New("the repository has two keys: a part of its data was stored with another key file")
+	// ErrRefilling: the repository can't be written to until the storage has it back.
+	ErrRefilling = errors.New("the storage has lost this repository and is getting it back from a copy; " +
+		"run the backup again when the alert storage_put_back has ended")
+	// ErrLostMeanwhile: the snapshot of a backup was damaged before the backup ended.
+	ErrLostMeanwhile = errors.New("the storage has lost data during the backup; run the backup again to store it anew")
 	// ErrCanceled: the context ended.
 	ErrCanceled = errors.New("cancelled")
 	// ErrQuota: the storage has no space left, on its disk or in the quota.

@@ -102,6 +102,7 @@ func (r *Role) DoLinked(
 	}
 
 	repo.Fence = o.Fence
+	repo.Key.Report = linkedRole{r, link}.keyReporter(o)
 	if link != nil {
 		repo.Volumes = r.connector.linkedVolumes(link, o)
 	}
@@ -170,10 +171,7 @@ func (r linkedRole) prepareAndStore(
 	return out, all, err
 }
 
-var errRefilling = errors.New("the storage has lost this repository and is getting it back from a copy; " +
-	"run the backup again when the alert storage_put_back has ended")
-
-// store makes a backup. It creates the repository if there is none yet.
+// store makes a backup. It creates the repository if there has never been one.
 func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, []Warning, error) {
 	if o.Source == nil {
 		return fsm.Outcome{}, nil, fmt.Errorf("%w: no source", errIncompleteOrder)
@@ -192,13 +190,8 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 
 	opt.Division = division
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
-	if errors.Is(err, ErrNoRepository) && o.Repository.Refilling {
-		return fsm.Outcome{}, nil, errRefilling
-	}
 	if errors.Is(err, ErrNoRepository) {
-		r.log.Info("creating the repository", "namespace", repo.Namespace, "run", o.ID)
-		err = r.engine.Create(ctx, repo)
-		if err == nil || errors.Is(err, ErrExists) {
+		if repo, err = r.create(ctx, repo, o, ev); err == nil {
 			snap, err = r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 		}
 	}
@@ -220,7 +213,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		out.Proved = !o.Repository.Refilling // what comes back from the copy may hide the backup's indexes
 	}
 
-	return out, snap.Warnings, err
+	return out, snap.Warnings, withWayOut(err, o.Client)
 }
 
 // restore restores the files that the order names.
@@ -259,7 +252,7 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 	opt.Division = division
 	opt.Expected = expectedSnapshots(o)
 	report, err := r.engine.Verify(ctx, repo, opt, ev)
-	if errors.Is(err, ErrNoRepository) {
+	if errors.Is(err, ErrNoRepository) || errors.Is(err, ErrNoKey) {
 		report.Damaged = opt.Expected
 	}
 
@@ -290,7 +283,7 @@ func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fs
 	}
 
 	_, err := r.engine.Forget(ctx, repo, Retention{}, SnapshotID(o.Snapshot))
-	if errors.Is(err, ErrNoRepository) {
+	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to forget: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		return fsm.Outcome{}, nil
 	}
@@ -310,7 +303,7 @@ func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
 // exist.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, expectedSnapshots(o)...)
-	if errors.Is(err, ErrNoRepository) {
+	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to prune: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		err = nil
 	}

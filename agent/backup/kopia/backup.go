@@ -71,6 +71,7 @@ type backupRun struct {
 	repairWriter *repairWriter // nil if the storage has lost no data
 	join         *joinRun      // nil unless parts were read
 	isPart       bool
+	evidence     evidence
 	sizes        *result.Sizes
 }
 
@@ -88,7 +89,8 @@ func (e *Engine) newBackupRun(r backup.Repo, s backup.Source, o backup.BackupOpt
 
 func (b *backupRun) useSource(src *source.Source) { b.src, b.info = src, sourceInfo(b.opt, src) }
 
-// withWriter opens the repository and calls work. It flushes what work has written, unless that fails.
+// withWriter opens the repository and calls work. Unless that fails, it flushes what work has written,
+// and proves a complete snapshot.
 func (b *backupRun) withWriter(
 	ctx context.Context,
 	work func(context.Context, repo.DirectRepositoryWriter) error,
@@ -99,23 +101,27 @@ func (b *backupRun) withWriter(
 
 	b.op = op
 	inner = withLogger(blob.WithPacer(inner, b.opt.Throttle.Take), e.opt.Log)
-	h, err := e.acquire(inner, b.repo, modeWritable)
+	inner = provider.WithObserver(inner, b.evidence.addBlob)
+	h, err := b.open(inner)
 	if err != nil {
 		return err
 	}
 	defer e.release(h)
 
-	// Other nodes may have stored something since, or the storage may have been restored from
-	// an older copy and lack data that this node has seen there.
-	if err := h.rep.Refresh(inner); err != nil {
-		return errors.Join(op.Err(), provider.ClassifyRead(err))
-	}
 	if err := h.ensureKeepAllPolicy(inner); err != nil {
 		return err
 	}
 
 	options := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
-	return classifyWrite(inner, repo.DirectWriteSession(inner, h.rep, options, work))
+	err = repo.DirectWriteSession(inner, h.rep, options, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+		b.evidence.index = w
+		return work(ctx, w)
+	})
+	if err := classifyWrite(inner, err); err != nil {
+		return err
+	}
+
+	return b.prove(inner, h)
 }
 
 // flushEarly returns a writer that flushes early if the backup was interrupted before.
@@ -294,9 +300,7 @@ func (b *backupRun) sourceOptions(previous []*tree.Entry) source.Options {
 		Stopping:        b.op.Stopping,
 		TestHook:        b.engine.opt.testHook,
 		Warnings:        b.warnings.All,
-	}
-	if b.repairWriter != nil {
-		o.IsIntact = b.repairWriter.isIntact
+		IsIntact:        b.isIntact,
 	}
 	if b.join != nil {
 		b.join.addTo(&o)

@@ -183,10 +183,6 @@ func (e *Engine) Open(
 }
 
 func openSnapshotFile(ctx context.Context, h *handle, id backup.SnapshotID, path string) (object.Reader, error) {
-	if err := h.rep.Refresh(ctx); err != nil {
-		return nil, provider.ClassifyRead(err)
-	}
-
 	m, err := manifests.LoadComplete(ctx, h.rep, id)
 	if err != nil {
 		return nil, err

@@ -14,9 +14,6 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/panics"
-
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
 )
 
 // cachePath returns kopia's cache directory below the given one.
@@ -48,16 +45,12 @@ func (e *Engine) retryWithEmptyCache(
 	dir string,
 	openErr error,
 ) error {
-	usesCache := r.CacheDir != "" && mode != modeUncached
+	usesCache := r.CacheDir != "" && mode.isCached()
 	if !usesCache || provider.OperationOf(ctx).Err() != nil {
 		return openErr
 	}
 	if !errors.Is(provider.ClassifyRead(openErr), backup.ErrCorrupt) {
 		return openErr
-	}
-
-	if _, err := h.store.GetMetadata(ctx, format.KopiaRepositoryBlobID); errors.Is(err, kopiablob.ErrBlobNotFound) {
-		return openErr // there is no repository yet
 	}
 
 	e.opt.Log.Warn("can't open a repository with its local cache; trying again without it",

@@ -9,14 +9,10 @@ import (
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/divide"
-	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/panics"
 	"bcm/agent/storage/blob"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/kopia/kopia/repo"
-	kopiablob "github.com/kopia/kopia/repo/blob"
-	"github.com/kopia/kopia/repo/format"
 )
 
 // Options configure an [Engine]. A zero field means its default.
@@ -141,52 +137,6 @@ func (e *Engine) Close() error {
 	}
 
 	return errors.Join(errs...)
-}
-
-// Create creates the repository.
-func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
-	op, inner, end := provider.Start(ctx, r, 0)
-	defer end()
-
-	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.PackCacheMiB)
-	if err != nil {
-		return err
-	}
-
-	inner = withLogger(inner, e.opt.Log)
-	err = repo.Initialize(inner, singleBlobInit{st}, newFormat(), r.Password)
-	if errors.Is(err, format.ErrAlreadyInitialized) || errors.Is(err, kopiablob.ErrBlobAlreadyExists) {
-		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
-	}
-	if err != nil {
-		return errors.Join(op.Err(), provider.Classify(err))
-	}
-
-	h, err := e.acquire(inner, r, modeWritable)
-	if err != nil {
-		return err
-	}
-	defer e.release(h)
-
-	return h.ensureKeepAllPolicy(inner)
-}
-
-// singleBlobInit makes kopia create a repository with a single blob. kopia would first write
-// another one with settings for the storage's blob locking. They have no effect here, and if
-// the creator died between the two writes, that blob would block the repository forever.
-type singleBlobInit struct{ kopiablob.Storage }
-
-// PutBlob stores a blob, except the one with the lock settings.
-func (a singleBlobInit) PutBlob(
-	ctx context.Context,
-	id kopiablob.ID,
-	data kopiablob.Bytes,
-	opts kopiablob.PutOptions,
-) error {
-	if id == format.KopiaBlobCfgBlobID {
-		return nil
-	}
-	return a.Storage.PutBlob(ctx, id, data, opts)
 }
 
 // abortTimeout is how long an operation may take to return after it was aborted.

@@ -94,13 +94,19 @@ func newRepositoryOn(t *testing.T, s *storagetest.Storage, opt Options) *testEnv
 // create makes the repository from a template.
 func (w *testEnv) create(template []byte) {
 	w.t.Helper()
+	w.put("kopia.repository", template)
+}
+
+// put stores a blob.
+func (w *testEnv) put(name string, data []byte) {
+	w.t.Helper()
 	offer := backend.Upload{
 		Namespace: ns,
-		Name:      "kopia.repository",
-		Size:      int64(len(template)),
-		Sum:       sha256.Sum256(template),
+		Name:      name,
+		Size:      int64(len(data)),
+		Sum:       sha256.Sum256(data),
 	}
-	if _, err := w.Backend.Put(offer, bytes.NewReader(template)); err != nil {
+	if _, err := w.Backend.Put(offer, bytes.NewReader(data)); err != nil {
 		w.t.Fatal(err)
 	}
 }

@@ -9,14 +9,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
-	"bcm/agent/panics"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/kopia/kopia/repo"
@@ -38,20 +36,31 @@ const (
 	modeUncached mode = "fresh"
 	// modeWritable: like modeCached, but also for writing.
 	modeWritable mode = "written"
+	// modeSalvage: like modeUncached, but without the indexes that the key doesn't open.
+	modeSalvage mode = "salvaged"
 )
+
+func (m mode) isCached() bool { return m == modeCached || m == modeWritable }
 
 // handleKey is the same for calls that can share an open repository.
 type handleKey [sha256.Size]byte
 
-func keyOf(r backup.Repo, mode mode) handleKey {
-	return sha256.Sum256([]byte(strings.Join([]string{
+func keyOf(r backup.Repo, mode mode, keyFile []byte) handleKey {
+	return sha256.Sum256([]byte(cacheName(r, mode, keyFile) + "\x00" + r.Password + "\x00" + r.CacheDir))
+}
+
+// cacheName is the same for handles that can share a cache. An address may pass to another storage, and
+// a namespace may get another key.
+func cacheName(r backup.Repo, mode mode, keyFile []byte) string {
+	sum := sha256.Sum256([]byte(strings.Join([]string{
 		string(mode),
-		r.Namespace,
+		r.Storage,
 		strings.Join(r.URLs, " "),
-		r.Password,
-		r.CacheDir,
 		r.AsOf.UTC().Format(time.RFC3339Nano),
+		string(keyFile),
 	}, "\x00")))
+
+	return r.Namespace + "-" + hex.EncodeToString(sum[:8])
 }
 
 // handle is a repository that is open or being opened.
@@ -59,7 +68,8 @@ type handle struct {
 	key           handleKey
 	openLock      chan struct{} // semaphore for opening and closing it
 	rep           repo.DirectRepository
-	store         *provider.Namespace
+	store         *provider.View
+	keyFile       []byte
 	tempDir       string      // its directory if there is no cache
 	cacheDir      string      // kopia's cache directory; empty for none
 	maxCacheBytes int64       // maximum size of the cached data in bytes
@@ -73,18 +83,28 @@ type handle struct {
 
 func newHandle(key handleKey) *handle { return &handle{key: key, openLock: make(chan struct{}, 1)} }
 
-// acquire returns the open repository. The caller must call release when done.
-func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle, error) {
-	h := e.addUser(keyOf(r, mode))
+// acquireWithKey is like [Engine.acquire], for one key file.
+func (e *Engine) acquireWithKey(ctx context.Context, r backup.Repo, mode mode, keyFile []byte) (*handle, error) {
+	h := e.addUser(keyOf(r, mode, keyFile))
 	var err error
+	isCurrent := false
+
 	select {
 	case h.openLock <- struct{}{}:
 		if h.rep == nil {
-			err = e.openRepository(ctx, h, r, mode)
+			err = e.openRepository(ctx, h, r, mode, keyFile)
+			isCurrent = mode != modeSalvage
 		}
 		<-h.openLock
 	case <-ctx.Done(): // another call is opening it, which can take long
 		err = provider.Classify(context.Cause(ctx))
+	}
+
+	if err == nil && !isCurrent {
+		err = h.refresh(ctx, mode)
+	}
+	if index := foreignIndex(err); index != "" {
+		err = fmt.Errorf("%w (the key doesn't open the index %s)", backup.ErrOtherKey, index)
 	}
 
 	if err != nil {
@@ -94,6 +114,22 @@ func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (*handle
 
 	provider.OperationOf(ctx).UseCache(e.cacheDropper(h, r.Namespace))
 	return h, nil
+}
+
+// refresh reads the indexes again. Other nodes may have stored something since, or the storage may have
+// lost data that this node has seen there.
+func (h *handle) refresh(ctx context.Context, mode mode) error {
+	for {
+		err := h.rep.Refresh(ctx)
+		if err == nil {
+			return nil
+		}
+
+		index := foreignIndex(err)
+		if mode != modeSalvage || index == "" || !h.store.Hide(index) {
+			return errors.Join(provider.OperationOf(ctx).Err(), provider.ClassifyRead(err))
+		}
+	}
 }
 
 // addUser adds a user to a handle, which may not be open yet.
@@ -132,33 +168,24 @@ func (e *Engine) release(h *handle) {
 	e.closeHandles(evicted)
 }
 
-// longestUnused returns the handle that has been unused for longest, or nil if all are in use.
-func (e *Engine) longestUnused() *handle {
-	var oldest *handle
-	for _, h := range e.open {
-		if h.users == 0 && (oldest == nil || h.lastUsed.Before(oldest.lastUsed)) {
-			oldest = h
-		}
-	}
-
-	return oldest
-}
-
 // openRepository opens the repository of a handle.
-func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, mode mode) error {
+func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, mode mode, keyFile []byte) error {
 	st, err := provider.NewNamespace(r, e.opt.Storage, e.opt.PackCacheMiB)
 	if err != nil {
 		return err
 	}
 
-	h.store = st
+	h.store, h.keyFile = provider.NewView(st, keyFile), keyFile
+	h.store.HideIndexes.Store(mode == modeSalvage) // a refresh can leave out single ones
+	defer h.store.HideIndexes.Store(false)
+
 	e.mu.Lock()
 	e.openCount++
 	e.mu.Unlock()
 
 	dir, err := e.makeHandleDir(h, r, mode)
 	if err == nil && r.CacheDir != "" {
-		if mode != modeUncached {
+		if mode.isCached() {
 			h.cacheDir, h.maxCacheBytes = cachePath(dir), e.opt.CacheBytes
 		}
 		err = e.dropIndexes(dir)
@@ -167,11 +194,8 @@ func (e *Engine) openRepository(ctx context.Context, h *handle, r backup.Repo, m
 	if err != nil {
 		return provider.ClassifyRead(err)
 	}
-	if err = e.openWithStorage(ctx, h, st, r, mode, dir); err != nil {
+	if err = e.openWithStorage(ctx, h, h.store, r, mode, dir); err != nil {
 		err = e.retryWithEmptyCache(ctx, h, r, mode, dir, err)
-	}
-	if errors.Is(err, kopiablob.ErrBlobNotFound) {
-		return errors.Join(fmt.Errorf("%w: %s", backup.ErrNoRepository, r.Namespace), os.RemoveAll(cachePath(dir)))
 	}
 	if failure := provider.OperationOf(ctx).Err(); failure != nil {
 		return failure
@@ -228,11 +252,7 @@ func (e *Engine) makeHandleDir(h *handle, r backup.Repo, mode mode) (string, err
 		return dir, err
 	}
 
-	// Handles with the same cache must use the same repository, but may use different
-	// passwords.
-	sum := sha256.Sum256([]byte(string(mode) + "\x00" + r.Namespace + "\x00" +
-		strings.Join(r.URLs, " ") + "\x00" + r.AsOf.UTC().Format(time.RFC3339Nano)))
-	dir := filepath.Join(r.CacheDir, r.Namespace+"-"+hex.EncodeToString(sum[:6]))
+	dir := filepath.Join(r.CacheDir, cacheName(r, mode, h.keyFile))
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
@@ -256,7 +276,7 @@ func writeConfig(path string, st kopiablob.Storage, mode mode, cacheBytes int64,
 		},
 	}
 
-	if mode != modeUncached && cache {
+	if mode.isCached() && cache {
 		dir := cachePath(filepath.Dir(path))
 		metadataBytes := metadataCacheLimit(dir, cacheBytes)
 
@@ -302,63 +322,4 @@ func (h *handle) close(ctx context.Context) error {
 // withLogger returns a context that redirects kopia's log messages to log.
 func withLogger(ctx context.Context, log hclog.Logger) context.Context {
 	return logging.WithLogger(ctx, loggerFactory(log))
-}
-
-// evictSurplus removes the longest unused repositories from the list if too many are open, and
-// returns them. The caller holds the engine's lock and must close them after releasing it.
-func (e *Engine) evictSurplus() (evicted []*handle) {
-	for len(e.open) > e.opt.MaxOpen {
-		oldest := e.longestUnused()
-		if oldest == nil {
-			break
-		}
-
-		delete(e.open, oldest.key)
-		evicted = append(evicted, oldest)
-	}
-
-	return evicted
-}
-
-// startIdleTimer starts the timer that closes unused repositories. The caller holds the engine's
-// lock.
-func (e *Engine) startIdleTimer() {
-	if e.idleTimer == nil && e.longestUnused() != nil {
-		e.idleTimer = time.AfterFunc(e.opt.IdleTimeout, e.closeIdle)
-	}
-}
-
-// closeIdle closes the repositories that have been unused for too long and returns their memory to
-// the system.
-func (e *Engine) closeIdle() {
-	e.mu.Lock()
-	e.idleTimer = nil
-	var evicted []*handle
-	for key, h := range e.open {
-		if h.users == 0 && time.Since(h.lastUsed) >= e.opt.IdleTimeout {
-			delete(e.open, key)
-			evicted = append(evicted, h)
-		}
-	}
-
-	e.startIdleTimer()
-	e.background.Add(1)
-	defer e.background.Done()
-
-	e.mu.Unlock()
-	if len(evicted) > 0 {
-		e.closeHandles(evicted)
-		debug.FreeOSMemory()
-	}
-}
-
-// closeHandles closes repositories that were removed from the list.
-func (e *Engine) closeHandles(evicted []*handle) {
-	defer panics.Recover(e.logPanic)
-
-	for _, h := range evicted {
-		if err := h.close(withLogger(context.Background(), e.opt.Log)); err != nil {
-			e.opt.Log.Warn("can't close a repository cleanly", "error", err)
-		}
-	}
 }

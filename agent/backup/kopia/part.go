@@ -246,7 +246,7 @@ func (p *partRun) readFileRange(
 	report := &divide.Report{}
 
 	i := slices.IndexFunc(stored, func(m *snapshot.Manifest) bool { return m.Tags[manifests.TagFileRange] == key })
-	if i >= 0 && !p.opt.Full && !p.spec.Repair {
+	if i >= 0 && !p.opt.Full && !p.spec.Repair && p.isIntact(ctx, stored[i].RootObjectID()) {
 		report.Snapshot, report.Range.Object = stored[i].ID, stored[i].RootObjectID().String()
 		p.meter.AddDone(0, r.Length())
 		return nil, report, nil

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
 
 	"github.com/kopia/kopia/repo"
 	kopiablob "github.com/kopia/kopia/repo/blob"
@@ -88,20 +89,6 @@ func (h *repairWriter) ConcatenateObjects(
 	return h.objects.Concatenate(ctx, ids, o.Compressor)
 }
 
-// isIntact reports whether all contents of an object are in existing packs.
-func (h *repairWriter) isIntact(ctx context.Context, id object.ID) bool {
-	all, err := h.VerifyObject(ctx, id)
-	for i := 0; err == nil && i < len(all); i++ {
-		var c content.Info
-		c, err = h.ContentInfo(ctx, all[i])
-		if err == nil && h.lostPackIDs[c.PackBlobID] {
-			return false
-		}
-	}
-
-	return err == nil
-}
-
 // repairManager replaces kopia's content manager below its object writers. B is the type of
 // the data; it is internal to kopia, so the compiler has to infer it.
 type repairManager[B any] struct {
@@ -162,7 +149,18 @@ func (m *repairManager[B]) markIfLost(ctx context.Context, id content.ID) (bool,
 // contents that are marked as deleted. A backup that died during a repair may have left such marks,
 // and directories of earlier snapshots still refer to these contents.
 func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWriter) (repo.RepositoryWriter, error) {
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
+	listing := b.evidence.listing
+	b.evidence.listing = nil
+
+	if listing == nil && !b.isPart { // the parts have stored further blobs
+		var err error
+		if listing, err = b.evidence.store.Survey(ctx); err != nil {
+			return nil, err
+		}
+		b.evidence.addListing(listing)
+	}
+
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, listing...)
 	if err != nil || len(lost) == 0 {
 		return w, err
 	}
@@ -175,8 +173,15 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 	return b.repairWriter, b.repairWriter.repairManifests(ctx)
 }
 
-// reportRepairs adds a warning about the data that was stored again to the backup.
+// reportRepairs adds warnings about what was stored again to the backup.
 func (b *backupRun) reportRepairs() {
+	if b.evidence.keyIsBack {
+		b.warnings.Add("repository", "healed: the storage has lost the key file; the cluster has put it back")
+	}
+	if n := b.evidence.unindexed.Load(); n > 0 {
+		b.warnings.Add("repository", fmt.Sprintf(
+			"healed: the index no longer had the data of unchanged files (%d); they were stored again", n))
+	}
 	if b.repairWriter == nil || b.repairWriter.repairedCount.Load() == 0 {
 		return
 	}
@@ -192,11 +197,12 @@ func (b *backupRun) reportRepairs() {
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It
 // reads the index first, because a pack is stored before the index refers to it; so new packs
 // are in the listing. If a prune deletes a pack in between, it is wrongly reported as lost.
-// That only costs some space.
+// That only costs some space. An earlier listing saves the requests if it has all packs.
 func lostPacks(
 	ctx context.Context,
 	w repo.DirectRepositoryWriter,
 	filter content.IterateOptions,
+	listed ...blob.Info,
 ) (map[kopiablob.ID]bool, error) {
 	need := map[kopiablob.ID]int64{} // the minimum size of each pack
 	err := w.ContentReader().IterateContents(ctx, filter, func(c content.Info) error {
@@ -205,6 +211,16 @@ func lostPacks(
 	})
 	if err != nil {
 		return nil, provider.ClassifyRead(err)
+	}
+
+	for _, stored := range listed {
+		if id := kopiablob.ID(stored.Name); stored.Size >= need[id] {
+			delete(need, id)
+		}
+	}
+
+	if len(need) == 0 {
+		return nil, nil
 	}
 
 	for _, prefix := range content.PackBlobIDPrefixes {

@@ -60,6 +60,7 @@ func (b *backupRun) save(ctx context.Context, w repo.RepositoryWriter, manifest 
 		return nil
 	}
 
+	b.evidence.complete = backup.SnapshotID(manifest.ID)
 	for _, m := range stored {
 		if m.IncompleteReason != "" || b.isOwnSnapshot(m) {
 			if err := w.DeleteManifest(ctx, m.ID); err != nil {

@@ -2,7 +2,6 @@ package kopia
 
 import (
 	"context"
-	"errors"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
@@ -25,10 +24,6 @@ func (e *Engine) withRepository(
 		return err
 	}
 	defer e.release(h)
-
-	if err := h.rep.Refresh(inner); err != nil {
-		return errors.Join(op.Err(), provider.ClassifyRead(err))
-	}
 
 	if err := work(inner, h); err != nil {
 		if failure := op.Err(); failure != nil {

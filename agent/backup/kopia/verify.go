@@ -3,6 +3,7 @@ package kopia
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"bcm/agent/backup"
@@ -12,8 +13,28 @@ import (
 	"github.com/kopia/kopia/repo"
 )
 
-// Verify reads snapshots directly from the storage.
+// Verify checks the key, and reads snapshots directly from the storage.
 func (e *Engine) Verify(
+	ctx context.Context,
+	r backup.Repo,
+	o backup.VerifyOptions,
+	ev backup.Events,
+) (backup.VerifyReport, error) {
+	_, inner, end := provider.Start(ctx, r, 0)
+	defer end()
+
+	// What one of two keys opens can still be verified.
+	found, err := e.inspect(withLogger(inner, e.opt.Log), r, modeUncached)
+	if err == nil {
+		defer e.release(found.handle)
+	} else if !errors.Is(err, backup.ErrOtherKey) {
+		return backup.VerifyReport{}, err
+	}
+
+	return e.verifySnapshots(ctx, r, o, ev)
+}
+
+func (e *Engine) verifySnapshots(
 	ctx context.Context,
 	r backup.Repo,
 	o backup.VerifyOptions,

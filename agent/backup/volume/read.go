@@ -203,6 +203,11 @@ func (r *Router) ListAll(ctx context.Context) ([]blob.Info, error) {
 	})
 }
 
+// ListWithLost is like [blob.Client.ListWithLost], for blobs other than data packs.
+func (r *Router) ListWithLost(ctx context.Context, prefix string) ([]blob.Info, error) {
+	return r.first.ListWithLost(ctx, prefix)
+}
+
 // merge returns the listings of the volumes as one, sorted by name. Of further volumes, only packs
 // count. A pack is in two volumes if the answer to its upload was lost just before a switch.
 func (r *Router) merge(

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -31,6 +33,12 @@ func (c *Client) List(ctx context.Context, prefix string, fn func(Info) error) e
 // ListAll returns all blobs of the namespace, including lost ones.
 func (c *Client) ListAll(ctx context.Context) ([]Info, error) {
 	return c.listing(ctx, url.Values{"lost": {""}})
+}
+
+// ListWithLost returns the blobs whose names begin with prefix, including lost ones.
+func (c *Client) ListWithLost(ctx context.Context, prefix string) ([]Info, error) {
+	all, err := c.listing(ctx, url.Values{"prefix": {prefix}, "lost": {""}})
+	return slices.DeleteFunc(all, func(b Info) bool { return !strings.HasPrefix(b.Name, prefix) }), err
 }
 
 func (c *Client) listing(ctx context.Context, query url.Values) (all []Info, err error) {

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"math/rand/v2"
 	"os"
 	"strings"
+	"time"
 
 	"bcm/agent/storage/backend"
 	"bcm/agent/storage/blob"
@@ -145,6 +147,34 @@ func (s *Store) setLostLocked(ns, name, why string) {
 		sp.lost[name] = why
 		s.log.Error("blob lost", "namespace", ns, "blob", name, "reason", why)
 	}
+}
+
+// A listing reads packs of directories up to a budget, of which each file takes a minimum.
+const (
+	directoryBudget = 8 << 20
+	minFileCost     = 64 << 10
+)
+
+// verifyMetadata reads the indexes of a namespace, and a random choice of the packs with its directories
+// and manifests. Backups have these in their caches, and would not notice that nobody else can read them.
+func (s *Store) verifyMetadata(ns string) error {
+	packs := s.list(ns, "q", time.Time{})
+	rand.Shuffle(len(packs), func(i, j int) { packs[i], packs[j] = packs[j], packs[i] })
+
+	chosen, budget := s.list(ns, "x", time.Time{}), int64(directoryBudget)
+	for _, pack := range packs {
+		if cost := max(pack.Size, minFileCost); cost <= budget {
+			chosen, budget = append(chosen, pack), budget-cost
+		}
+	}
+
+	for _, info := range chosen {
+		if err := s.verify(ns, info.Name); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // verify reads a blob, if there is one, and makes it lost if it is damaged.

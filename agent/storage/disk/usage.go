@@ -186,6 +186,12 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 		return nil, err
 	}
 
+	if prefix == "" && asOf.IsZero() {
+		if err := s.verifyMetadata(ns); err != nil {
+			return nil, err
+		}
+	}
+
 	return s.list(ns, prefix, asOf), nil
 }
 

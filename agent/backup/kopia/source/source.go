@@ -51,8 +51,7 @@ type Options struct {
 	Stopping func() bool                      // reports whether to stop soon
 	TestHook func()                           // called for each file and block, for tests
 
-	// IsIntact reports whether the repository has all data of an object. It is nil if the storage
-	// has lost no data.
+	// IsIntact reports whether the repository has all data of an object. It may be nil.
 	IsIntact func(context.Context, object.ID) bool
 
 	Share   share.Share      // nil unless the backup is divided

@@ -1,0 +1,82 @@
+package kopia
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"bcm/agent/backup"
+	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
+
+	"github.com/kopia/kopia/repo"
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/format"
+)
+
+// Create creates the repository. It consists of its key file alone, so it is never half created.
+func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
+	_, ctx, end := provider.Start(ctx, r, 0)
+	defer end()
+
+	found, err := e.look(ctx, r)
+	switch {
+	case err != nil:
+		return err
+	case found.key != nil || r.Key.File != nil:
+		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
+	case r.Key.HasBackups || hasData(found.blobs):
+		return backup.ErrNoKey
+	}
+
+	var key keyRecorder
+	if err := repo.Initialize(withLogger(ctx, e.opt.Log), &key, newFormat(), r.Password); err != nil {
+		return provider.Classify(err)
+	}
+
+	if r.Key.Propose != nil {
+		if key.file, err = r.Key.Propose(ctx, key.file); err != nil {
+			return provider.Classify(err)
+		}
+	}
+
+	err = found.store.WriteKey(ctx, key.file)
+	if errors.Is(err, blob.ErrExists) {
+		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
+	}
+
+	return err
+}
+
+// hasData reports whether a repository has ever written to a namespace. The cluster's own notes don't
+// count, because they can be there first.
+func hasData(blobs []blob.Info) bool {
+	return slices.ContainsFunc(blobs, func(b blob.Info) bool {
+		return !strings.HasPrefix(b.Name, "bcm.") || strings.HasPrefix(b.Name, "bcm.volume.")
+	})
+}
+
+// keyRecorder is an empty storage that keeps the key file of a new repository. It drops kopia's lock
+// settings, which have no effect here.
+type keyRecorder struct {
+	kopiablob.Storage // nil; kopia needs only the methods below
+	file              []byte
+}
+
+// GetBlob finds no blob.
+func (*keyRecorder) GetBlob(context.Context, kopiablob.ID, int64, int64, kopiablob.OutputBuffer) error {
+	return kopiablob.ErrBlobNotFound
+}
+
+// PutBlob keeps the key file.
+func (k *keyRecorder) PutBlob(
+	_ context.Context, id kopiablob.ID, b kopiablob.Bytes, _ kopiablob.PutOptions,
+) (err error) {
+	if id == format.KopiaRepositoryBlobID {
+		k.file, err = io.ReadAll(b.Reader())
+	}
+	return err
+}

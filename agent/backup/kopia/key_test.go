@@ -1,0 +1,349 @@
+package kopia
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+
+	"bcm/agent/backup"
+	"bcm/agent/storage"
+	"bcm/agent/storage/disk"
+	"bcm/agent/storage/storagetest"
+	"bcm/fsm/catalog"
+)
+
+const keyName = "kopia.repository"
+
+// keyLog stands for the cluster in the reports about a key.
+type keyLog struct {
+	file    []byte
+	problem catalog.KeyProblem
+}
+
+// remember tells the node that the cluster knows backups and a key file, which may be nil.
+func (w *testEnv) remember(file []byte) *keyLog {
+	reported := &keyLog{}
+	w.repo.Key = backup.Key{File: file, HasBackups: true}
+	w.repo.Key.Report = func(_ context.Context, file []byte, problem catalog.KeyProblem) {
+		*reported = keyLog{file, problem}
+	}
+
+	return reported
+}
+
+// damages change the file of a blob behind the back of a storage.
+var damages = map[string]func(path string) error{
+	"missing": os.Remove,
+	"empty":   func(path string) error { return os.Truncate(path, 0) },
+	"changed": func(path string) error {
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+
+		for i := 64; i < len(data); i += 7 { // after the header
+			data[i]++
+		}
+
+		return os.WriteFile(path, data, 0o600)
+	},
+}
+
+// fastRepository returns an environment whose repository has a backup of the returned directory.
+func fastRepository(t *testing.T) (w *testEnv, dir string, first backup.Snapshot) {
+	w, dir = newTestEnv(t, Options{}), t.TempDir()
+	noError(t, w.engine.Create(t.Context(), w.repo))
+	writeRandomFiles(t, dir, 20, 2_000)
+
+	return w, dir, w.backup(dir)
+}
+
+func TestDamagedKeyFile(t *testing.T) {
+	t.Parallel()
+
+	for name, damage := range damages {
+		t.Run(name, func(t *testing.T) {
+			w, dir, first := fastRepository(t)
+			key := w.read(keyName)
+			noError(t, damage(w.blobs(keyName)[0]))
+
+			reported := w.remember(nil)
+			_, err := w.tryBackup(dir)
+			want(t, "a backup without a remembered key", err, backup.ErrNoKey)
+			want(t, "creation", w.engine.Create(t.Context(), w.repo), backup.ErrNoKey)
+			if reported.problem != catalog.KeyMissing {
+				t.Errorf("reported %+v", reported)
+			}
+
+			w.repo.Key = backup.Key{}
+			want(t, "creation with a state that knows no data", w.engine.Create(t.Context(), w.repo), backup.ErrNoKey)
+
+			reported = w.remember(key)
+			assertSameTree(t, dir, w.restore(first.ID))
+			w.verify()
+
+			second := w.backup(dir)
+			if !healed(second) || reported.problem != "" || !bytes.Equal(w.read(keyName), key) {
+				t.Errorf("the key file was not put back: %+v, %+v", second, reported)
+			}
+		})
+	}
+}
+
+func TestKeyIsRememberedOnlyIfConfirmed(t *testing.T) {
+	t.Parallel()
+
+	w, dir, _ := fastRepository(t)
+	reported := w.remember(nil)
+	w.backup(dir)
+	if !bytes.Equal(reported.file, w.read(keyName)) || reported.problem != "" {
+		t.Errorf("with indexes: reported %+v", reported)
+	}
+
+	w.lose(w.blobs("x")...)
+	_, err := w.tryBackup(dir)
+	if !errors.Is(err, backup.ErrNoKey) || reported.file != nil {
+		t.Errorf("without indexes: %v, reported %+v", err, reported)
+	}
+}
+
+func TestCreationStoresTheDecidedKey(t *testing.T) {
+	t.Parallel()
+
+	w := newTestEnv(t, Options{})
+	decided, err := template()
+	noError(t, err)
+
+	w.repo.Key.Propose = func(context.Context, []byte) ([]byte, error) { return nil, errors.New("no leader") }
+	if err := w.engine.Create(t.Context(), w.repo); err == nil || w.Store.Stored(ns).Blobs > 0 {
+		t.Fatalf("a key was stored without a decision: %v", err)
+	}
+
+	w.repo.Key.Propose = func(context.Context, []byte) ([]byte, error) { return decided, nil }
+	noError(t, w.engine.Create(t.Context(), w.repo))
+	if !bytes.Equal(w.read(keyName), decided) {
+		t.Error("the storage has another key than the cluster")
+	}
+
+	// The node that proposed the key was killed before it stored it.
+	w = newTestEnv(t, Options{})
+	w.repo.Key.File = decided
+	if snap := w.backup(t.TempDir()); snap.WarningCount != 0 || !bytes.Equal(w.read(keyName), decided) {
+		t.Errorf("after a kill: %+v", snap)
+	}
+}
+
+// withBlobs returns the same node with a new storage that has the blobs of several, by their prefixes.
+func (w *testEnv) withBlobs(from map[*testEnv][]string) *testEnv {
+	mixed := newTestEnvOn(w.t, storagetest.Start(w.t, disk.Options{}), Options{})
+	for source, prefixes := range from {
+		for _, prefix := range prefixes {
+			all, err := source.Backend.List(ns, prefix, w.repo.AsOf)
+			noError(w.t, err)
+
+			for _, info := range all {
+				mixed.put(info.Name, source.read(info.Name))
+			}
+		}
+	}
+
+	return mixed
+}
+
+// Released versions gave a repository a second key if the storage didn't find the first.
+func TestTwoKeys(t *testing.T) {
+	t.Parallel()
+
+	old, dir, first := fastRepository(t)
+	later, laterDir, second := fastRepository(t)
+	data := []string{"p", "q", "x"}
+
+	t.Run("only the key file is new", func(t *testing.T) {
+		w := old.withBlobs(map[*testEnv][]string{old: data, later: {keyName}})
+		reported := w.remember(nil)
+		_, err := w.tryBackup(dir)
+		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != catalog.KeyForeign || reported.file != nil {
+			t.Errorf("without the old key: %v, reported %+v", err, reported)
+		}
+
+		reported = w.remember(old.read(keyName))
+		for _, id := range []backup.SnapshotID{first.ID, w.backup(dir).ID} {
+			assertSameTree(t, dir, w.restore(id))
+		}
+
+		if reported.problem != catalog.KeyBypassed {
+			t.Errorf("with the old key: reported %+v", reported)
+		}
+	})
+
+	t.Run("both keys have indexes", func(t *testing.T) {
+		w := old.withBlobs(map[*testEnv][]string{old: data, later: {""}})
+		w.remember(nil)
+		assertSameTree(t, laterDir, w.restore(second.ID))
+
+		reported := w.remember(old.read(keyName))
+		assertSameTree(t, dir, w.restore(first.ID))
+
+		blobs := w.Store.Stored(ns).Blobs
+		w.Allow("n1", ns, storage.Read|storage.Write|storage.Delete)
+		_, err := w.tryBackup(dir)
+		want(t, "backup", err, backup.ErrOtherKey)
+		_, err = w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
+		want(t, "prune", err, backup.ErrOtherKey)
+
+		if reported.problem != catalog.KeyForeign || w.Store.Stored(ns).Blobs != blobs {
+			t.Errorf("reported %+v; %d blobs became %d", reported, blobs, w.Store.Stored(ns).Blobs)
+		}
+	})
+
+	t.Run("the storage has another repository", func(t *testing.T) {
+		reported := later.remember(old.read(keyName))
+		assertSameTree(t, laterDir, later.restore(second.ID))
+
+		_, err := later.tryBackup(laterDir)
+		if !errors.Is(err, backup.ErrOtherKey) || reported.problem != catalog.KeyForeign {
+			t.Errorf("%v, reported %+v", err, reported)
+		}
+	})
+}
+
+// The same address serves another disk, with another repository in the namespace.
+func TestOpenRepositoryFollowsTheKey(t *testing.T) {
+	t.Parallel()
+
+	w := newTestEnv(t, Options{})
+	empty := w.image()
+	dir := t.TempDir()
+
+	var images []func()
+	var ids []backup.SnapshotID
+	for range 2 {
+		empty()
+		noError(t, w.engine.Create(t.Context(), w.repo))
+		ids, images = append(ids, w.backup(dir).ID), append(images, w.image())
+	}
+
+	images[0]()
+	w.backup(dir)
+	if all := w.list(backup.Filter{}); len(all) != 2 || all[0].ID != ids[0] {
+		t.Errorf("%+v", all)
+	}
+}
+
+// A remembered key opens any empty namespace. A prune must not take all packs for unused there.
+func TestRememberedKeyAloneIsNoRepository(t *testing.T) {
+	t.Parallel()
+
+	old, _, first := fastRepository(t)
+	w := old.withBlobs(map[*testEnv][]string{old: {"p", "q"}})
+	w.remember(old.read(keyName))
+
+	_, err := w.engine.Prune(t.Context(), w.repo, &lease{}, nil)
+	want(t, "prune", err, backup.ErrNoRepository)
+	_, err = w.engine.Forget(t.Context(), w.repo, backup.Retention{}, first.ID)
+	want(t, "forget", err, backup.ErrNoRepository)
+	_, err = w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{}, nil)
+	want(t, "verify", err, backup.ErrNoRepository)
+}
+
+// A backup never succeeds unless a node without a cache can restore it.
+func TestBackupAfterDamageIsRestorable(t *testing.T) {
+	t.Parallel()
+
+	for _, kind := range []string{"p", "q", "x"} {
+		for name, damage := range damages {
+			if kind == "p" && name == "changed" {
+				continue // only reading all data shows it
+			}
+
+			t.Run(kind+" "+name, func(t *testing.T) {
+				w, dir, _ := fastRepository(t)
+				early := w.blobs(kind)
+				w.remember(w.read(keyName))
+				w.backup(dir)
+
+				for _, path := range early {
+					noError(t, damage(path))
+				}
+
+				snap := w.backup(dir)
+				assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
+			})
+		}
+	}
+}
+
+// The newest snapshot is intact, but the data of its files was in an index that is lost.
+func TestUnchangedFilesWithoutIndex(t *testing.T) {
+	t.Parallel()
+
+	w, dir, _ := fastRepository(t)
+	early := w.blobs("x")
+	writeFiles(t, dir, map[string]string{"d00/new": "rewrites two directories"})
+	w.backup(dir)
+	w.lose(early...)
+
+	snap := w.backup(dir)
+	if !healed(snap) || snap.NewFiles != 20 {
+		t.Errorf("%+v", snap)
+	}
+
+	assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
+}
+
+func TestLossDuringBackup(t *testing.T) {
+	t.Parallel()
+
+	for kind, wantErr := range map[string]error{"p": backup.ErrLostMeanwhile, "x": backup.ErrLostMeanwhile, keyName: nil} {
+		t.Run(kind, func(t *testing.T) {
+			w, dir, _ := fastRepository(t)
+			paths := w.blobs(kind)
+			loseOnce := sync.OnceFunc(func() {
+				for _, path := range paths {
+					if err := os.Remove(path); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+
+			w.onPut("q", func(int32) { loseOnce() })
+			snap, err := w.tryBackup(dir)
+			if !errors.Is(err, wantErr) || (snap.ID == "") != (err != nil) {
+				t.Fatalf("%+v, %v", snap, err)
+			}
+
+			if err != nil {
+				snap = w.backup(dir)
+			}
+			assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
+		})
+	}
+}
+
+// Without its markers, kopia would start again at the first epoch, which is compacted.
+func TestLostEpochMarkers(t *testing.T) {
+	t.Parallel()
+
+	w, dir, first := fastRepository(t)
+	for _, name := range []string{"xe3", "xe4"} {
+		w.put(name, []byte("epoch-marker"))
+	}
+
+	second := w.backup(dir)
+	back := w.lose(w.blobs("xe")...)
+	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
+
+	indexes := len(w.blobs("xn4_"))
+	third := w.backup(dir)
+	back()
+
+	ids := []backup.SnapshotID{first.ID, second.ID, third.ID}
+	isListed := func(s backup.Snapshot, id backup.SnapshotID) bool { return s.ID == id }
+	if all := w.list(backup.Filter{}); !slices.EqualFunc(all, ids, isListed) || len(w.blobs("xn4_")) <= indexes {
+		t.Errorf("the backup has written to an earlier epoch, or is hidden: %+v", all)
+	}
+}

@@ -1,0 +1,180 @@
+package provider
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"bcm/agent/storage/blob"
+
+	kopiablob "github.com/kopia/kopia/repo/blob"
+	"github.com/kopia/kopia/repo/format"
+)
+
+// View is a namespace as an open repository sees it. It doesn't depend on the small blobs whose loss
+// would make kopia refuse or overlook all data: the key file, the lock settings and the epoch markers.
+type View struct {
+	*Namespace
+	key []byte
+
+	HideIndexes atomic.Bool // listings have no index blobs
+	hidden      sync.Map    // names of blobs that listings leave out
+}
+
+// NewView returns the view of a namespace with a key file.
+func NewView(s *Namespace, key []byte) *View { return &View{Namespace: s, key: key} }
+
+// Hide leaves a blob out of all listings. It returns false if it was hidden already.
+func (v *View) Hide(name string) bool {
+	_, wasHidden := v.hidden.LoadOrStore(name, true)
+	return !wasHidden
+}
+
+// GetBlob reads a blob or a part of one.
+func (v *View) GetBlob(ctx context.Context, id kopiablob.ID, offset, length int64, out kopiablob.OutputBuffer) error {
+	switch id {
+	case format.KopiaRepositoryBlobID: // kopia reads it only as a whole
+		out.Reset()
+		_, err := out.Write(v.key)
+
+		return err
+	case format.KopiaBlobCfgBlobID: // the storages lock blobs by their own settings
+		return kopiablob.ErrBlobNotFound
+	}
+
+	return v.Namespace.GetBlob(ctx, id, offset, length, out)
+}
+
+// PutBlob stores a blob, and tells the context's observer; see [WithObserver].
+func (v *View) PutBlob(ctx context.Context, id kopiablob.ID, data kopiablob.Bytes, opts kopiablob.PutOptions) error {
+	err := v.Namespace.PutBlob(ctx, id, data, opts)
+	observe, ok := ctx.Value(observerKey{}).(func(string))
+	if ok && err == nil {
+		observe(string(id))
+	}
+
+	return err
+}
+
+type observerKey struct{}
+
+// WithObserver returns a context in which a [View] calls observe with the name of each blob that it
+// has stored, from any goroutine.
+func WithObserver(ctx context.Context, observe func(name string)) context.Context {
+	return context.WithValue(ctx, observerKey{}, observe)
+}
+
+// ListBlobs calls cb for each blob with the prefix.
+func (v *View) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) error {
+	switch {
+	case v.HideIndexes.Load() && strings.HasPrefix(string(prefix), "x"):
+		return nil
+	case prefix == epochMarkerPrefix:
+		return v.listEpochMarkers(ctx, cb)
+	}
+
+	return v.Namespace.ListBlobs(ctx, prefix, func(m kopiablob.Metadata) error {
+		if _, hidden := v.hidden.Load(string(m.BlobID)); hidden {
+			return nil
+		}
+		return cb(m)
+	})
+}
+
+const epochMarkerPrefix = "xe"
+
+// listEpochMarkers lists the markers, and makes up the newest one if other names show that it is
+// missing. Without it, kopia would overlook the newer indexes. It would also write to an epoch that is
+// compacted already, where nobody finds the index once the marker is back.
+func (v *View) listEpochMarkers(ctx context.Context, cb func(kopiablob.Metadata) error) (err error) {
+	defer Recover(ctx, &err)
+
+	all, err := v.client.ListWithLost(ctx, "x")
+	OperationOf(ctx).failIfPermanent(err)
+	if err != nil {
+		return err
+	}
+
+	var newest blob.Info
+	marked, reached := 0, 0
+	for _, info := range all {
+		if info.Lost && v.readOnly {
+			continue // it may be newer than the time as of which the repository is read
+		}
+
+		epoch := epochProvedBy(info.Name)
+		if epoch > reached {
+			reached, newest = epoch, info
+		}
+
+		if strings.HasPrefix(info.Name, epochMarkerPrefix) && !info.Lost {
+			marked = max(marked, epoch)
+			if err := cb(metadata(info)); err != nil {
+				return err
+			}
+		}
+	}
+
+	if reached == marked {
+		return nil
+	}
+
+	newest.Name = epochMarkerPrefix + strconv.Itoa(reached)
+	return cb(metadata(newest))
+}
+
+// epochProvedBy returns the epoch that a repository has reached at least if it has a blob.
+func epochProvedBy(name string) int {
+	const settled = 2 // an epoch is compacted when two further ones have begun
+
+	var first, last int
+	has := func(pattern string, into ...any) bool {
+		_, err := fmt.Sscanf(strings.ReplaceAll(name, "_", " "), pattern, into...)
+		return err == nil
+	}
+
+	switch {
+	case has("xe%d", &last), has("xn%d", &last):
+		return last
+	case has("xs%d", &last), has("xr%d %d", &first, &last):
+		return last + settled
+	}
+
+	return 0
+}
+
+// Survey returns all blobs of all volumes, lost ones included. The storages compare such a listing with
+// what they really have.
+func (s *Namespace) Survey(ctx context.Context) ([]blob.Info, error) {
+	all, err := s.client.ListAll(ctx)
+	return all, Classify(err)
+}
+
+// ReadKey returns the storage's key file, nil if it is missing or empty.
+func (s *Namespace) ReadKey(ctx context.Context) ([]byte, error) {
+	var file bytes.Buffer
+	err := s.client.Get(ctx, format.KopiaRepositoryBlobID, 0, -1, &file)
+	if errors.Is(err, blob.ErrMissing) || err == nil && file.Len() == 0 {
+		return nil, nil
+	}
+
+	return file.Bytes(), Classify(err)
+}
+
+// WriteKey stores the key file. The error wraps [blob.ErrExists] if the storage has another one.
+func (s *Namespace) WriteKey(ctx context.Context, file []byte) error {
+	_, err := s.client.Put(ctx, format.KopiaRepositoryBlobID, keyFile(file), false)
+	return Classify(err)
+}
+
+// keyFile lets the storage client read a key file.
+type keyFile []byte
+
+func (f keyFile) Length() int         { return len(f) }
+func (f keyFile) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(f)) }
