@@ -25,7 +25,6 @@ type blobKind struct {
 
 var blobKinds = []blobKind{
 	{"key", "kopia.repository", true},
-	{"settings", "kopia.blobcfg", true},
 	{"description", "bcm.", true},
 	{"maintenance", "kopia.maintenance", true},
 	{"index", "xn", false},
