@@ -20,9 +20,10 @@ func (t *Tables) BackupsIn(repository string) iter.Seq[*catalog.Backup] {
 }
 
 // HasBackups reports whether the cluster knows a good backup in a repository, even a lost one.
+// An adopted repository may have any.
 func (t *Tables) HasBackups(repository string) bool {
 	for range t.BackupsIn(repository) {
 		return true
 	}
-	return false
+	return t.FoundRepositories.Has(repository)
 }

@@ -117,6 +117,9 @@ type Order struct {
 	// of a watch: managers that want a tunnel; added by the manager that sends the order
 	Tunnels []Peer `cbor:"tunnels,omitempty"`
 
+	// of a backup: the sealed [catalog.Description]; added by the manager that sends the order
+	Description []byte `cbor:"description,omitempty"`
+
 	Bucket *bucket.Ownership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
 	Division *division.Coordination `cbor:"division,omitempty"` // of a run that its node may divide
@@ -151,6 +154,8 @@ type Orders struct {
 	Items    []Order `cbor:"items"`
 	Managers []Peer  `cbor:"managers"`          // other managers, in case the current one is lost
 	Formats  int     `cbor:"formats,omitempty"` // the active version, see [View.Version]; 0 from older managers
+
+	Witness Witness `cbor:"witness,omitzero"` // of the view; only for storages
 
 	Settings *NodeSettings `cbor:"settings,omitempty"` // of the node that asks; nil from older managers
 

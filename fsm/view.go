@@ -56,6 +56,8 @@ type Tables struct {
 	Divisions        Table[division.Division]
 	Parts            Table[division.Part]
 	Buckets          Table[bucket.Bucket]
+
+	FoundRepositories Table[catalog.FoundRepository]
 }
 
 // rowType is implemented by a pointer to each type of row.

@@ -25,6 +25,23 @@ func TestSeal(t *testing.T) {
 	}
 }
 
+func TestSealRepeatably(t *testing.T) {
+	key := Key(NewSecret())
+	sealed := SealRepeatably(key, "a", []byte("text"))
+	if got, err := Open(key, "a", sealed); err != nil || string(got) != "text" {
+		t.Errorf("opened %q, %v", got, err)
+	}
+	if !bytes.Equal(sealed, SealRepeatably(key, "a", []byte("text"))) {
+		t.Error("the same arguments give another value")
+	}
+
+	for _, other := range [][]byte{SealRepeatably(key, "b", []byte("text")), SealRepeatably(key, "a", []byte("next"))} {
+		if bytes.Equal(other[:1+nonceSize], sealed[:1+nonceSize]) {
+			t.Error("the same nonce for other arguments")
+		}
+	}
+}
+
 func TestOpenRefuses(t *testing.T) {
 	key := Key(NewSecret())
 	sealed := Seal(key, "repository/r1", []byte("hidden"))

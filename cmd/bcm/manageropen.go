@@ -34,6 +34,7 @@ func (m *manager) open() error {
 	}
 
 	m.enableStateCopies(&cfg)
+	m.enableAdoption(&cfg)
 	m.enableNotifications(&cfg)
 
 	plans := func() map[string]cluster.Plan { return m.leaderPlans(signing) }

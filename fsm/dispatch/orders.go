@@ -59,6 +59,7 @@ func Orders(v *fsm.View, node string) fsm.Orders {
 		store.Releases = Releases(v, n.ID)
 		store.Bucket = Ownership(v, n.ID)
 		o.Items = append(o.Items, store)
+		o.Witness = v.Witness()
 	}
 
 	if all := monitoredServers(v, node); len(all) > 0 {

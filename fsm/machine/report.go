@@ -5,6 +5,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/partcmd"
 )
@@ -57,6 +58,8 @@ func IsReported(v *fsm.View, node string, cmd fsm.Command) bool {
 		return ends(&c.Outcome) && has(v.BackupRun(c.ID), c.Attempt, c.Outcome.Status)
 	case *catalogcmd.ReportCleanup:
 		return c.IsRoutine(v)
+	case *gridcmd.ReportRewind:
+		return !v.WentBack(c.Seen)
 	case *partcmd.EndReader:
 		return c.IsOver(v)
 	case *jobcmd.StartJob:

@@ -28,6 +28,9 @@ type StateCopies struct {
 	Rehearsal  StateRehearsal `cbor:"rehearsal"` // the last one that was carried out
 	Rehearsed  Time           `cbor:"rehearsed"` // when a rehearsal last succeeded with this key
 	Rehearsing Attempts       `cbor:"trying"`    // attempts to carry out the next rehearsal
+
+	// Needed is the index at which a repository last got its first backup. A copy should soon have it.
+	Needed uint64 `cbor:"needed,omitempty" since:"9"`
 }
 
 // StateKey encrypts copies of the state.
@@ -73,6 +76,9 @@ const (
 	// minLateness is how late copies and rehearsals may be in any case before there is an
 	// alert.
 	minLateness = 3 * time.Hour
+	// minCopyPause is the least time between copies for new repositories. Each MiB of a copy adds a
+	// minute, so that many new clients don't fill the storages with copies.
+	minCopyPause = 15 * time.Second
 )
 
 // DefaultStateCopies returns the settings that apply until somebody changes them.
@@ -94,7 +100,12 @@ func (s *StateCopies) CopyDueAt() (Time, bool) {
 		return s.Copying.RetryAt, true
 	}
 
-	return max(s.Copy.At.Add(s.Every), s.Copying.RetryAt), true
+	every := s.Every
+	if s.Needed > s.Copy.Index {
+		every = min(every, minCopyPause+time.Duration(s.Copy.Bytes>>20)*time.Minute)
+	}
+
+	return max(s.Copy.At.Add(every), s.Copying.RetryAt), true
 }
 
 // RehearsalDueAt returns when the next rehearsal should be carried out; false when none

@@ -68,13 +68,14 @@ func (c *CreateClient) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		row.Repository = r.ID
-	} else {
+	} else if !resumeAdopted(tx, row, c.Repository.Quota) {
 		if err := createRepository(tx, &c.Repository, c.Name); err != nil {
 			return "", err
 		}
 		row.Repository = c.Repository.ID
 	}
 
+	noteReturn(tx, row)
 	fsm.Put(tx, tx.Clients, row)
 	return c.ID, nil
 }

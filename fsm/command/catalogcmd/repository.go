@@ -11,6 +11,9 @@ import (
 
 var repositoryCommands = []fsm.CommandKind{
 	fsm.DefineCommand[UpdateRepository]("repository.update", 1, access.DataWrite, ""),
+	fsm.DefineCommand[DescribeRepository]("repository.describe", catalog.FoundSince, "", "system").WithoutAudit(),
+	fsm.DefineCommand[AdoptRepository]("repository.adopt", catalog.FoundSince, access.DataWrite, "system"),
+	fsm.DefineCommand[RemoveRepository]("repository.remove", catalog.FoundSince, access.BackupsDelete, ""),
 }
 
 // createRepository creates a repository with the name of its client.

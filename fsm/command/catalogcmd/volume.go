@@ -130,7 +130,8 @@ func updateVolumes(tx *fsm.Tx, r *catalog.Repository) {
 // rediscoverVolume adds a volume again that a storage reports, but that a restored state doesn't
 // know. Without it, the repository would lack the data that was stored there.
 func rediscoverVolume(tx *fsm.Tx, storage string, report usage.Report) {
-	if tx.Version() < volumes.Since || tx.Epoch() == 0 || tx.Repositories.Has(report.Repository) {
+	mayBeOlder := tx.Epoch() > 0 || tx.Version() >= catalog.FoundSince // not every step back is noticed
+	if tx.Version() < volumes.Since || !mayBeOlder || tx.Repositories.Has(report.Repository) {
 		return
 	}
 

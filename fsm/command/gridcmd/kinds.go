@@ -14,6 +14,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[ReportNode]("node.report", 1, "", "node system").WithoutAudit(),
 	fsm.DefineCommand[fsm.ClaimNode]("node.claim", 2, "", "node"),
 	fsm.DefineCommand[sesamcmd.ReportEntrances]("node.entrances", 1, "", "node"),
+	fsm.DefineCommand[ReportRewind](rewindKind, RewindSince, "", "node").WithoutAudit(),
 	fsm.DefineCommand[DrainNode]("node.drain", 1, "", "plan"),
 	fsm.DefineCommand[LeaveNode]("node.leave", 1, "", "node system"),
 	fsm.DefineCommand[RemoveNode]("node.remove", 1, access.NodesWrite, ""),
