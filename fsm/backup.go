@@ -97,6 +97,9 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	if !ok || len(r.Storages) < t.WantedCopies(repository) {
 		return "the repository has fewer copies than it should"
 	}
+	if storage := t.StorageWithLostData(r); storage != "" {
+		return t.NodeName(storage) + " may have data that the repository has lost"
+	}
 
 	for _, id := range r.Storages {
 		n, known := t.Nodes.Get(id)
@@ -120,9 +123,12 @@ func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	return ""
 }
 
-// GoodBackups returns the backups of a task that can be restored, the newest first.
+// GoodBackups returns the backups of a task that are neither lost nor damaged, the newest first.
 func (v *View) GoodBackups(task string) []*catalog.Backup {
-	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), v.IsBackupLost)
+	good := slices.DeleteFunc(slices.Collect(v.Backups.By("good", task)), func(b *catalog.Backup) bool {
+		return b.DamagedAt > b.ProvedAt || v.IsBackupLost(b)
+	})
+
 	slices.SortFunc(good, func(a, b *catalog.Backup) int {
 		return cmp.Or(cmp.Compare(b.StartedAt, a.StartedAt), cmp.Compare(b.ID, a.ID))
 	})
@@ -162,22 +168,6 @@ func (t *Tables) IsBeingChanged(r *catalog.Repository) bool {
 	return t.Jobs.Count("lease", cmp.Or(r.Parent, r.ID)) > 0 || t.HasWriter(r)
 }
 
-// IsBackupLost reports whether the data of a backup was lost when the primary storage of its
-// repository was rolled back to an older image, and no copy had it.
-func (v *View) IsBackupLost(b *catalog.Backup) bool {
-	if b.Status == Deleted || b.Snapshot == "" {
-		return false
-	}
-
-	for replica := range v.RepositoryCopies.By("repository", b.Repository) {
-		if b.FinishedAt > replica.LostFrom && b.FinishedAt <= replica.LostTo {
-			return true
-		}
-	}
-
-	return false
-}
-
 // UsageOf returns what is known about the space of a repository on a storage.
 func (t *Tables) UsageOf(repository, storage string) *usage.Copy {
 	if u, ok := t.Usages.Get(catalog.RepositoryCopyID(repository, storage)); ok {
@@ -185,15 +175,4 @@ func (t *Tables) UsageOf(repository, storage string) *usage.Copy {
 	}
 
 	return &usage.Copy{Report: usage.Report{Repository: repository}, Storage: storage}
-}
-
-// RefillFrom returns the storage from which another is getting a repository back, "" if there is none
-// or the repository has left it.
-func (t *Tables) RefillFrom(r *catalog.Repository, storage string) string {
-	c, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-	if !ok || !slices.Contains(r.Storages, c.RefillFrom) {
-		return ""
-	}
-
-	return c.RefillFrom
 }

@@ -270,7 +270,11 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 	}
 
 	to, from := in.To, in.From
+	mayHaveMore := hasMoreThanPrimary(c.View, r, from)
+
 	switch {
+	case to == "" && mayHaveMore:
+		to = r.Storages[0]
 	case to == "" && len(r.Storages) == 2:
 		to = r.Storages[1]
 	case to == "" && len(r.Storages) < 2:
@@ -295,11 +299,23 @@ func copyRepository(c *rest.Call, in *CopyInput) (Job, error) {
 
 	n, ok := c.View.Nodes.Find(to)
 	if ok && len(r.Storages) > 0 && n.ID == r.Storages[0] {
-		job.Repair = true // the primary copy only gets back the blobs that it has lost
+		job.Repair = in.Trim || !mayHaveMore // then it only gets back the blobs that it knows to be lost
 	}
 	if in.Trim {
 		job.Trim = catalog.TrimAll
 	}
 
 	return applyJobCommand(c, job)
+}
+
+// hasMoreThanPrimary reports whether a storage may have blobs of a repository that the primary doesn't
+// know to be missing.
+func hasMoreThanPrimary(v *fsm.View, r *catalog.Repository, storage string) bool {
+	n, ok := v.Nodes.Find(storage)
+	if !ok || len(r.Storages) == 0 || n.ID == r.Storages[0] || v.Version() < catalog.LossSince {
+		return false
+	}
+
+	u := v.UsageOf(r.ID, n.ID)
+	return u.Old || u.KeepReason != ""
 }

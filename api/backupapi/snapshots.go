@@ -105,7 +105,7 @@ func storedRepository(c *rest.Call) (backend.Stored, error) {
 	storage := ""
 	if ref := c.Query.Get("storage"); ref != "" {
 		n, ok := c.View.Nodes.Find(ref)
-		if !ok || !slices.Contains(r.Storages, n.ID) {
+		if !ok || !c.View.HasDataOf(r, n.ID) {
 			return backend.Stored{}, rest.Invalid("storage", "no storage %q has a copy of repository %s", ref, r.Name)
 		}
 		storage = n.ID

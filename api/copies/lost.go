@@ -33,5 +33,5 @@ func hasLostData(v *fsm.View, r *catalog.Repository) bool {
 		}
 	}
 
-	return false
+	return r.LostTo != 0
 }

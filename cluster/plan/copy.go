@@ -26,7 +26,7 @@ func Copy(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return copyPlan(maxJobRetryPause).decideAll(v, now)
 }
 
-// copyPlan considers each repository that is stored on several storages.
+// copyPlan considers each repository that has data on several storages.
 func copyPlan(maxPause time.Duration) *objectPlan {
 	return &objectPlan{
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
@@ -35,6 +35,9 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				touch(cmp.Or(after, before).ID)
 			}) &&
 				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+					touch(cmp.Or(after, before).Repository)
+				}) &&
+				eachChange(old.Usages, v.Usages, func(before, after *catalog.Usage) {
 					touch(cmp.Or(after, before).Repository)
 				}) &&
 				eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) {
@@ -52,6 +55,10 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					for r := range v.Repositories.By("storage", cmp.Or(after, before).ID) {
 						touch(r.ID)
 					}
+
+					for u := range v.Usages.By("old", cmp.Or(after, before).ID) {
+						touch(u.Repository)
+					}
 				})
 		},
 		newDecider: func(v *fsm.View, now time.Time) decideFunc {
@@ -63,7 +70,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 				}
 
 				r, ok := v.Repositories.Get(id)
-				if ok && r.HasData && len(r.Storages) > 1 {
+				if ok && r.HasData && len(r.Storages) > 0 {
 					c.decide(r)
 				}
 
@@ -101,8 +108,7 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		return
 	}
 
-	source := c.repairSource(r, primary)
-	if primary.Lost > 0 && source != "" {
+	if source := c.repairSource(r, primary); source != "" {
 		c.createJob(r, primary, jobcmd.CreateJob{
 			Node:    first,
 			Storage: source,
@@ -117,13 +123,20 @@ func (c *copyPass) decide(r *catalog.Repository) {
 		}
 
 		// Data that the source has lost must not be trimmed as pruned.
-		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0
+		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0 &&
+			!c.mayHaveLostData(r, have)
 		if have.AsOf > primary.ChangedAt && have.Lost == 0 && !trim {
 			continue
 		}
 
 		c.createJob(r, have, c.updateJob(r, id, have, trim), primary)
 	}
+}
+
+// mayHaveLostData reports whether a secondary copy may have what the repository has lost. A storage
+// that is new to the repository may have it from earlier times.
+func (c *copyPass) mayHaveLostData(r *catalog.Repository, have *catalog.RepositoryCopy) bool {
+	return r.LostAt != 0 && (have.AsOf == 0 || c.v.MayHaveLostData(r, c.v.UsageOf(r.ID, have.Storage)))
 }
 
 // updateJob returns the job that brings a secondary copy up to date. If the primary is in a bucket, a
@@ -176,11 +189,21 @@ func (c *copyPass) createJob(
 // repairSource returns another storage that may have the data that the primary one has lost, or ""
 // if there is none. After each failure it returns the next one.
 func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.RepositoryCopy) string {
+	if primary.Lost == 0 {
+		return ""
+	}
+
 	var all []string
 	for _, id := range disksFirst(c.v, r.Storages[1:]) {
 		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
 		if ok && repoCopy.AsOf != 0 && storageUsable(c.v, id) {
 			all = append(all, id)
+		}
+	}
+
+	for u := range c.v.Usages.By("repository", r.ID) {
+		if u.Old && u.Blobs > 0 && storageUsable(c.v, u.Storage) && c.v.Version() >= catalog.LossSince {
+			all = append(all, u.Storage)
 		}
 	}
 
@@ -196,7 +219,7 @@ func (c *copyPass) repairSource(r *catalog.Repository, primary *catalog.Reposito
 // is suitable only if the primary storage was removed.
 func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 	first, known := c.v.StorageNode(r.Storages[0])
-	if known && !c.needsSuccessor(r, first) {
+	if len(r.Storages) < 2 || known && !c.needsSuccessor(r, first) {
 		return nil
 	}
 

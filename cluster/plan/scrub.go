@@ -149,7 +149,7 @@ func (s *scrubSchedule) nextScrub(r *catalog.Repository, storage string) (at tim
 	}
 
 	if repoCopy.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
-		soon := max(repoCopy.ScrubbedAt, repoCopy.TriedAt).Add(suspectScrubPause).Time()
+		soon := repoCopy.ScrubbedAt.Add(suspectScrubPause).Time()
 		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}

@@ -20,17 +20,21 @@ import (
 
 // Volumes continues a repository on further storages when a backup writes to a full one. It also
 // chooses the storages of further volumes, as [Assign] does for the first, and has a repository
-// verified after one of them may have lost data.
+// verified after it may have lost data or got it back.
 func Volumes(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return volumePlan.decideAll(v, now)
 }
 
-// volumePlan considers each repository that has further volumes or a running backup. Idle
+// volumePlan considers each repository that has further volumes, a running backup or a loss. Idle
 // repositories get no volumes, because a full storage may have thousands of them.
 var volumePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] {
 		ids := make(map[string]bool)
 		for _, r := range v.Repositories.Walk("extended", false, nil) {
+			ids[r.ID] = true
+		}
+
+		for _, r := range v.Repositories.Walk("unverified", false, nil) {
 			ids[r.ID] = true
 		}
 
@@ -185,10 +189,10 @@ func (p *volumePass) copyToMerge(volume *catalog.Repository) string {
 	return volumes.UnrecordedCopy(p.v.Tables, volume)
 }
 
-// verifyAfterLoss creates a verification, which finds the backups that needed the lost data of a
-// volume. It reads no files: it is enough to see which packs are missing.
+// verifyAfterLoss creates a verification, which finds the backups that need lost data, or have
+// got it back. It reads no files: it is enough to see which packs are missing.
 func (p *volumePass) verifyAfterLoss(r *catalog.Repository) {
-	if r.VolumeLostAt == 0 || r.VerifiedAt > r.VolumeLostAt {
+	if !r.AwaitsVerification() || p.isRefilling(r) {
 		return
 	}
 

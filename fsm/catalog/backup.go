@@ -30,6 +30,8 @@ type Backup struct {
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
 	// when a node last saw that the storage has all that a restore needs; 0 if none has
 	ProvedAt table.Time `cbor:"proved_at,omitempty" since:"9"`
+	// when a verification found it damaged; a later proof counts instead
+	DamagedAt table.Time `cbor:"damaged_at,omitempty" since:"9"`
 	// status of a deleted backup before its deletion
 	StatusBeforeDeletion run.Status `cbor:"was,omitempty" since:"2"`
 	Protection

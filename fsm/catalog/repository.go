@@ -25,11 +25,35 @@ type Repository struct {
 	NoAutoExtend bool     `cbor:"no_auto_extend,omitempty" since:"8"` // only users add volumes
 
 	FullAt       table.Time `cbor:"full_at,omitempty" since:"8"`        // when its primary storage last refused data
-	VolumeLostAt table.Time `cbor:"volume_lost_at,omitempty" since:"8"` // when a further volume may have lost data
+	VolumeLostAt table.Time `cbor:"volume_lost_at,omitempty" since:"8"` // when data may have been lost, or come back
+
+	// LostAt is when a storage was last removed, emptied or rolled back with data that no copy had. A
+	// verification of all backups clears it. The data was written after LostFrom and until LostTo, unless
+	// the row of a copy has these times.
+	LostAt   table.Time `cbor:"lost_at,omitempty" since:"9"`
+	LostFrom table.Time `cbor:"lost_from,omitempty" since:"9"`
+	LostTo   table.Time `cbor:"lost_to,omitempty" since:"9"`
 
 	// Key is the repository's key file, which its password encrypts. It is empty until a node reports it.
 	Key       []byte     `cbor:"key,omitempty" since:"9"`
 	KeyFaults []KeyFault `cbor:"key_faults,omitempty" since:"9"`
+}
+
+// LossSince is the first version of the stored formats that follows losses until the data is back.
+const LossSince = 9
+
+// AddLostTime widens the time whose data is lost. It does nothing if to is 0.
+func (r *Repository) AddLostTime(from, to table.Time) {
+	if to != 0 && (r.LostTo == 0 || from < r.LostFrom) {
+		r.LostFrom = from
+	}
+	r.LostTo = max(r.LostTo, to)
+}
+
+// AwaitsVerification reports whether data may have been lost, or come back, since the last successful
+// verification.
+func (r *Repository) AwaitsVerification() bool {
+	return r.VolumeLostAt != 0 && r.VerifiedAt <= r.VolumeLostAt
 }
 
 // RepositorySchema describes the table and its indexes.
@@ -60,6 +84,7 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 				}
 			}
 		}),
+		table.ByText("unverified", func(r *Repository) *string { return &r.Name }, (*Repository).AwaitsVerification),
 		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return len(r.Volumes) > 0
 		}),

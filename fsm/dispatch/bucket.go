@@ -41,7 +41,7 @@ func BucketRefill(v *fsm.View, r *catalog.Repository) string {
 	}
 
 	source := v.RefillFrom(r, r.Storages[0])
-	if source == "" {
+	if !slices.Contains(r.Storages, source) {
 		return ""
 	}
 

@@ -55,7 +55,10 @@ var jobOrderFillers = map[catalog.JobKind]func(v *fsm.View, j *catalog.Job, o *f
 func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Trim = j.Trim
 	o.Repair = j.Repair
-	o.Doubted = v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
+
+	r, ok := v.Repositories.Get(j.Repository)
+	toPrimary := ok && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
+	o.Doubted = toPrimary || v.UsageOf(j.Repository, j.RequestedNode).MayBeFromOlderRepository()
 }
 
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }

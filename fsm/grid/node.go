@@ -65,7 +65,15 @@ type Node struct {
 
 	Bucket bucket.Attachment `cbor:"bucket,omitzero" since:"8"` // of a storage in a bucket
 
+	MissingDisk MissingDisk `cbor:"missing_disk,omitzero" since:"9"` // why a storage has stopped
+
 	instance.Instances // the processes that act for it, or have tried to
+}
+
+// MissingDisk says that a storage doesn't run because its directory is not the one with its data.
+type MissingDisk struct {
+	Dir         string `cbor:"dir"`
+	ConfirmFile string `cbor:"confirm_file"` // a person creates this file to confirm the directory
 }
 
 // Addresses are where the parts of a node listen, as host:port; "" for parts that it does

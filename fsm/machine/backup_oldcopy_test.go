@@ -183,11 +183,11 @@ func TestOldCopyIsDeletedOnlyWhenSafe(t *testing.T) {
 			l.mustApply("user:root", &gridcmd.RemoveNode{ID: "to", Force: true})
 			l.assignMover("spare")
 			l.backUpMover("spare")
-		}, "from", onRequest},
+		}, "from", stays},
 		"new disk emptied": {func(l *testEnv) {
 			later := l.now.Add(time.Hour)
 			l.mustApply("node:to", storageReport("to", 0, l.now, l.now), storageReport("to", 0, later, later))
-		}, "from", onRequest},
+		}, "from", stays},
 		"state restored": {func(l *testEnv) { l.restoreSnapshot() }, "from", stays},
 		"state restored, and the new copy is still there": {func(l *testEnv) {
 			l.restoreSnapshot()

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
 )
 
 // prefersBucket reports whether the next storage of a repository should be in a bucket. People add a
@@ -80,15 +82,22 @@ func bucketWait(v *fsm.View, storage, data string) Wait {
 	}
 }
 
-// RefillWait returns why nothing may write to a repository while its primary storage gets its data back
-// from or into a bucket, or the zero value.
+// RefillWait returns why nothing may write to a repository while its primary storage gets its data back,
+// or the zero value. The engine would ignore a new index once newer ones than it has seen have arrived.
 func RefillWait(v *fsm.View, repository string) Wait {
 	r, ok := v.Repositories.Get(repository)
 	if !ok {
 		return Wait{}
 	}
 
-	source := dispatch.BucketRefill(v, r)
+	source := cmp.Or(dispatch.BucketRefill(v, r), volumes.RefillSource(v.Tables, r))
+	for j := range v.Jobs.By("open", r.ID) {
+		fetches := j.Kind == catalog.CopyJob && !j.Repair && j.Status.Live()
+		if fetches && len(r.Storages) > 0 && j.RequestedNode == r.Storages[0] {
+			source = j.Storage
+		}
+	}
+
 	if source == "" {
 		return Wait{}
 	}

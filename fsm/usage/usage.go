@@ -52,6 +52,11 @@ type Copy struct {
 	Old        bool      `cbor:"old,omitempty"`    // the repository is no longer on this storage
 	Release    run.Fence `cbor:"release,omitzero"` // when the old copy was released for deletion
 	KeepReason Reason    `cbor:"keep,omitempty"`   // why only a user may release it
+
+	// After a loss: when the primary storage last tried to fetch what this copy has, and when it last
+	// did. For the primary itself, AskedAt is when a verification was requested.
+	AskedAt   table.Time `cbor:"asked_at,omitempty" since:"9"`
+	FetchedAt table.Time `cbor:"fetched_at,omitempty" since:"9"`
 }
 
 // Record stores a report that was applied at an index and a time. old says that the state has the

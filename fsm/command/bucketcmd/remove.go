@@ -35,6 +35,8 @@ func (c *RemoveBucket) Apply(tx *fsm.Tx) (string, error) {
 		fsm.Drop(tx, tx.Usages, u.ID)
 	}
 
+	catalogcmd.RecordRemoval(tx, b.Owner)
+
 	for _, r := range slices.Collect(tx.Repositories.By("storage", b.Owner)) {
 		// Plans reconsider only the repositories that have changed.
 		catalogcmd.ChangeRepository(tx, r.ID, func(*catalog.Repository) {})

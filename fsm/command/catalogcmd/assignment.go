@@ -89,6 +89,8 @@ func setStorages(tx *fsm.Tx, r *catalog.Repository, storages []string) {
 	if len(r.Storages) > 0 && len(n.Storages) > 0 && r.Storages[0] != n.Storages[0] {
 		resetCopies(tx, &n)
 	}
+
+	SeekLostData(tx, n.ID)
 }
 
 // checkMove returns an error when the new storages would leave the repository's data

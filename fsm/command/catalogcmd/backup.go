@@ -317,6 +317,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 			MarkChanged(tx, b.Repository, false)
 		}
 
+		SuspectDamage(tx, b.Repository, &b.Run)
 		tx.Detail = string(b.Status)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
 			b.Retry(t.Retry, b.StartDeadline, tx.At)

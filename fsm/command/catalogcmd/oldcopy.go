@@ -14,6 +14,9 @@ import (
 func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 	if len(to) == 0 || len(r.Storages) == 0 || to[0] != r.Storages[0] {
 		KeepCopiesAfterLoss(tx, r) // only a lost primary is replaced without a promotion
+		if r.LostAt == 0 {
+			recordLostPrimary(tx, r) // it may have been removed under an earlier version
+		}
 	}
 
 	now := fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index}
@@ -31,7 +34,10 @@ func recordMove(tx *fsm.Tx, r *catalog.Repository, to []string) {
 // lost. For a further volume, it also asks for a verification, which finds the affected backups.
 func KeepCopiesAfterLoss(tx *fsm.Tx, r *catalog.Repository) {
 	markVolumeLost(tx, r.Parent)
+	keepCopies(tx, r)
+}
 
+func keepCopies(tx *fsm.Tx, r *catalog.Repository) {
 	for _, u := range slices.Collect(tx.Usages.By("repository", r.ID)) {
 		ChangeUsage(tx, r.ID, u.Storage, func(u *usage.Copy) { u.CancelRelease(usage.AfterLoss) })
 	}
@@ -59,7 +65,14 @@ func (c *ReleaseCopies) Apply(tx *fsm.Tx) (string, error) {
 			return "", err
 		}
 
-		if u := tx.UsageOf(id, c.Storage); !u.Old {
+		u := tx.UsageOf(id, c.Storage)
+		if u.Old && tx.MayHaveLostData(r, u) {
+			return "", fsm.Errorf(fsm.Conflict, "the old copy on %s may have data that repository %s has lost; "+
+				"fetch it first: bcm repository copy %s --from %s. To do without it, delete the lost and damaged "+
+				"backups, and verify the repository", storage, r.Name, r.Name, storage)
+		}
+
+		if !u.Old {
 			return "", fsm.Errorf(fsm.Conflict, "%s has no old copy of repository %s, so there is nothing to delete",
 				storage, r.Name)
 		} else if !u.Released(now.Epoch) {

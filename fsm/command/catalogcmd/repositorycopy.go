@@ -49,6 +49,7 @@ func MarkChanged(tx *fsm.Tx, repository string, pruned bool) {
 func dropRepositoryCopies(tx *fsm.Tx, repository string, keep []string) {
 	for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", repository)) {
 		if !slices.Contains(keep, c.Storage) {
+			keepLostTime(tx, c)
 			fsm.Drop(tx, tx.RepositoryCopies, c.ID)
 		}
 	}
@@ -100,6 +101,8 @@ func (c *PromoteCopy) Apply(tx *fsm.Tx) (string, error) {
 	} else {
 		KeepCopiesAfterLoss(tx, old)
 	}
+
+	SeekLostData(tx, old.ID)
 
 	return old.ID, nil
 }

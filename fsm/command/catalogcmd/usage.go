@@ -63,10 +63,16 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 			continue
 		}
 
+		if !old && tx.Version() >= catalog.LossSince && report.Lost != tx.UsageOf(r.ID, storage).Lost {
+			recordLostBlobs(tx, r, storage, report.Lost)
+		}
+
 		ChangeUsage(tx, r.ID, storage, func(u *usage.Copy) { u.Record(report, old, tx.Index, tx.At) })
 		if tx.UsageOf(r.ID, storage).PurgedBeforeRestore(tx.Epoch()) {
 			ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.AsOf = 0 })
 		}
+
+		SeekLostData(tx, r.ID)
 	}
 
 	return storage, nil

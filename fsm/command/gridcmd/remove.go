@@ -70,6 +70,7 @@ func (c *RemoveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	tx.Object = audit.Object{}
 	fsm.Drop(tx, tx.Nodes, n.ID)
+	catalogcmd.RecordRemoval(tx, n.ID)
 
 	tx.WriteTombstone(audit.Object{
 		Noun: grid.NodeSchema.Name,
@@ -170,7 +171,7 @@ func checkOnlyCopies(t *fsm.Tables, n *grid.Node) error {
 		more = fmt.Sprintf(" and %d more", len(only)-maxNamedRepositories)
 	}
 
-	force := "use force if that data may be lost"
+	force := "use force if its disk is lost or will join again"
 	if n.Bucket.Owner {
 		force = "use force and start another storage on its bucket"
 	}

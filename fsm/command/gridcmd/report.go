@@ -6,8 +6,11 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
+	"bcm/fsm/check"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
+	"bcm/fsm/run"
+	"bcm/fsm/usage"
 )
 
 // ReportNode reports the state of a node. The node sends it when something has changed.
@@ -28,7 +31,7 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	n := *old
-	n.Capacity = c.Capacity
+	n.Capacity, n.MissingDisk = c.Capacity, grid.MissingDisk{}
 
 	switch inBucket := old.Bucket.StoreID != ""; {
 	case inBucket && c.Capacity.Began != 0: // only disks have marks
@@ -55,6 +58,8 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 // LeaveNode reports that a node signs off.
 type LeaveNode struct {
 	ID string `cbor:"id"`
+
+	MissingDisk grid.MissingDisk `cbor:"missing_disk,omitzero" since:"9"`
 }
 
 // Apply implements [fsm.Command].
@@ -66,6 +71,8 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status = grid.Left
+	n.MissingDisk.Dir = check.Truncate(c.MissingDisk.Dir, run.MaxMessage)
+	n.MissingDisk.ConfirmFile = check.Truncate(c.MissingDisk.ConfirmFile, run.MaxMessage)
 	fsm.Put(tx, tx.Nodes, &n)
 
 	return n.ID, nil
@@ -102,8 +109,19 @@ func recordRollback(tx *fsm.Tx, n *grid.Node, until fsm.Time) {
 				}
 				replica.LostTo = replica.ChangedAt
 				catalogcmd.KeepCopiesAfterLoss(tx, r)
+				catalogcmd.RecordLoss(tx, r, 0, 0)
 			}
 		})
+
+		if tx.Version() >= catalog.LossSince {
+			catalogcmd.ChangeUsage(tx, r.ID, n.ID, func(u *usage.Copy) {
+				u.AskedAt, u.FetchedAt = 0, 0
+				if until == 0 {
+					u.Report = usage.Report{Repository: r.ID} // an empty storage reports nothing
+				}
+			})
+			catalogcmd.SeekLostData(tx, r.ID)
+		}
 	}
 }
 

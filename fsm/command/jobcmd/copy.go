@@ -28,7 +28,8 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(r.Storages, j.Storage) {
+	fromOldCopy := tx.Version() >= catalog.LossSince && j.RequestedNode == r.Storages[0] && tx.HasDataOf(r, j.Storage)
+	if !fromOldCopy && !slices.Contains(r.Storages, j.Storage) {
 		return errcode.InvalidField("storage", "storage %s has no data of repository %s", c.Storage, r.Name)
 	}
 	if !slices.Contains([]catalog.Trim{catalog.TrimNone, catalog.TrimBounded, catalog.TrimAll}, j.Trim) {
@@ -43,12 +44,20 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
+	r, ok := tx.Repositories.Get(j.Repository)
+	followsLoss := ok && tx.Version() >= catalog.LossSince
+	toPrimary := followsLoss && len(r.Storages) > 0 && r.Storages[0] == j.RequestedNode
+
 	recordCopy(tx, j, o.Copy, func(c *catalog.RepositoryCopy) bool {
 		if j.Repair {
 			return o.Copy.Lost == 0 // retry if blobs are still lost: another storage may have them
 		}
 
 		c.AsOf = j.AssignedAt
+		if toPrimary {
+			return true // it is not compared with its source
+		}
+
 		c.DifferingBlobs = o.Copy.Differing
 		c.Extra = o.Copy.Extra
 		catalogcmd.ChangeUsage(tx, c.Repository, c.Storage, func(u *usage.Copy) {
@@ -62,7 +71,42 @@ func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 			c.TrimmedAt = j.AssignedAt
 		}
 
-		return true
+		return c.Lost == 0 || !followsLoss // the source lacks them too, so the next attempt can wait
+	})
+
+	if toPrimary {
+		recordFetch(tx, r, j)
+	}
+
+	catalogcmd.SeekLostData(tx, j.Repository)
+}
+
+// recordFetch records that the primary storage of a repository has tried to get data back.
+func recordFetch(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) {
+	fromComplete := tx.HasCompleteCopy(r, j.Storage)
+	if j.Stats.Files > 0 && (j.Repair || !fromComplete) {
+		catalogcmd.MarkChanged(tx, r.ID, false)
+	}
+	if j.Stats.Files > 0 && (j.Repair || !fromComplete && hasSucceeded(j)) {
+		catalogcmd.RequestVerification(tx, r.ID)
+	}
+	if j.Repair {
+		return
+	}
+
+	catalogcmd.ChangeUsage(tx, r.ID, j.Storage, func(u *usage.Copy) {
+		u.AskedAt = tx.At
+		if hasSucceeded(j) {
+			u.FetchedAt = j.AssignedAt
+		}
+	})
+
+	// Backups wait for a refill. They must not wait for ever for a copy that only may have something.
+	isGuess := r.LostAt != 0 || tx.UsageOf(r.ID, j.Storage).Old
+	catalogcmd.ChangeRepositoryCopy(tx, r.ID, j.RequestedNode, func(c *catalog.RepositoryCopy) {
+		if c.RefillFrom == j.Storage && (hasSucceeded(j) || isGuess && !fromComplete) {
+			c.RefillFrom = ""
+		}
 	})
 }
 
@@ -114,7 +158,8 @@ func recordCopy(tx *fsm.Tx, j *catalog.Job, report *fsm.CopyReport, succeeded fu
 		})
 	}
 
-	if report != nil && report.Refused > 0 {
+	isOld := tx.Version() >= catalog.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+	if report != nil && report.Refused > 0 && !isOld {
 		catalogcmd.ChangeRepositoryCopy(tx, j.Repository, j.Storage, func(c *catalog.RepositoryCopy) {
 			c.Suspect = true
 		})

@@ -97,6 +97,7 @@ func (c *FinishJob) Apply(tx *fsm.Tx) (string, error) {
 		catalogcmd.StoreWarningList(tx, j.ID, c.Outcome.AllWarnings)
 		tx.Detail = string(j.Status)
 		jobHandlers[j.Kind].record(tx, j, &c.Outcome)
+		catalogcmd.SuspectDamage(tx, j.Repository, &j.Run)
 
 		return nil
 	})

@@ -86,6 +86,13 @@ func checkGiveUp(tx *fsm.Tx, r *catalog.Repository, j *catalog.Job) error {
 		}
 	}
 
+	for u := range tx.Usages.By("repository", r.ID) {
+		if u.Old && u.Blobs > 0 && primary.Failures == 0 && tx.Version() >= catalog.LossSince {
+			return fsm.Errorf(fsm.Conflict, "%s has an old copy of repository %s that may have the lost data; "+
+				"it is asked for it automatically while it is online", tx.NodeName(u.Storage), r.Name)
+		}
+	}
+
 	whole, _ := tx.Repositories.Get(tx.WholeRepository(r.ID))
 	for v := range tx.Jobs.By("repository", whole.ID) {
 		verifiesAll := v.Kind == catalog.VerifyJob && v.Backup == ""

@@ -1,6 +1,8 @@
 package jobcmd
 
 import (
+	"slices"
+
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
@@ -27,21 +29,40 @@ func (verifyHandler) prepare(_ *fsm.Tx, _ *CreateJob, j *catalog.Job) error {
 
 func (verifyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 	j.DamagedSnapshots = o.DamagedSnapshots[:min(len(o.DamagedSnapshots), maxDamagedSnapshots)]
-	if j.Status != fsm.Succeeded {
-		return
-	}
-
-	if j.Backup == "" {
+	if j.Status == fsm.Succeeded && j.Backup == "" && !readsOldCopy(tx, j) {
 		catalogcmd.ChangeRepository(tx, j.Repository, func(r *catalog.Repository) { r.VerifiedAt = tx.At })
 	}
-	if tx.Version() < catalog.ProofSince {
+	if tx.Version() >= catalog.ProofSince && !readsOldCopy(tx, j) {
+		recordProofs(tx, j, o.DamagedSnapshots)
+	}
+}
+
+// readsOldCopy reports whether a job says nothing about the storages that the repository has now.
+func readsOldCopy(tx *fsm.Tx, j *catalog.Job) bool {
+	return tx.Version() >= catalog.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
+}
+
+// recordProofs records which backups a verification has found intact, and which damaged. One that
+// names damaged snapshots has checked the others too.
+func recordProofs(tx *fsm.Tx, j *catalog.Job, damaged []string) {
+	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !catalogcmd.FoundDamage(&j.Run)) {
 		return
 	}
 
+	damaged = slices.Sorted(slices.Values(damaged))
 	for _, old := range verifiedBackups(tx, j) {
 		b := *old
-		b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+		if _, hit := slices.BinarySearch(damaged, b.Snapshot); hit {
+			b.DamagedAt = j.AssignedAt
+		} else {
+			b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+		}
+
 		fsm.Put(tx, tx.Backups, &b)
+	}
+
+	if j.Status == fsm.Succeeded && j.Backup == "" {
+		catalogcmd.EndLoss(tx, j.Repository, j.AssignedAt)
 	}
 }
 

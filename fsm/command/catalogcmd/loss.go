@@ -1,0 +1,179 @@
+package catalogcmd
+
+import (
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/usage"
+	"bcm/fsm/volumes"
+)
+
+// RecordRemoval records what the repositories of a storage lose now that it is gone.
+func RecordRemoval(tx *fsm.Tx, storage string) {
+	for _, r := range slices.Collect(tx.Repositories.By("storage", storage)) {
+		recordLostPrimary(tx, r)
+
+		if tx.RefillFrom(r, r.Storages[0]) == storage {
+			RecordLoss(tx, r, 0, tx.At)
+			SeekLostData(tx, r.ID)
+		}
+	}
+}
+
+// recordLostPrimary records what no copy has, if the primary storage of a repository is gone.
+func recordLostPrimary(tx *fsm.Tx, r *catalog.Repository) {
+	if !r.HasData || len(r.Storages) == 0 {
+		return
+	}
+	if _, exists := tx.StorageNode(r.Storages[0]); exists {
+		return
+	}
+
+	var changedAt, copiedUntil fsm.Time
+	for c := range tx.RepositoryCopies.By("repository", r.ID) {
+		if c.Storage == r.Storages[0] {
+			changedAt = c.ChangedAt
+		} else if _, exists := tx.StorageNode(c.Storage); exists {
+			copiedUntil = max(copiedUntil, c.AsOf)
+		}
+	}
+
+	if copiedUntil <= changedAt {
+		RecordLoss(tx, r, copiedUntil, tx.At)
+	}
+}
+
+// RecordLoss records that a repository has lost what was stored after from and until to. Both are 0 if
+// the row of a copy has these times.
+func RecordLoss(tx *fsm.Tx, r *catalog.Repository, from, to fsm.Time) {
+	if tx.Version() < catalog.LossSince {
+		return
+	}
+
+	keepCopies(tx, r)
+	ChangeRepository(tx, r.ID, func(r *catalog.Repository) {
+		r.LostAt = tx.At
+		r.AddLostTime(from, to)
+	})
+}
+
+// keepLostTime keeps the times of a loss when the row of a copy is dropped.
+func keepLostTime(tx *fsm.Tx, c *catalog.RepositoryCopy) {
+	if c.LostTo != 0 && tx.Version() >= catalog.LossSince {
+		ChangeRepository(tx, c.Repository, func(r *catalog.Repository) { r.AddLostTime(c.LostFrom, c.LostTo) })
+	}
+}
+
+// SeekLostData takes the next step after a loss. The primary storage fetches what each other storage
+// may have, one after the other. Then a verification shows which backups are back.
+func SeekLostData(tx *fsm.Tx, repository string) {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok || r.LostAt == 0 || len(r.Storages) == 0 {
+		return
+	}
+
+	primary := r.Storages[0]
+	if !tx.Nodes.Has(primary) || tx.Nodes.Has(tx.RefillFrom(r, primary)) {
+		return
+	}
+
+	for u := range tx.Usages.By("repository", r.ID) {
+		n, known := tx.Nodes.Get(u.Storage)
+		running := known && (n.Up() || n.ID == tx.AuthorNode())
+		if running && u.AskedAt <= r.LostAt && tx.MayHaveLostData(r, &u.Copy) {
+			ChangeRepositoryCopy(tx, r.ID, primary, func(c *catalog.RepositoryCopy) {
+				c.RefillFrom, c.Failures = n.ID, 0
+				c.ChangedAt = max(c.ChangedAt, r.LostAt)
+			})
+
+			return
+		}
+	}
+
+	if u := tx.UsageOf(r.ID, primary); u.Blobs > 0 && u.AskedAt < r.LostAt {
+		ChangeUsage(tx, r.ID, primary, func(u *usage.Copy) { u.AskedAt = tx.At })
+		RequestVerification(tx, r.ID)
+	}
+}
+
+// RequestVerification makes the cluster verify the repository to which a namespace belongs.
+func RequestVerification(tx *fsm.Tx, namespace string) {
+	markVolumeLost(tx, tx.WholeRepository(namespace))
+}
+
+// EndLoss forgets the losses of a repository, all of whose backups a verification has found. The
+// verification began at the given time.
+func EndLoss(tx *fsm.Tx, repository string, began fsm.Time) {
+	for _, r := range withVolumes(tx, repository) {
+		if r.LostAt >= began {
+			continue
+		}
+
+		if r.LostAt != 0 || r.LostTo != 0 {
+			ChangeRepository(tx, r.ID, func(r *catalog.Repository) {
+				r.LostAt = 0
+				r.LostFrom, r.LostTo = 0, 0
+			})
+		}
+
+		for _, c := range slices.Collect(tx.RepositoryCopies.By("repository", r.ID)) {
+			if c.LostTo != 0 {
+				ChangeRepositoryCopy(tx, r.ID, c.Storage, func(c *catalog.RepositoryCopy) {
+					c.LostFrom, c.LostTo = 0, 0
+				})
+			}
+		}
+	}
+}
+
+// withVolumes returns a repository and its further volumes.
+func withVolumes(tx *fsm.Tx, repository string) []*catalog.Repository {
+	r, ok := tx.Repositories.Get(repository)
+	if !ok {
+		return nil
+	}
+
+	return append([]*catalog.Repository{r}, volumes.Further(tx.Tables, r)...)
+}
+
+// FoundDamage reports whether a run has ended because stored data is damaged. Agents of all versions
+// use these words.
+func FoundDamage(r *fsm.Run) bool {
+	return r.Status == fsm.Failed && strings.Contains(r.Error, "repository damaged")
+}
+
+// SuspectDamage has all copies of a repository scrubbed if a run has found damage. A reader of part of
+// a blob can't tell the storage which one it was, and only what a storage knows to be lost is repaired.
+func SuspectDamage(tx *fsm.Tx, repository string, run *fsm.Run) {
+	if !FoundDamage(run) || tx.Version() < catalog.LossSince {
+		return
+	}
+
+	all := withVolumes(tx, repository)
+	if slices.ContainsFunc(all, func(r *catalog.Repository) bool { return r.LostAt != 0 }) {
+		return // the cause is known
+	}
+
+	for _, r := range all {
+		for _, storage := range r.Storages {
+			ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.Suspect = true })
+		}
+	}
+}
+
+// recordLostBlobs records a new number of blobs that a storage has lost, so that they are repaired
+// without waiting for a scrub.
+func recordLostBlobs(tx *fsm.Tx, r *catalog.Repository, storage string, lost int64) {
+	ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) {
+		if lost > c.Lost {
+			c.Failures = 0
+		}
+		if lost < c.Lost && storage == r.Storages[0] {
+			c.ChangedAt = tx.At // a copy that was made meanwhile lacks the blobs that are back
+		}
+
+		c.Lost = lost
+	})
+}

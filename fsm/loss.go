@@ -1,0 +1,73 @@
+package fsm
+
+import (
+	"slices"
+
+	"bcm/fsm/catalog"
+	"bcm/fsm/usage"
+)
+
+// IsBackupLost reports whether no storage of its repository is known to have the data of a backup,
+// because the primary was removed, emptied or rolled back to an older image. A later proof ends that.
+func (v *View) IsBackupLost(b *catalog.Backup) bool {
+	r, ok := v.Repositories.Get(b.Repository)
+	if !ok || b.Status == Deleted || b.Snapshot == "" {
+		return false
+	}
+
+	lostIn := func(from, to Time) bool {
+		return b.FinishedAt > from && b.FinishedAt <= to && b.ProvedAt <= max(to, r.LostAt)
+	}
+
+	for replica := range v.RepositoryCopies.By("repository", r.ID) {
+		if lostIn(replica.LostFrom, replica.LostTo) {
+			return true
+		}
+	}
+
+	return lostIn(r.LostFrom, r.LostTo)
+}
+
+// MayHaveLostData reports whether a storage other than the primary may have data that the repository
+// has lost, and that the primary has not fetched from it.
+func (t *Tables) MayHaveLostData(r *catalog.Repository, u *usage.Copy) bool {
+	isPrimary := len(r.Storages) > 0 && r.Storages[0] == u.Storage
+
+	return r.LostAt != 0 && !isPrimary && u.Blobs > 0 && (u.Old || u.KeepReason != "") && u.FetchedAt <= r.LostAt
+}
+
+// StorageWithLostData returns a storage for which [Tables.MayHaveLostData] is true, "" if there is none.
+func (t *Tables) StorageWithLostData(r *catalog.Repository) string {
+	if r.LostAt == 0 {
+		return ""
+	}
+
+	for u := range t.Usages.By("repository", r.ID) {
+		if t.MayHaveLostData(r, &u.Copy) {
+			return u.Storage
+		}
+	}
+
+	return ""
+}
+
+// HasDataOf reports whether a storage has a present or an old copy of a repository.
+func (t *Tables) HasDataOf(r *catalog.Repository, storage string) bool {
+	return slices.Contains(r.Storages, storage) || t.UsageOf(r.ID, storage).Old
+}
+
+// RefillFrom returns the storage from which another is getting a repository back, "" if there is none.
+// Nothing waits for an old copy whose storage is down, which may be for good.
+func (t *Tables) RefillFrom(r *catalog.Repository, storage string) string {
+	c, ok := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
+	if !ok || c.RefillFrom == "" {
+		return ""
+	}
+
+	n, known := t.Nodes.Get(c.RefillFrom)
+	if slices.Contains(r.Storages, c.RefillFrom) || known && n.Serves() && t.UsageOf(r.ID, n.ID).Old {
+		return c.RefillFrom
+	}
+
+	return ""
+}
