@@ -45,6 +45,8 @@ type Config struct {
 	// ListFolder, when set, lists a folder of this host for people who choose what to back up.
 	// It must return soon after ctx ends.
 	ListFolder func(ctx context.Context, path string) fsm.FolderListing
+	// Prober, when set, tries the addresses of storages for the managers.
+	Prober *Prober
 	// RetryMax is the longest pause between failed requests for orders. The default is three
 	// seconds.
 	RetryMax time.Duration
@@ -190,8 +192,8 @@ func (a *Agent) Run(ctx context.Context) error {
 // pollOrders requests the node's orders until ctx ends, and acts on them. The runs that it starts
 // use workCtx, and their reports use reportCtx; both outlive ctx during a shutdown.
 func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
-	var listing sync.WaitGroup
-	defer listing.Wait()
+	var requests sync.WaitGroup
+	defer requests.Wait()
 
 	var knownVersion uint64
 	failures := 0
@@ -211,7 +213,8 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 		}
 
 		failures, knownVersion = 0, orders.Version
-		a.listFolders(ctx, &listing, orders.Folders)
+		a.listFolders(ctx, &requests, orders.Folders)
+		a.probeStorages(ctx, &requests, orders.Probes)
 		a.reconcile(workCtx, reportCtx, orders)
 	}
 

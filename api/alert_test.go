@@ -154,7 +154,8 @@ func TestAlerts(t *testing.T) {
 		"warning node_degraded storage-1", "warning storage_nearly_full storage-1")
 	w.Tick(2 * time.Hour)
 	expect("the certificate has expired", "critical certificate_ended storage-1",
-		"warning node_degraded storage-1", "warning storage_nearly_full storage-1")
+		"warning node_degraded storage-1", "warning storage_nearly_full storage-1",
+		"warning node_in_maintenance backup-1")
 }
 
 // A task has an alert when its last backup failed or its schedule was missed.
@@ -228,7 +229,7 @@ func TestAlertsOfTasks(t *testing.T) {
 	expect("the failed backup was deleted")
 	w.Tick(3 * time.Hour)
 	w.want(t, 200, "PATCH", "/v1/tasks/web", `{"enabled":false}`)
-	expect("a disabled task")
+	expect("a disabled task", "warning task_stopped web")
 
 	w.Must(t, "user:admin", &accesscmd.CreateGroup{ID: "g", Name: "blind"},
 		&accesscmd.CreateUser{

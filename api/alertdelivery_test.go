@@ -28,8 +28,8 @@ func TestStorageThatLeftIsMissed(t *testing.T) {
 	w, _ := newNotifyEnv(t)
 	missed := func(want bool) {
 		t.Helper()
-		w.mentions(t, "/v1/alerts", "The only copy for", want)
-		w.mentions(t, "/v1/protection", "is offline", want)
+		w.mentions(t, "/v1/alerts", "node_offline", want)
+		w.mentions(t, "/v1/protection", "can't be restored now", true)
 	}
 
 	w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2"})

@@ -16,6 +16,7 @@ import (
 	"bcm/fsm/access"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -36,6 +37,7 @@ type soloCluster struct {
 	wait     time.Duration       // until the next login attempt is allowed
 	logins   []string            // reported login attempts with their results
 	tunnels  map[string][]string // node -> managers
+	untried  string              // id of a storage that no other node has reached
 	folders  func(ctx context.Context, node, path string) (fsm.FolderListing, error)
 }
 
@@ -93,6 +95,10 @@ func (s *soloCluster) ListFolder(ctx context.Context, node, path string) (fsm.Fo
 }
 
 func (s *soloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
+
+func (s *soloCluster) RecordProbe(string, grid.Probe) {}
+
+func (s *soloCluster) HasReached(storage string) bool { return storage != s.untried }
 
 func (s *soloCluster) Tunnels(node string) []string { return s.tunnels[node] }
 

@@ -66,13 +66,12 @@ func TestProtection(t *testing.T) {
 		"a paused schedule": {
 			do:   []fsm.Command{&catalogcmd.UpdateSchedule{ID: "s1", Paused: new(true)}},
 			then: 0,
-			want: "unscheduled: No schedule starts files.",
+			want: "unscheduled: Nothing starts files, because its schedule nightly is paused.",
 		},
 		"a disabled task": {
 			do:   []fsm.Command{&catalogcmd.UpdateTask{ID: "t1", Enabled: new(bool)}},
 			then: 0,
-			want: "unscheduled: No task backs it up, because files is disabled. " +
-				"Its newest backup is from 2026-03-01 12:00 UTC.",
+			want: "unscheduled: Nothing starts files, because it is disabled.",
 		},
 		"the only backup was deleted": {
 			do:   []fsm.Command{&catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}},
@@ -90,6 +89,7 @@ func TestProtection(t *testing.T) {
 			w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 			w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
 			w.Must(t, "user:admin", &catalogcmd.CancelBackup{ID: "b2"})
+			reads(catalog.VerifyJob, "b1", "")(t, w) // proves the backup of the older version
 			w.Must(t, "user:admin", c.do...)
 			w.Tick(c.then)
 

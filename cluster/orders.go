@@ -11,6 +11,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/division"
+	"bcm/fsm/grid"
 	"bcm/fsm/readers"
 )
 
@@ -45,6 +46,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 		orders.AddFolders(&o, n.heartbeats.FolderRequests(node))
 
 		if o.Version != after || timedOut || n.closed() {
+			o.Probes = n.heartbeats.ProbesFor(node)
 			return o, orders.Unseal(n.cfg.Key, o)
 		}
 
@@ -62,6 +64,15 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 
 // Seen records that a node has just been in contact.
 func (n *Node) Seen(node string) { n.heartbeats.Seen(node) }
+
+// RecordProbe records whether a node could connect to a storage.
+func (n *Node) RecordProbe(node string, p grid.Probe) { n.heartbeats.RecordProbe(node, p) }
+
+// HasReached reports whether another node has lately connected to a storage.
+func (n *Node) HasReached(storage string) bool {
+	reached, _ := n.heartbeats.Reach(storage, time.Now())
+	return reached
+}
 
 // SetProgress records the progress of runs, as reported by their node. Reports about an
 // attempt before the latest known one are ignored.

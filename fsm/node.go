@@ -174,7 +174,7 @@ func (t *Tables) DiskInsteadOf(r *catalog.Repository, storage string) string {
 	for _, id := range r.Storages[1:] {
 		n, exists := t.Nodes.Get(id)
 		c, copied := t.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if !exists || !copied || n.InBucket() || !n.Serves() {
+		if !exists || !copied || n.InBucket() || !n.Serves() || n.IsUnreachable() {
 			continue
 		}
 

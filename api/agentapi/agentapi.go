@@ -12,6 +12,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command/certcmd"
+	"bcm/fsm/grid"
 	"bcm/fsm/machine"
 )
 
@@ -39,6 +40,8 @@ type Cluster interface {
 	Seen(node string)
 	// SetProgress records the progress of runs.
 	SetProgress(progress []fsm.Progress)
+	// RecordProbe records whether a node could connect to a storage.
+	RecordProbe(node string, p grid.Probe)
 	// AnswerFolder delivers a node's answer to the manager that waits for it.
 	AnswerFolder(ctx context.Context, node string, a fsm.FolderAnswer) error
 }
@@ -57,6 +60,7 @@ func (a *API) Handler() http.Handler {
 	mux.Handle("POST /v1/agent/report", handle(a, a.authenticate, a.report))
 	mux.Handle("POST /v1/agent/progress", handle(a, a.authenticate, a.progress))
 	mux.Handle("POST /v1/agent/folder", handle(a, a.authenticate, a.answerFolder))
+	mux.Handle("POST /v1/agent/probe", handle(a, a.authenticate, a.probe))
 	mux.Handle("POST "+renewPath, handle(a, a.authenticate, a.renew))
 
 	return mux
@@ -152,4 +156,10 @@ func (a *API) progress(ctx context.Context, node string, in []fsm.Progress) (*no
 func (a *API) answerFolder(ctx context.Context, node string, in fsm.FolderAnswer) (*noContent, error) {
 	a.Cluster.Seen(node)
 	return nil, a.Cluster.AnswerFolder(ctx, node, in)
+}
+
+// probe receives the result of a probe that a manager has requested with the node's orders.
+func (a *API) probe(_ context.Context, node string, in grid.Probe) (*noContent, error) {
+	a.Cluster.RecordProbe(node, in)
+	return nil, nil
 }

@@ -54,6 +54,7 @@ func (w *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Dur
 }
 
 func (w *testEnv) Seen(node string)               { w.seen = append(w.seen, node) }
+func (w *testEnv) RecordProbe(string, grid.Probe) {}
 func (w *testEnv) SetProgress(all []fsm.Progress) { w.runs = all }
 
 func (w *testEnv) AnswerFolder(_ context.Context, node string, a fsm.FolderAnswer) error {

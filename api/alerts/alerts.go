@@ -127,8 +127,9 @@ func severityRank(a Alert) int { return receiver.Severity(a.Severity).Rank() }
 type Input struct {
 	View    *fsm.View
 	Now     time.Time
-	Manager string                     // name of the manager that answers
-	ACME    bool                       // whether an external authority signs the managers' certificates
+	Manager string // name of the manager that answers
+	ACME    bool   // whether an external authority signs the managers' certificates
+	Cluster backend.Observer
 	Status  func() backend.Status      // of the group of managers
 	Results func() (stats.Last, error) // of tasks
 
@@ -143,6 +144,7 @@ func Of(in Input) (Alerts, error) {
 	a := &collector{Input: in, items: []Alert{}}
 	if a.Access.May(access.ClusterRead) {
 		a.checkCluster()
+		a.checkSites()
 		a.checkNotifications()
 	}
 
@@ -173,6 +175,7 @@ func Of(in Input) (Alerts, error) {
 		a.checkTaskNodes()
 		a.checkServerTasks()
 		a.checkDamagedBackups(last)
+		a.checkFailedReads(last)
 		a.checkDrills(last)
 	}
 

@@ -5,23 +5,25 @@ import (
 	"slices"
 
 	"bcm/api/naming"
-	"bcm/api/protection"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
 	"bcm/fsm/grid"
 )
 
-// checkNode reports the problems of a node, unless it is in maintenance.
+// checkNode reports the problems of a node. One in maintenance gets only a reminder.
 func (a *collector) checkNode(n *grid.Node) {
+	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	if n.Mode == grid.Maintenance {
+		a.checkMaintenance(n, node)
 		return
 	}
 
-	node := naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name)
 	switch {
-	case protection.IsNodeMissing(n):
+	case n.Status == grid.Offline: // a node that was shut down gets time for a reboot first
 		a.reportOffline(n, node)
+	case n.IsUnreachable():
+		a.reportUnreachable(n, node)
 	case n.Status == grid.Degraded:
 		if n.Has(grid.RoleManager) && a.Access.May(access.ClusterRead) {
 			break // [collector.checkManagers] reports it

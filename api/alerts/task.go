@@ -20,10 +20,11 @@ const setupGracePeriod = 24 * time.Hour
 // checkClients reports clients and tasks whose data is not backed up as it should be.
 func (a *collector) checkClients(last stats.Last) {
 	clients := protection.Of(protection.Input{
-		View: a.View,
-		Now:  a.Now,
-		Last: last,
-		Sees: a.Sees,
+		View:    a.View,
+		Cluster: a.Cluster,
+		Now:     a.Now,
+		Last:    last,
+		Sees:    a.Sees,
 	})
 
 	for _, c := range clients {
@@ -36,6 +37,10 @@ func (a *collector) checkClients(last stats.Last) {
 
 // checkClient reports a client whose backups were all deleted, or that no task backs up.
 func (a *collector) checkClient(c *protection.Client) {
+	if c.Status == protection.Protected {
+		return
+	}
+
 	p := problem{object: naming.ObjectOf(a.View.Clients.Name(), c.Client.ID, c.Client.Name)}
 	if len(c.Tasks) > 0 {
 		p.action = runTaskAction(c.Tasks[0].Task)
@@ -64,7 +69,7 @@ func (a *collector) checkClient(c *protection.Client) {
 	p.since = c.Client.CreatedAt
 	p.harm = c.Client.Name + " is not protected"
 	p.cause = c.Reason
-	p.nextStep = "Create or enable a task for it, or delete the client"
+	p.nextStep = "Create a task for it, or delete the client"
 	p.command = fmt.Sprintf("bcm task add NAME --client %s --path PATH", shellQuote(c.Client.Name))
 	a.add(p)
 }
@@ -74,11 +79,13 @@ func (a *collector) checkClient(c *protection.Client) {
 func (a *collector) checkTask(p *protection.Task, b *catalog.Backup) {
 	t := p.Task
 	task := naming.ObjectOf(a.View.Tasks.Name(), t.ID, t.Name)
-	if b != nil {
+	if b != nil && t.Enabled {
 		a.checkLastBackup(p, b, task)
 	}
 
 	switch {
+	case p.Stopped != "":
+		a.checkStoppedTask(p, task)
 	case p.TooOldAt != 0 && p.TooOldAt <= fsm.At(a.Now):
 		cause := "A new backup was due by " + a.formatTime(p.TooOldAt)
 		for open := range a.View.Backups.By("open", t.ID) {
@@ -101,7 +108,7 @@ func (a *collector) checkTask(p *protection.Task, b *catalog.Backup) {
 	case p.TooOldAt == 0 && t.CreatedAt.Add(setupGracePeriod) <= fsm.At(a.Now):
 		cause := "It has no schedule"
 		if s, ok := a.View.Schedules.Get(t.Schedule); ok {
-			cause = "Its schedule " + s.Name + " is paused, disabled or has no more dates"
+			cause = "Its schedule " + s.Name + " has no more dates"
 		}
 
 		a.add(problem{

@@ -6,10 +6,21 @@ import (
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/grid"
 )
+
+// Observer tells what a manager has observed itself, apart from the state. Its calls are cheap.
+type Observer interface {
+	// Leadership returns the current leader.
+	Leadership() Leadership
+	// HasReached reports whether another node has lately connected to a storage.
+	HasReached(storage string) bool
+}
 
 // Cluster gives access to the replicated state and to the raft group of the managers.
 type Cluster interface {
+	Observer
+
 	// Apply applies a command and returns when this manager's state includes it.
 	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 	// View returns the state, at least as fresh as requested.
@@ -20,6 +31,8 @@ type Cluster interface {
 	Orders(ctx context.Context, node string, after uint64, wait time.Duration) (fsm.Orders, error)
 	// Seen records that a node has contacted this manager.
 	Seen(node string)
+	// RecordProbe records whether a node could connect to a storage.
+	RecordProbe(node string, p grid.Probe)
 	// SetProgress records the progress of runs.
 	SetProgress(progress []fsm.Progress)
 	// Progress returns the progress of a run, if it is known.
@@ -43,8 +56,6 @@ type Cluster interface {
 	// RecordLogin records whether a login attempt succeeded that TryLogin had allowed.
 	RecordLogin(ctx context.Context, account, from string, ok bool)
 
-	// Leadership returns the current leader. The call is cheap.
-	Leadership() Leadership
 	// Status returns the status of this manager and of its raft group.
 	Status() Status
 	// GossipKey returns the key that encrypts this manager's gossip. The state contains the key

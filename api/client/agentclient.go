@@ -207,6 +207,11 @@ func (c *AgentClient) AnswerFolder(ctx context.Context, _ string, a fsm.FolderAn
 	return c.call(ctx, agentCallTimeout, "folder", a, nil)
 }
 
+// ReportProbe tells the managers whether this node could connect to a storage.
+func (c *AgentClient) ReportProbe(ctx context.Context, p grid.Probe) error {
+	return c.call(ctx, agentCallTimeout, "probe", p, nil)
+}
+
 // call tries the managers one after the other until one answers.
 func (c *AgentClient) call(ctx context.Context, limit time.Duration, path string, in, out any) error {
 	return c.callWith(ctx, limit, path, in, out, func(conn *managerConn) *http.Client { return conn.http })

@@ -963,7 +963,7 @@ type ClientProtection struct {
 	// Client Name of the client
 	Client string `json:"client"`
 
-	// Copies Number of storages from which the data could be restored now
+	// Copies Number of storages from which the newest backups could be restored now
 	Copies int64 `json:"copies"`
 
 	// CopiesWanted Number of storages that should hold the data
@@ -978,6 +978,9 @@ type ClientProtection struct {
 	// Id Id of the client
 	Id string `json:"id"`
 
+	// Missing All evidence that is missing; absent if the client is protected
+	Missing *[]Gap `json:"missing,omitempty"`
+
 	// NewestBackupAt End of the newest good backup of any task
 	NewestBackupAt *time.Time `json:"newest_backup_at,omitempty"`
 
@@ -987,10 +990,10 @@ type ClientProtection struct {
 	// Reason Description of the problem, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
 
-	// Status unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected
+	// Status unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected
 	Status string `json:"status"`
 
-	// Tasks The enabled tasks of the client
+	// Tasks The tasks of the client, also disabled ones
 	Tasks []TaskProtection `json:"tasks"`
 
 	// TooOldAt Time by which the next good backup must have ended; null without a limit
@@ -1768,6 +1771,18 @@ type FurtherReader struct {
 
 	// Text The estimate in sentences; empty if no number of readers would divide the run
 	Text string `json:"text"`
+}
+
+// Gap defines model for Gap.
+type Gap struct {
+	// Code task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes
+	Code string `json:"code"`
+
+	// Reason Description, as a sentence
+	Reason string `json:"reason"`
+
+	// Task Name of the task; absent if the gap concerns the whole client
+	Task *string `json:"task,omitempty"`
 }
 
 // GossipState defines model for GossipState.
@@ -2768,7 +2783,7 @@ type Node struct {
 	// Slots Maximum number of simultaneous runs
 	Slots int64 `json:"slots"`
 
-	// Status Observed status: joining, online, degraded, offline or left
+	// Status Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded
 	Status string `json:"status"`
 
 	// Tunnels Managers to which the node has an open tunnel for the servers behind it
@@ -3738,9 +3753,12 @@ type SilenceInput struct {
 
 // SiteStorage defines model for SiteStorage.
 type SiteStorage struct {
-	Capacity int64  `json:"capacity"`
-	Site     string `json:"site"`
-	Used     int64  `json:"used"`
+	Capacity int64 `json:"capacity"`
+
+	// Free Free space; less than capacity minus used if the disks have other data
+	Free int64  `json:"free"`
+	Site string `json:"site"`
+	Used int64  `json:"used"`
 }
 
 // Slot defines model for Slot.

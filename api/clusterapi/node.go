@@ -32,7 +32,8 @@ type Node struct {
 	// Roles that its certificate allows
 	Allowed []string `json:"allowed_roles"`
 
-	// Observed status: joining, online, degraded, offline or left
+	// Observed status: joining, online, degraded, offline or left. While the managers have no leader,
+	// unknown replaces online and degraded
 	Status string `json:"status"`
 
 	// Reason why the node is degraded, or can't use its bucket
@@ -120,6 +121,7 @@ func nodeMeta(n *grid.Node) *fsm.Meta            { return &n.Meta }
 func nodeID(n *grid.Node) string                 { return n.ID }
 
 func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
+	n = stats.AsKnown(n, a.Cluster.Leadership(), a.Now())
 	mode, server := sesamapi.ShowServer(v, n.ID)
 	return Node{
 		ClusterMode: mode,

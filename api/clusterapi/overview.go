@@ -41,6 +41,7 @@ func ListAlerts(c *rest.Call) (alerts.Alerts, error) {
 		Now:     c.Now(),
 		Manager: c.Name,
 		ACME:    c.ACME,
+		Cluster: c.Cluster,
 		Status:  c.Cluster.Status,
 		Results: c.Metrics.Results.Read,
 		Access:  c.Access,

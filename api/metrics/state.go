@@ -128,14 +128,16 @@ func (s *stateCollector) collectNodes(put emitFunc, v *fsm.View) {
 		}
 	}
 
+	leadership, now := s.Cluster.Leadership(), s.Now()
 	for n := range v.Nodes.All() {
+		n = stats.AsKnown(n, leadership, now)
 		for _, role := range n.Roles {
 			count[key{role, string(n.Status)}]++
 		}
 
 		collectCertificates(put, v, n)
-		put("bcm_node_up", "1 for a node that is online.", boolValue(n.Up()),
-			"node", n.Name, "mode", string(n.Mode))
+		put("bcm_node_up", "1 for a node that is online; 0 for all while there is no leader.",
+			boolValue(n.Up()), "node", n.Name, "mode", string(n.Mode))
 
 		if n.Has(grid.RoleStorage) {
 			collectStorage(put, n)
@@ -262,12 +264,19 @@ func (s *stateCollector) collectTasks(put emitFunc) {
 	}
 
 	clients := protection.Of(protection.Input{
-		View: last.View,
-		Now:  last.View.At.Time(),
-		Last: last,
+		View:    last.View,
+		Cluster: s.Cluster,
+		Now:     s.Now(),
+		Last:    last,
 	})
 
+	for status, n := range protection.Count(clients) {
+		put("bcm_clients", "Clients by the status of their protection.", float64(n), "status", string(status))
+	}
+
 	for _, c := range clients {
+		put("bcm_client_protected", "1 for a client whose status is protected.",
+			boolValue(c.Status == protection.Protected), "client", c.Client.Name)
 		for _, t := range c.Tasks {
 			if t.TooOldAt != 0 {
 				put("bcm_backup_overdue_timestamp_seconds",

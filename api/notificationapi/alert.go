@@ -111,6 +111,7 @@ func CurrentAlerts(a *rest.API, v *fsm.View) ([]notify.Alert, error) {
 		Now:     a.Now(),
 		Manager: a.Name,
 		ACME:    a.ACME,
+		Cluster: a.Cluster,
 		Status:  a.Cluster.Status,
 		Results: a.Metrics.Results.Read,
 		Access:  access.Access{Rights: []access.Right{access.All}},

@@ -780,7 +780,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Slots": "Maximum number of simultaneous runs",
 
-	"bcm/api/clusterapi.Node.Status": "Observed status: joining, online, degraded, offline or left",
+	"bcm/api/clusterapi.Node.Status": "Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded",
 
 	"bcm/api/clusterapi.Node.Tunnels": "Managers to which the node has an open tunnel for the servers behind it",
 
@@ -1274,7 +1274,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/protection.ClientProtection.Client": "Name of the client",
 
-	"bcm/api/protection.ClientProtection.Copies": "Number of storages from which the data could be restored now",
+	"bcm/api/protection.ClientProtection.Copies": "Number of storages from which the newest backups could be restored now",
 
 	"bcm/api/protection.ClientProtection.CopiesWanted": "Number of storages that should hold the data",
 
@@ -1284,17 +1284,25 @@ var descriptions = map[string]string{
 
 	"bcm/api/protection.ClientProtection.ID": "Id of the client",
 
+	"bcm/api/protection.ClientProtection.Missing": "All evidence that is missing; absent if the client is protected",
+
 	"bcm/api/protection.ClientProtection.NewestBackupAt": "End of the newest good backup of any task",
 
 	"bcm/api/protection.ClientProtection.OverQuota": "Id of the client's repository, if its quota is too small",
 
 	"bcm/api/protection.ClientProtection.Reason": "Description of the problem, as a sentence; empty if the client is protected",
 
-	"bcm/api/protection.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected",
+	"bcm/api/protection.ClientProtection.Status": "unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected",
 
-	"bcm/api/protection.ClientProtection.Tasks": "The enabled tasks of the client",
+	"bcm/api/protection.ClientProtection.Tasks": "The tasks of the client, also disabled ones",
 
 	"bcm/api/protection.ClientProtection.TooOldAt": "Time by which the next good backup must have ended; null without a limit",
+
+	"bcm/api/protection.Gap.Code": "task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes",
+
+	"bcm/api/protection.Gap.Reason": "Description, as a sentence",
+
+	"bcm/api/protection.Gap.Task": "Name of the task; absent if the gap concerns the whole client",
 
 	"bcm/api/protection.TaskProtection.BackedUpAt": "End of the newest good backup; null if there is none",
 
@@ -1495,6 +1503,8 @@ var descriptions = map[string]string{
 	"bcm/api/stats.NodeCell.Status": "Status of the nodes; draining for online nodes that are being drained",
 
 	"bcm/api/stats.NodeStats.Cells": "Nodes by site, role and status",
+
+	"bcm/api/stats.SiteStorage.Free": "Free space; less than capacity minus used if the disks have other data",
 
 	"bcm/api/stats.SpanStats.From": "Start of the span, which lasts half an hour",
 

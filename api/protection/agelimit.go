@@ -12,9 +12,10 @@ import (
 // old. The grace period ends earlier if the next slot comes first.
 const missedSlotGrace = 24 * time.Hour
 
-// ageLimit finds out when backups of a schedule are too old. Most tasks of a schedule ended between
-// the same two slots, so it remembers the last answer.
+// ageLimit finds out when backups of a schedule are too old. Pauses don't matter for that. Most tasks
+// of a schedule ended between the same two slots, so it remembers the last answer.
 type ageLimit struct {
+	schedule              *catalog.Schedule // nil if the task has none
 	nextSlot              func(time.Time) *time.Time
 	cachedEnd, cachedSlot time.Time // no slot lies between these two times
 	cachedDeadline        fsm.Time
@@ -51,14 +52,54 @@ func (e *evaluator) tooOldAt(t *catalog.Task, ended fsm.Time) fsm.Time {
 		return ended.Add(t.MaxAge)
 	}
 
+	return e.limitOf(t).deadlineAfter(ended.Time())
+}
+
+// isYoung reports whether a backup of a task that ended at a time is not too old yet.
+func (e *evaluator) isYoung(t *Task, ended fsm.Time) bool {
+	limit := e.tooOldAt(t.Task, ended)
+	return limit == 0 || e.now < limit
+}
+
+func (e *evaluator) limitOf(t *catalog.Task) *ageLimit {
 	l := e.limits[t.Schedule]
-	if l == nil {
-		l = &ageLimit{nextSlot: func(time.Time) *time.Time { return nil }}
-		if s, ok := e.View.Schedules.Get(t.Schedule); ok {
-			l.nextSlot = timetable.NextFunc(s)
-		}
-		e.limits[t.Schedule] = l
+	if l != nil {
+		return l
 	}
 
-	return l.deadlineAfter(ended.Time())
+	l = &ageLimit{nextSlot: func(time.Time) *time.Time { return nil }}
+	if s, ok := e.View.Schedules.Get(t.Schedule); ok {
+		running := *s
+		running.Enabled, running.Paused = true, false
+		l.schedule, l.nextSlot = s, timetable.NextFunc(&running)
+	}
+
+	e.limits[t.Schedule] = l
+	return l
+}
+
+// whyStopped says how somebody has stopped the backups of a task, "" if nobody has. A pause doesn't
+// count if a slot follows it before the deadline.
+func (e *evaluator) whyStopped(t *catalog.Task, deadline fsm.Time) string {
+	l := e.limitOf(t)
+	s := l.schedule
+	switch {
+	case !t.Enabled:
+		return "it is disabled"
+	case s == nil:
+		return ""
+	case !s.Enabled:
+		return "its schedule " + s.Name + " is disabled"
+	case !s.PausedAt(e.now):
+		return ""
+	case s.PausedUntil == 0:
+		return "its schedule " + s.Name + " is paused"
+	}
+
+	next := l.nextSlot((s.PausedUntil - 1).Time())
+	if next != nil && fsm.At(*next) < deadline {
+		return ""
+	}
+
+	return "its schedule " + s.Name + " is paused until " + FormatTime(s.PausedUntil)
 }

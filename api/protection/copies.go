@@ -1,12 +1,15 @@
 package protection
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/usage"
 	"bcm/fsm/volumes"
 )
 
@@ -40,47 +43,139 @@ func IncompleteSince(v *fsm.View, r *catalog.Repository, storage string) fsm.Tim
 	return first
 }
 
-// countCopies counts the copies of a client's data from which it could be restored now. The
-// volume with the fewest decides.
-func (e *evaluator) countCopies(c *Client, r *catalog.Repository) {
-	fewest := len(r.Storages)
-	for _, volume := range volumes.All(e.View.Tables, r) {
-		c.Copies = 0
-		e.countCopiesOfVolume(c, volume)
-		fewest = min(fewest, c.Copies)
-	}
+// copyCount says on how many storages a backup could be read now.
+type copyCount struct {
+	wanted  int
+	current int // reached, undamaged, and with the backup
+	pending int // reached, and about to get the backup
+	// possible counts the storages from which some backup may be restorable: the current ones, and
+	// those that are behind, damaged, or not tried yet.
+	possible int
 
-	c.Copies = fewest
+	faults []string // why the other storages don't count, as clauses
+	damage string   // the first fault that is a loss of data
 }
 
-func (e *evaluator) countCopiesOfVolume(c *Client, r *catalog.Repository) {
-	v := e.View
-	var offline []string
-	pending := 0 // storages that were chosen lately and get their first copy
-	for _, storage := range r.Storages {
-		n, ok := v.StorageNode(storage)
-		since := IncompleteSince(v, r, storage)
-		replica, began := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage))
-		outdated := since != 0 && since.Add(MaxCopyLag) < fsm.At(e.Now)
+// countCopies counts the copies of a backup. The volume with the fewest decides.
+func (e *evaluator) countCopies(b *catalog.Backup, wanted int) copyCount {
+	r, ok := e.View.Repositories.Get(b.Repository)
+	if !ok {
+		return copyCount{wanted: wanted}
+	}
+
+	all := e.countCopiesOfVolume(b, r)
+	for _, volume := range volumes.Further(e.View.Tables, r) {
+		c := e.countCopiesOfVolume(b, volume)
+		expected := min(all.current+all.pending, c.current+c.pending)
+		all.current = min(all.current, c.current)
+		all.pending = expected - all.current
+		all.possible = min(all.possible, c.possible)
+		all.damage = cmp.Or(all.damage, c.damage)
+		all.faults = append(all.faults, c.faults...)
+	}
+
+	all.wanted = wanted
+	return all
+}
+
+func (e *evaluator) countCopiesOfVolume(b *catalog.Backup, r *catalog.Repository) (c copyCount) {
+	for _, id := range r.Storages {
+		s := e.storage(id)
+		if s.down {
+			c.faults = append(c.faults, s.fault)
+			continue
+		}
+
+		replica, ok := e.View.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
+		if !ok {
+			replica = new(catalog.RepositoryCopy)
+		}
+
+		report := e.View.UsageOf(r.ID, id)
+		has, damage := e.holds(r, replica, report, b), describeDamage(e.View, r, replica, report)
+		if has || replica.AsOf != 0 {
+			c.possible++
+		}
 
 		switch {
-		case !ok || outdated:
-		case IsNodeMissing(n) || n.Bucket.Outage.Since != 0:
-			offline = append(offline, n.Name)
-		case since != 0 && (!began || replica.AsOf == 0):
-			pending++
+		case damage != "":
+			c.faults = append(c.faults, s.name+damage)
+			c.damage = cmp.Or(c.damage, s.name+damage)
+		case s.fault != "":
+			c.faults = append(c.faults, s.fault)
+		case has:
+			c.current++
 		default:
-			c.Copies++
+			c.faults = append(c.faults, s.name+" lacks the newest backup")
+			if id != r.Storages[0] && replica.Failures == 0 && !e.isOutdated(r, id) {
+				c.pending++
+			}
 		}
 	}
 
-	switch {
-	case c.Copies == 0 && len(offline) > 0:
-		c.worsen(Unprotected, fmt.Sprintf("Its data can't be restored now, because %s is offline.",
-			strings.Join(offline, " and ")))
-	case c.Copies == 0:
-		c.worsen(Unprotected, "No storage has a current copy of its data.")
-	case c.Copies+pending < c.WantedCopies:
-		c.worsen(AtRisk, fmt.Sprintf("Only %d of %d copies can be used.", c.Copies, c.WantedCopies))
+	return c
+}
+
+// holds reports whether a storage was seen to get a backup. The primary of a repository has not, if
+// it was chosen later and reports no data.
+func (e *evaluator) holds(r *catalog.Repository, c *catalog.RepositoryCopy, u *usage.Copy, b *catalog.Backup) bool {
+	if u.Storage != r.Storages[0] {
+		return c.AsOf > b.FinishedAt || c.AsOf != 0 && e.View.HasCompleteCopy(r, u.Storage)
 	}
+
+	return u.Blobs > 0 || r.Parent != "" || slices.Contains(b.Storages, u.Storage) || !e.storage(u.Storage).reports
+}
+
+// describeDamage completes a clause about a storage that has lost data of a repository. It returns
+// "" if it has lost none.
+func describeDamage(v *fsm.View, r *catalog.Repository, c *catalog.RepositoryCopy, u *usage.Copy) string {
+	switch {
+	case c.Lost > 0 || u.Lost > 0:
+		return " has " + fsm.Plural(max(c.Lost, u.Lost), "damaged or missing blob")
+	case c.RefillFrom != "" && v.RefillFrom(r, c.Storage) != "":
+		return " has not got its data back yet"
+	case c.Suspect:
+		return " has sent damaged data"
+	case c.DifferingBlobs > 0:
+		return " has data that differs from the first copy"
+	}
+
+	return ""
+}
+
+func (e *evaluator) isOutdated(r *catalog.Repository, storage string) bool {
+	since := IncompleteSince(e.View, r, storage)
+	return since != 0 && since.Add(MaxCopyLag) < e.now
+}
+
+// because returns the end of a sentence with the faults.
+func (c *copyCount) because() string {
+	if len(c.faults) == 0 {
+		return "."
+	}
+
+	return ", because " + strings.Join(slices.Compact(slices.Sorted(slices.Values(c.faults))), " and ") + "."
+}
+
+func (c *copyCount) checkReachable() (Status, string) {
+	switch {
+	case c.current > 0:
+		return Protected, ""
+	case c.possible > 0:
+		return AtRisk, "Its newest backup may not be restorable" + c.because()
+	}
+
+	return Unprotected, "Its data can't be restored now" + c.because()
+}
+
+func (e *evaluator) checkReachableCopy(t *Task) (Status, string) { return t.copies.checkReachable() }
+
+// checkAllCopies leaves a storage time to fetch a backup, unless that has failed.
+func (e *evaluator) checkAllCopies(t *Task) (Status, string) {
+	c := &t.copies
+	if c.current+c.pending >= c.wanted || c.current == 0 { // checkReachableCopy reports the latter
+		return Protected, ""
+	}
+
+	return AtRisk, fmt.Sprintf("Only %d of %d copies can be used%s", c.current, c.wanted, c.because())
 }

@@ -1,4 +1,4 @@
-// Package protection judges how well each client is protected: the age of its newest good backup
-// against the maximum age of the task, its copies, and its last restore drill. The API, alerts,
-// metrics and the daily report all use its result.
+// Package protection judges how well each client is protected, from the evidence that the grid has
+// for each of its tasks. [Of] decides for the API, alerts, metrics and the daily report; the list of
+// requirements is in evidence.go.
 package protection

@@ -57,7 +57,7 @@ func (p *Client) lastFailure(last stats.Last) *BackupFailure {
 
 	for _, t := range p.Tasks {
 		b := last.Backups[t.Task.ID]
-		if b == nil || b.Status != fsm.Failed {
+		if b == nil || b.Status != fsm.Failed || !t.Task.Enabled {
 			continue
 		}
 

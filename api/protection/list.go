@@ -18,12 +18,15 @@ type ClientProtection struct {
 	Client string `json:"client"`
 
 	// unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk:
-	// copies are missing, or the last restore drill failed. unscheduled: nothing starts the next
-	// backup. new: the first backup is not due yet. protected
+	// a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup.
+	// new: there never was a backup, and the first is not due yet. protected
 	Status string `json:"status"`
 
 	// Description of the problem, as a sentence; empty if the client is protected
 	Reason string `json:"reason"`
+
+	// All evidence that is missing; absent if the client is protected
+	Missing []Gap `json:"missing,omitempty"`
 
 	// End of the newest good backup. With several tasks, the one that is furthest behind counts.
 	// Null if a task has none
@@ -32,7 +35,7 @@ type ClientProtection struct {
 	// Time by which the next good backup must have ended; null without a limit
 	TooOldAt *time.Time `json:"too_old_at"`
 
-	// Number of storages from which the data could be restored now
+	// Number of storages from which the newest backups could be restored now
 	Copies int `json:"copies"`
 
 	// Number of storages that should hold the data
@@ -42,7 +45,7 @@ type ClientProtection struct {
 	// task has none
 	DrilledAt *time.Time `json:"drilled_at"`
 
-	// The enabled tasks of the client
+	// The tasks of the client, also disabled ones
 	Tasks []TaskProtection `json:"tasks"`
 
 	// Id of the client's repository, if its quota is too small
@@ -80,6 +83,7 @@ func (p *Client) Show(in Input) ClientProtection {
 		Client:       p.Client.Name,
 		Status:       string(p.Status),
 		Reason:       p.Reason,
+		Missing:      p.Missing,
 		BackedUpAt:   model.TimeOrNil(p.BackedUpAt),
 		Copies:       p.Copies,
 		CopiesWanted: p.WantedCopies,

@@ -117,7 +117,7 @@ func Of(in Input) GridStats {
 			LastDay:  day,
 			Timeline: spans,
 		},
-		Storage: StorageStats{Sites: storageBySite(v)},
+		Storage: storageStats(in.nodes()),
 		Clients: countVisible(in, v.Clients, foreign.All(fsm.ServerClient, foreign.Client)),
 		Tasks:   countVisible(in, v.Tasks, foreign.All(fsm.ServerTask, foreign.Task)),
 		Users:   countVisible(in, v.Users, foreign.All(fsm.ServerUser, foreign.User)),
@@ -136,8 +136,6 @@ func Of(in Input) GridStats {
 		for _, r := range n.Roles {
 			out.Nodes.ByRole[r]++
 		}
-
-		out.Storage.add(n)
 	}
 
 	for _, n := range out.Backups.ByStatus {
@@ -156,7 +154,7 @@ func (in Input) nodes() iter.Seq[*grid.Node] {
 			if in.Sees != nil && !in.Sees(n) {
 				continue
 			}
-			if !yield(n) {
+			if !yield(AsKnown(n, in.Status.Leadership, in.Now)) {
 				return
 			}
 		}

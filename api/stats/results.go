@@ -35,7 +35,8 @@ type Last struct {
 	Drills         map[Task]*catalog.Job      // last finished restore drill
 	DrillSucceeded map[Task]fsm.Time          // end of the last restore drill that succeeded
 	NewestGood     map[string]*catalog.Backup // newest backup that can be restored, by task id
-	Verified       map[string]*catalog.Job    // last full verification that has ended, by repository id
+	Verified       map[string]*catalog.Job    // last full verification with a result, by repository id
+	FailedReads    map[string]*catalog.Job    // restore or verification of one backup that found damage, by backup id
 }
 
 // Task identifies a task of a client.
@@ -59,6 +60,7 @@ func noResults() Last {
 		DrillSucceeded: make(map[Task]fsm.Time),
 		NewestGood:     make(map[string]*catalog.Backup),
 		Verified:       make(map[string]*catalog.Job),
+		FailedReads:    make(map[string]*catalog.Job),
 	}
 }
 
@@ -85,6 +87,7 @@ func (r *Results) Read() (Last, error) {
 	for j := range v.Jobs.Since(r.readIndex) {
 		r.recordDrill(v, j)
 		r.recordVerification(j)
+		r.recordRead(j)
 	}
 
 	r.readIndex, r.reportedUntil = v.Index, r.newestEnd
@@ -97,6 +100,7 @@ func (r *Results) Read() (Last, error) {
 		DrillSucceeded: maps.Clone(r.last.DrillSucceeded),
 		NewestGood:     maps.Clone(r.last.NewestGood),
 		Verified:       maps.Clone(r.last.Verified),
+		FailedReads:    maps.Clone(r.last.FailedReads),
 	}, nil
 }
 
@@ -118,10 +122,9 @@ func (l *Last) dropRemoved(v *fsm.View) {
 
 	maps.DeleteFunc(l.Backups, unknown)
 	maps.DeleteFunc(l.NewestGood, unknown)
-	maps.DeleteFunc(l.Verified, func(_ string, j *catalog.Job) bool {
-		_, ok := v.Jobs.Get(j.ID)
-		return !ok
-	})
+	expired := func(_ string, j *catalog.Job) bool { return !v.Jobs.Has(j.ID) }
+	maps.DeleteFunc(l.Verified, expired)
+	maps.DeleteFunc(l.FailedReads, expired)
 }
 
 func (r *Results) recordBackup(v *fsm.View, b *catalog.Backup) {
@@ -189,10 +192,11 @@ func (r *Results) recordDrill(v *fsm.View, j *catalog.Job) {
 	}
 }
 
-// recordVerification remembers the last full verification of a repository.
+// recordVerification remembers the last full verification of a repository. One that has failed for
+// another reason than damage has no result, and must not replace one that found some.
 func (r *Results) recordVerification(j *catalog.Job) {
 	fullVerification := j.Kind == catalog.VerifyJob && j.Backup == ""
-	hasResult := j.Status == fsm.Succeeded || j.Status == fsm.Failed
+	hasResult := j.Status == fsm.Succeeded || foundDamage(j)
 	if !fullVerification || !hasResult {
 		return
 	}

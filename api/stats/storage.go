@@ -1,11 +1,12 @@
 package stats
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
 	"bcm/api/model"
-	"bcm/fsm"
 	"bcm/fsm/grid"
 )
 
@@ -31,53 +32,49 @@ type UnlimitedStorage struct {
 	Used int64 `json:"used"`
 }
 
-// add counts the space of a node.
-func (s *StorageStats) add(n *grid.Node) {
-	c := model.CapacityOf(n)
-	if !c.Unlimited {
-		s.Used += c.Used
-		s.Capacity += c.Total
-		s.Free += c.Free
-
-		return
-	}
-
-	if s.Unlimited == nil {
-		s.Unlimited = &UnlimitedStorage{}
-	}
-
-	s.Unlimited.Buckets++
-	s.Unlimited.Used += c.Used
-}
-
 // SiteStorage has the total size of the storages of a site in bytes.
 type SiteStorage struct {
 	Site     string `json:"site"`
 	Used     int64  `json:"used"`
 	Capacity int64  `json:"capacity"`
+
+	// Free space; less than capacity minus used if the disks have other data
+	Free int64 `json:"free"`
 }
 
-// storageBySite returns the total storage of each site that has reported any.
-func storageBySite(v *fsm.View) []SiteStorage {
-	sums := make(map[string]SiteStorage)
-	for n := range v.Nodes.All() {
-		if model.CapacityOf(n).Total == 0 {
+// storageStats adds up the space of all storages. A file system that several share counts once.
+func storageStats(nodes iter.Seq[*grid.Node]) StorageStats {
+	out := StorageStats{Sites: []SiteStorage{}}
+	counted := make(map[uint64]bool)
+	for n := range nodes {
+		c := model.CapacityOf(n)
+		if c.Unlimited {
+			out.Unlimited = cmp.Or(out.Unlimited, &UnlimitedStorage{})
+			out.Unlimited.Buckets++
+			out.Unlimited.Used += c.Used
+		}
+		if c.Total == 0 {
 			continue
 		}
 
-		s := sums[n.Site]
-		sums[n.Site] = SiteStorage{
-			Site:     n.Site,
-			Used:     s.Used + n.Capacity.Used,
-			Capacity: s.Capacity + n.Capacity.Total,
+		if counted[n.Capacity.DiskID] {
+			c.Total, c.Free = 0, 0
 		}
+		counted[n.Capacity.DiskID] = n.Capacity.DiskID != 0
+
+		i := slices.IndexFunc(out.Sites, func(s SiteStorage) bool { return s.Site == n.Site })
+		if i < 0 {
+			i, out.Sites = len(out.Sites), append(out.Sites, SiteStorage{Site: n.Site})
+		}
+
+		out.Sites[i].Used += c.Used
+		out.Sites[i].Capacity += c.Total
+		out.Sites[i].Free += c.Free
+		out.Used += c.Used
+		out.Capacity += c.Total
+		out.Free += c.Free
 	}
 
-	out := make([]SiteStorage, 0, len(sums))
-	for _, s := range sums {
-		out = append(out, s)
-	}
-
-	slices.SortFunc(out, func(a, b SiteStorage) int { return strings.Compare(a.Site, b.Site) })
+	slices.SortFunc(out.Sites, func(a, b SiteStorage) int { return strings.Compare(a.Site, b.Site) })
 	return out
 }

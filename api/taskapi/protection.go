@@ -71,9 +71,10 @@ func ListProtection(a *rest.API, r rest.Route) {
 func protectionInput(a *rest.API, v *fsm.View) (protection.Input, error) {
 	last, err := a.Metrics.Results.Read()
 	return protection.Input{
-		View: v,
-		Now:  a.Now(),
-		Last: last,
+		View:    v,
+		Cluster: a.Cluster,
+		Now:     a.Now(),
+		Last:    last,
 	}, err
 }
 

@@ -30,8 +30,9 @@ type Message struct {
 	Contacts []Contact            `cbor:"seen,omitempty"`
 	Progress []fsm.Progress       `cbor:"progress,omitempty"`
 	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
-	// Programs before format version 2 refuse a heartbeat with this field.
+	// Programs before format version 2 refuse a heartbeat with these fields.
 	Folders []fsm.FolderRequest `cbor:"folders,omitempty"`
+	Probes  []grid.Probe        `cbor:"probes,omitempty"`
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -62,6 +63,7 @@ func (s *State) Run(ctx context.Context) {
 		s.lag.record(now, max(v.Index, s.maxApplied()))
 		msg := s.message(now)
 		disk := s.cfg.Disk()
+		msg.Probes = s.reach.refresh(v, now)
 		msg.Applied = v.Index
 		msg.Digest = v.Digest()
 
@@ -126,6 +128,7 @@ func (s *State) Receive(from string, msg Message) error {
 	}
 
 	s.setProgress(msg.Progress, false)
+	s.reach.record(msg.Probes, now, false)
 	if appeared {
 		s.cfg.NodeAppeared()
 	}

@@ -38,7 +38,7 @@ type State struct {
 
 	// mu guards the maps and tunnels. progressChanged and requestsChanged are closed and replaced
 	// under it, together with the change that they announce. The functions of cfg are never called
-	// while it is held. lag and comparisons have locks of their own.
+	// while it is held. lag, comparisons and reach have locks of their own.
 	mu              sync.Mutex
 	seen            map[string]time.Time // last contact with each node, at any manager
 	seenLocally     map[string]time.Time // last contact with each node, at this manager
@@ -52,6 +52,7 @@ type State struct {
 
 	lag         lagTracker
 	comparisons comparisons
+	reach       reachability
 }
 
 // Peer is what the last heartbeat of another manager said.
@@ -85,6 +86,7 @@ func New(cfg Config) *State {
 		progressChanged: make(chan struct{}),
 		requestsChanged: make(chan struct{}),
 		sendNow:         make(chan struct{}, 1),
+		reach:           reachability{news: map[probeKey]probeNews{}},
 	}
 }
 

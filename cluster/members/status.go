@@ -30,6 +30,9 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 
 		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.NodeTimeout))
 		to, reason := r.diskStatus(n, to, now)
+		if n.Has(grid.RoleStorage) {
+			to, reason = r.reachStatus(v, n, to, now)
+		}
 		if n.Status == grid.Left && to == grid.Offline {
 			seen = leftAt(n, seen)
 			reason = "it was shut down, and is not in maintenance"

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"bcm/agent"
 	"bcm/agent/sesam/forward"
 	"bcm/agent/sesam/rest"
 	"bcm/agent/tunnel"
@@ -19,6 +20,7 @@ import (
 	"bcm/cluster/transport"
 	"bcm/cmd/bcm/endpoint"
 	"bcm/fsm"
+	"bcm/fsm/grid"
 	"bcm/pki"
 )
 
@@ -57,6 +59,24 @@ func (c localCluster) Orders(ctx context.Context, node string, after uint64) (fs
 func (c localCluster) Progress(_ context.Context, _ string, p []fsm.Progress) error {
 	c.Node.SetProgress(p)
 	return nil
+}
+
+// prober returns the prober for the agent of the manager with this identity.
+func (c localCluster) prober(identity *pki.Holder) *agent.Prober {
+	return newProber(identity, func(_ context.Context, p grid.Probe) error {
+		c.RecordProbe(identity.Identity().ID, p)
+		return nil
+	})
+}
+
+// newProber returns a prober that connects with a node's identity.
+func newProber(identity *pki.Holder, report func(context.Context, grid.Probe) error) *agent.Prober {
+	return &agent.Prober{Report: report, Dial: func(ctx context.Context, storage fsm.Peer) error {
+		if storage.Address == simulatedStorageAddress {
+			return nil
+		}
+		return agent.DialStorage(ctx, identity, storage)
+	}}
 }
 
 // sesamServers connects the API to SEP sesam servers.

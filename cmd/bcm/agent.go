@@ -182,6 +182,7 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 		Log:        n.log.Named("agent"),
 		Facts:      n.nodeReport,
 		ListFolder: n.components.listFolder,
+		Prober:     newProber(n.identity.Holder, n.managers.ReportProbe),
 		Leave:      true,
 		RetryMax:   pollTimeout(n.roles()),
 	})

@@ -312,6 +312,7 @@ func (m *manager) runOwnAgent(ctx context.Context) error {
 		Roles:   []agent.Role{connector, httpscert.NewRole(m.https.certificates)},
 		Log:     m.log.Named("agent"),
 		Facts:   m.nodeReport,
+		Prober:  local.prober(m.identity.Holder),
 	})
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func readableStorages(v *fsm.View, repository, wanted string) []string {
 	}
 
 	ids := StoragesWithData(v, r)
-	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(offlineRank(v, a), offlineRank(v, b)) })
+	slices.SortStableFunc(ids, func(a, b string) int { return cmp.Compare(readRank(v, r, a), readRank(v, r, b)) })
 	return ids
 }
 
@@ -81,13 +81,20 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 	})
 }
 
-// offlineRank returns 0 for an online node that reaches its data and 1 for any other, to sort by.
-func offlineRank(v *fsm.View, node string) int {
-	n, ok := v.Nodes.Get(node)
-	if ok && n.Up() && n.WhyBucketUnusable() == "" {
-		return 0
+// readRank returns a smaller number for a storage from which a repository should rather be read. One
+// that nobody reaches comes before an incomplete copy, which may lack the wanted backup.
+func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
+	n, ok := v.Nodes.Get(storage)
+	switch {
+	case !ok || !n.Up() || n.WhyBucketUnusable() != "":
+		return 3
+	case !v.HasCompleteCopy(r, storage):
+		return 2
+	case n.IsUnreachable():
+		return 1
 	}
-	return 1
+
+	return 0
 }
 
 // mayReplaceKey reports whether the node of a backup would give an existing repository a new key if

@@ -1,5 +1,7 @@
 package grid
 
+import "strings"
+
 // ProbesSince is the first version whose agents try the addresses of storages when asked.
 const ProbesSince = 9
 
@@ -18,6 +20,11 @@ func (n *Node) MayProbe() bool {
 	return n.Understands >= ProbesSince && (n.Has(RoleManager) || n.Has(RoleBackupManager) || n.Has(RoleStorage))
 }
 
+// UnreachableReason begins the reason of a storage that is degraded because all probes fail.
+const UnreachableReason = "no other node reaches it"
+
 // IsUnreachable reports whether the leader has found that no other node can connect to a storage
 // that is online. Reason has the cause. Runs still try it if they have no other storage.
-func (n *Node) IsUnreachable() bool { return n.Status == Degraded && n.Has(RoleStorage) }
+func (n *Node) IsUnreachable() bool {
+	return n.Status == Degraded && strings.HasPrefix(n.Reason, UnreachableReason)
+}

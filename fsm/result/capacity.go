@@ -13,6 +13,9 @@ type Capacity struct {
 	Files     int64 `cbor:"files,omitempty" since:"2"`      // inodes; 0 when the file system creates them as needed
 	FreeFiles int64 `cbor:"free_files,omitempty" since:"2"` // inodes
 
+	// DiskID is the same for storages that share a file system; 0 if it is not known.
+	DiskID uint64 `cbor:"disk,omitempty" since:"9"`
+
 	// Timestamps of the stored data, by the storage's clock. Each is on disk before it is
 	// reported. They show when a storage was rolled back to an older image.
 	Found table.Time `cbor:"found,omitempty" since:"2"` // newest on disk when the process started

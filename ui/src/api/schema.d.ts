@@ -3754,7 +3754,7 @@ export interface components {
             client: string;
             /**
              * Format: int64
-             * @description Number of storages from which the data could be restored now
+             * @description Number of storages from which the newest backups could be restored now
              */
             copies: number;
             /**
@@ -3771,6 +3771,8 @@ export interface components {
             failure?: components["schemas"]["BackupFailure"];
             /** @description Id of the client */
             id: string;
+            /** @description All evidence that is missing; absent if the client is protected */
+            missing?: components["schemas"]["Gap"][];
             /**
              * Format: date-time
              * @description End of the newest good backup of any task
@@ -3780,9 +3782,9 @@ export interface components {
             over_quota?: string;
             /** @description Description of the problem, as a sentence; empty if the client is protected */
             reason: string;
-            /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: copies are missing, or the last restore drill failed. unscheduled: nothing starts the next backup. new: the first backup is not due yet. protected */
+            /** @description unprotected: no backup can be restored. overdue: the newest good backup is too old. at_risk: a backup exists, but other evidence is missing. unscheduled: nothing starts the next backup. new: there never was a backup, and the first is not due yet. protected */
             status: string;
-            /** @description The enabled tasks of the client */
+            /** @description The tasks of the client, also disabled ones */
             tasks: components["schemas"]["TaskProtection"][];
             /**
              * Format: date-time
@@ -4514,6 +4516,14 @@ export interface components {
             recommended: boolean;
             /** @description The estimate in sentences; empty if no number of readers would divide the run */
             text: string;
+        };
+        Gap: {
+            /** @description task: no task backs up the client. backup: none can be restored. reachable_copy: no storage that another node has lately reached has it. accepted: it is suspicious. recent: it is too old, or its time is unknown. intact: data is lost or damaged. all_copies: a copy can't be used. drill: the last restore drill failed. proof: no node has seen all its data on the storage. schedule: nothing starts the next backup in time. leader: the state may be outdated. Later versions may add codes */
+            code: string;
+            /** @description Description, as a sentence */
+            reason: string;
+            /** @description Name of the task; absent if the gap concerns the whole client */
+            task?: string;
         };
         GossipState: {
             /** @description Whether a new key is being distributed to the managers; until then, the old key stays valid */
@@ -5417,7 +5427,7 @@ export interface components {
              * @description Maximum number of simultaneous runs
              */
             slots: number;
-            /** @description Observed status: joining, online, degraded, offline or left */
+            /** @description Observed status: joining, online, degraded, offline or left. While the managers have no leader, unknown replaces online and degraded */
             status: string;
             /** @description Managers to which the node has an open tunnel for the servers behind it */
             tunnels?: string[];
@@ -6276,6 +6286,11 @@ export interface components {
         SiteStorage: {
             /** Format: int64 */
             capacity: number;
+            /**
+             * Format: int64
+             * @description Free space; less than capacity minus used if the disks have other data
+             */
+            free: number;
             site: string;
             /** Format: int64 */
             used: number;

@@ -1,0 +1,80 @@
+package agent
+
+import (
+	"context"
+	"crypto/tls"
+	"maps"
+	"sync"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/grid"
+	"bcm/pki"
+)
+
+const (
+	probeTimeout = 8 * time.Second
+	probePause   = 2 * time.Second // between two probes of a storage, however often managers ask
+)
+
+// Prober tries the addresses of storages for the managers, which count a copy only if another node
+// can connect to its storage.
+type Prober struct {
+	Dial   func(ctx context.Context, storage fsm.Peer) error
+	Report func(ctx context.Context, p grid.Probe) error
+
+	nextAt map[fsm.Peer]time.Time // earliest time of the next probe; only pollOrders uses it
+}
+
+// DialStorage connects to a storage, and checks that it has the certificate of that node.
+func DialStorage(ctx context.Context, identity *pki.Holder, storage fsm.Peer) error {
+	dialer := tls.Dialer{Config: identity.ClientTLS("http/1.1", storage.ID)}
+	conn, err := dialer.DialContext(ctx, "tcp", storage.Address)
+	if err == nil {
+		_ = conn.Close() // the handshake was all that mattered
+	}
+
+	return err
+}
+
+// probeStorages starts the probes that managers have asked for. Each reports by itself, so that an
+// address that doesn't answer delays no other.
+func (a *Agent) probeStorages(ctx context.Context, running *sync.WaitGroup, storages []fsm.Peer) {
+	p := a.cfg.Prober
+	if p == nil || len(storages) == 0 {
+		return
+	}
+
+	now := time.Now()
+	maps.DeleteFunc(p.nextAt, func(_ fsm.Peer, at time.Time) bool { return !now.Before(at) })
+	if p.nextAt == nil {
+		p.nextAt = make(map[fsm.Peer]time.Time)
+	}
+
+	for _, storage := range storages {
+		if _, recent := p.nextAt[storage]; !recent {
+			p.nextAt[storage] = now.Add(probePause)
+			running.Go(func() { a.probe(ctx, storage) })
+		}
+	}
+}
+
+func (a *Agent) probe(ctx context.Context, storage fsm.Peer) {
+	dialCtx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	result := grid.Probe{Storage: storage.ID, Address: storage.Address}
+	err := a.cfg.Prober.Dial(dialCtx, storage)
+	if err != nil && dialCtx.Err() != nil {
+		result.Error = "no answer within " + probeTimeout.String()
+	} else if err != nil {
+		result.Error = err.Error()
+	}
+
+	if ctx.Err() != nil {
+		return
+	}
+	if err := a.cfg.Prober.Report(ctx, result); err != nil {
+		a.log.Debug("could not report a probe", "storage", storage.ID, "error", err)
+	}
+}

@@ -1,0 +1,281 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"bcm/api/taskapi"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/command/jobcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/usage"
+)
+
+// step changes the grid of a test.
+type step func(t *testing.T, w *testEnv)
+
+func applies(by string, cmd fsm.Command) step {
+	return func(t *testing.T, w *testEnv) { w.Must(t, by, cmd) }
+}
+
+func waits(d time.Duration) step { return func(_ *testing.T, w *testEnv) { w.Tick(d) } }
+
+func marks(node string, to grid.NodeStatus, reason string) step {
+	return applies("plan:fail", &gridcmd.MarkNode{
+		ID:     node,
+		From:   grid.Online,
+		To:     to,
+		Reason: reason,
+	})
+}
+
+// backsUp makes a backup of the task files.
+func backsUp(id string, files int64, proved bool) step {
+	return func(t *testing.T, w *testEnv) {
+		w.backup(t, id, "t1")
+		w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: "snap-" + id,
+			Stats:    fsm.Stats{Files: files},
+			Proved:   proved,
+		}})
+	}
+}
+
+// reads runs a job for a backup, or for the whole repository if backup is "". It fails with an error
+// unless that is empty.
+func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step {
+	return func(t *testing.T, w *testEnv) {
+		job := &jobcmd.CreateJob{ID: fmt.Sprint("job", w.view().Index), Kind: kind, Backup: backup}
+		if backup == "" {
+			job.Repository = "r1"
+		}
+		if kind == catalog.RestoreJob {
+			job.Node, job.Restore.Target = "n1", "/srv/restored"
+		}
+
+		out := fsm.Outcome{Status: fsm.Succeeded, Error: failure, DamagedSnapshots: damaged}
+		if failure != "" {
+			out.Status = fsm.Failed
+		}
+
+		w.Must(t, "user:admin", job)
+		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &jobcmd.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
+	}
+}
+
+func copiesTo(results ...fsm.Outcome) step {
+	return func(t *testing.T, w *testEnv) { twoStorages(t, w, results...) }
+}
+
+func loses(storage string, blobs int64) step {
+	reports := []usage.Report{{Repository: "r1", Blobs: 9, Lost: blobs}}
+	return applies("node:"+storage, &catalogcmd.ReportUsage{Reports: reports})
+}
+
+// newProvedEnv returns a populated env with the newest formats, in which c1 has the proved backup b3.
+func newProvedEnv(t *testing.T) *testEnv {
+	t.Helper()
+	w := newPopulatedEnv(t)
+	w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
+	w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})
+	w.Must(t, "node:n1", &catalogcmd.FinishBackup{ID: "b2", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Cancelled}})
+	backsUp("b3", 20, true)(t, w)
+
+	return w
+}
+
+// Each piece of evidence is taken away, and comes back. The metrics and the daily report agree.
+func TestProtectionNeedsEvidence(t *testing.T) {
+	const damaged = "repository damaged: pack p1 is missing"
+	const restore, verify = catalog.RestoreJob, catalog.VerifyJob
+	copied := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
+	refused := fsm.Outcome{Status: fsm.Failed, Error: "no room"}
+	maintenance := applies("user:admin", &gridcmd.UpdateNode{ID: "n2", Mode: new(grid.Maintenance)})
+	untried := func(id string) step { return func(_ *testing.T, w *testEnv) { w.untried = id } }
+	pause := func(d time.Duration) step {
+		return func(t *testing.T, w *testEnv) {
+			w.want(t, 200, "PATCH", "/v1/schedules/nightly",
+				fmt.Sprintf(`{"paused":true,"paused_until":%q}`, w.Clock().Add(d).Format(time.RFC3339)))
+		}
+	}
+
+	secondTask := applies("user:admin", &catalogcmd.CreateTask{
+		ID:       "t2",
+		Name:     "more",
+		Client:   "c1",
+		Source:   fsm.Source{Paths: []string{"/more"}},
+		Schedule: "nightly",
+	})
+	disable := applies("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)})
+	const days2 = 48 * time.Hour
+
+	for want, cases := range map[string]map[string][]step{
+		"protected 1": {
+			"all evidence":                   nil,
+			"an unproved after a proved one": {backsUp("b4", 20, false)},
+			"proved by a verification":       {waits(days2), backsUp("b4", 20, false), reads(verify, "b4", "")},
+			"accepted": {
+				backsUp("b4", 0, true), applies("user:admin", &catalogcmd.AcceptBackup{ID: "b4"}),
+			},
+			"a running storage in maintenance": {maintenance},
+			"a short pause":                    {pause(time.Hour)},
+			"a restore without room":           {reads(restore, "b3", "target: no space left")},
+			"restored at the second attempt":   {reads(restore, "b3", damaged), reads(restore, "b3", "")},
+			"verified after a failed restore":  {reads(restore, "b3", damaged), reads(verify, "", "")},
+			"lost blobs came back":             {loses("n2", 2), loses("n2", 0)},
+			"a copy is on its way":             {copiesTo(copied), backsUp("b4", 20, true)},
+			"the damaged backup was deleted": {
+				reads(verify, "", damaged, "snap-1"),
+				applies("user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}),
+			},
+		},
+		"protected 2":               {"two copies": {copiesTo(copied)}},
+		"at_risk 1 proof":           {"only old proofs": {waits(days2), backsUp("b4", 20, false)}},
+		"at_risk 1 accepted":        {"suspicious": {backsUp("b4", 0, true)}},
+		"at_risk 1 accepted recent": {"suspicious for days": {waits(days2), backsUp("b4", 0, true)}},
+		"overdue 1 accepted recent": {"suspicious and old": {backsUp("b4", 0, true), waits(days2)}},
+		"at_risk 0 backup":          {"dated in the future": {waits(-time.Hour)}},
+		"at_risk 1 backup":          {"a second task without a backup": {secondTask}},
+		"at_risk 1 leader":          {"no leader": {func(_ *testing.T, w *testEnv) { w.status.Leader = "" }}},
+		"at_risk 1 intact": {
+			"an older backup is damaged":     {reads(verify, "", damaged, "snap-1")},
+			"the repository can't be opened": {reads(verify, "", "wrong repository password")},
+			"a later verification had no result": {
+				reads(verify, "", damaged, "snap-1"), reads(verify, "", "storage unavailable"),
+			},
+		},
+		"at_risk 1 intact proof":          {"a restore has failed": {reads(restore, "b3", damaged)}},
+		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}},
+		"at_risk 1 intact all_copies":     {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
+		"at_risk 0 reachable_copy": {
+			"nobody has tried the storage": {untried("n2")},
+			"only an older backup is left": {copiesTo(copied), backsUp("b4", 20, true), marks("n2", grid.Offline, "")},
+		},
+		"at_risk 1 all_copies": {
+			"a copy is refused":        {copiesTo(refused)},
+			"nobody has tried a copy":  {copiesTo(copied), untried("s9")},
+			"a copy has a closed port": {copiesTo(copied), marks("s9", grid.Degraded, grid.UnreachableReason)},
+		},
+		"unprotected 0 reachable_copy": {
+			"offline":             {marks("n2", grid.Offline, "")},
+			"shut down":           {marks("n2", grid.Left, "")},
+			"a closed port":       {marks("n2", grid.Degraded, grid.UnreachableReason)},
+			"dead in maintenance": {maintenance, marks("n2", grid.Offline, "")},
+		},
+		"unprotected 0 backup":   {"all are damaged": {reads(verify, "", damaged, "snap-1", "snap-b3")}},
+		"unscheduled 1 schedule": {"disabled": {disable}, "a long pause": {pause(300 * 24 * time.Hour)}},
+		"overdue 1 recent schedule": {
+			"disabled for days": {disable, waits(days2)},
+			"paused for days":   {pause(300 * 24 * time.Hour), waits(days2)},
+		},
+	} {
+		for name, steps := range cases {
+			t.Run(name, func(t *testing.T) {
+				w := newProvedEnv(t)
+				for _, do := range steps {
+					w.Tick(time.Second)
+					do(t, w)
+				}
+				w.expectProtection(t, want)
+			})
+		}
+	}
+}
+
+// expectProtection compares the status of the only client, its copies and the missing evidence.
+func (w *testEnv) expectProtection(t *testing.T, want string) {
+	t.Helper()
+	var list taskapi.ProtectionList
+	if err := json.Unmarshal(w.ask(t, "GET", "/v1/protection", "").Body.Bytes(), &list); err != nil {
+		t.Fatal(err)
+	}
+
+	p := list.Items[0]
+	got := []string{p.Status, fmt.Sprint(p.Copies)}
+	for _, gap := range p.Missing {
+		got = append(got, string(gap.Code))
+	}
+
+	green := p.Status == "protected"
+	if strings.Join(got, " ") != want || green != (p.Reason == "") {
+		t.Errorf("%q, want %q: %+v", got, want, p.Missing)
+	}
+
+	metrics := w.ask(t, "GET", "/metrics", "").Body.String()
+	if strings.Contains(metrics, `bcm_client_protected{client="c1"} 1`) != green {
+		t.Errorf("the metrics disagree with %s", p.Status)
+	}
+
+	report, err := taskapi.Protection(w.api, w.view())
+	if err != nil || slices.Contains(report.Problems, "c1: "+p.Reason) == green {
+		t.Errorf("the report has %q: %v", report.Problems, err)
+	}
+}
+
+// The only storage is removed, and an empty one takes its place.
+func TestProtectionAfterLossOfOnlyStorage(t *testing.T) {
+	w := newProvedEnv(t)
+	w.Admit(t, "s9", "storage-9", grid.RoleStorage)
+	w.Must(t, "node:s9", &gridcmd.ReportNode{ID: "s9", Understands: fsm.Version})
+	expect := func() {
+		t.Helper()
+		if got, _ := w.protected(t, ""); !strings.HasPrefix(got[0], "c1 unprotected") {
+			t.Error(got)
+		}
+	}
+
+	w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n2", Force: true})
+	expect()
+
+	move := &catalogcmd.PutAssignment{Client: "cl1", Managers: []string{"n1"}, Storages: []string{"s9"}}
+	if a, ok := w.view().Assignments.Get("cl1"); ok {
+		move.From = a.Index
+	}
+
+	w.Must(t, "plan:assign", move)
+	expect()
+}
+
+func evidenceScenes() []scene {
+	all := func(steps ...step) func(*testing.T, *testEnv) {
+		return func(t *testing.T, w *testEnv) {
+			for _, do := range steps {
+				do(t, w)
+			}
+		}
+	}
+
+	maintenance := applies("user:admin", &gridcmd.UpdateNode{ID: "n2", Mode: new(grid.Maintenance)})
+	disable := applies("user:admin", &catalogcmd.UpdateTask{ID: "t1", Enabled: new(false)})
+	manager := func(id, site string) step {
+		return func(t *testing.T, w *testEnv) {
+			w.Admit(t, id, "manager-"+id[1:], grid.RoleManager)
+			w.Must(t, "user:admin", &gridcmd.UpdateNode{ID: id, Site: &site})
+		}
+	}
+
+	return []scene{
+		{"the port of a storage is closed", []string{"storage_unreachable"}, marks("n2", grid.Degraded,
+			"no other node reaches it at 10.0.0.2:7446; backup-1 says: connection refused")},
+		{"a restore meets damaged data", []string{"backup_unreadable"},
+			reads(catalog.RestoreJob, "b1", "repository damaged: 1 of 20 were not restored")},
+		{"maintenance is forgotten", []string{"node_in_maintenance"}, all(maintenance, waits(25*time.Hour))},
+		{"the only storage is down for maintenance", []string{"node_in_maintenance"},
+			all(maintenance, marks("n2", grid.Offline, ""))},
+		{"a task stays disabled", []string{"task_stopped"}, all(disable, waits(48*time.Hour))},
+		{"a schedule is paused for months", []string{"task_stopped"}, func(t *testing.T, w *testEnv) {
+			w.want(t, 200, "PATCH", "/v1/schedules/nightly", `{"paused":true,"paused_until":"2026-12-01T00:00:00Z"}`)
+		}},
+		{"two of three managers share a site", []string{"managers_at_one_site"}, all(manager("m2", "north"),
+			manager("m3", "south"), applies("user:admin", &gridcmd.UpdateNode{ID: "m1", Site: new("north")}))},
+	}
+}
