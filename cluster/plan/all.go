@@ -32,6 +32,7 @@ func AllWithMaxPause(maxPause time.Duration) map[string]Func {
 		"gossip":   Gossip,
 		"maintain": combine(maintainPlan.incremental(), drillPlan.incremental()),
 		"place":    incrementalPlace(maxPause),
+		"prove":    provePlan.incremental(),
 		"retain":   retainPlan.incremental(),
 		"schedule": schedulePlan.incremental(),
 		"scrub":    incrementalScrub(),

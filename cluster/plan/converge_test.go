@@ -23,6 +23,7 @@ var fullPlans = map[string]plan.Func{
 	"copy":     plan.Copy,
 	"maintain": plan.Maintain,
 	"place":    plan.Place,
+	"prove":    plan.Prove,
 	"retain":   plan.Retain,
 	"schedule": plan.Schedule,
 	"scrub":    plan.Scrub,

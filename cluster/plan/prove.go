@@ -1,0 +1,172 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"math/bits"
+	"slices"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/jobcmd"
+)
+
+const (
+	// proofSpacing is the least average time between two proofs in the whole grid.
+	proofSpacing = 2 * time.Second
+	// maxProofsAtOnce limits the proofs that are due together, as after a time without a leader.
+	maxProofsAtOnce = 32
+	// proofRetryPause is the time after a verification that has left a backup without a proof.
+	proofRetryPause = 6 * time.Hour
+	// keyRetryPause is the time after which a bad key is looked at again although nothing has changed.
+	keyRetryPause = 24 * time.Hour
+)
+
+// Prove creates verifications that read no files. They give a proof to the newest backup of a task if
+// its node has supplied none, and look for the right key of a repository whose key is bad.
+func Prove(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
+	return provePlan.decideAll(v, now)
+}
+
+// provePlan handles each repository.
+var provePlan = objectPlan{
+	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
+	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
+		return v.Version() == old.Version() && proofPeriod(v) == proofPeriod(old) &&
+			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
+				touch(cmp.Or(after, before).ID)
+			}) &&
+			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
+				touch(cmp.Or(after, before).Repository)
+			}) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				if b := cmp.Or(after, before); b.Snapshot != "" {
+					touch(b.Repository)
+				}
+			}) &&
+			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
+	},
+	newDecider: func(v *fsm.View, now time.Time) decideFunc {
+		created := 0
+		return func(id string) ([]fsm.Command, time.Time) {
+			r, ok := v.Repositories.Get(id)
+			if !ok || v.Version() < catalog.ProofSince {
+				return nil, time.Time{}
+			}
+
+			m := maintainPass{v: v, now: now}
+			job := m.keySearch(r)
+			if job == nil {
+				job = m.proof(r)
+			}
+			if job == nil || created == maxProofsAtOnce {
+				return nil, m.next
+			}
+
+			created++
+			return []fsm.Command{job}, m.next
+		}
+	},
+}
+
+// proofPeriod returns the time over which the proofs are spread. It grows in steps with the grid.
+func proofPeriod(v *fsm.View) time.Duration { return proofSpacing << bits.Len(uint(v.Repositories.Len())) }
+
+// proof returns the verification of a backup without a proof, nil if none is due.
+func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {
+	if len(r.Storages) == 0 || m.v.RefillFrom(r, r.Storages[0]) != "" || hasOpenVerificationOn(m.v, r, "") {
+		return nil
+	}
+
+	activation, _ := m.v.Settings.Get(fsm.VersionSetting)
+	for _, b := range newestOfTasks(m.v, r) {
+		if b.ProvedAt != 0 {
+			continue
+		}
+
+		since := max(b.FinishedAt, activation.UpdatedAt)
+		for j := range m.v.Jobs.By("backup", b.ID) {
+			if j.Kind == catalog.VerifyJob && j.FinishedAt > activation.UpdatedAt {
+				since = max(since, j.FinishedAt.Add(proofRetryPause))
+			}
+		}
+
+		if since.Time().After(m.now) {
+			m.next = earlier(m.next, since.Time())
+		} else if id, due := m.dueJob(catalog.VerifyJob, b.ID, proofPeriod(m.v), since); due {
+			return &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: b.ID}
+		}
+	}
+
+	return nil
+}
+
+// newestOfTasks returns the newest backup of each task in a repository, suspicious ones aside.
+func newestOfTasks(v *fsm.View, r *catalog.Repository) (newest []*catalog.Backup) {
+	for c := range v.Clients.By("repository", r.ID) {
+		for t := range v.Tasks.By("client", c.ID) {
+			good := v.GoodBackups(t.ID)
+			i := slices.IndexFunc(good, func(b *catalog.Backup) bool { return b.Anomaly == "" })
+			if i >= 0 && good[i].Repository == r.ID {
+				newest = append(newest, good[i])
+			}
+		}
+	}
+
+	return newest
+}
+
+// keySearch returns a verification that reports the key on one storage, nil if none is needed. While the
+// cluster has no key, the storages without a fault may have it. Once it has one, the faults may be over.
+func (m *maintainPass) keySearch(r *catalog.Repository) *jobcmd.CreateJob {
+	if len(r.CurrentKeyFaults()) == 0 || m.v.CountWriters(r.ID) == 0 {
+		return nil
+	}
+
+	day := m.now.Truncate(keyRetryPause)
+	m.next = earlier(m.next, day.Add(keyRetryPause))
+
+	for _, storage := range r.Storages {
+		b := backupOn(m.v, r, storage)
+		if b == nil || (r.KeyProblemOn(storage) == "") != (r.Key == nil) {
+			continue
+		}
+
+		lastJob := copyOf(m.v, r.ID, storage).TriedAt // may have repaired the key file
+		id := deriveID("key", r.ID, storage, fmt.Sprint(day.Unix(), int64(lastJob), r.Key != nil))
+		if !m.v.Jobs.Has(id) && !hasOpenVerificationOn(m.v, r, storage) {
+			job := &jobcmd.CreateJob{ID: id, Kind: catalog.VerifyJob, Backup: b.ID}
+			job.Storage = storage
+
+			return job
+		}
+	}
+
+	return nil
+}
+
+// backupOn returns the newest backup that a copy of a repository should have, nil if there is none.
+func backupOn(v *fsm.View, r *catalog.Repository, storage string) (newest *catalog.Backup) {
+	have := copyOf(v, r.ID, storage)
+	for b := range v.BackupsIn(r.ID) {
+		stored := storage == r.Storages[0] || b.FinishedAt < have.AsOf
+		if stored && !v.IsBackupLost(b) && (newest == nil || b.FinishedAt > newest.FinishedAt) {
+			newest = b
+		}
+	}
+
+	return newest
+}
+
+// hasOpenVerificationOn reports whether a verification is unfinished that names a storage, or none.
+func hasOpenVerificationOn(v *fsm.View, r *catalog.Repository, storage string) bool {
+	for j := range v.Jobs.By("open", r.ID) {
+		if j.Kind == catalog.VerifyJob && j.Storage == storage {
+			return true
+		}
+	}
+
+	return false
+}

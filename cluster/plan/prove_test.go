@@ -1,0 +1,99 @@
+package plan_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"bcm/cluster/plan"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/jobcmd"
+)
+
+func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
+	g := newGridWithBackup(t)
+	g.now = g.now.Add(time.Second)
+	g.queue("newest", "t1")
+	g.run("newest", fsm.Succeeded)
+
+	expect := func(when string, span time.Duration, count int) []string {
+		t.Helper()
+		ids, _ := runFor(g, span, plan.Prove)
+		if len(ids) != count {
+			t.Fatalf("%s: %d verifications, want %d", when, len(ids), count)
+		}
+
+		return ids
+	}
+
+	expect("before the upgrade", time.Hour, 0)
+	g.upgrade()
+
+	id := expect("after the upgrade", time.Minute, 1)[0]
+	if j, _ := g.view().Jobs.Get(id); j.Backup != "newest" || j.Percent != 0 {
+		t.Errorf("%+v", j)
+	}
+
+	finish(g, id, fsm.Failed)
+	expect("soon after a failure", time.Hour, 0)
+	finish(g, expect("long after a failure", 6*time.Hour, 1)[0], fsm.Succeeded)
+	expect("with a proof", 48*time.Hour, 0)
+}
+
+func TestProveSpreadsItsVerifications(t *testing.T) {
+	const clients = 100
+
+	g := newGridWithBackup(t)
+	for i := 1; i < clients; i++ {
+		name := fmt.Sprint("many", i)
+		g.client(name)
+		g.task(name, name)
+		g.do("plan:assign", &catalogcmd.PutAssignment{Client: name, Storages: []string{"s1"}})
+		g.queue(name, name)
+		g.run(name, fsm.Succeeded)
+	}
+
+	g.now = g.now.Add(time.Hour)
+	g.upgrade()
+
+	early, _ := runFor(g, 20*time.Second, plan.Prove)
+	g.now = g.now.Add(time.Hour) // without a leader
+	atOnce := g.now
+	burst, _ := g.plan(plan.Prove)
+	rest, _ := runFor(g, time.Hour, plan.Prove)
+
+	if len(early) > 20 || len(burst) > 32 || len(early)+len(rest) != clients {
+		t.Errorf("%d verifications at first, %d at %v, %d in all", len(early), len(burst), atOnce, len(early)+len(rest))
+	}
+}
+
+func TestProveFindsKeyInCopy(t *testing.T) {
+	g := newCopied(t)
+	g.apply(plan.Copy)
+	g.finishNext(catalog.CopyJob, copySucceeded(fsm.CopyReport{Blobs: 3}))
+	g.upgrade()
+
+	ids, _ := runFor(g, time.Minute, plan.Prove)
+	finish(g, ids[0], fsm.Succeeded)
+
+	g.queue("two", "t1")
+	g.assign("two", "b1")
+	g.do("node:b1", &catalogcmd.ReportKey{Run: "two", Storage: "s1", Problem: catalog.KeyMissing})
+
+	for _, storage := range []string{"s2", "s1"} { // the second shows whether the fault is over
+		cmds, _ := g.plan(plan.Prove)
+		g.expect(plan.Prove, "job.create verify  on  from "+storage)
+
+		id := cmds[0].(*jobcmd.CreateJob).ID
+		g.do("plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "b1"})
+		g.do("node:b1", &catalogcmd.ReportKey{Run: id, Storage: storage, Key: []byte("key")})
+		g.do("node:b1", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
+	}
+
+	g.expect(plan.Prove)
+	if r, _ := g.view().Repositories.Get(repo); string(r.Key) != "key" || len(r.KeyFaults) > 0 {
+		t.Errorf("%+v", r)
+	}
+}
