@@ -191,7 +191,7 @@ func keepRepository(tx *fsm.Tx, previous *fsm.Tables, r *catalog.Repository) {
 		kept := *volume
 		kept.Name, kept.Storages = volume.ID, slices.DeleteFunc(slices.Clone(volume.Storages), lacksStorage)
 		fsm.Put(tx, tx.Repositories, &kept)
-		keepCopies(tx, previous, &kept)
+		takeOverCopies(tx, previous, &kept)
 	}
 
 	ChangeRepository(tx, r.ID, func(kept *catalog.Repository) {
@@ -200,8 +200,8 @@ func keepRepository(tx *fsm.Tx, previous *fsm.Tables, r *catalog.Repository) {
 	})
 }
 
-// keepCopies takes over what an earlier state knew about the copies of a repository or volume.
-func keepCopies(tx *fsm.Tx, previous *fsm.Tables, r *catalog.Repository) {
+// takeOverCopies stores what an earlier state knew about the copies of a repository or volume.
+func takeOverCopies(tx *fsm.Tx, previous *fsm.Tables, r *catalog.Repository) {
 	dropRepositoryCopies(tx, r.ID, nil)
 	for _, storage := range r.Storages {
 		if c, ok := previous.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
