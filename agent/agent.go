@@ -195,6 +195,9 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 	var requests sync.WaitGroup
 	defer requests.Wait()
 
+	history := &witness{agent: a}
+	defer history.reporting.Wait()
+
 	var knownVersion uint64
 	failures := 0
 	for ctx.Err() == nil {
@@ -203,6 +206,10 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 		cancel()
 
 		if err != nil {
+			if history.active() {
+				knownVersion = 0 // the next answer must not wait for a change
+			}
+
 			failures++
 			a.backOff(ctx, failures, err)
 			continue
@@ -212,6 +219,7 @@ func (a *Agent) pollOrders(ctx, workCtx, reportCtx context.Context) error {
 			a.log.Info("a manager answers again")
 		}
 
+		history.observe(ctx, &orders, failures > 0)
 		failures, knownVersion = 0, orders.Version
 		a.listFolders(ctx, &requests, orders.Folders)
 		a.probeStorages(ctx, &requests, orders.Probes)

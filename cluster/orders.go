@@ -39,6 +39,9 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 			version = o.Version
 		} else if examined.Epoch() == o.Epoch {
 			o.Index = max(o.Index, examined.Index)
+			if o.Witness.Event != "" && o.Index == examined.Index {
+				o.Witness = examined.Witness()
+			}
 		}
 
 		o.Version = version
@@ -47,6 +50,7 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 
 		if o.Version != after || timedOut || n.closed() {
 			o.Probes = n.heartbeats.ProbesFor(node)
+			orders.AddDescriptions(n.cfg.Key, o, v)
 			return o, orders.Unseal(n.cfg.Key, o)
 		}
 

@@ -94,6 +94,9 @@ func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 // all wanted copies are complete and undamaged.
 func (t *Tables) WhyOldCopiesNeeded(repository string) string {
 	r, ok := t.Repositories.Get(repository)
+	if !ok && t.IsRemoved(repository) {
+		return ""
+	}
 	if !ok || len(r.Storages) < t.WantedCopies(repository) {
 		return "the repository has fewer copies than it should"
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
@@ -15,6 +16,27 @@ func (g *volumeGrid) newRepository(id string) {
 		ID:            "c1",
 		NewRepository: &catalog.NewRepository{ID: id, Password: []byte("sealed")},
 	})
+}
+
+func TestWaitingBackupGoesToTheNewRepository(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.extend("s2")
+	g.mark("s1", grid.Offline)
+	g.mark("s2", grid.Offline)
+	waiting := g.begin()
+	if waiting.Status != fsm.Queued {
+		t.Fatalf("without its storage, the backup is %s", waiting.Status)
+	}
+
+	g.newRepository("fresh")
+	g.settle()
+
+	if b, _ := g.view().Backups.Get(waiting.ID); b.Status != fsm.Succeeded || b.Repository != "fresh" {
+		t.Errorf("the backup is %s in %s", b.Status, b.Repository)
+	}
+	if old := g.repository("c1-old"); !slices.Equal(old.Storages, []string{"s1"}) {
+		t.Errorf("the old repository is on %v", old.Storages)
+	}
 }
 
 func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {

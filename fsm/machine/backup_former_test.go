@@ -70,6 +70,48 @@ func TestNewRepositoryKeepsTheEarlierBackups(t *testing.T) {
 	checkInvariants(l)
 }
 
+func TestAttemptStaysInItsRepositoryAndTheNextMoves(t *testing.T) {
+	l := populatedEnv(t)
+	l.upgrade()
+	l.run("late", "t1")
+	l.mustApply("user:op", newRepository("c1", "fresh"))
+	l.mustApply("plan:fail",
+		&catalogcmd.InterruptBackup{ID: "live", Attempt: 1},
+		&catalogcmd.InterruptBackup{ID: "late", Attempt: 1})
+
+	l.mustApply("node:b1", &catalogcmd.FinishBackup{
+		ID:      "late",
+		Attempt: 1,
+		Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "in-old", Stats: fsm.Stats{Files: 3}},
+	})
+
+	again := &catalogcmd.AssignBackup{
+		ID:       "live",
+		From:     fsm.Interrupted,
+		Attempt:  1,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	}
+	if _, err := l.try("plan:place", again); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("a decision from before the change: %v", err)
+	}
+
+	l.assignStorage("c1", "s2")
+	again.Storages = []string{"s2"}
+	l.mustApply("plan:place", again)
+
+	for id, want := range map[string]string{"late": "r1", "live": "fresh"} {
+		if b, _ := l.view().Backups.Get(id); b.Repository != want {
+			t.Errorf("backup %s is in %s, want %s", id, b.Repository, want)
+		}
+	}
+
+	l.mustApply("user:op", newRepository("c1", "third"))
+	if r, _ := l.view().Repositories.Get("fresh"); r.Name != "web-old-2" {
+		t.Errorf("the second former repository is called %s", r.Name)
+	}
+}
+
 func TestOwnAgentCannotReadAFormerRepositoryThatIsShared(t *testing.T) {
 	l := populatedEnv(t)
 	l.upgrade()

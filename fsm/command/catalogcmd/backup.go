@@ -227,6 +227,9 @@ func (c *AssignBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := checkBackupNode(tx.Tables, b.Client, c.Node); err != nil {
 			return err
 		}
+		if err := followClient(tx, b); err != nil {
+			return err
+		}
 		if err := AssignRun(tx, &b.Run, c.From, c.Attempt, c.Node); err != nil {
 			return err
 		}

@@ -82,22 +82,15 @@ func adopt(tx *fsm.Tx, f *catalog.FoundRepository, r catalog.Repository) {
 }
 
 // attachCopy makes a storage that has reported data one of those of an adopted repository or volume.
-// Nobody knows which copy is the newest, so the primary fetches what it lacks from one that differs.
-// While it does that, a further one that differs is kept as an old copy.
+// Nobody knows which copy is the newest. If this one differs from the primary, that counts as a loss, so
+// the primary fetches what it lacks.
 func attachCopy(tx *fsm.Tx, namespace, storage string) {
-	r, _ := tx.Repositories.Get(namespace)
-	first, found := tx.UsageOf(namespace, r.Storages[0]), tx.UsageOf(namespace, storage)
-	differs := first.Blobs != found.Blobs || first.Bytes != found.Bytes
-	postponed := differs && tx.RefillFrom(r, first.Storage) != ""
-
 	ChangeUsage(tx, namespace, storage, func(u *usage.Copy) {
 		u.MarkCurrent(fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index})
-		if storage != first.Storage {
-			u.Old, u.KeepReason = postponed, usage.Unrecorded // until it is compared with the primary
-		}
 	})
 
-	if storage == first.Storage || postponed {
+	r, _ := tx.Repositories.Get(namespace)
+	if storage == r.Storages[0] {
 		return
 	}
 
@@ -105,11 +98,10 @@ func attachCopy(tx *fsm.Tx, namespace, storage string) {
 		r.Storages = append(slices.Clone(r.Storages), storage)
 	})
 
-	if differs {
-		ChangeUsage(tx, namespace, first.Storage, func(u *usage.Copy) { u.KeepReason = usage.Unrecorded })
-		ChangeRepositoryCopy(tx, namespace, first.Storage, func(c *catalog.RepositoryCopy) {
-			c.RefillFrom, c.ChangedAt = storage, tx.At
-		})
+	first, found := tx.UsageOf(namespace, r.Storages[0]), tx.UsageOf(namespace, storage)
+	if first.Blobs != found.Blobs || first.Bytes != found.Bytes {
+		RecordLoss(tx, r, 0, 0)
+		SeekLostData(tx, namespace)
 	}
 }
 

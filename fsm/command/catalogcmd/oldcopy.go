@@ -110,9 +110,13 @@ func (c *PurgeCopy) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Conflict, "the old copy is still needed: %s", why)
 	}
 
-	r, _ := tx.Repositories.Get(c.Repository)
-	tx.SetObject(catalog.RepositorySchema.Name, r.ID, r.Name)
+	name := c.Repository // a removed repository has none
+	if r, ok := tx.Repositories.Get(c.Repository); ok {
+		name = r.Name
+	}
+
+	tx.SetObject(catalog.RepositorySchema.Name, c.Repository, name)
 	tx.Detail = "deletes the old copy on " + tx.NodeName(u.Storage)
 
-	return r.ID, nil
+	return c.Repository, nil
 }

@@ -6,6 +6,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/errcode"
+	"bcm/fsm/table"
 	"bcm/fsm/usage"
 )
 
@@ -38,11 +39,23 @@ func MarkChanged(tx *fsm.Tx, repository string, pruned bool) {
 	}
 
 	ChangeRepositoryCopy(tx, repository, r.Storages[0], func(c *catalog.RepositoryCopy) {
+		if c.ChangedAt == 0 {
+			outdateStateCopies(tx)
+		}
+
 		c.ChangedAt = tx.At
 		if pruned {
 			c.PrunedAt = tx.At
 		}
 	})
+}
+
+// outdateStateCopies records that the copies of the state lack the first backup of a repository.
+func outdateStateCopies(tx *fsm.Tx) {
+	if s := tx.StateCopies(); s.Key != nil && tx.Version() >= catalog.FoundSince {
+		s.Needed = tx.Index
+		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(&s)})
+	}
 }
 
 // dropRepositoryCopies drops the rows of a repository on all storages except those in keep.

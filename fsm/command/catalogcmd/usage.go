@@ -37,7 +37,7 @@ type ReportUsage struct {
 	Reports []usage.Report `cbor:"reports"`
 }
 
-// Apply ignores repositories that are unknown or empty in the state.
+// Apply also records the repositories that are unknown or empty in the state.
 func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 	storage := tx.AuthorNode()
 	n, ok := tx.Nodes.Get(storage)
@@ -54,7 +54,14 @@ func (c *ReportUsage) Apply(tx *fsm.Tx) (string, error) {
 
 		r, ok := tx.Repositories.Get(report.Repository)
 		if !ok || !r.HasData {
-			continue // the state may be older than the data
+			recordFound(tx, storage, report) // the state may be older than the data
+			continue
+		}
+
+		if isLateCopy(tx, r, storage, report) {
+			ChangeUsage(tx, r.ID, storage, func(u *usage.Copy) { u.Record(report, false, tx.Index, tx.At) })
+			attachCopy(tx, r.ID, storage)
+			continue
 		}
 
 		old := !slices.Contains(r.Storages, storage)
