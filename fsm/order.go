@@ -120,6 +120,8 @@ type Order struct {
 	// of a backup: the sealed [catalog.Description]; added by the manager that sends the order
 	Description []byte `cbor:"description,omitempty"`
 
+	Known []order.KnownBackup `cbor:"known,omitempty"` // of a prune
+
 	Bucket *bucket.Ownership `cbor:"bucket,omitempty"` // of the standing order of a bucket's owner
 
 	Division *division.Coordination `cbor:"division,omitempty"` // of a run that its node may divide

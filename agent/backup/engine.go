@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/backup/volume"
 	"bcm/fsm"
+	"bcm/fsm/order"
 	"bcm/fsm/result"
 )
 
@@ -103,10 +104,10 @@ type Engine interface {
 
 	// Prune deletes data that no snapshot uses any more. Only the holder of the lease may
 	// delete. The engine waits for at least a day between finding unused data and deleting it,
-	// because a running backup may be about to use it. So the space is freed by a later Prune.
-	// If one of the expected snapshots is missing, the error is [ErrCorrupt], and Prune deletes
-	// nothing: a node that can write to the repository may have hidden the snapshot.
-	Prune(ctx context.Context, r Repo, l Lease, ev Events, expected ...SnapshotID) (PruneStats, error)
+	// and for as long as an unfinished backup may use it. So the space is freed by a later Prune.
+	// It first forgets the snapshots that the known backups don't need. If the snapshot of one of
+	// them or a part of the index is missing, the error is [ErrCorrupt], and Prune deletes nothing.
+	Prune(ctx context.Context, r Repo, l Lease, ev Events, known ...order.KnownBackup) (PruneStats, error)
 
 	// Close closes the engine. No other method may be running.
 	Close() error
@@ -266,6 +267,11 @@ type Lease interface {
 type PruneStats struct {
 	Deleted  int64 // deleted blobs
 	TooYoung int64 // unused blobs that the storage keeps until they are old enough
+
+	Forgotten int64 // snapshots of deleted and abandoned backups
+
+	HeldBy  string        // id of the oldest unfinished backup, if there is one
+	HeldFor time.Duration // its age; unused data is kept for that much longer
 }
 
 // Event reports the progress of an operation.

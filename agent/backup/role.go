@@ -302,13 +302,13 @@ func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
 // prune deletes the data that no snapshot uses any more. It succeeds if the repository doesn't
 // exist.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
-	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, expectedSnapshots(o)...)
+	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {
 		r.log.Warn("nothing to prune: there is no repository", "namespace", repo.Namespace, "run", o.ID)
 		err = nil
 	}
 
-	return fsm.Outcome{Stats: fsm.Stats{Deleted: stats.Deleted, Young: stats.TooYoung}}, err
+	return pruneOutcome(stats), err
 }
 
 // orderLease is the lease for deletions during an order. It is valid until the order's context

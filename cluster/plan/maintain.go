@@ -40,6 +40,11 @@ var maintainPlan = objectPlan{
 			eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
 				touch(cmp.Or(after, before).Repository)
 			}) &&
+			eachChange(old.Backups, v.Backups, func(before, after *catalog.Backup) {
+				if b := cmp.Or(after, before); endedWithoutResult(b) {
+					touch(b.Repository)
+				}
+			}) &&
 			eachChange(old.Jobs, v.Jobs, func(before, after *catalog.Job) { touch(cmp.Or(after, before).Repository) })
 	},
 	newDecider: func(v *fsm.View, now time.Time) decideFunc {
@@ -165,7 +170,7 @@ func (m *maintainPass) prune(r *catalog.Repository) {
 	every := m.settings.PruneEvery
 	since := max(r.ForgottenAt, r.PrunedAt)
 	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneWindowAfterForget, 4*every)) {
-		if !m.changedSincePrune(r) {
+		if !m.changedSincePrune(r) && !m.mayHaveIncompleteSnapshots(r) {
 			return
 		}
 
@@ -194,6 +199,22 @@ func (m *maintainPass) changedSincePrune(r *catalog.Repository) bool {
 
 	have, ok := m.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, r.Storages[0]))
 	return r.DividedAt > r.PrunedAt || ok && have.ChangedAt > r.PrunedAt
+}
+
+// mayHaveIncompleteSnapshots reports whether the last prune may have kept what a failed or cancelled
+// backup has stored.
+func (m *maintainPass) mayHaveIncompleteSnapshots(r *catalog.Repository) bool {
+	for b := range dispatch.BackupsIn(m.v, r.ID) {
+		if endedWithoutResult(b) && b.FinishedAt.Add(dispatch.KeepResumable) > r.PrunedAt {
+			return true
+		}
+	}
+
+	return false
+}
+
+func endedWithoutResult(b *catalog.Backup) bool {
+	return b.Result() == fsm.Failed || b.Result() == fsm.Cancelled
 }
 
 func (m *maintainPass) verify(r *catalog.Repository) {

@@ -57,7 +57,12 @@ func TestPruneOfVolumesExpectsLostBackups(t *testing.T) {
 		t.Fatal("the backup is not lost, want it lost")
 	}
 
-	got := dispatch.JobOrder(g.view(), g.job("prune")).Expected
+	var got []string
+	for _, b := range dispatch.JobOrder(g.view(), g.job("prune")).Known {
+		got = append(got, b.Snapshot)
+	}
+
+	slices.Sort(got)
 	if want := []string{"snap-backup-1", "snap-backup-2"}; !slices.Equal(got, want) {
 		t.Errorf("the prune expects the snapshots %v, want %v", got, want)
 	}

@@ -63,16 +63,6 @@ func fillCopyOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 
 func fillDrillOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) { o.Backup, o.Files = j.Backup, j.Files }
 
-// fillPruneOrder lists the snapshots of a client with an agent of its own. The agent can write to
-// the repository, and must not be able to let a prune delete older backups. It does the
-// same for a repository with further volumes: if the first has lost snapshots, it may get them back,
-// and their packs in the other volumes must still be there.
-func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
-	if v.EnrolledClient(j.Repository) != nil || hasVolumes(v, j.Repository) {
-		o.Expected = expectedSnapshots(v, j)
-	}
-}
-
 func fillRestoreOrder(_ *fsm.View, j *catalog.Job, o *fsm.Order) {
 	o.Restore = &j.Restore
 	if j.Snapshot != "" {

@@ -183,12 +183,11 @@ func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
 	return Wait{}
 }
 
-// JobVolumeWait is like [VolumeWait], for a job.
+// JobVolumeWait is like [VolumeWait], for a job. It also says what the safety of prunes waits for.
 func JobVolumeWait(v *fsm.View, j *catalog.Job) Wait {
-	r, ok := v.Repositories.Get(j.Repository)
-	if ok && j.Kind == catalog.PruneJob {
-		if why := volumes.WhyNoPrune(v.Tables, r); why != "" {
-			return Wait{Text: why}
+	if r, ok := v.Repositories.Get(j.Repository); ok {
+		if w := pruneWait(v, j, r); w.Text != "" {
+			return w
 		}
 	}
 

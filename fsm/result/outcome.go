@@ -42,6 +42,8 @@ type Outcome struct {
 	// of a backup: the node has seen that the storage has all that a restore needs
 	Proved bool `cbor:"proved,omitempty" since:"9"`
 
+	Forgotten int64 `cbor:"forgotten,omitempty" since:"9"` // of a prune: snapshots of deleted and abandoned backups
+
 	Cleanup *Cleanup `cbor:"-"` // of a backup with a command after it; the agent reports it separately
 }
 

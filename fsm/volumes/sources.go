@@ -117,11 +117,11 @@ func IsAvailable(t *fsm.Tables, storage string) bool {
 	return ok && n.Serves()
 }
 
-// WhyNoPrune returns why a repository with further volumes must not be pruned now, "" if it may. A
-// prune deletes the packs that the indexes on its primary storage don't name. If another storage
-// has newer indexes, their packs are in the same volumes, and would be deleted too.
+// WhyNoPrune returns why a repository must not be pruned now, "" if it may. A prune deletes the packs
+// that the indexes on its primary storage don't name. Another storage may have newer indexes that need
+// them: the source of a refill, or an old copy whose packs are in the same further volumes.
 func WhyNoPrune(t *fsm.Tables, r *catalog.Repository) string {
-	if len(r.Volumes) == 0 || len(r.Storages) == 0 {
+	if RefillSource(t, r) == "" && len(r.Volumes) == 0 || len(r.Storages) == 0 {
 		return ""
 	}
 	if !IsComplete(t, r, r.Storages[0]) {

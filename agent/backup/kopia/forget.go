@@ -2,10 +2,10 @@ package kopia
 
 import (
 	"context"
+	"slices"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
-	"bcm/agent/backup/kopia/provider"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/snapshot"
@@ -32,22 +32,14 @@ func (e *Engine) Forget(
 		}
 
 		addExpired(all, keep, toDelete)
-		if len(toDelete) == 0 {
-			return nil
+		unwanted := slices.DeleteFunc(all, func(m *snapshot.Manifest) bool { return !toDelete[backup.SnapshotID(m.ID)] })
+		for _, m := range unwanted {
+			deleted = append(deleted, backup.SnapshotID(m.ID))
 		}
 
-		return classifyWrite(ctx, repo.WriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},
-			func(ctx context.Context, w repo.RepositoryWriter) error {
-				for _, m := range all {
-					if id := backup.SnapshotID(m.ID); toDelete[id] {
-						if err := w.DeleteManifest(ctx, m.ID); err != nil {
-							return provider.ClassifyRead(err)
-						}
-						deleted = append(deleted, id)
-					}
-				}
-
-				return nil
+		return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},
+			func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+				return manifests.Delete(ctx, w, unwanted)
 			}))
 	})
 	if err != nil {

@@ -3,19 +3,23 @@ package kopia
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/fsm/order"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/content"
 	"github.com/kopia/kopia/repo/maintenance"
+	"github.com/kopia/kopia/repo/object"
 	"github.com/kopia/kopia/snapshot"
-	"github.com/kopia/kopia/snapshot/snapshotmaintenance"
+	"github.com/kopia/kopia/snapshot/snapshotgc"
 )
 
 // maxSkew is the maximum difference between the clocks of this node and the storage. Both
@@ -28,9 +32,9 @@ func (e *Engine) Prune(
 	r backup.Repo,
 	l backup.Lease,
 	ev backup.Events,
-	expected ...backup.SnapshotID,
+	known ...order.KnownBackup,
 ) (backup.PruneStats, error) {
-	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, expected...)
+	return e.prune(ctx, r, l, ev, maintenance.SafetyFull, known...)
 }
 
 func (e *Engine) prune(
@@ -39,7 +43,7 @@ func (e *Engine) prune(
 	l backup.Lease,
 	ev backup.Events,
 	safety maintenance.SafetyParameters,
-	expected ...backup.SnapshotID,
+	known ...order.KnownBackup,
 ) (backup.PruneStats, error) {
 	var stats backup.PruneStats
 	if l == nil {
@@ -52,47 +56,29 @@ func (e *Engine) prune(
 			return err
 		}
 
-		// kopia skips unreadable snapshots and would then delete their data. So make sure that
-		// all can be read.
-		all, err := manifests.All(ctx, h.rep)
+		all, err := checkPrunable(ctx, h, known)
 		if err != nil {
 			return err
-		}
-		if err := checkExpected(all, expected); err != nil {
-			return err
-		}
-
-		skew, err := h.store.Skew(ctx)
-		if err != nil {
-			return err
-		}
-		if skew > maxSkew {
-			return fmt.Errorf("%w: the node and the storage differ by %v, more than the allowed %v",
-				backup.ErrClock, skew, maxSkew)
 		}
 
 		meter := backup.NewMeter("prune", ev)
 		defer meter.Stop()
 
-		err = repo.DirectWriteSession(
-			ctx,
-			h.rep,
-			repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded},
-			func(ctx context.Context, w repo.DirectRepositoryWriter) error {
-				lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
-				if err != nil {
-					return err
-				}
+		stats.HeldBy, stats.HeldFor = oldestUnfinished(known, h.rep.Time())
+		options := repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded}
+		err = repo.DirectWriteSession(ctx, h.rep, options, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+			obsolete := obsoleteSnapshots(all, known)
+			if err := manifests.Delete(ctx, w, obsolete); err != nil {
+				return err
+			}
 
-				sliced := tree.SliceDirectories(w)
-				err = snapshotmaintenance.Run(ctx, maintenanceWriter{sliced, lost}, maintenance.ModeFull, true, safety)
-				if err != nil {
-					return err
-				}
+			stats.Forgotten = int64(len(obsolete))
+			if err := maintain(ctx, w, extendMargins(safety, stats.HeldFor)); err != nil {
+				return err
+			}
 
-				return forgetLost(ctx, h, w)
-			},
-		)
+			return forgetLost(ctx, h, w)
+		})
 
 		stats.Deleted, stats.TooYoung = op.Deletions()
 		return classifyWrite(ctx, err)
@@ -101,16 +87,139 @@ func (e *Engine) prune(
 	return stats, err
 }
 
-// checkExpected returns an error if a snapshot is missing.
-func checkExpected(all []*snapshot.Manifest, expected []backup.SnapshotID) error {
-	for _, id := range expected {
-		if !slices.ContainsFunc(all, func(m *snapshot.Manifest) bool { return backup.SnapshotID(m.ID) == id }) {
+// checkPrunable returns all snapshots, or an error if a prune could take needed data for unused.
+func checkPrunable(ctx context.Context, h *handle, known []order.KnownBackup) ([]*snapshot.Manifest, error) {
+	if err := h.store.GuardIndex(ctx); err != nil {
+		return nil, err
+	}
+
+	// kopia skips unreadable snapshots and would then delete their data. So make sure that all can
+	// be read.
+	all, err := manifests.All(ctx, h.rep)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkExpected(all, known); err != nil {
+		return nil, err
+	}
+
+	skew, err := h.store.Skew(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if skew > maxSkew {
+		return nil, fmt.Errorf("%w: the node and the storage differ by %v, more than the allowed %v",
+			backup.ErrClock, skew, maxSkew)
+	}
+
+	return all, nil
+}
+
+// checkExpected returns an error if the snapshot of a backup is missing.
+func checkExpected(all []*snapshot.Manifest, known []order.KnownBackup) error {
+	stored := make(map[string]bool, len(all))
+	for _, m := range all {
+		stored[string(m.ID)] = true
+	}
+
+	for _, b := range known {
+		if b.Snapshot != "" && !stored[b.Snapshot] {
 			return fmt.Errorf(
 				"%w: snapshot %s of a backup is missing, so no data was deleted; "+
-					"read the repository as it was earlier, or delete that backup",
-				backup.ErrCorrupt, id)
+					"read the repository as it was earlier, or delete that backup if no copy has it",
+				backup.ErrCorrupt, b.Snapshot)
 		}
 	}
 
 	return nil
+}
+
+// obsoleteSnapshots returns the snapshots that the cluster knows to be unneeded. Those of deleted
+// backups can be among them: a writer that compacts the manifests from an old view brings them back.
+func obsoleteSnapshots(all []*snapshot.Manifest, known []order.KnownBackup) (obsolete []*snapshot.Manifest) {
+	byID := make(map[string]order.KnownBackup, len(known))
+	expected := make(map[string]bool, len(known))
+	for _, b := range known {
+		byID[b.ID], expected[b.Snapshot] = b, true
+	}
+
+	for _, m := range all {
+		s := manifests.Describe(m)
+		b := byID[s.Run]
+		renamed := b.State == order.Resumable && (s.Client != b.Client || s.Task != b.Task)
+		abandoned := s.Incomplete && (b.State == order.Ended || renamed)
+		if (b.State == order.Erased || abandoned) && !expected[string(s.ID)] {
+			obsolete = append(obsolete, m)
+		}
+	}
+
+	return obsolete
+}
+
+// oldestUnfinished returns the id and the age of the oldest unfinished backup, "" if there is none.
+func oldestUnfinished(known []order.KnownBackup, now time.Time) (id string, oldest time.Duration) {
+	for _, b := range known {
+		age := max(b.Age, now.Sub(b.Created.Time()))
+		if b.State == order.Unfinished && age > oldest {
+			id, oldest = b.ID, age
+		}
+	}
+
+	return id, oldest
+}
+
+// extendMargins makes a prune delete only what it could have deleted before a backup of that age
+// began. kopia's margins rely on checkpoints that name all data of a running backup. Ours don't name
+// that of half-read files, commands and ranges.
+func extendMargins(s maintenance.SafetyParameters, age time.Duration) maintenance.SafetyParameters {
+	s.MinContentAgeSubjectToGC += age // contents that the backup has stored
+	s.MarginBetweenSnapshotGC += age  // older contents that it has found and relies on
+	s.PackDeleteMinAge += age         // packs that it has not added to the index yet
+	s.SessionExpirationAge += age
+
+	return s
+}
+
+// maintain runs kopia's full maintenance.
+func maintain(ctx context.Context, w repo.DirectRepositoryWriter, safety maintenance.SafetyParameters) error {
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
+	if err != nil {
+		return err
+	}
+
+	gc := &collector{maintenanceWriter: maintenanceWriter{tree.SliceDirectories(w), lost}}
+
+	return maintenance.RunExclusive(ctx, gc, maintenance.ModeFull, true,
+		func(ctx context.Context, run maintenance.RunParameters) error {
+			if err := snapshotgc.Run(ctx, gc, true, safety, run.MaintenanceStartTime); err != nil {
+				return fmt.Errorf("snapshot GC failure: %w", err)
+			}
+			if gc.needsMarked.Load() { // drop nothing from the index
+				safety.RequireTwoGCCycles, safety.MarginBetweenSnapshotGC = true, math.MaxInt64
+			}
+
+			return maintenance.Run(ctx, run, safety)
+		})
+}
+
+// collector notices contents that a snapshot needs, but that are marked as deleted and lie in a lost
+// pack. kopia can't remove their marks, and would drop them although the pack may come back.
+type collector struct {
+	maintenanceWriter
+	needsMarked atomic.Bool
+}
+
+// VerifyObject implements repo.Repository. The garbage collection calls it for each object in use.
+func (c *collector) VerifyObject(ctx context.Context, id object.ID) ([]content.ID, error) {
+	ids, err := c.maintenanceWriter.VerifyObject(ctx, id)
+	isMarkedAndLost := func(id content.ID) bool {
+		info, err := c.ContentInfo(ctx, id)
+		return err != nil || info.Deleted && c.lost[info.PackBlobID]
+	}
+
+	if len(c.lost) > 0 && slices.ContainsFunc(ids, isMarkedAndLost) {
+		c.needsMarked.Store(true)
+	}
+
+	return ids, err
 }

@@ -12,6 +12,7 @@ import (
 	"bcm/agent/storage"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
+	"bcm/fsm/order"
 
 	"github.com/kopia/kopia/repo/maintenance"
 )
@@ -140,12 +141,14 @@ func TestPruneNeedsExpectedSnapshots(t *testing.T) {
 
 	w, keep := garbage(t, 120_000)
 	size, there := w.used(), w.list(backup.Filter{})[0].ID
-	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there, "hidden")
+	expected := order.KnownBackup{Snapshot: string(there)}
+	_, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone,
+		expected, order.KnownBackup{Snapshot: "hidden"})
 	if !errors.Is(err, backup.ErrCorrupt) || w.used() < size {
 		t.Errorf("%d bytes became %d: %v", size, w.used(), err)
 	}
 
-	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, there)
+	stats, err := w.engine.prune(t.Context(), w.repo, &lease{}, nil, maintenance.SafetyNone, expected)
 	if err != nil || stats.Deleted == 0 {
 		t.Errorf("%+v, %v", stats, err)
 	}

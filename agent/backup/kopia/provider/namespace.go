@@ -112,7 +112,10 @@ func (s *Namespace) GetMetadata(ctx context.Context, id kopiablob.ID) (_ kopiabl
 func (s *Namespace) ListBlobs(ctx context.Context, prefix kopiablob.ID, cb func(kopiablob.Metadata) error) (err error) {
 	defer Recover(ctx, &err)
 
-	err = s.client.List(ctx, string(prefix), func(info blob.Info) error { return cb(metadata(info)) })
+	err = OperationOf(ctx).indexGuard.list(ctx, s, string(prefix), func(info blob.Info) error {
+		return cb(metadata(info))
+	})
+
 	OperationOf(ctx).failIfPermanent(err)
 	return err
 }
@@ -153,6 +156,9 @@ func (s *Namespace) DeleteBlob(ctx context.Context, id kopiablob.ID) (err error)
 
 	o := OperationOf(ctx)
 	if err := o.mayDelete(string(id)); err != nil {
+		return err
+	}
+	if err := o.indexGuard.beforeDelete(ctx, s, string(id)); err != nil {
 		return err
 	}
 

@@ -21,6 +21,8 @@ type Operation struct {
 	dropCache func(cause error) // see UseCache
 	cancel    context.CancelCauseFunc
 
+	indexGuard indexGuard
+
 	mu            sync.Mutex
 	stopFuncs     []func() // ask the parts of the operation to stop soon
 	failure       error

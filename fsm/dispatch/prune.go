@@ -1,0 +1,121 @@
+package dispatch
+
+import (
+	"iter"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/order"
+)
+
+// KeepResumable is how long after the last run of a task its incomplete snapshots are kept for the
+// next one. It is enough for a monthly task.
+const KeepResumable = 35 * 24 * time.Hour
+
+// fillPruneOrder tells a prune which snapshots must exist, which it may forget, and which backups are
+// unfinished. Older programs only understand the first.
+func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
+	n, ok := v.Nodes.Get(j.Node)
+	if !ok || n.Understands < order.KnownBackupsSince {
+		o.Expected = expectedSnapshots(v, j)
+		return
+	}
+
+	histories := make(map[string]taskHistory)
+	for b := range BackupsIn(v, j.Repository) {
+		histories[b.Task] = histories[b.Task].with(b, j.AssignedAt)
+	}
+
+	for b := range BackupsIn(v, j.Repository) {
+		o.Known = append(o.Known, describeForPrune(v, b, histories[b.Task], j.AssignedAt))
+	}
+}
+
+// BackupsIn yields the backups of a repository that have had an attempt, including deleted ones.
+func BackupsIn(v *fsm.View, repository string) iter.Seq[*catalog.Backup] {
+	return func(yield func(*catalog.Backup) bool) {
+		for _, client := range clientsOf(v, repository) {
+			for b := range v.Backups.By("client", client) {
+				if b.Repository == repository && b.Attempt > 0 && !yield(b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// clientsOf returns the ids of the clients of a repository. If none is left, it returns all removed
+// clients, because the state doesn't say which of them used it.
+func clientsOf(v *fsm.View, repository string) (ids []string) {
+	for c := range v.Clients.By("repository", repository) {
+		ids = append(ids, c.ID)
+	}
+
+	if len(ids) > 0 {
+		return ids
+	}
+
+	for t := range v.Tombstones.All() {
+		if t.Object.Noun == catalog.ClientSchema.Name {
+			ids = append(ids, t.Object.ID)
+		}
+	}
+
+	return ids
+}
+
+// hasResult reports whether a backup has stored a complete snapshot, even if that was deleted since.
+func hasResult(b *catalog.Backup) bool {
+	return b.Result() == fsm.Succeeded || b.Result() == fsm.Warning
+}
+
+// taskHistory sums up the runs of a task. The backups without a task share one.
+type taskHistory struct {
+	lastResult fsm.Time // when the last complete backup ended
+	lastRun    fsm.Time // when a backup last ran
+}
+
+func (h taskHistory) with(b *catalog.Backup, now fsm.Time) taskHistory {
+	switch {
+	case !b.Status.Ended():
+		h.lastRun = max(h.lastRun, now)
+	case !hasResult(b):
+		h.lastRun = max(h.lastRun, b.FinishedAt)
+	case b.Task != "": // backups without a task have different sources
+		h.lastResult = max(h.lastResult, b.FinishedAt)
+	}
+
+	return h
+}
+
+// describeForPrune returns what a prune has to know about a backup.
+func describeForPrune(v *fsm.View, b *catalog.Backup, history taskHistory, now fsm.Time) order.KnownBackup {
+	known := order.KnownBackup{ID: b.ID, State: order.Ended}
+	client, hasClient := v.Clients.Get(b.Client)
+	task, hasTask := v.Tasks.Get(b.Task)
+	stillTried := b.FinishedAt > history.lastResult && now.Sub(history.lastRun) < KeepResumable
+
+	switch {
+	case !b.Status.Ended():
+		known.State = order.Unfinished
+		known.Created, known.Age = b.CreatedAt, now.Sub(b.CreatedAt)
+	case b.Status == fsm.Deleted:
+		// A restored state may call a backup failed that has succeeded. Its snapshot has to stay.
+		if hasResult(b) {
+			known.State = order.Erased
+		}
+	case b.Snapshot != "":
+		// If the first volume gets a lost snapshot back, its packs must still be in the others.
+		if !v.IsBackupLost(b) || hasVolumes(v, b.Repository) {
+			known.Snapshot = b.Snapshot
+		}
+	case stillTried && hasClient && hasTask:
+		known.State = order.Resumable
+		known.Client, known.Task = client.Name, task.Name
+	case stillTried && hasClient && b.Task == "":
+		known.State, known.Client = order.Resumable, client.Name
+	}
+
+	return known
+}
