@@ -157,15 +157,21 @@ func (n *Node) enqueue(ctx context.Context, e fsm.Entry) (*batching.Proposal, er
 
 // proposeBatch writes a batch as one record of the log and delivers the results.
 func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
-	n.lastProposedAt = max(n.lastProposedAt, n.state.Now().At, fsm.At(time.Now()))
 	entries := make([]fsm.Entry, len(batch))
 	for i, p := range batch {
 		entries[i] = p.Entry
-		entries[i].At = n.lastProposedAt
+	}
+
+	entries, done, err := n.stamp(entries)
+	if err != nil {
+		n.proposals.ReleaseSlot()
+		batching.FailAll(batch, err)
+		return
 	}
 
 	data, err := fsm.EncodeBatch(entries)
 	if err != nil {
+		done(false)
 		n.proposals.ReleaseSlot()
 		batching.FailAll(batch, fsm.Errorf(fsm.Internal, "entries cannot be encoded: %v", err))
 		return
@@ -174,6 +180,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 	future := n.raft.Apply(data, n.cfg.Timeout)
 	go func() {
 		err := future.Error()
+		done(err == nil)
 		n.proposals.ReleaseSlot()
 		if err != nil {
 			batching.FailAll(batch, applyError(err))
@@ -183,7 +190,7 @@ func (n *Node) proposeBatch(_ context.Context, batch []*batching.Proposal) {
 		switch r := future.Response().(type) {
 		case machine.Outcomes:
 			for i, p := range batch {
-				p.Resolve(r.At(i))
+				p.Resolve(r.At(len(entries) - len(batch) + i))
 			}
 		case error:
 			batching.FailAll(batch, fsm.Errorf(fsm.Internal, "%v", r))

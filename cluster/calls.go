@@ -32,6 +32,7 @@ const (
 	pathFolder      = "/v1/folder"   // folderResponse -> empty
 	pathUnlock      = "/v1/unlock"   // loginlimit.Login, without a network -> empty
 	pathProbe       = "/v1/probe"    // probeRequest -> empty
+	pathClocks      = "/v1/clocks"   // several clock.Reading -> clock.Reading
 )
 
 const (
@@ -56,6 +57,7 @@ type memberRequest struct {
 type callClients struct {
 	changes    *rpc.Client // forwarded changes and requests for a read index
 	heartbeats *rpc.Client
+	clocks     *rpc.Client
 	short      *rpc.Client // calls that are answered without using the log
 	probes     *rpc.Client // calls that wait for servers outside the grid
 }
@@ -64,13 +66,14 @@ func newCallClients(p *transport.Port) *callClients {
 	return &callClients{
 		changes:    rpc.NewClient(p, maxCallConns),
 		heartbeats: rpc.NewClient(p, maxShortCallConns),
+		clocks:     rpc.NewClient(p, maxShortCallConns),
 		short:      rpc.NewClient(p, maxShortCallConns),
 		probes:     rpc.NewClient(p, maxCallConns),
 	}
 }
 
 func (c *callClients) close() {
-	for _, client := range []*rpc.Client{c.changes, c.heartbeats, c.short, c.probes} {
+	for _, client := range []*rpc.Client{c.changes, c.heartbeats, c.clocks, c.short, c.probes} {
 		client.Close()
 	}
 }
@@ -106,6 +109,7 @@ func (n *Node) handler() http.Handler {
 	mux.HandleFunc("POST "+pathEntries, rpc.Handle(n.log, n.handleEntries))
 	mux.HandleFunc("POST "+pathIndex, rpc.Handle(n.log, n.handleIndex))
 	mux.HandleFunc("POST "+pathHeartbeat, rpc.Handle(n.log, n.handleHeartbeat))
+	mux.HandleFunc("POST "+pathClocks, rpc.Handle(n.log, n.handleClocks))
 	mux.HandleFunc("POST "+pathAddresses, rpc.Handle(n.log, n.handleAddresses))
 	mux.HandleFunc("POST "+pathTryLogin, rpc.Handle(n.log, n.handleTryLogin))
 	mux.HandleFunc("POST "+pathLoginResult, rpc.Handle(n.log, n.handleLoginResult))

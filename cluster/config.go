@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"bcm/cluster/clock"
 	"bcm/cluster/network"
 	"bcm/cluster/raftstore"
 	"bcm/fsm"
@@ -63,6 +64,11 @@ type Config struct {
 
 	Network network.Network // zero value: the network of the operating system
 
+	// Now is the clock that stamps the log and drives the plans, and Machine says whose clock that
+	// is; see [clock.Machine]. Tests replace them.
+	Now     func() time.Time
+	Machine string
+
 	// MeasureSpace measures the file system of a directory. Tests replace it.
 	MeasureSpace func(dir string) (raftstore.Space, error)
 	// InjectFault is called before each access to the log and the vote. If it returns an error, the
@@ -86,6 +92,8 @@ func DefaultConfig() Config {
 		SnapshotBytes:     64 << 20,
 		TrailingLogs:      10240,
 		Tasks:             make(map[string]Task),
+		Now:               time.Now,
+		Machine:           clock.Machine(),
 		MeasureSpace:      raftstore.MeasureSpace,
 	}
 }
@@ -128,6 +136,7 @@ func (c Config) Validate() error {
 	need(c.NodeTimeout > 0 && c.StableFor >= 0 && c.Timeout > 0, "timeouts must be positive")
 	need(c.SnapshotBytes > 0, "the bytes after which a snapshot is due must be positive")
 	need(c.DiskReserve >= 0, "the disk reserve must not be negative")
+	need(c.Now != nil, "the clock is missing")
 	need(c.MeasureSpace != nil, "the function that measures free space is missing")
 
 	return errors.Join(errs...)

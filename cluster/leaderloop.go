@@ -19,6 +19,7 @@ func (n *Node) runLeaderLoop(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		changed := n.leader.Changed()
+		n.steps.Follow(n.state.Now().At)
 		if n.raft.State() == raft.Leader {
 			n.serveTerm(ctx, n.raft.CurrentTerm())
 		}
@@ -47,6 +48,7 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 		return
 	}
 
+	n.checkClockForTerm(term)
 	if !n.leads(number) {
 		return
 	}
@@ -54,6 +56,7 @@ func (n *Node) serveTerm(ctx context.Context, number uint64) {
 	n.leader.ReadyTerm.Store(number)
 	n.leader.Wake(n.cfg.ID)
 	n.log.Info("leading", "term", number)
+	work.Go(func() { n.keepTime(term) })
 	work.Go(func() { n.reconcileMembers(term) })
 
 	if n.plans != nil {

@@ -37,9 +37,9 @@ type membershipResponse struct {
 	Generation uint64 `cbor:"generation"` // of the responder's cluster; a recovery raises it
 }
 
-// serveMembership answers managers that ask about their membership.
-func (n *Node) serveMembership(ctx context.Context) error {
-	listener := n.port.Listener(transport.ALPNMembership)
+// serveProtocol calls answer for each connection of a protocol that has one question and one answer.
+func (n *Node) serveProtocol(ctx context.Context, alpn string, answer func(context.Context, net.Conn) error) error {
+	listener := n.port.Listener(alpn)
 	for {
 		conn, err := listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -51,8 +51,8 @@ func (n *Node) serveMembership(ctx context.Context) error {
 
 		go func() {
 			defer conn.Close()
-			if err := n.answerMembership(ctx, conn); err != nil {
-				n.log.Debug("cannot answer a manager that asks for its membership", "error", err)
+			if err := answer(ctx, conn); err != nil {
+				n.log.Debug("cannot answer a node", "protocol", alpn, "error", err)
 			}
 		}()
 	}

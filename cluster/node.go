@@ -16,6 +16,7 @@ import (
 
 	"bcm/cluster/admission"
 	"bcm/cluster/batching"
+	"bcm/cluster/clock"
 	"bcm/cluster/gossip"
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/leadership"
@@ -59,10 +60,10 @@ type Node struct {
 	heartbeats    *heartbeat.State
 	orders        *orders.Watcher
 	logins        *loginlimit.Limiter
+	witnesses     *clock.Witnesses
 
-	// lastProposedAt is the time of the last proposed record; it keeps times in the log from going
-	// backwards. It needs no lock: only the goroutine that runs proposals uses it.
-	lastProposedAt fsm.Time
+	steps   clock.Steps
+	foreign sync.Map // by the id of a manager: true while another cluster answers at its address
 
 	// replaying counts the goroutine that replays the log after a start. Close waits for it before
 	// it saves the applied index and closes the store.
@@ -101,6 +102,7 @@ func Open(cfg Config, state *machine.FSM, plans func() map[string]Plan, log hclo
 		plans:        plans,
 		log:          log,
 		leader:       leadership.NewTracker(),
+		witnesses:    clock.NewWitnesses(cfg.ID, cfg.Machine, cfg.Now),
 		reconcileNow: make(chan struct{}, 1),
 		done:         make(chan struct{}),
 		stopped:      make(chan struct{}),
@@ -214,6 +216,7 @@ func (n *Node) Run(ctx context.Context) error {
 		n.heartbeats.Run,
 		n.orders.Run,
 		n.exchangeAddresses,
+		n.shareClocks,
 		n.auditRefusedLogins,
 		n.compactLog,
 	}
@@ -226,7 +229,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 
 	group.Go(func() error { return n.supervise(work) })
-	group.Go(func() error { return n.serveMembership(work) })
+	group.Go(func() error { return n.serveProtocol(work, transport.ALPNMembership, n.answerMembership) })
+	group.Go(func() error { return n.serveProtocol(work, transport.ALPNClock, n.answerClock) })
 	group.Go(func() error { return n.watchMembership(work) })
 	group.Go(func() error {
 		select {

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"bcm/cluster/orders"
 	"bcm/cluster/rpc"
 	"bcm/fsm"
@@ -78,14 +76,9 @@ func TestTimeNeverGoesBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var log raft.Log
-	if err := n.store.GetLog(result.Index, &log); err != nil {
-		t.Fatal(err)
-	}
 
-	stamped, err := fsm.DecodeBatch(log.Data)
-	if err != nil || len(stamped) != 1 || stamped[0].At < e.At {
-		t.Errorf("the entry has time %v after %v, %v", stamped[0].At, e.At, err)
+	if row, _ := n.state.Now().Settings.Get(put.Name); row.Index != result.Index || row.UpdatedAt < e.At {
+		t.Errorf("the change has time %v after %v", row.UpdatedAt, e.At)
 	}
 }
 

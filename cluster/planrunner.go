@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"bcm/backoff"
@@ -24,7 +25,7 @@ type Plan func(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time)
 
 // runPlan applies the commands of a plan until the term ends. A refused command also changes
 // the state's index and would wake the plan at once, so runPlan waits after a refusal, longer
-// each time.
+// each time. While the time is not sure, it leaves out the commands that delete because of it.
 func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 	by := "plan:" + name
 	log := n.log.Named("plan." + name)
@@ -32,7 +33,14 @@ func (n *Node) runPlan(term context.Context, name string, plan Plan) {
 
 	for term.Err() == nil {
 		v := n.state.Now()
-		cmds, next := plan(v, time.Now())
+		cmds, next := plan(v, n.cfg.Now())
+		if !next.IsZero() {
+			next = time.Now().Add(next.Sub(n.cfg.Now())) // waiting needs this process's own clock
+		}
+		if slices.ContainsFunc(cmds, machine.Expires) && !n.TimeIsSure() {
+			cmds = slices.DeleteFunc(slices.Clone(cmds), machine.Expires)
+		}
+
 		if err := n.applyCommands(term, by, cmds); err != nil {
 			if term.Err() != nil {
 				return

@@ -86,6 +86,10 @@ func (n *Node) executeChange(term context.Context, c *members.Change) error {
 	case members.AddVoter:
 		return n.await(n.raft.AddVoter(id, addr, 0, changeTimeout))
 	default: // this leader was removed, or cannot write any more
+		anyClock := members.Successor(n.heartbeats, n.cfg.ID, n.servers(), time.Now())
+		if anyClock != "" && n.successor() == "" { // a wrong clock is the lesser harm
+			return handOverError(n.handOver(term, anyClock))
+		}
 		return n.transfer(term, "")
 	}
 }
@@ -99,6 +103,10 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 	if members.Damaged(n.heartbeats, servers)[id] {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: its state differs from that of the other managers; %s",
 			name, raftstore.RejoinAdvice)
+	}
+
+	if offset, wrong := n.witnesses.Verdict(n.state.Now()).Wrong[id]; wrong {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s; set it, for example with NTP", name, fsm.ClockFault(offset))
 	}
 
 	peer, alive := n.heartbeats.Alive(id, time.Now())

@@ -30,6 +30,8 @@ type Status struct {
 	AppliedIndex     uint64 // of this member's state
 	Members          []Member
 	FailureTolerance int // voters that may still fail before no majority is left
+	// WrongClocks says how far the clocks of nodes are ahead, by id, if they disagree with the others.
+	WrongClocks map[string]time.Duration
 }
 
 // Member is a member of the raft group, as this member sees it.
@@ -74,6 +76,7 @@ func (n *Node) Status() Status {
 		CommitIndex:  n.raft.CommitIndex(),
 		AppliedIndex: v.Index,
 		Members:      n.memberStatuses(v),
+		WrongClocks:  n.witnesses.Verdict(v).Wrong,
 	}
 
 	voters, healthy := 0, 0

@@ -11,7 +11,6 @@ import (
 
 	"bcm/backoff"
 	"bcm/cluster/heartbeat"
-	"bcm/cluster/members"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
 	"bcm/fsm"
@@ -49,7 +48,7 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	}
 
 	if to == "" {
-		if to = members.Successor(n.heartbeats, n.cfg.ID, servers, time.Now()); to == "" {
+		if to = n.successor(); to == "" {
 			return fsm.Errorf(fsm.Conflict, "no other manager can lead at the moment")
 		}
 	}

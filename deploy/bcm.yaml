@@ -19,7 +19,7 @@ data_dir: /var/lib/bcm
 #join: [TOKEN, manager-1.example.org:7443]
 
 # Creates a cluster that is planned for this many managers. Set it on the first manager only.
-# It has no effect once the data directory is that of a manager.
+# Remove it after the first start: with an empty data directory, it would create a second cluster.
 #bootstrap_expect: 3
 # File with the password of the first administrator. Without it, a password is generated and
 # written to the log. It only counts when the cluster is created; replace a forgotten password

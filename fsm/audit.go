@@ -137,7 +137,7 @@ func (tx *Tx) trimEvents(before *audit.Event) {
 	people := tx.CountEvents(audit.PeopleTrail)
 	grid := tx.CountEvents(audit.GridTrail)
 	mixed := tx.CountEvents(audit.MixedTrail)
-	expired := tx.At.Add(-tx.AuditRule().Keep)
+	expired := tx.SureTime().Add(-tx.AuditRule().Keep)
 
 	// The rows of the mixed part share one chain, so only the oldest one can be dropped. A
 	// row of a node may have to wait for an older one of a person.

@@ -71,6 +71,7 @@ func (s *State) Begin(index uint64, seq int, at Time, by string) *Tx {
 		Index:         index,
 		At:            at,
 		By:            by,
+		LeaderTime:    at,
 		prefetch:      &s.prefetch,
 		EntryInRecord: seq,
 	}

@@ -17,6 +17,8 @@ type Tx struct {
 	At    Time
 	By    string // author, as in [Entry]
 
+	LeaderTime Time // what the leader's clock showed; earlier than At if a clock was set back
+
 	prefetch        *atomic.Pointer[prefetch] // a snapshot that is decoded before it is needed
 	EntryInRecord   int                       // position of the entry in its log record, from 0
 	undo            []func()

@@ -48,7 +48,7 @@ func NewCA(cluster string, now time.Time) (*CA, error) {
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "bcm " + cluster},
 		URIs:                  []*url.URL{clusterURI(cluster)},
-		NotBefore:             now.Add(-Backdate),
+		NotBefore:             now.Add(-caLifetime), // the clock may be ahead, and be corrected later
 		NotAfter:              now.Add(caLifetime),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,

@@ -171,7 +171,7 @@ func TestSignRefusesTimes(t *testing.T) {
 		"no life":                 {now, 0},
 		"negative life":           {now, -time.Second},
 		"authority expired":       {now.Add(caLifetime), AgentLifetime},
-		"authority not yet valid": {now.Add(-2 * Backdate), AgentLifetime},
+		"authority not yet valid": {now.Add(-caLifetime - time.Hour), AgentLifetime},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cert, err := ca.Sign(csr, Identity{Cluster: "c1", Kind: Agent, ID: "n1"}, nil, c.now, c.life)

@@ -14,6 +14,10 @@ import (
 // accepts: another cluster, another node, an agent instead of a manager, or a missing protocol.
 var ErrPeer = errors.New("connection refused to this peer")
 
+// ErrOtherCluster is wrapped together with [ErrPeer] when a peer says that it belongs to another
+// cluster.
+var ErrOtherCluster = errors.New("the peer belongs to another cluster")
+
 // ErrNoIdentity is returned by a [Holder] without a certificate.
 var ErrNoIdentity = errors.New("this node has no certificate yet")
 
@@ -131,6 +135,15 @@ func (h *Holder) Valid(at time.Time) bool {
 	return cert != nil && !at.Before(cert.NotBefore) && at.Before(cert.NotAfter)
 }
 
+// AuthorityDates returns when the cluster's authority is valid. The holder must have a certificate.
+func (h *Holder) AuthorityDates() (from, until time.Time) {
+	bundle := h.current.Load().bundle
+	first := slices.MinFunc(bundle, func(a, b *x509.Certificate) int { return a.NotBefore.Compare(b.NotBefore) })
+	last := slices.MaxFunc(bundle, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+
+	return first.NotBefore, last.NotAfter
+}
+
 // Identity returns the node's identity, which is empty without a certificate.
 func (h *Holder) Identity() Identity {
 	current := h.current.Load()
@@ -166,7 +179,7 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 			return h.tlsCertificate()
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
-			if _, err := h.verify(state, x509.ExtKeyUsageClientAuth); err != nil {
+			if _, err := h.verify(state, x509.ExtKeyUsageClientAuth, currentTime); err != nil {
 				return err
 			}
 			return checkProtocol(state, len(alpn) > 0)
@@ -178,8 +191,8 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 // that has expired while they were offline. So it accepts certificates that are not valid now;
 // the handshake still proves that the peer has the key. The caller must decide who may renew,
 // and must serve nothing else.
-func (h *Holder) RenewalTLS(alpn string) *tls.Config {
-	cfg := h.ServerTLS(alpn)
+func (h *Holder) RenewalTLS(alpn ...string) *tls.Config {
+	cfg := h.ServerTLS(alpn...)
 	cfg.VerifyConnection = func(state tls.ConnectionState) error {
 		if _, err := h.identify(state, x509.ExtKeyUsageClientAuth, nearestValidTime); err != nil {
 			return err
@@ -208,6 +221,18 @@ func nearestValidTime(leaf *x509.Certificate) time.Time {
 // expectID. An empty expectID accepts any manager but no agent, since data for managers must
 // not reach a node that has taken over their address. Host names are not compared.
 func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
+	return h.clientTLS(alpn, expectID, currentTime)
+}
+
+// TimelessClientTLS is like [Holder.ClientTLS], but accepts a certificate that is not valid now.
+// It is only for finding out whether a clock is wrong.
+func (h *Holder) TimelessClientTLS(alpn string, expectID string) *tls.Config {
+	return h.clientTLS(alpn, expectID, nearestValidTime)
+}
+
+func currentTime(*x509.Certificate) time.Time { return time.Now() }
+
+func (h *Holder) clientTLS(alpn, expectID string, at func(*x509.Certificate) time.Time) *tls.Config {
 	cfg := &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		ServerName: MemberServerName,
@@ -217,7 +242,7 @@ func (h *Holder) ClientTLS(alpn string, expectID string) *tls.Config {
 			return h.tlsCertificate()
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
-			id, err := h.verify(state, x509.ExtKeyUsageServerAuth)
+			id, err := h.verify(state, x509.ExtKeyUsageServerAuth, at)
 			if err != nil {
 				return err
 			}
@@ -282,8 +307,12 @@ func (h *Holder) tlsCertificate() (*tls.Certificate, error) {
 }
 
 // verify returns an error unless the peer is a node of this cluster that may connect.
-func (h *Holder) verify(state tls.ConnectionState, usage x509.ExtKeyUsage) (Identity, error) {
-	id, err := h.identify(state, usage, func(*x509.Certificate) time.Time { return time.Now() })
+func (h *Holder) verify(
+	state tls.ConnectionState,
+	usage x509.ExtKeyUsage,
+	at func(*x509.Certificate) time.Time,
+) (Identity, error) {
+	id, err := h.identify(state, usage, at)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -314,13 +343,14 @@ func (h *Holder) identify(
 		return Identity{}, err
 	}
 
+	if id.Cluster != current.id.Cluster {
+		return Identity{}, fmt.Errorf("%w: %w: to cluster %s, not %s",
+			ErrPeer, ErrOtherCluster, id.Cluster, current.id.Cluster)
+	}
+
 	leaf := state.PeerCertificates[0]
 	if err := verifyLeaf(leaf, current.roots, usage, at(leaf)); err != nil {
 		return Identity{}, err
-	}
-	if id.Cluster != current.id.Cluster {
-		return Identity{}, fmt.Errorf("%w: the peer belongs to cluster %s, not %s",
-			ErrPeer, id.Cluster, current.id.Cluster)
 	}
 
 	return id, nil
@@ -332,6 +362,11 @@ func verifyLeaf(leaf *x509.Certificate, roots *x509.CertPool, usage x509.ExtKeyU
 		KeyUsages:   []x509.ExtKeyUsage{usage},
 		CurrentTime: at,
 	})
+
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	if ok && invalid.Reason == x509.Expired {
+		return fmt.Errorf("%w: invalid certificate; check the clocks of this host and the peer: %w", ErrPeer, err)
+	}
 	if err != nil {
 		return fmt.Errorf("%w: invalid certificate: %w", ErrPeer, err)
 	}

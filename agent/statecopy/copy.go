@@ -255,6 +255,10 @@ func rankStorages(nodes []*grid.Node, last []string) []*grid.Node {
 // prune deletes old copies. If a storage is offline, or a copy has not reached the minimum age
 // there, a later run deletes it.
 func (k *Keeper) prune(ctx context.Context, v *fsm.View, s fsm.StateCopies, newest fsm.StateCopy) {
+	if k.cfg.TimeIsSure != nil && !k.cfg.TimeIsSure() {
+		return
+	}
+
 	_, online := storagesOf(v)
 	for _, n := range online {
 		ctx, c, err := k.client(ctx, v, n)

@@ -23,7 +23,7 @@ type Cluster interface {
 	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 }
 
-// Config configures a [Keeper]. All fields except Wait are required.
+// Config configures a [Keeper]. All fields except StorageTimeout and TimeIsSure are required.
 type Config struct {
 	Cluster Cluster
 	Key     pki.Key      // of the cluster
@@ -35,6 +35,8 @@ type Config struct {
 	// Recover recovers a manager in dir from the kit in a file and checks that its state is the
 	// one named in the kit.
 	Recover func(ctx context.Context, file string, key *kit.Key, dir string) error
+	// TimeIsSure reports whether copies may be deleted because of their age.
+	TimeIsSure func() bool
 	// FreeBytes returns how many bytes can be written to the disk of Dir.
 	FreeBytes      func() (int64, error)
 	StorageTimeout time.Duration // how long a call waits for a storage that doesn't answer; 0 means 1 minute

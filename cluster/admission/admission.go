@@ -24,7 +24,8 @@ func Check(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn string) 
 		return nil // the HTTP handler decides, and can tell the node why it was refused
 	}
 
-	if alpn != transport.ALPNAgent && !isManager(peer) {
+	forAllNodes := alpn == transport.ALPNAgent || alpn == transport.ALPNClock
+	if !forAllNodes && !isManager(peer) {
 		return fsm.Errorf(fsm.Denied, "%s %s is not a manager and may not use %s", peer.Kind, peer.ID, alpn)
 	}
 	if alpn == transport.ALPNMembership {
@@ -41,7 +42,7 @@ func Check(v *fsm.View, peer pki.Identity, cert *x509.Certificate, alpn string) 
 	}
 
 	member, ok := v.Nodes.Get(peer.ID)
-	if ok && alpn != transport.ALPNAgent && !member.Has(grid.RoleManager) {
+	if ok && !forAllNodes && !member.Has(grid.RoleManager) {
 		return fsm.Errorf(fsm.Denied, "node %s is no longer a manager", peer.ID)
 	}
 

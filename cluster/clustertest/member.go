@@ -45,6 +45,7 @@ type Member struct {
 	fault      atomic.Pointer[func(op string) error]
 	freeBytes  atomic.Int64
 	freeInodes atomic.Int64
+	clockAhead atomic.Int64
 }
 
 // Up reports whether the member is running.
@@ -69,6 +70,10 @@ func (m *Member) SetFreeBytes(bytes int64) { m.freeBytes.Store(bytes) }
 
 // SetFreeInodes sets the number of free inodes of the member's file system.
 func (m *Member) SetFreeInodes(inodes int64) { m.freeInodes.Store(inodes) }
+
+// SetClock sets the member's clock to the time of the bubble plus ahead. Certificates are still
+// checked with the time of the bubble.
+func (m *Member) SetClock(ahead time.Duration) { m.clockAhead.Store(int64(ahead)) }
 
 // newMember creates a member without starting it.
 func (c *Cluster) newMember() *Member {
@@ -129,6 +134,8 @@ func (m *Member) config() cluster.Config {
 	cfg.GossipKeys = [][]byte{m.c.gossipKey[:]}
 	cfg.Key, cfg.Identity = m.c.key, m.identity
 	cfg.StableFor = time.Second
+	cfg.Machine = m.Host
+	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(m.clockAhead.Load())) }
 	cfg.Network, cfg.Managers = m.c.Net.ForHost(m.Host), m.knownManagers
 	cfg.Seeds = []string{fmt.Sprintf("%s:%d", m.c.Members[0].Host, gossipPort)}
 

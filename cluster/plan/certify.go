@@ -143,7 +143,12 @@ func dueForRenewal(v *fsm.View, now time.Time, wave string) (due []sesamstate.Ce
 			continue
 		}
 
-		if at := max(c.RenewAt(), installed.RetryAt).Time(); at.After(now) {
+		renewAt := c.RenewAt()
+		if c.NotBefore.Sub(fsm.At(now)) > fsm.MaxClockSkew && !v.IsAheadOf(fsm.At(now)) {
+			renewAt = 0 // it was issued by a clock that was ahead
+		}
+
+		if at := max(renewAt, installed.RetryAt).Time(); at.After(now) {
 			next = earlier(next, at)
 			continue
 		}

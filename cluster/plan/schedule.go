@@ -75,6 +75,10 @@ var schedulePlan = objectPlan{
 			}
 
 			id = deriveID(cluster, t.ID, strconv.FormatInt(int64(fsm.At(slot)), 10))
+			for v.Backups.Has(id) { // a clock that was ahead has used the slot, and the time has come back
+				id = deriveID(id)
+			}
+
 			return []fsm.Command{&catalogcmd.CreateBackup{
 				ID:   id,
 				Task: t.ID,

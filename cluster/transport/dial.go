@@ -40,6 +40,7 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 	defer next.Stop()
 
 	begun, ended := 0, 0
+	var failure error
 	for {
 		select {
 		case <-next.C:
@@ -65,8 +66,11 @@ func (p *Port) Dial(ctx context.Context, id, alpn string) (net.Conn, error) {
 				return a.conn, nil
 			}
 
+			if !errors.Is(failure, pki.ErrOtherCluster) { // that says more than the silence of another address
+				failure = a.err
+			}
 			if ended == len(addrs) {
-				return nil, a.err
+				return nil, failure
 			}
 			if begun == ended {
 				next.Reset(0)
@@ -92,7 +96,12 @@ func (p *Port) dialAt(ctx context.Context, addr, id, alpn string) (*tls.Conn, er
 		return nil, err
 	}
 
-	conn := tls.Client(p.track(raw, true), p.cfg.Identity.ClientTLS(alpn, id))
+	config := p.cfg.Identity.ClientTLS(alpn, id)
+	if alpn == ALPNClock {
+		config = p.cfg.Identity.TimelessClientTLS(alpn, id)
+	}
+
+	conn := tls.Client(p.track(raw, true), config)
 	if _, err = p.handshake(ctx, conn); err != nil {
 		conn.Close()
 		return nil, err

@@ -29,6 +29,7 @@ const (
 	ALPNRenew  = "bcm-renew/1"  // HTTP for nodes with an expired certificate, only to renew it
 
 	ALPNMembership = "bcm-standing/1" // tells a manager whether it is still a member
+	ALPNClock      = "bcm-clock/1"    // compares the clocks of two nodes, whatever the dates of their certificates
 )
 
 const (
@@ -85,7 +86,7 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 		done:       make(chan struct{}),
 	}
 
-	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership} {
+	for _, alpn := range []string{ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNRenew, ALPNMembership, ALPNClock} {
 		p.listeners[alpn] = &protocolListener{
 			conns: make(chan net.Conn),
 			done:  make(chan struct{}),
@@ -100,9 +101,9 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 // returns the reason why it cannot accept any more.
 func (p *Port) Serve() error {
 	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNMembership)
-	renewal := p.cfg.Identity.RenewalTLS(ALPNRenew)
+	renewal := p.cfg.Identity.RenewalTLS(ALPNRenew, ALPNClock)
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Contains(hello.SupportedProtos, ALPNRenew) {
+		if slices.Contains(hello.SupportedProtos, ALPNRenew) || slices.Contains(hello.SupportedProtos, ALPNClock) {
 			return renewal, nil
 		}
 		return nil, nil // nil keeps the configuration above

@@ -108,8 +108,8 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 	}
 
 	if err != nil {
-		return fmt.Errorf("%w; renewing it failed: %w; if this persists, remove %s and join again",
-			expiryErr, err, m.cfg.DataDir)
+		return fmt.Errorf("%w; renewing it failed: %w; check this host's clock, which shows %s, "+
+			"and that another manager is running", expiryErr, err, fsm.At(time.Now()))
 	}
 
 	m.log.Info("created a new certificate", "names", m.certificateHosts(), "old",
@@ -157,7 +157,8 @@ func (m *manager) reconcileDataDir(ctx context.Context) error {
 		current := m.identity.Holder.Certificate()
 		me, ok := v.Nodes.Get(m.identity.ID())
 		_, known := v.Certificates.Get(current.SerialNumber.Text(16))
-		if !ok || known || me.NotAfter >= fsm.At(current.NotAfter) {
+		fromFuture := me.NotAfter.Time().After(time.Now().Add(pki.ManagerLifetime)) // issued by a clock that was ahead
+		if !ok || known || me.NotAfter >= fsm.At(current.NotAfter) && !fromFuture {
 			continue
 		}
 

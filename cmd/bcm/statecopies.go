@@ -70,6 +70,8 @@ func (m *manager) enableStateCopies(cfg *cluster.Config) {
 		Contents: m.kitContents,
 		Recover:  recovery.Rehearse,
 		Log:      m.log.Named("state"),
+
+		TimeIsSure: func() bool { return m.node.TimeIsSure() },
 		FreeBytes: func() (int64, error) {
 			space, err := raftstore.MeasureSpace(m.cfg.DataDir)
 			return space.Free - cfg.DiskReserve, err

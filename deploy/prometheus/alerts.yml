@@ -52,6 +52,30 @@ groups:
           summary: "the state of manager {{ $labels.manager }} differs from that of the others"
           description: "Its memory or its disk is faulty. Remove the manager, check its hardware, and let it join again with an empty directory."
 
+      - alert: BcmClockAhead
+        expr: min(bcm_clock_ahead_seconds) > 300
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "the cluster's time is in the future"
+          description: "Schedules may skip backups. Correct the clocks of all managers, then run bcm operator clock confirm."
+
+      - alert: BcmClockUnconfirmed
+        expr: max(bcm_clock_unconfirmed) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the cluster's time has jumped, so nothing expires"
+          description: "Check the date on the managers. If it is right, run bcm operator clock confirm."
+
+      - alert: BcmNodeClockWrong
+        expr: count by (node) (bcm_node_clock_offset_seconds) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the clock of {{ $labels.node }} differs from the others"
+          description: "Set it, and keep it right with NTP. bcm operator clock show says by how much it differs."
+
       - alert: BcmManagerDiskFull
         expr: max by (manager) (bcm_manager_disk_full) == 1
         for: 1m

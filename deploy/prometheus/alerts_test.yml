@@ -76,6 +76,36 @@ tests:
               summary: "the disk of manager m2 is full"
               description: "It accepts no changes and counts as failed until space or inodes are free again. bcm alert list shows which of them is missing."
 
+  - name: a clock was ahead for a while
+    interval: 1m
+    input_series:
+      - {series: 'bcm_clock_unconfirmed{instance="m1"}', values: "1x10 0x10"}
+      - {series: 'bcm_node_clock_offset_seconds{instance="m1",node="m1"}', values: "7200x10 stale"}
+      - {series: 'bcm_clock_ahead_seconds{instance="m1"}', values: "0x10 7200x10"}
+    alert_rule_test:
+      - {alertname: BcmClockAhead, eval_time: 8m, exp_alerts: []}
+      - alertname: BcmClockUnconfirmed
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "the cluster's time has jumped, so nothing expires"
+              description: "Check the date on the managers. If it is right, run bcm operator clock confirm."
+      - alertname: BcmNodeClockWrong
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: m1}
+            exp_annotations:
+              summary: "the clock of m1 differs from the others"
+              description: "Set it, and keep it right with NTP. bcm operator clock show says by how much it differs."
+      - alertname: BcmClockAhead
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "the cluster's time is in the future"
+              description: "Schedules may skip backups. Correct the clocks of all managers, then run bcm operator clock confirm."
+
   - name: one manager that sees no leader is not the cluster
     interval: 1m
     input_series:

@@ -100,7 +100,7 @@ func (c *CreateApproval) Apply(tx *fsm.Tx) (string, error) {
 func dropOldApprovals(tx *fsm.Tx) {
 	var old []string
 	for _, a := range tx.Approvals.Walk(table.CreatedIndex, false, nil) {
-		if len(old) == 4 || a.CreatedAt.Add(catalog.KeepDeleted) > tx.At {
+		if len(old) == 4 || a.CreatedAt.Add(catalog.KeepDeleted) > tx.SureTime() {
 			break
 		}
 		old = append(old, a.ID)

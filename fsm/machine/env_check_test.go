@@ -109,7 +109,7 @@ func checkDifference(t *testing.T, got, want []string) {
 
 // nameless are commands that name no object. When they are refused, their audit row names
 // none either.
-var nameless = map[string]bool{"setting.change": true, "gossip.rotate": true}
+var nameless = map[string]bool{"setting.change": true, "gossip.rotate": true, "clock.confirm": true}
 
 // checkEvent checks the audit row. There is one for each command that succeeded, and for
 // each that was refused to a user.

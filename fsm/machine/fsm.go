@@ -122,8 +122,12 @@ func (f *FSM) apply(record *raft.Log, at fsm.Time) (Outcomes, fsm.Time) {
 
 	outcomes := make(Outcomes, len(entries))
 	for i, e := range entries {
-		at = max(at, e.At)
-		tx := f.Begin(record.Index, i, at, e.By)
+		if e.At < at && f.Writable.Version() >= fsm.ClockSince {
+			at++ // while the leader's clock is behind, the times of changes must still show their order
+		}
+
+		tx := f.Begin(record.Index, i, max(at, e.At), e.By)
+		tx.LeaderTime = e.At
 		outcomes[i].Result, outcomes[i].Err = applyEntry(tx, e, cmds[i])
 		at = tx.At
 	}

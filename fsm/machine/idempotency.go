@@ -31,8 +31,9 @@ func storeAnswer(tx *fsm.Tx, key string, sum []byte, result fsm.Result, refused 
 // ones.
 func dropOldAnswers(tx *fsm.Tx, limit int) {
 	var expired []string
+	now := tx.SureTime()
 	for oldest := range tx.Requests.Since(0) {
-		keep := tx.At.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(expired) <= limit
+		keep := now.Sub(oldest.CreatedAt) < keepAnswersFor && tx.Requests.Len()-len(expired) <= limit
 		if keep || len(expired) == 16 {
 			break
 		}

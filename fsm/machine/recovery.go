@@ -43,6 +43,10 @@ func (f *FSM) Recover(r Recovery) (*fsm.View, error) {
 		return nil, err
 	}
 
+	if r.At > now.At && tx.Version() >= fsm.ClockSince {
+		tx.PutClock(tx.Clock().AfterStep(r.At.Sub(now.At), tx.At))
+	}
+
 	f.Publish(tx.Index, 0, tx.At)
 	return f.Now(), nil
 }

@@ -19,6 +19,8 @@ type Any interface {
 	Each(do func(row any) error) error
 	// Lookup finds a row by its id or name.
 	Lookup(ref string) (id, label string, ok bool)
+	// Replace stores a row, a pointer, in place of the existing one with its id.
+	Replace(row any) (undo func())
 	// Same reports whether both are the same snapshot.
 	Same(other Any) bool
 	// Touch marks the table as changed, so that the next snapshot takes a new copy.
@@ -55,6 +57,11 @@ func (t *store[T]) Lookup(ref string) (id, label string, ok bool) {
 		return "", "", false
 	}
 	return t.schema.Meta(row).ID, t.Label(row), true
+}
+
+func (t *store[T]) Replace(row any) (undo func()) {
+	old := t.Set(row.(*T))
+	return func() { t.Set(old) }
 }
 
 func (t *store[T]) Same(other Any) bool {

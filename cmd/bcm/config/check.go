@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"text/tabwriter"
+	"time"
 
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
@@ -117,7 +119,26 @@ func (c Config) checkHost(manager bool) (notes []string, err error) {
 		return []string{c.DataDir + " has no cluster yet: the first start needs " + needs}, nil
 	}
 
-	return nil, c.CheckStart(manager)
+	if hasJoined {
+		notes = c.memberNotes(id.Holder.Certificate(), manager)
+	}
+
+	return notes, c.CheckStart(manager)
+}
+
+// memberNotes returns what a node that belongs to a grid should know.
+func (c Config) memberNotes(cert *x509.Certificate, manager bool) (notes []string) {
+	if now := time.Now(); now.Before(cert.NotBefore) {
+		notes = append(notes, fmt.Sprintf("this host's clock shows %s, but the node's certificate is from %s: "+
+			"the clock is behind, or a manager's was ahead. If the clock is right, the start replaces the certificate",
+			now.UTC().Format(time.RFC3339), cert.NotBefore.Format(time.RFC3339)))
+	}
+	if manager && c.BootstrapExpect > 0 {
+		notes = append(notes, "remove bootstrap_expect: if the data directory is ever lost, "+
+			"it makes this manager create a second cluster")
+	}
+
+	return notes
 }
 
 // checkAddresses returns an error for addresses without a valid port.

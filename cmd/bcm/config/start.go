@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"bcm/agent"
 	"bcm/api/client"
 	"bcm/cluster/raftstore"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/datadir"
+	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/pki"
 )
@@ -99,9 +101,32 @@ func checkMember(c Config, id *agent.Identity, token *pki.Token, manager bool) e
 		if pin != token.Pin {
 			return fmt.Errorf(
 				"%s belongs to cluster %s, but the join token is for another cluster: "+
-					"use another directory, or start without --join",
+					"to stay in this cluster, start without --join; to join the other one, stop the node, "+
+					"rename the directory (keep it: it may have the only keys of backups), and start again",
 				c.DataDir, id.Cluster())
 		}
+	}
+
+	if manager {
+		return checkAuthorityDates(id.Holder, time.Now())
+	}
+
+	return nil
+}
+
+// checkAuthorityDates returns an error if a manager can have no valid certificate now, because the
+// clock lies outside the lifetime of the cluster's authority.
+func checkAuthorityDates(identity *pki.Holder, now time.Time) error {
+	from, until := identity.AuthorityDates()
+	switch {
+	case now.Before(from):
+		return fmt.Errorf("this host's clock shows %s, but the cluster's certificate authority is only valid from %s. "+
+			"Set the clock if it is wrong. If the cluster was created with a clock that was ahead, "+
+			"start the manager again at that time; or, if it has no backups yet, create a new one in another directory",
+			fsm.At(now), fsm.At(from))
+	case now.After(until):
+		return fmt.Errorf("this host's clock shows %s, but the cluster's certificate authority ended at %s. "+
+			"Set the clock if it is wrong", fsm.At(now), fsm.At(until))
 	}
 
 	return nil

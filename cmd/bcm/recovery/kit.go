@@ -183,6 +183,17 @@ func newestCopy(dir string, asOf time.Time, unlock unlocker, warnings io.Writer)
 			"in a bucket with --storage-config FILE, or a recovery kit with --kit FILE", dir, describeAsOf(asOf))
 	}
 
+	// Copies from a clock that was ahead are older than their names say, so they are tried last.
+	future := slices.IndexFunc(paths, func(path string) bool {
+		copied, _ := statecopy.CreationTime(filepath.Base(path))
+		return time.Until(copied) > fsm.MaxClockSkew
+	})
+	if future > 0 {
+		fmt.Fprintf(warnings, "%s and later copies are dated after this host's clock, so they are tried last; "+
+			"set the clock if it is wrong\n", filepath.Base(paths[future]))
+		paths = slices.Concat(paths[future:], paths[:future])
+	}
+
 	for _, path := range slices.Backward(paths) {
 		k, err := openVerified(path, unlock)
 		if err == nil {

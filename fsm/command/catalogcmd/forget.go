@@ -31,7 +31,7 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if !b.Status.Ended() {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s; cancel it first", b.ID, b.Status)
 		}
-		if why := b.ProtectionReason(tx.At); why != "" {
+		if why := b.ProtectionReason(tx.SureTime()); why != "" {
 			return fsm.Errorf(fsm.Conflict, "backup %s is %s: it cannot be deleted", b.ID, why)
 		}
 
@@ -104,22 +104,23 @@ func sharesDeletionLimit(tx *fsm.Tx, by string) bool {
 // a few at a time.
 func dropOldRuns(tx *fsm.Tx) {
 	var backups, jobs []string
+	now := tx.SureTime()
 	for _, b := range tx.Backups.Walk("gone", false, nil) {
-		if len(backups) == 4 || b.UpdatedAt.Add(catalog.KeepDeleted) > tx.At {
+		if len(backups) == 4 || b.UpdatedAt.Add(catalog.KeepDeleted) > now {
 			break
 		}
 		backups = append(backups, b.ID)
 	}
 
 	for _, j := range tx.Jobs.Walk("ended", false, nil) {
-		if len(jobs) == 4 || j.FinishedAt.Add(catalog.KeepDeleted) > tx.At {
+		if len(jobs) == 4 || j.FinishedAt.Add(catalog.KeepDeleted) > now {
 			break
 		}
 		jobs = append(jobs, j.ID)
 	}
 
 	for _, j := range tx.Jobs.Walk("reported", false, nil) {
-		if len(jobs) == 8 || j.FinishedAt.Add(catalog.KeepReports) > tx.At {
+		if len(jobs) == 8 || j.FinishedAt.Add(catalog.KeepReports) > now {
 			break
 		}
 		jobs = append(jobs, j.ID)

@@ -33,7 +33,7 @@ func (c *ProtectBackup) Apply(tx *fsm.Tx) (string, error) {
 		}
 
 		by := tx.AuthorUser()
-		if by != nil && after.IsWeaker(&b.Protection, tx.At) {
+		if by != nil && after.IsWeaker(&b.Protection, tx.SureTime()) {
 			if err := tx.Access(by).Need(access.BackupsDelete, "backup "+b.ID); err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ func (c *ProtectBackup) DestructiveReason(tx *fsm.Tx) string {
 	}
 
 	after, err := c.protectionAfter(tx, b.Protection)
-	if err == nil && after.IsWeaker(&b.Protection, tx.At) {
+	if err == nil && after.IsWeaker(&b.Protection, tx.SureTime()) {
 		return "it gives up the protection of backup " + b.ID
 	}
 

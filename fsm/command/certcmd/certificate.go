@@ -41,15 +41,16 @@ const revokedRetention = 8 * 24 * time.Hour
 // of removed nodes that expired long ago.
 func dropExpiredCertificates(tx *fsm.Tx, n *grid.Node) {
 	var old []string
+	now := tx.SureTime()
 	for c := range tx.Certificates.By("node", n.ID) {
-		if c.NotAfter < tx.At && c.RevokedAt == 0 && c.ID != n.Certificate && c.Kind == grid.MemberCertificate {
+		if c.NotAfter < now && c.RevokedAt == 0 && c.ID != n.Certificate && c.Kind == grid.MemberCertificate {
 			old = append(old, c.ID)
 		}
 	}
 
 	mine := len(old)
 	for _, c := range tx.Certificates.Walk("not_after", false, nil) {
-		if len(old)-mine == 16 || c.NotAfter.Add(revokedRetention) >= tx.At {
+		if len(old)-mine == 16 || c.NotAfter.Add(revokedRetention) >= now {
 			break
 		}
 

@@ -149,7 +149,7 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 		return err
 	}
 
-	for _, name := range []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting} {
+	for _, name := range []string{fsm.GossipSetting, fsm.GenerationSetting, fsm.VersionSetting, fsm.ClockSetting} {
 		if s, ok := previous.Settings.Get(name); ok {
 			fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: name}, Value: s.Value})
 		} else {

@@ -45,6 +45,10 @@ func (c *PutSetting) Apply(tx *fsm.Tx) (string, error) {
 		return "", fsm.Errorf(fsm.Denied, "setting %s cannot be replaced as a whole; change its fields", c.Name)
 	case fsm.ACMESetting, fsm.GossipSetting, fsm.VersionSetting:
 		return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
+	case fsm.ClockSetting:
+		if tx.Version() >= fsm.ClockSince {
+			return "", fsm.Errorf(fsm.Denied, "only the managers themselves change setting %s", c.Name)
+		}
 	case "":
 		return "", errcode.InvalidField("name", "must not be empty")
 	}

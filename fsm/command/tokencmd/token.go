@@ -203,7 +203,7 @@ const keepExpired = 24 * time.Hour
 func dropExpiredTokens(tx *fsm.Tx) {
 	var old []string
 	for key, t := range tx.Tokens.Walk("expires", false, &table.Position{Key: table.TimeKey(1)}) {
-		if len(old) == 16 || key >= table.TimeKey(tx.At.Add(-keepExpired)) {
+		if len(old) == 16 || key >= table.TimeKey(tx.SureTime().Add(-keepExpired)) {
 			break
 		}
 		old = append(old, t.ID)
