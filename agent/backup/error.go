@@ -3,6 +3,8 @@ package backup
 import (
 	"errors"
 	"fmt"
+
+	"bcm/fsm/result"
 )
 
 // WithNodeName adds the node's name to an error about the node's own disk.
@@ -40,7 +42,7 @@ var (
 	// ErrWrongKey: this is not the repository's password.
 	ErrWrongKey = errors.New("wrong repository password")
 	// ErrCorrupt: data of the repository is missing or damaged.
-	ErrCorrupt = errors.New("repository damaged")
+	ErrCorrupt = result.ErrDamaged
 	// ErrLeaseLost: this node no longer holds the lease.
 	ErrLeaseLost = errors.New("maintenance lease lost")
 	// ErrFenced: a later attempt of the run has stored its snapshot.

@@ -2,7 +2,6 @@ package backupapi
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"mime"
@@ -123,9 +122,10 @@ func sendFile(c *rest.Call) error {
 		return err
 	}
 
+	response := newDownload(c, s)
 	content, _, err := c.Files.Open(c.Context(), s, name)
 	if err != nil {
-		return err
+		return response.end(err)
 	}
 	defer content.Close()
 
@@ -141,28 +141,8 @@ func sendFile(c *rest.Call) error {
 		c.Request.Header.Del("Range")
 	}
 
-	source := &errorRecorder{ReadSeeker: content}
-	http.ServeContent(c.Writer, c.Request, "", time.Time{}, source)
-	if source.err != nil {
-		c.Logger.Warn("sending a file of a backup broke off", "backup", s.Backup, "error", source.err)
-		panic(http.ErrAbortHandler) // the client must not take the file for complete
-	}
-
-	return nil
-}
-
-// errorRecorder records the error that ended reading early.
-type errorRecorder struct {
-	io.ReadSeeker
-	err error
-}
-
-func (w *errorRecorder) Read(p []byte) (int, error) {
-	n, err := w.ReadSeeker.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
-		w.err = err
-	}
-	return n, err
+	http.ServeContent(response, c.Request, "", time.Time{}, watchedFile{content, response})
+	return response.end(response.readErr)
 }
 
 // sendArchive streams a file or folder of a backup as an archive, without storing it on the
@@ -193,10 +173,11 @@ func sendArchive(c *rest.Call) error {
 	}
 
 	var out *archive.Writer
+	response := newDownload(c, s)
 	add := func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
 		if out == nil { // the path exists, so the response can begin
 			beginArchive(c, s, top, format)
-			out = archive.New(format, c.Writer)
+			out = archive.New(format, response)
 		}
 		return out.Add(path.Join(top, rel), f, open)
 	}
@@ -206,12 +187,7 @@ func sendArchive(c *rest.Call) error {
 		err = out.Close()
 	}
 
-	if err != nil && out != nil {
-		c.Logger.Warn("sending an archive of a backup broke off", "backup", s.Backup, "error", err)
-		panic(http.ErrAbortHandler) // the client must not take the archive for complete
-	}
-
-	return err
+	return response.end(err)
 }
 
 func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
@@ -222,5 +198,4 @@ func beginArchive(c *rest.Call, s backend.Stored, top, format string) {
 	c.SetHeader("Content-Type", archive.MediaTypes[format])
 	c.SetHeader("Content-Disposition",
 		mime.FormatMediaType("attachment", map[string]string{"filename": top + "." + format}))
-	c.Writer.WriteHeader(http.StatusOK)
 }

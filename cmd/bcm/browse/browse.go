@@ -309,6 +309,8 @@ func browseError(err error, name string) error {
 		return fsm.Errorf(fsm.Invalid, "%v", err)
 	case errors.Is(err, backup.ErrNotFound):
 		return fsm.Errorf(fsm.NotFound, "the backup has no %s", name)
+	case errors.Is(err, backup.ErrCorrupt):
+		return errors.Join(fsm.Errorf(fsm.Unavailable, "the backup cannot be read: %v", err), backup.ErrCorrupt)
 	case errors.Is(err, backup.ErrNoRepository):
 		return fsm.Errorf(fsm.NotFound, "the storage has no data of this repository, or had none at the requested time")
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

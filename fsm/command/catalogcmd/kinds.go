@@ -4,4 +4,5 @@ import "slices"
 
 // Kinds describes the commands of this package.
 var Kinds = slices.Concat(backupCommands, assignmentCommands, clientCommands, repositoryCommands,
-	repositoryCopyCommands, scheduleCommands, taskCommands, usageCommands, volumeCommands, keyCommands)
+	repositoryCopyCommands, scheduleCommands, taskCommands, usageCommands, volumeCommands, keyCommands,
+	suspectCommands)

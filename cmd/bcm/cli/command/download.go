@@ -116,9 +116,13 @@ func (r *resumableBody) Read(p []byte) (int, error) {
 		}
 
 		complete := errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF)
-		resumable := r.etag != "" && r.ctx.Err() == nil
-		if err == nil || complete || !resumable {
+		if err == nil || complete || r.ctx.Err() != nil {
 			return 0, err
+		}
+		if r.etag == "" {
+			return 0, fmt.Errorf("the download was interrupted after %s: %w\nIf stored data is damaged, "+
+				"\"bcm alert list\" now names the repository; check it with \"bcm repository verify\"",
+				format.Size(r.offset), err)
 		}
 
 		if err := r.resume(err); err != nil {
@@ -138,7 +142,7 @@ func (r *resumableBody) resume(cause error) error {
 		if err != nil {
 			cause = r.grid.networkError(r.ctx, err)
 			if !IsTemporary(cause) {
-				return cause
+				break
 			}
 			continue
 		}

@@ -1,0 +1,137 @@
+package backupapi
+
+import (
+	"errors"
+	"io"
+	"net/http"
+
+	"bcm/api/backend"
+	"bcm/api/naming"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/result"
+)
+
+// download is a response with stored data. It sends its status only with the first byte, so an error
+// before that reaches the client as a message. A client that resumes a broken download learns the
+// cause in this way.
+type download struct {
+	http.ResponseWriter
+	call   *rest.Call
+	stored backend.Stored
+
+	status  int
+	begun   bool
+	readErr error
+}
+
+func newDownload(c *rest.Call, s backend.Stored) *download {
+	return &download{
+		ResponseWriter: c.Writer,
+		call:           c,
+		stored:         s,
+		status:         http.StatusOK,
+	}
+}
+
+func (d *download) WriteHeader(status int) { d.status = status }
+
+func (d *download) Write(p []byte) (int, error) {
+	if d.readErr != nil { // http.ServeContent would send its own text
+		return 0, d.readErr
+	}
+
+	d.begin()
+	return d.ResponseWriter.Write(p)
+}
+
+func (d *download) begin() {
+	if !d.begun {
+		d.begun = true
+		d.ResponseWriter.WriteHeader(d.status)
+	}
+}
+
+// end completes the response, or returns the error for it. If data was sent, it aborts the connection
+// instead, so that the client can't take the data for complete.
+func (d *download) end(err error) error {
+	if err == nil {
+		d.begin()
+		return nil
+	}
+
+	if errors.Is(err, result.ErrDamaged) {
+		err = d.reportDamage(err)
+	}
+
+	if d.begun {
+		d.call.Logger.Warn("a download from a backup broke off", "backup", d.stored.Backup, "error", err)
+		_ = http.NewResponseController(d.ResponseWriter).Flush() // so that the client resumes at the damage
+		panic(http.ErrAbortHandler)
+	}
+
+	for _, name := range []string{"Content-Disposition", "Content-Length", "Content-Range", "ETag"} {
+		d.Header().Del(name)
+	}
+
+	if _, ok := errors.AsType[*fsm.Error](err); !ok {
+		err = fsm.Errorf(fsm.Unavailable, "the backup cannot be read: %v", err)
+	}
+
+	return err
+}
+
+// reportDamage has the copies scrubbed that were read, and returns the error for the client.
+func (d *download) reportDamage(cause error) error {
+	c, access := d.call, d.stored.Repository
+	c.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", cause)
+
+	var read []*catalogcmd.SuspectCopy
+	if len(access.Storages) > 0 {
+		read = append(read, &catalogcmd.SuspectCopy{ID: access.Namespace, Storage: access.Storages[0].ID})
+	}
+	for _, volume := range access.Volumes {
+		read = append(read, &catalogcmd.SuspectCopy{ID: volume.Namespace, Storage: volume.Storage.ID})
+	}
+
+	for _, cmd := range read {
+		known, ok := c.View.RepositoryCopies.Get(catalog.RepositoryCopyID(cmd.ID, cmd.Storage))
+		if ok && known.Suspect {
+			continue
+		}
+		if _, err := c.ApplyAsSystem("download", cmd); err != nil {
+			c.Logger.Warn("can't record the damage", "repository", cmd.ID, "error", err)
+		}
+	}
+
+	return fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
+		"bcm repository verify %s", d.stored.Backup, naming.Repository(c.View, access.Namespace))
+}
+
+// watchedFile tells a download of the error that ends reading early.
+type watchedFile struct {
+	io.ReadSeeker
+	download *download
+}
+
+func (f watchedFile) Read(p []byte) (int, error) {
+	n, err := f.ReadSeeker.Read(p)
+	if n > 0 && err != nil {
+		return n, nil // the next call returns the error again
+	}
+
+	if err != nil && !errors.Is(err, io.EOF) {
+		f.download.readErr = err
+	}
+	return n, err
+}
+
+func (f watchedFile) Seek(offset int64, whence int) (int64, error) {
+	at, err := f.ReadSeeker.Seek(offset, whence)
+	if err != nil {
+		f.download.readErr = err
+	}
+	return at, err
+}
