@@ -30,8 +30,9 @@ type watch struct {
 	done         chan struct{}
 
 	// Used only by the watch's own goroutine:
-	reported *sesamcmd.ObserveServer                     // last reported state; nil before the first report
-	objects  map[fsm.RemoteKind]map[string]*fsm.Observed // objects as last reported
+	reported  *sesamcmd.ObserveServer                     // last reported state; nil before the first report
+	objects   map[fsm.RemoteKind]map[string]*fsm.Observed // objects as last reported
+	confirmed time.Time                                   // when a read was last confirmed
 }
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
@@ -129,10 +130,25 @@ func (w *watch) report(ctx context.Context, s *serverState, failure error) error
 			w.resetReported(err)
 			return err
 		}
-		w.reported = state
+		w.reported, w.confirmed = state, time.Time{}
+	}
+
+	if failure == nil && time.Since(w.confirmed) >= sesamstate.ConfirmInterval {
+		w.confirmRead(ctx)
 	}
 
 	return failure
+}
+
+// confirmRead tells the cluster that its knowledge of the server is current. Older managers refuse
+// that, so other errors are ignored.
+func (w *watch) confirmRead(ctx context.Context) {
+	err := w.cfg.Report(ctx, &sesamcmd.ConfirmRead{ID: w.Access.ID})
+	if fsm.CodeOf(err) == fsm.Conflict { // the cluster has given the server up meanwhile
+		w.reported = nil
+	}
+
+	w.confirmed = time.Now()
 }
 
 // resetReported makes the next report complete, as it is uncertain what the cluster has received.

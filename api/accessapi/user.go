@@ -12,7 +12,6 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/command/accesscmd"
-	"bcm/fsm/sesamstate"
 	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
@@ -33,8 +32,12 @@ type User struct {
 	Origins []string `json:"origins"`
 
 	// in-step, waiting (a managed server lacks the newest password), drift (the user differs on
-	// one) or standalone (on none)
+	// one), unreachable (one can't be read), reserved (the name is that of a server's own account)
+	// or standalone (on none)
 	Sync string `json:"sync"`
+
+	// Names of managed servers on which the user's present state has not taken effect, or may not have
+	Pending []string `json:"pending,omitempty"`
 
 	// Names of managed servers that do not have the newest password yet
 	Waiting []string `json:"waiting,omitempty"`
@@ -87,9 +90,13 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 		Email:    u.Email,
 		Groups:   naming.Groups(v, u.Groups),
 		Enabled:  u.Enabled,
-		Sync:     userSyncStatus(v, u),
 		Origins:  foreign.Origins(v, fsm.ServerUser, u.Name, isClusterUser(v, u.ID)),
 		Origin:   userOrigin(v, u),
+	}
+
+	var pending []string
+	if out.Sync, pending = userSync(v, u); len(pending) > 0 {
+		out.Pending = naming.Nodes(v, pending)
 	}
 
 	if servers, until := sesamsync.ServersLackingPassword(v.Tables, u.ID); len(servers) > 0 {
@@ -98,32 +105,6 @@ func showUser(_ *rest.API, v *fsm.View, u *access.User) User {
 	}
 
 	return out
-}
-
-// syncWaiting is the sync status of a user whose newest password has not reached all managed
-// servers.
-const syncWaiting = "waiting"
-
-// userSyncStatus returns the synchronisation status of a user on managed servers.
-func userSyncStatus(v *fsm.View, u *access.User) string {
-	outdated, _ := sesamsync.ServersLackingPassword(v.Tables, u.ID)
-	switch {
-	case len(outdated) > 0:
-		return syncWaiting
-	case sesamsync.UserDiffers(v, u.Name):
-		return rest.SyncDrift
-	case isClusterUser(v, u.ID) && v.Servers.Count("mode", string(sesamstate.Managed)) > 0:
-		return rest.SyncInStep
-	}
-
-	for m := range sesamsync.RemoteObjectsNamed(v.Tables, fsm.ServerUser, u.Name) {
-		s, ok := v.Servers.Get(m.Server)
-		if ok && s.Mode == sesamstate.Managed {
-			return rest.SyncInStep
-		}
-	}
-
-	return rest.SyncStandalone
 }
 
 // UserNoun defines users.
@@ -162,11 +143,14 @@ func UserNoun() rest.Noun[access.User, User] {
 			},
 			rest.ByAnyOrigin(fsm.ServerUser, func(u *access.User) (string, string) { return u.ID, u.Name }),
 			{
-				Name:          "sync",
-				Summary:       "Sync status of the user on managed SEP sesam servers",
-				AllowedValues: []string{rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone},
+				Name:    "sync",
+				Summary: "Sync status of the user on managed SEP sesam servers",
+				AllowedValues: []string{
+					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncUnreachable, syncReserved, rest.SyncStandalone,
+				},
 				HasInView: func(v *fsm.View, u *access.User, key string) bool {
-					return userSyncStatus(v, u) == key
+					status, _ := userSync(v, u)
+					return status == key
 				},
 			},
 		},

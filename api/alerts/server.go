@@ -26,7 +26,15 @@ func (a *collector) checkServerSync() {
 		}
 
 		p := problem{impact: Other, object: naming.ObjectOf(v.Nodes.Name(), n.ID, n.Name)}
+		a.checkServerPasswords(n, p)
 		switch {
+		case sesamsync.HasLostUsers(v.Tables, s):
+			p.severity = critical
+			p.kind = "sync_failing"
+			p.harm = "Users and rights on " + n.Name + " are unknown: people may still have access that was taken away"
+			p.cause = "Its users can no longer be read: " + s.MissingCapabilities[sesamstate.CanUsers]
+			p.nextStep = "Give the account " + s.Account + " all rights on the server"
+			a.add(p)
 		case s.Sync.Failures > 0:
 			p.severity = critical
 			p.kind = "sync_failing"
@@ -47,6 +55,29 @@ func (a *collector) checkServerSync() {
 			a.add(p)
 		}
 	}
+}
+
+// checkServerPasswords reports the users who have to set their password again, because a server lacks it.
+func (a *collector) checkServerPasswords(n *grid.Node, p problem) {
+	_, users := sesamsync.UsersLackingPassword(a.View.Tables, n.ID)
+	if len(users) == 0 {
+		return
+	}
+
+	p.severity = warning
+	p.kind = "sync_passwords"
+	p.harm = fmt.Sprintf("%s lacks the password of %s, so an older one may work there, or none",
+		n.Name, fsm.Plural(len(users), "user"))
+	p.cause = "The cluster can send a password only when it is set"
+	p.nextStep = "Let them set their password again with \"bcm user passwd\", or set it for them"
+	p.command = "bcm user update USER --password"
+
+	if a.Access.May(access.UsersRead) {
+		p.cause += ". It is missing for " + joinNames(users)
+		p.command = "bcm user update " + shellQuote(users[0]) + " --password"
+	}
+
+	a.add(p)
 }
 
 // checkConflicts reports objects that servers have with different properties, so that a person must

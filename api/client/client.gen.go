@@ -3999,6 +3999,9 @@ type SyncDiff struct {
 	// ClusterMode standalone or managed; for a standalone server, the steps show what managed mode would change
 	ClusterMode string `json:"cluster_mode"`
 
+	// MissingPasswords Enabled users whose password the server does not have; they must set it again
+	MissingPasswords *[]string `json:"missing_passwords,omitempty"`
+
 	// Node Name of the server
 	Node     string `json:"node"`
 	Revision int64  `json:"revision"`
@@ -4056,11 +4059,11 @@ type SyncState struct {
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
-	// Status in-step, syncing, failing, drift, unreachable or standalone
+	// Status in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone
 	Status    string    `json:"status"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// WaitingPasswords Number of users whose new password the server does not have yet
+	// WaitingPasswords Number of enabled users whose password the server does not have
 	WaitingPasswords int64 `json:"waiting_passwords"`
 	WantedRevision   int64 `json:"wanted_revision"`
 }
@@ -4331,13 +4334,16 @@ type User struct {
 	// Origins Origins of users with this name: cluster, and names of SEP sesam servers
 	Origins []string `json:"origins"`
 
+	// Pending Names of managed servers on which the user's present state has not taken effect, or may not have
+	Pending *[]string `json:"pending,omitempty"`
+
 	// SeenAt For an object on a server: when this state was first seen
 	SeenAt *time.Time `json:"seen_at,omitempty"`
 
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
 
-	// Sync in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none)
+	// Sync in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none)
 	Sync      string    `json:"sync"`
 	UpdatedAt time.Time `json:"updated_at"`
 
@@ -7369,7 +7375,7 @@ type ListUsersParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone
+	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, unreachable, reserved, standalone
 	Sync *[]string `form:"sync,omitempty" json:"sync,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state

@@ -98,7 +98,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/accessapi.User.Origins": "Origins of users with this name: cluster, and names of SEP sesam servers",
 
-	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none)",
+	"bcm/api/accessapi.User.Pending": "Names of managed servers on which the user's present state has not taken effect, or may not have",
+
+	"bcm/api/accessapi.User.Sync": "in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none)",
 
 	"bcm/api/accessapi.User.Until": "Time until which the password is kept for these servers; absent if it must be set again",
 
@@ -1460,6 +1462,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SesamServer.Ways": "Addresses at which the server's clients reach it; empty if passthrough is false",
 
+	"bcm/api/sesamapi.SyncDiff.MissingPasswords": "Enabled users whose password the server does not have; they must set it again",
+
 	"bcm/api/sesamapi.SyncDiff.Mode": "standalone or managed; for a standalone server, the steps show what managed mode would change",
 
 	"bcm/api/sesamapi.SyncDiff.Node": "Name of the server",
@@ -1482,9 +1486,9 @@ var descriptions = map[string]string{
 
 	"bcm/api/sesamapi.SyncState.RetryAt": "Time of the next attempt after a failure",
 
-	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, unreachable or standalone",
+	"bcm/api/sesamapi.SyncState.Status": "in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone",
 
-	"bcm/api/sesamapi.SyncState.Waiting": "Number of users whose new password the server does not have yet",
+	"bcm/api/sesamapi.SyncState.Waiting": "Number of enabled users whose password the server does not have",
 
 	"bcm/api/sesamapi.SyncStep.Do": "create, change, disable or remove",
 

@@ -24,7 +24,7 @@ type SyncState struct {
 
 	Mode string `json:"cluster_mode"`
 
-	// in-step, syncing, failing, drift, unreachable or standalone
+	// in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone
 	Status string `json:"status"`
 
 	Wanted  uint64     `json:"wanted_revision"`
@@ -40,7 +40,7 @@ type SyncState struct {
 	// Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
 
-	// Number of users whose new password the server does not have yet
+	// Number of enabled users whose password the server does not have
 	Waiting int `json:"waiting_passwords"`
 }
 
@@ -113,6 +113,9 @@ type SyncDiff struct {
 	// to the cluster
 	TakeOver []string `json:"take_over"`
 
+	// Enabled users whose password the server does not have; they must set it again
+	MissingPasswords []string `json:"missing_passwords,omitempty"`
+
 	// Whether the server is unreachable, so that the differences may be outdated
 	Stale bool `json:"stale"`
 }
@@ -135,14 +138,19 @@ func syncStatus(v *fsm.View, s *sesamstate.SesamServer) string {
 	switch {
 	case s.Mode == sesamstate.Standalone:
 		return rest.SyncStandalone
-	case !s.Reachable():
+	case !s.Reachable() || sesamsync.HasLostUsers(v.Tables, s):
 		return rest.SyncUnreachable
 	case s.Sync.Failures > 0:
 		return rest.SyncFailing
 	case len(s.Sync.Drift) > 0:
 		return rest.SyncDrift
-	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0:
+	case !s.Sync.Compared(sesamsync.Revision(v.Tables)) || v.Jobs.Count("sync", s.ID) > 0,
+		len(sesamsync.Differences(v, s)) > 0:
 		return rest.SyncRunning
+	}
+
+	if lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID); len(lacking) > 0 {
+		return "waiting"
 	}
 
 	return rest.SyncInStep
@@ -163,12 +171,15 @@ func showSync(_ *rest.API, v *fsm.View, s *sesamstate.SesamServer) SyncState {
 	}
 	if s.Error != "" {
 		out.Error = s.Error
+	} else if sesamsync.HasLostUsers(v.Tables, s) {
+		out.Error = "its users can't be read: " + s.MissingCapabilities[sesamstate.CanUsers]
 	}
 
 	if s.Mode == sesamstate.Managed {
 		out.Wanted = sesamsync.Revision(v.Tables)
 		out.Drift = len(sesamsync.Differences(v, s))
-		out.Waiting = v.Passwords.Count("waiting", s.ID)
+		lacking, _ := sesamsync.UsersLackingPassword(v.Tables, s.ID)
+		out.Waiting = len(lacking)
 	}
 
 	return out
@@ -231,6 +242,7 @@ func visibleDiff(c *rest.Call, s *sesamstate.SesamServer) SyncDiff {
 		Stale:    !s.Reachable(),
 	}
 
+	_, out.MissingPasswords = sesamsync.UsersLackingPassword(v.Tables, s.ID)
 	for _, step := range sesamsync.Differences(v, s) {
 		if !seesRemoteObject(c, step.Kind, step.Name) {
 			continue

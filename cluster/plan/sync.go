@@ -28,6 +28,10 @@ func Sync(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	s.expirePasswords()
 	for server := range v.Servers.All() {
 		s.assignMonitor(server)
+		if server.ReadAt != 0 && server.Reachable() && s.isDue(server.ReadAt.Add(sesamstate.MaxUnread)) {
+			s.cmds = append(s.cmds, &sesamcmd.MarkUnread{ID: server.ID, ReadAt: server.ReadAt})
+		}
+
 		n, ok := v.Nodes.Get(server.ID)
 		if ok && n.Mode == grid.Maintenance {
 			continue // the server is only monitored; changes follow after the maintenance

@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/tokencmd"
 	"bcm/fsm/errcode"
+	"bcm/fsm/sesamsync"
 	"bcm/fsm/table"
 )
 
@@ -42,6 +43,10 @@ func checkNewName(cmd fsm.Command) error {
 func CheckLookalikeName(v *fsm.View, cmd fsm.Command) error {
 	switch c := cmd.(type) {
 	case *accesscmd.CreateUser:
+		if servers := sesamsync.ServersReserving(v.Tables, c.Name); len(servers) > 0 {
+			return errcode.InvalidField("name", "must not be %s: the SEP sesam server %s has an account of that name, "+
+				"which the cluster never changes; choose another name", c.Name, v.NodeName(servers[0]))
+		}
 		return checkLookalike(v.Users, "user", c.ID, c.Name)
 	case *accesscmd.CreateGroup:
 		return checkLookalike(v.Groups, "group", c.ID, c.Name)

@@ -6,7 +6,7 @@ import (
 	"bcm/fsm/table"
 )
 
-// Password is a new password of a user that some servers have not got yet. The cluster
+// Password is the password of a user that some servers have not got yet, or have lost. The cluster
 // itself only keeps the hash, which is of no use to a server. The row is dropped when all
 // servers have the password.
 type Password struct {

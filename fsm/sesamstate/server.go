@@ -1,6 +1,8 @@
 package sesamstate
 
 import (
+	"time"
+
 	"bcm/fsm/grid"
 	"bcm/fsm/remote"
 	"bcm/fsm/table"
@@ -45,10 +47,11 @@ type SesamServer struct {
 	SNI       string            `cbor:"sni,omitempty"`
 	Entrances []remote.Entrance `cbor:"entrances,omitempty"`
 
-	Accounts []GroupAccount    `cbor:"accounts,omitempty"` // by group
-	Error    string            `cbor:"error,omitempty"`    // why it could not be read the last time
-	Sync     remote.SyncState  `cbor:"sync"`               // of a managed server
-	KeyPair  grid.KeyPairState `cbor:"pair,omitzero"`      // the state of its HTTPS certificate
+	Accounts []GroupAccount    `cbor:"accounts,omitempty"`          // by group
+	Error    string            `cbor:"error,omitempty"`             // why it could not be read the last time
+	ReadAt   table.Time        `cbor:"read_at,omitempty" since:"9"` // the last confirmed read; 0 if its node confirms none
+	Sync     remote.SyncState  `cbor:"sync"`                        // of a managed server
+	KeyPair  grid.KeyPairState `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
 
 	// MissingCapabilities has the capabilities that the server does not have, with the reasons.
 	MissingCapabilities map[string]string `cbor:"lacks,omitempty"`
@@ -56,6 +59,13 @@ type SesamServer struct {
 	// SecretVersions has, by credential, the version of the secret that the server has.
 	SecretVersions map[string]uint64 `cbor:"secrets,omitempty"`
 }
+
+// The monitoring node confirms a read each ConfirmInterval. After MaxUnread without one, the server counts
+// as unreachable.
+const (
+	ConfirmInterval = time.Minute
+	MaxUnread       = 3 * time.Minute
+)
 
 // SesamServerSchema describes the table and its indexes.
 var SesamServerSchema = table.Define(table.Schema[SesamServer]{

@@ -22,7 +22,7 @@ type diffCache struct {
 // differingUsers are the names of the users in which managed servers differ, in one view.
 type differingUsers struct {
 	index uint64
-	names map[string]bool
+	names map[string][]string // with the ids of the servers
 }
 
 // cachedDiff is the result for one server, with everything that it depends on: the tables
@@ -111,7 +111,10 @@ func (c *diffCache) store(server string, current *cachedDiff) {
 
 // UserDiffers reports whether a managed server differs in the user of that name: its data is
 // different, the user is missing, or the cluster does not know the user.
-func UserDiffers(v *fsm.View, user string) bool {
+func UserDiffers(v *fsm.View, user string) bool { return len(ServersDiffering(v, user)) > 0 }
+
+// ServersDiffering returns the ids of the servers for which [UserDiffers]. The caller must not modify them.
+func ServersDiffering(v *fsm.View, user string) []string {
 	cache := fsm.Cache[diffCache](v)
 	if cache == nil {
 		return findDifferingUsers(v)[user]
@@ -126,12 +129,12 @@ func UserDiffers(v *fsm.View, user string) bool {
 	return known.names[user]
 }
 
-func findDifferingUsers(v *fsm.View) map[string]bool {
-	names := make(map[string]bool)
+func findDifferingUsers(v *fsm.View) map[string][]string {
+	names := make(map[string][]string)
 	for s := range v.Servers.By("mode", string(sesamstate.Managed)) {
 		for _, step := range Differences(v, s) {
 			if step.Kind == fsm.ServerUser {
-				names[step.Name] = true
+				names[step.Name] = append(names[step.Name], s.ID)
 			}
 		}
 	}

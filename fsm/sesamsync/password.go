@@ -3,6 +3,7 @@ package sesamsync
 import (
 	"bcm/fsm"
 	"bcm/fsm/sesamstate"
+	"bcm/fsm/table"
 )
 
 // ServersLackingPassword returns the ids of the managed servers that lack a user's newest password,
@@ -25,4 +26,21 @@ func ServersLackingPassword(t *fsm.Tables, user string) (servers []string, until
 	}
 
 	return servers, p.Expires
+}
+
+// UsersLackingPassword returns the sorted names of the enabled users whose password a server lacks. lost
+// are those of them who have to set it again.
+func UsersLackingPassword(t *fsm.Tables, server string) (all, lost []string) {
+	for p := range t.Passwords.By("waiting", server) {
+		u, ok := t.Users.Get(p.ID)
+		if !ok || !u.Enabled {
+			continue
+		}
+
+		if all = append(all, u.Name); len(p.Sealed) == 0 {
+			lost = append(lost, u.Name)
+		}
+	}
+
+	return table.SortedSet(all), table.SortedSet(lost)
 }

@@ -182,12 +182,28 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if c.Password != nil {
 		queuePassword(tx, u.ID, c.Secret)
 	}
+	if c.Enabled != nil || c.Groups != nil {
+		overruleDrift(tx, u.Name)
+	}
 	if c.Password != nil || !slices.Equal(old.Groups, u.Groups) || !u.Enabled {
 		EndSessions(tx, u.ID, "")
 	}
 
 	tx.Detail = c.describe(old, &u)
 	return u.ID, nil
+}
+
+// overruleDrift makes the differences of servers in a user count as changes of the cluster. A person has
+// just said what the user may do, even if the cluster wanted the same before.
+func overruleDrift(tx *fsm.Tx, name string) {
+	isAboutUser := func(step fsm.Step) bool { return step.Kind == fsm.ServerUser && step.Name == name }
+	for _, old := range slices.Collect(tx.Servers.All()) {
+		if tx.Version() >= 9 && slices.ContainsFunc(old.Sync.Drift, isAboutUser) {
+			s := *old
+			s.Sync.Drift = slices.DeleteFunc(slices.Clone(s.Sync.Drift), isAboutUser)
+			fsm.Put(tx, tx.Servers, &s)
+		}
+	}
 }
 
 func (c *UpdateUser) describe(old, u *access.User) string {
@@ -268,8 +284,8 @@ func (c *RemoveUser) Apply(tx *fsm.Tx) (string, error) {
 }
 
 // queuePassword keeps a user's new password for all servers that can have the user.
-// Standalone servers get it when they are managed again. Without a sealed password, servers
-// that still wait for an older one get none.
+// Standalone servers get it when they are managed again. Without a sealed password, they
+// wait until the user sets it again.
 func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 	u, _ := tx.Users.Get(user)
 	p := &sesamstate.Password{
@@ -284,7 +300,7 @@ func queuePassword(tx *fsm.Tx, user string, sealed []byte) {
 		}
 	}
 
-	if len(sealed) == 0 || len(p.Waiting) == 0 {
+	if len(sealed) == 0 && tx.Version() < 9 || len(p.Waiting) == 0 {
 		fsm.Drop(tx, tx.Passwords, user)
 		return
 	}

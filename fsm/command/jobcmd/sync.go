@@ -37,6 +37,8 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		}
 
 		switch {
+		case len(step.Sealed) == 0 && step.Kind == fsm.ServerUser && step.Do == fsm.CreateStep:
+			sesamcmd.MarkPasswordMissing(tx, &s, step.Name)
 		case len(step.Sealed) == 0:
 		case step.Kind == fsm.ServerCredential:
 			s.SecretVersions = maps.Clone(s.SecretVersions)

@@ -3,5 +3,5 @@ package sesamcmd
 import "slices"
 
 // Kinds describes the commands of this package.
-var Kinds = slices.Concat(credentialCommands, passwordCommands, remoteObjectCommands,
+var Kinds = slices.Concat(credentialCommands, passwordCommands, readCommands, remoteObjectCommands,
 	resolutionCommands, sesamServerCommands)

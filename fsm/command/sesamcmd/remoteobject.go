@@ -58,7 +58,9 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	for _, name := range c.Gone {
-		fsm.Drop(tx, tx.RemoteObjects, sesamstate.RemoteObjectID(s.ID, c.Kind, name))
+		if m, ok := tx.RemoteObject(s.ID, c.Kind, name); ok {
+			dropObserved(tx, s, m)
+		}
 	}
 
 	if c.Complete {
@@ -68,12 +70,17 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 		for _, m := range sesamsync.RemoteObjectsOf(tx.Tables, s.ID, c.Kind) {
 			if !present[m.ID] {
-				fsm.Drop(tx, tx.RemoteObjects, m.ID)
+				dropObserved(tx, s, m)
 			}
 		}
 	}
 
 	return s.ID, nil
+}
+
+func dropObserved(tx *fsm.Tx, s *sesamstate.SesamServer, m *sesamstate.RemoteObject) {
+	fsm.Drop(tx, tx.RemoteObjects, m.ID)
+	noticePasswordLoss(tx, s, m, nil)
 }
 
 // storeObserved stores an object as it was seen and returns its id. An unchanged row is left
@@ -97,6 +104,8 @@ func storeObserved(tx *fsm.Tx, s *sesamstate.SesamServer, kind fsm.RemoteKind, o
 		if bytes.Equal(table.MustEncode(&m), table.MustEncode(old)) {
 			return id
 		}
+
+		noticePasswordLoss(tx, s, old, o)
 	} else if tx.RemoteObjects.Count("server", s.ID) >= access.MaxRemoteObjects {
 		return id
 	}

@@ -201,7 +201,7 @@ func (c *ObserveServer) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	s := *old
-	s.Error = check.Truncate(c.Error, run.MaxMessage)
+	s.Error, s.ReadAt = check.Truncate(c.Error, run.MaxMessage), 0
 	if c.Error == "" {
 		s.MissingCapabilities = maps.Clone(c.MissingCapabilities)
 		if old.Error != "" {

@@ -220,6 +220,11 @@ func (c *UpdateServer) changeMode(tx *fsm.Tx, old, s *sesamstate.SesamServer, na
 			whyUnreachable(old))
 	}
 
+	if s.Mode != old.Mode {
+		tx.SetObject(tx.Nodes.Name(), s.ID, name)
+		markUnsentPasswords(tx, s)
+	}
+
 	if c.TakeOver { // this requests a new report, which has the objects created since the last one
 		s.Sync.TakingOver, s.LoginIndex = true, tx.Index
 		return takeOver(tx, s)

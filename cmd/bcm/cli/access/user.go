@@ -32,7 +32,7 @@ func users(a *command.App) *cobra.Command {
 				{
 					Name:   "sync",
 					Usage:  "filter by sync status with managed SEP sesam servers",
-					Values: []string{"in-step", "waiting", "drift", "standalone"},
+					Values: []string{"in-step", "waiting", "drift", "unreachable", "reserved", "standalone"},
 				},
 			},
 		}),
@@ -41,27 +41,28 @@ func users(a *command.App) *cobra.Command {
 			Path:   userPath,
 			Fields: userFields,
 		}),
-		userCreate(a), userUpdate(a), userPasswd(a), userImport(a), userExplain(a),
-		command.Set(a, command.Setter{
+		namePending(a, userCreate(a)), namePending(a, userUpdate(a)), namePending(a, userPasswd(a)),
+		userImport(a), userExplain(a),
+		namePending(a, command.Set(a, command.Setter{
 			Use:   "enable USER",
 			Short: "Let a user log in again",
 			Path:  userPath,
 			Body:  command.Changes{"enabled": true},
 			Done:  "enabled",
-		}),
-		command.Set(a, command.Setter{
+		})),
+		namePending(a, command.Set(a, command.Setter{
 			Use:   "disable USER",
 			Short: "Lock out a user and end all sessions",
 			Path:  userPath,
 			Body:  command.Changes{"enabled": false},
 			Done:  "disabled",
-		}),
-		command.Remove(a, command.Removal{
+		})),
+		namePending(a, command.Remove(a, command.Removal{
 			Noun:     "user",
 			Path:     userPath,
 			Short:    "Remove a user with all sessions and tokens",
 			Question: "remove user %s with all sessions and tokens",
-		}),
+		})),
 	)
 }
 
@@ -105,11 +106,12 @@ func userFields(a *command.App, u client.User) []format.Field {
 func syncText(u client.User) string {
 	waiting := strings.Join(format.Value(u.Waiting), ", ")
 	switch {
-	case waiting == "":
+	case waiting == "" && u.Pending != nil:
+		return u.Sync + ": " + pendingText(u)
+	case waiting == "" || u.Sync != "waiting":
 		return u.Sync
 	case u.WaitingUntil == nil:
-		return waiting +
-			" did not receive the new password within a day; set it again (bcm user update " + u.Name + " --password)"
+		return "the password is missing on " + waiting + "; set it again (bcm user update " + u.Name + " --password)"
 	}
 
 	return u.Sync + " for " + waiting + " to get the newest password"

@@ -24,7 +24,8 @@ func syncs(a *command.App) *cobra.Command {
 // syncStatus returns "sync status", which exits with 3 if a managed server is not in sync,
 // so that scripts can test for it.
 func syncStatus(a *command.App) *cobra.Command {
-	status := command.List(a, command.Listing[client.SyncState]{
+	var status *cobra.Command
+	status = command.List(a, command.Listing[client.SyncState]{
 		Noun:    "servers",
 		Use:     "status",
 		Short:   "List the servers with their sync status; exits with 3 if a managed one is not in sync",
@@ -40,7 +41,7 @@ func syncStatus(a *command.App) *cobra.Command {
 			var behind []string
 			for _, s := range all {
 				if s.ClusterMode == "managed" && s.Status != "in-step" {
-					behind = append(behind, s.Node+" ("+s.Status+")")
+					behind = append(behind, s.Node+" ("+statusText(a, status, s)+")")
 				}
 			}
 
@@ -53,6 +54,24 @@ func syncStatus(a *command.App) *cobra.Command {
 	})
 
 	return status
+}
+
+// statusText returns the status of a server, with the users whose passwords it waits for.
+func statusText(a *command.App, cmd *cobra.Command, s client.SyncState) string {
+	if s.Status != "waiting" {
+		return s.Status
+	}
+
+	d, _, err := command.Decode[client.SyncDiff](a.Send(cmd, "GET", command.Path("sync", s.Id, "diff"), nil))
+	if err != nil || d.MissingPasswords == nil { // the caller may not see users
+		return "waiting for passwords"
+	}
+
+	return missingPasswordsText(d)
+}
+
+func missingPasswordsText(d client.SyncDiff) string {
+	return "passwords are missing until they are set again: " + strings.Join(format.Value(d.MissingPasswords), ", ")
 }
 
 func syncColumns(a *command.App) []format.Column[client.SyncState] {
@@ -125,9 +144,10 @@ func writeDiff(a *command.App, cmd *cobra.Command, d client.SyncDiff) {
 		fmt.Fprintf(out, "%s can't be reached; this is based on its last known state\n", format.Line(d.Node))
 	}
 
-	if len(d.Steps) == 0 {
+	if d.MissingPasswords != nil {
+		fmt.Fprintln(out, format.Line(d.Node+": "+missingPasswordsText(d)))
+	} else if len(d.Steps) == 0 {
 		fmt.Fprintf(out, "%s is in sync\n", format.Line(d.Node))
-		return
 	}
 
 	for _, s := range d.Steps {

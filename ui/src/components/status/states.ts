@@ -87,6 +87,7 @@ export const syncStates = {
   failing: state('Failing', 'red', 'square'),
   unreachable: state('Unreachable', 'red', 'square'),
   drift: state('Drifted', 'amber', 'diamond'),
+  waiting: state('Passwords missing', 'amber', 'diamond'),
   syncing: state('Syncing', 'blue', 'ring'),
   'in-step': state('In sync', 'green', 'circle'),
   standalone: state('Standalone', 'grey', 'hollow'),

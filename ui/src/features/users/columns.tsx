@@ -16,6 +16,8 @@ export const userSyncText = {
   'in-step': 'In sync',
   waiting: 'Password pending',
   drift: 'Drifted',
+  unreachable: 'Server unreachable',
+  reserved: 'Reserved name',
   standalone: 'Standalone',
 }
 export type UserSync = keyof typeof userSyncText

@@ -6,7 +6,7 @@ export const userSearch = new Search({
   enabled: listField(['true', 'false']),
   group: freeListField(),
   origin: freeListField(),
-  sync: listField(['in-step', 'waiting', 'drift', 'standalone']),
+  sync: listField(['in-step', 'waiting', 'drift', 'unreachable', 'reserved', 'standalone']),
   sort: sortField(['name', 'full_name', 'enabled', 'origin', 'created_at'], 'name'),
   /** Name or id of the user in the drawer. */
   user: textField(),

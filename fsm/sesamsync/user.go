@@ -1,0 +1,45 @@
+package sesamsync
+
+import (
+	"bcm/fsm"
+	"bcm/fsm/sesamstate"
+)
+
+// ServersReserving returns the ids of the servers on which a name is that of an account that the cluster
+// never changes.
+func ServersReserving(t *fsm.Tables, user string) (servers []string) {
+	for s := range t.Servers.All() {
+		if s.IsProtected(fsm.ServerUser, user) {
+			servers = append(servers, s.ID)
+		}
+	}
+
+	return servers
+}
+
+// HasLostUsers reports whether a server no longer lists the users that the cluster manages there, for
+// example because the cluster's account has lost its rights.
+func HasLostUsers(t *fsm.Tables, s *sesamstate.SesamServer) bool {
+	if s.MissingCapabilities[sesamstate.CanUsers] == "" {
+		return false
+	}
+
+	for m := range t.RemoteObjects.By("place", sesamstate.ServerKindKey(s.ID, fsm.ServerUser)) {
+		if m.Managed {
+			return true
+		}
+	}
+
+	return false
+}
+
+// UnreadServers returns the ids of the managed servers whose users can't be read at present.
+func UnreadServers(t *fsm.Tables) (servers []string) {
+	for s := range t.Servers.By("mode", string(sesamstate.Managed)) {
+		if !s.Reachable() || HasLostUsers(t, s) {
+			servers = append(servers, s.ID)
+		}
+	}
+
+	return servers
+}
