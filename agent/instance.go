@@ -14,7 +14,10 @@ import (
 	"bcm/pki"
 )
 
-// instanceFile is the content of instance.json: the last process that used the directory.
+// InstanceFile is the name of a file that the data directory has once its node has run.
+const InstanceFile = "instance.json"
+
+// instanceFile is the content of [InstanceFile]: the last process that used the directory.
 type instanceFile struct {
 	ID   string `json:"id"`
 	Boot string `json:"boot,omitempty"` // boot id of the host
@@ -26,7 +29,7 @@ type instanceFile struct {
 // directory. The directory must be locked. address is where other nodes reach this one, "" if
 // they don't.
 func NextInstance(dir, address string) (fsm.ClaimNode, error) {
-	path := filepath.Join(dir, "instance.json")
+	path := filepath.Join(dir, InstanceFile)
 	var last instanceFile
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

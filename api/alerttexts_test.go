@@ -235,6 +235,13 @@ func copyScenes() []scene {
 			},
 		},
 		{"a storage was restored from an image, and there is no copy", []string{"backups_lost"}, image},
+		{"the only storage was removed", []string{"backups_lost"}, func(t *testing.T, w *testEnv) {
+			w.Must(t, "user:admin", &gridcmd.RemoveNode{ID: "n2", Force: true})
+		}},
+		{"the disk of a storage is not mounted", []string{"storage_disk_missing"}, func(t *testing.T, w *testEnv) {
+			missing := grid.MissingDisk{Dir: "/srv/bcm", ConfirmFile: "/var/lib/bcm-agent/confirm-new-disk"}
+			w.Must(t, "node:n2", &gridcmd.LeaveNode{ID: "n2", MissingDisk: missing})
+		}},
 	}
 }
 

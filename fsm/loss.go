@@ -28,12 +28,17 @@ func (v *View) IsBackupLost(b *catalog.Backup) bool {
 	return lostIn(r.LostFrom, r.LostTo)
 }
 
-// MayHaveLostData reports whether a storage other than the primary may have data that the repository
-// has lost, and that the primary has not fetched from it.
-func (t *Tables) MayHaveLostData(r *catalog.Repository, u *usage.Copy) bool {
+// MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has
+// not fetched from it since the last loss.
+func MayHaveMore(r *catalog.Repository, u *usage.Copy) bool {
 	isPrimary := len(r.Storages) > 0 && r.Storages[0] == u.Storage
 
-	return r.LostAt != 0 && !isPrimary && u.Blobs > 0 && (u.Old || u.KeepReason != "") && u.FetchedAt <= r.LostAt
+	return !isPrimary && u.Blobs > 0 && (u.Old || u.KeepReason != "") && u.FetchedAt <= r.LostAt
+}
+
+// MayHaveLostData is like [MayHaveMore], but only while the repository has a loss.
+func (t *Tables) MayHaveLostData(r *catalog.Repository, u *usage.Copy) bool {
+	return r.LostAt != 0 && MayHaveMore(r, u)
 }
 
 // StorageWithLostData returns a storage for which [Tables.MayHaveLostData] is true, "" if there is none.

@@ -40,14 +40,15 @@ const parallelFetches = 4
 // copyRun is one run of copying a namespace from another storage. Existing blobs stay, so an
 // interrupted copy continues where it stopped.
 type copyRun struct {
-	store      backend.Backend
-	source     *blob.Client
-	ns         string
-	repairOnly bool
-	trim       catalog.Trim
-	quota      int64
-	throttle   backend.Throttle
-	progress   func(fsm.Progress)
+	store           backend.Backend
+	source          *blob.Client
+	ns              string
+	repairOnly      bool
+	mayHaveDiverged bool // backups may have been written here while the source was away
+	trim            catalog.Trim
+	quota           int64
+	throttle        backend.Throttle
+	progress        func(fsm.Progress)
 
 	mu       sync.Mutex
 	copied   fsm.Progress
@@ -61,10 +62,14 @@ func (c *copyRun) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.store.List(c.ns, keysBlob, time.Time{}); err != nil { // notices a damaged key
+	if _, err := c.store.List(c.ns, blob.KeyName, time.Time{}); err != nil { // notices a damaged key
 		return err
 	}
 	if err := c.checkSameRepository(ctx); err != nil {
+		return err
+	}
+
+	if err := c.checkSameHistory(theirs); err != nil {
 		return err
 	}
 
@@ -88,9 +93,6 @@ func (c *copyRun) run(ctx context.Context) error {
 	return c.trimExtra(ctx, theirs)
 }
 
-// keysBlob holds the keys of a repository. It is written once, when the repository is created.
-const keysBlob = "kopia.repository"
-
 var errOtherRepository = errors.New("the two storages have different keys for the repository, because it was " +
 	"created anew on one of them, and mixing them would damage both; nothing was copied. " +
 	"See the backups of each with: bcm repository snapshots NAME --storage STORAGE")
@@ -98,7 +100,7 @@ var errOtherRepository = errors.New("the two storages have different keys for th
 // checkSameRepository returns an error if the source has another key. A missing key is fetched first,
 // because the store refuses another one than it has had.
 func (c *copyRun) checkSameRepository(ctx context.Context) error {
-	theirs, err := c.source.Stat(ctx, keysBlob)
+	theirs, err := c.source.Stat(ctx, blob.KeyName)
 	if isLost(err) {
 		return nil
 	}
@@ -106,19 +108,58 @@ func (c *copyRun) checkSameRepository(ctx context.Context) error {
 		return err
 	}
 
-	mine, err := stat(c.store, c.ns, keysBlob)
+	mine, err := stat(c.store, c.ns, blob.KeyName)
 	switch {
 	case isLost(err):
 		c.copied.TotalFiles++
 		c.copied.TotalBytes += theirs.Size
 
-		return c.fetch(ctx, keysBlob, false)
+		return c.fetch(ctx, blob.KeyName, false)
 	case err == nil && mine.Sum != theirs.Sum:
 		c.report.Differing++
 		return errOtherRepository
 	}
 
 	return err
+}
+
+var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
+	"the two would hide some of them; nothing was copied. Restore from the other storage with: " +
+	"bcm repository restore NAME --storage STORAGE")
+
+// checkSameHistory returns an error if this copy has gone on without the source, which has started or
+// compacted epochs of indexes that this one doesn't know. The engine ignores the indexes of such epochs.
+func (c *copyRun) checkSameHistory(theirs []blob.Info) error {
+	if !c.mayHaveDiverged || c.repairOnly {
+		return nil
+	}
+
+	mine, err := c.store.List(c.ns, "x", time.Time{})
+	if err != nil {
+		return err
+	}
+
+	here := make(map[string]bool, len(mine))
+	for _, info := range mine {
+		here[info.Name] = true
+	}
+
+	var theirNewest time.Time
+	lacksEpochs := false
+	for _, info := range theirs {
+		if info.Created.After(theirNewest) && kindOf(info.Name) == "index" {
+			theirNewest = info.Created
+		}
+
+		isEpoch := slices.Contains([]string{"xe", "xs", "xr"}, info.Name[:min(2, len(info.Name))])
+		lacksEpochs = lacksEpochs || isEpoch && !info.Lost && !here[info.Name]
+	}
+
+	if lacksEpochs && slices.ContainsFunc(mine, func(info blob.Info) bool { return info.Created.After(theirNewest) }) {
+		return errDiverged
+	}
+
+	return nil
 }
 
 // compare returns the blobs to fetch, data before indexes, and existing blobs whose size or

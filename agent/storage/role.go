@@ -173,14 +173,15 @@ func (r *Role) doCopy(
 	}
 
 	c := &copyRun{
-		store:      r.cfg.Store,
-		source:     source,
-		ns:         ns,
-		repairOnly: o.Repair,
-		trim:       o.Trim,
-		throttle:   r.copyThrottle,
-		quota:      r.cfg.Grants.quota(ns, Delete),
-		progress:   progress,
+		store:           r.cfg.Store,
+		source:          source,
+		ns:              ns,
+		repairOnly:      o.Repair,
+		mayHaveDiverged: o.Doubted,
+		trim:            o.Trim,
+		throttle:        r.copyThrottle,
+		quota:           r.cfg.Grants.quota(ns, Delete),
+		progress:        progress,
 	}
 
 	err = c.run(blob.WithFence(ctx, blob.Fence(o.Fence)))

@@ -101,7 +101,7 @@ func (c *copyRun) trimExtra(ctx context.Context, theirs []blob.Info) error {
 // whyListIsShort returns a sign that the source has lost the extra blobs rather than pruned them, ""
 // if there is none.
 func whyListIsShort(mine, theirs, extra []blob.Info) string {
-	isKey := func(info blob.Info) bool { return info.Name == keysBlob }
+	isKey := func(info blob.Info) bool { return info.Name == blob.KeyName }
 	if slices.ContainsFunc(mine, isKey) && !slices.ContainsFunc(theirs, isKey) {
 		return "lacks the repository's key"
 	}

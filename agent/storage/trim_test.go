@@ -49,3 +49,20 @@ func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestRefillDoesNotHideNewBackups(t *testing.T) {
+	for _, c := range []struct{ newEpoch, newBackup bool }{{true, false}, {false, true}, {true, true}} {
+		old, primary := twoStorages(t, disk.Options{})
+		if c.newEpoch {
+			put(t, old, "xe1", []byte("marker"))
+		}
+		if c.newBackup {
+			put(t, primary, "xn0_new", []byte("index"))
+		}
+
+		_, err := primary.Copy(t.Context(), old, ns, func(o *fsm.Order) { o.Doubted = true })
+		if (err != nil) != (c.newEpoch && c.newBackup) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

@@ -2,12 +2,9 @@ package alerts
 
 import (
 	"fmt"
-	"slices"
 
-	"bcm/api/copies"
 	"bcm/api/naming"
 	"bcm/api/protection"
-	"bcm/api/stats"
 	"bcm/fsm"
 	"bcm/fsm/access"
 	"bcm/fsm/catalog"
@@ -20,11 +17,17 @@ const failuresBeforeAlert = 3
 func (a *collector) checkCopies() {
 	v := a.View
 	for r := range v.Repositories.All() {
-		if !r.HasData || len(r.Storages) == 0 || !a.Sees(r) {
+		if !r.HasData || !a.Sees(r) {
 			continue
 		}
 
 		repository := naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name)
+		a.checkLostBackups(r, repository)
+
+		if len(r.Storages) == 0 {
+			continue
+		}
+
 		for _, storage := range r.Storages {
 			if replica, ok := v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, storage)); ok {
 				a.checkCopy(r, replica, repository)
@@ -32,7 +35,7 @@ func (a *collector) checkCopies() {
 		}
 
 		a.checkMissingCopies(r, repository)
-		a.checkRolledBackStorage(r, repository)
+		a.checkRefill(r, repository)
 		a.checkMovedData(r, repository)
 		a.checkQuota(r, repository)
 	}
@@ -121,7 +124,8 @@ func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.Repository
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
 			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, naming.Node(a.View, r.Storages[0]))
-		p.nextStep = "Find out which of the two storages was changed before you restore anything from it"
+		p.nextStep = "Find out which of the two storages was changed: verify the repository on each, " +
+			"with --storage. If it is the first one, " + a.newRepositoryAdvice(r)
 		a.add(p)
 	}
 
@@ -133,81 +137,11 @@ func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.Repository
 		p.harm = fmt.Sprintf("Data of %s was perhaps deleted by mistake or by an attacker", clients)
 		p.cause = fmt.Sprintf("%s still has %s that %s no longer has",
 			storage, fsm.Plural(int(replica.Extra), "blob"), naming.Node(a.View, r.Storages[0]))
-		p.nextStep = "If it was deleted on purpose, delete it there too"
-		p.command = fmt.Sprintf("bcm repository copy %s --to %s --trim", shellQuote(r.Name), shellQuote(storage))
+		name, other := shellQuote(r.Name), shellQuote(storage)
+		p.nextStep = fmt.Sprintf(`If backups are damaged, fetch it back with "bcm repository copy %s --from %s". `+
+			`If none is, and it was deleted on purpose, delete it there too with "bcm repository copy %s --to %s `+
+			`--trim". Find out`, name, other, name, other)
+		p.command, p.action = "bcm repository verify "+name, verifyAction(r)
 		a.add(p)
-	}
-}
-
-// checkRolledBackStorage adds alerts about data that a repository lost because the disk of its
-// first storage was lost or restored from an older image.
-func (a *collector) checkRolledBackStorage(r *catalog.Repository, repository naming.Object) {
-	v := a.View
-	storage := naming.Node(a.View, r.Storages[0])
-	clients := joinNames(a.clientsOf(r))
-	cause := "The disk of " + storage + " was lost or restored from an older image"
-
-	if source := v.RefillFrom(r, r.Storages[0]); source != "" {
-		a.add(problem{
-			severity: warning,
-			kind:     "storage_put_back",
-			impact:   AtRisk,
-			object:   repository,
-			cause:    cause,
-			harm: fmt.Sprintf("%s lacks recent data of %s. It is being fetched from %s",
-				storage, clients, naming.Node(v, source)),
-			nextStep: "Keep both storages online",
-		})
-	}
-
-	if lost := copies.LostBackups(v, r); len(lost) > 0 {
-		last := lost[len(lost)-1]
-		a.add(problem{
-			severity: critical,
-			kind:     "backups_lost",
-			impact:   Lost,
-			object:   repository,
-			since:    last.FinishedAt,
-			related:  relatedObject(v.Backups.Name(), last.ID, r.Name),
-			harm:     fmt.Sprintf("%s of %s can't be restored any more", fsm.Plural(len(lost), "backup"), clients),
-			cause: fmt.Sprintf("%s, and no other storage has what was stored from %s to %s, such as backup %s",
-				cause, a.formatTime(lost[0].FinishedAt), a.formatTime(last.FinishedAt), last.ID),
-			nextStep: "Run these backups again, then verify the repository and delete the backups " +
-				"that are reported as damaged",
-			command: "bcm repository verify " + shellQuote(r.Name),
-			action:  verifyAction(r),
-		})
-	}
-}
-
-// checkDamagedBackups reports repositories whose last full verification found damaged backups that
-// still exist.
-func (a *collector) checkDamagedBackups(last stats.Last) {
-	v := a.View
-	for r := range v.Repositories.All() {
-		j := last.Verified[r.ID]
-		if j == nil || !a.Sees(r) {
-			continue
-		}
-
-		damaged := slices.DeleteFunc(stats.DamagedBackups(v, j), func(b *catalog.Backup) bool { return !a.Sees(b) })
-		if len(damaged) == 0 {
-			continue
-		}
-
-		a.add(problem{
-			severity: critical,
-			kind:     "backups_damaged",
-			impact:   Lost,
-			object:   naming.ObjectOf(v.Repositories.Name(), r.ID, r.Name),
-			since:    j.FinishedAt,
-			related:  relatedObject(v.Backups.Name(), damaged[0].ID, r.Name),
-			harm: fmt.Sprintf("%s of %s can't be restored completely",
-				fsm.Plural(len(damaged), "backup"), joinNames(a.clientsOf(r))),
-			cause: fmt.Sprintf("A verification found damaged data at %s, for example in %s",
-				a.formatTime(j.FinishedAt), damaged[0].ID),
-			nextStep: "Restore what is left of them, or delete them, and run new backups. List them",
-			command:  "bcm job show " + j.ID,
-		})
 	}
 }

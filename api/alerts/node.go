@@ -20,6 +20,8 @@ func (a *collector) checkNode(n *grid.Node) {
 	}
 
 	switch {
+	case n.MissingDisk != grid.MissingDisk{}:
+		a.reportMissingDisk(n, node)
 	case n.Status == grid.Offline: // a node that was shut down gets time for a reboot first
 		a.reportOffline(n, node)
 	case n.IsUnreachable():
@@ -74,6 +76,10 @@ func (a *collector) reportOffline(n *grid.Node, node naming.Object) {
 		cause:    capitalise(n.Reason),
 		nextStep: "Start its agent",
 		command:  "systemctl start " + systemdUnit(n),
+	}
+
+	if n.Has(grid.RoleStorage) && !n.InBucket() {
+		p.nextStep = "Check that its disks are mounted, and start its agent"
 	}
 
 	a.describeOutage(&p, n)

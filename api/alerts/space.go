@@ -20,7 +20,7 @@ func (a *collector) checkOldCopies(n *grid.Node, node naming.Object, old []copie
 	var bytes int64
 	var reasons []string
 	for _, o := range old {
-		if o.State == copies.Kept {
+		if o.State == copies.Kept && o.Reason != copies.HasLostData {
 			bytes += o.Bytes
 			reasons = append(reasons, o.Reason)
 		}
@@ -38,7 +38,7 @@ func (a *collector) checkOldCopies(n *grid.Node, node naming.Object, old []copie
 		harm: fmt.Sprintf("%s keeps %s of repositories that are now on other storages",
 			n.Name, bytesize.Format(bytes)),
 		cause:    "The data is not deleted automatically, because " + strings.Join(reasons, ", or "),
-		nextStep: "Verify these repositories, then delete the old copies",
+		nextStep: "Verify these repositories. Only if nothing is damaged, delete the old copies",
 		command:  "bcm node reclaim " + shellQuote(n.Name),
 	})
 }
@@ -55,7 +55,12 @@ func (a *collector) describeReclaimableSpace(old []copies.OldCopies) string {
 			text.WriteString("will be freed by " + a.formatTime(fsm.At(*o.FreedAt)))
 		case copies.Waiting:
 			text.WriteString("can't be freed yet, because " + o.Reason)
-		default:
+		case copies.Kept:
+			if o.Reason == copies.HasLostData {
+				text.WriteString("must stay, because " + o.Reason)
+				continue
+			}
+
 			text.WriteString("can be freed with bcm node reclaim " + shellQuote(o.Storage))
 		}
 	}
@@ -71,7 +76,7 @@ func (a *collector) checkMovedData(r *catalog.Repository, repository naming.Obje
 
 	primary := naming.Node(a.View, r.Storages[0])
 	next := "Start the storage that has the data, or let it join again. " +
-		"If it is lost, move the client to another storage"
+		"If it is lost, " + a.newRepositoryAdvice(r)
 	if storage := placement.MovedTo(a.View, r); storage != "" {
 		next = fmt.Sprintf("Keep %s and %s online until the grid has switched over",
 			primary, naming.Node(a.View, storage))

@@ -78,8 +78,8 @@ func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 		p.kind = "storage_inodes_low"
 		p.harm = n.Name + " will soon store no more backups, even if it has free space"
 		p.cause = fmt.Sprintf("%s has %d free inodes left of %d", n.Name, c.FreeFiles, c.Files)
-		p.nextStep = "Delete small files on its disk, or move the storage to a file system with more " +
-			"inodes. See how many are free"
+		p.nextStep = "Delete small files of other programs on its disk, or move the storage to a file system " +
+			"with more inodes. See how many are free"
 		p.command = "df -i"
 		a.add(p)
 	}
@@ -87,6 +87,20 @@ func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 	if c.Lost > 0 {
 		a.reportLostBlobs(n, node)
 	}
+}
+
+// reportMissingDisk reports a storage that has stopped because its directory lacks its data.
+func (a *collector) reportMissingDisk(n *grid.Node, node naming.Object) {
+	a.add(problem{
+		severity: critical,
+		kind:     "storage_disk_missing",
+		impact:   AtRisk,
+		object:   node,
+		harm:     n.Name + " has stopped, so nothing can be restored from it or backed up to it",
+		cause:    fmt.Sprintf("Its directory %s lacks its data. Perhaps its disk is not mounted", n.MissingDisk.Dir),
+		nextStep: "Mount the disk and start the agent. Only if the disk was replaced on purpose, first run " +
+			`"touch ` + shellQuote(n.MissingDisk.ConfirmFile) + `" on that machine`,
+	})
 }
 
 // reportLostBlobs reports damaged or missing blobs of a storage.
@@ -99,7 +113,7 @@ func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
 		harm: fmt.Sprintf("%s has %s, so some backups may not be restorable",
 			n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
 		cause: "Its disk has lost or changed them",
-		nextStep: "Check the disk. Blobs that another storage has are repaired automatically. " +
+		nextStep: "Check the disk, and keep all storages with copies online: they repair it automatically. " +
 			"Find the affected backups",
 		command: "bcm repository verify REPOSITORY",
 	}

@@ -41,6 +41,9 @@ type OldCopies struct {
 	Reason string `json:"reason"`
 }
 
+// HasLostData is the reason of an old copy that no user may release.
+const HasLostData = "it may be the only place with data that the repository has lost"
+
 var keptReasons = map[usage.Reason]string{
 	usage.Unrecorded:    "the cluster has no record of the move, as after an upgrade or a restore of its state",
 	usage.Restored:      "the cluster's state was restored after the move",
@@ -86,12 +89,18 @@ func OldOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 // user releases them.
 func KeptRepositories(v *fsm.View, storage string) (ids []string) {
 	for u := range v.Usages.By("old", storage) {
-		if !u.Released(v.Epoch()) {
+		if !u.Released(v.Epoch()) && !mayHaveLostData(v, u) {
 			ids = append(ids, u.Repository)
 		}
 	}
 
 	return ids
+}
+
+// mayHaveLostData reports whether an old copy may repair its repository, as a whole or blob by blob.
+func mayHaveLostData(v *fsm.View, u *catalog.Usage) bool {
+	r, ok := v.Repositories.Get(u.Repository)
+	return ok && (v.MayHaveLostData(r, &u.Copy) || v.RepositoryCopies.Count("lost", r.ID) > 0)
 }
 
 func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
@@ -101,7 +110,9 @@ func showOld(v *fsm.View, u *catalog.Usage) OldCopies {
 		Bytes:   u.Used(),
 	}
 
-	if !u.Released(v.Epoch()) {
+	if mayHaveLostData(v, u) {
+		out.State, out.Reason = Kept, HasLostData
+	} else if !u.Released(v.Epoch()) {
 		out.State, out.Reason = Kept, keptReasons[u.WhyKept(v.Epoch())]
 	} else if why := whyWaiting(v, u); why != "" {
 		out.State, out.Reason = Waiting, why

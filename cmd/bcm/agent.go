@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sim"
+	"bcm/agent/storage/disk"
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -85,7 +86,9 @@ type node struct {
 
 // runAgent runs a node until ctx ends.
 func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
-	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error { return n.run(ctx, p) })
+	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error {
+		return n.explainMissingDisk(ctx, n.run(ctx, p))
+	})
 }
 
 // withNode opens the node in the data directory, lets it join the cluster if necessary, and calls
@@ -216,6 +219,9 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
 	var group errgroup.Group
 	group.Go(func() error {
 		defer stop()
@@ -239,7 +245,15 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	}
 
 	if n.components.store != nil {
-		group.Go(func() error { return n.components.store.Maintain(serving) })
+		group.Go(func() error {
+			err := n.components.store.Maintain(serving)
+			if errors.Is(err, disk.ErrDirGone) {
+				cancel()
+			}
+
+			return err
+		})
+
 		group.Go(func() error { return n.components.housekeeper.Run(ctx) })
 	}
 

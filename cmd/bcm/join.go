@@ -59,7 +59,8 @@ func joinGrid(
 	}
 	if token == nil {
 		return client.Admission{}, usage.Errorf("--join: this node has not joined yet and needs a " +
-			"join token; create one with: bcm token create --roles …")
+			"join token; create one with: bcm token create --roles …. " +
+			"If it has joined before, check that the disk with its data directory is mounted")
 	}
 
 	addresses = append(addresses, found...)
@@ -101,6 +102,7 @@ func explainTakenName(err error, name string) error {
 
 	return fsm.Errorf(fsm.Conflict, "%s; join with another --name, or set name in the configuration "+
 		"(the default is the host name). "+
+		"If this machine is that node, check that the disk with its data directory is mounted. "+
 		"If this machine replaces a lost node, remove that one first: bcm node remove %s",
 		refused.Message, textfile.ShellWord(name))
 }

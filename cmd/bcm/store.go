@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -15,20 +17,19 @@ import (
 	"bcm/agent/storage/bucket/s3"
 	"bcm/agent/storage/disk"
 	"bcm/cmd/bcm/config"
+	"bcm/cmd/bcm/endpoint"
 	"bcm/cmd/bcm/service"
 	"bcm/fsm/bucket"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
 )
 
 // openStore opens the place where a storage node keeps its blobs.
 func openStore(ctx context.Context, c config.Config, id *agent.Identity, log hclog.Logger) (backend.Store, error) {
-	dir := cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage"))
+	dir := storeDir(c)
 	b := c.Storage.Bucket
 	if !b.Enabled() {
-		return disk.Open(dir, disk.Options{
-			MinAge:      c.Storage.MinAge,
-			KeepFree:    c.Storage.Reserve,
-			KeepDeleted: c.Storage.KeepDeleted,
-		}, log)
+		return openDisk(c, log)
 	}
 
 	client, err := b.ClientConfig()
@@ -57,4 +58,70 @@ func openStore(ctx context.Context, c config.Config, id *agent.Identity, log hcl
 	default:
 		return nil, service.Permanent(err)
 	}
+}
+
+func storeDir(c config.Config) string {
+	return cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage"))
+}
+
+// openDisk opens a store on a disk, unless the node has had another one.
+func openDisk(c config.Config, log hclog.Logger) (backend.Store, error) {
+	binding := diskBinding(c)
+	if err := cmp.Or(backend.CheckDirForDisk(binding.Dir), binding.Check()); err != nil {
+		return nil, err
+	}
+
+	store, err := disk.Open(binding.Dir, disk.Options{
+		MinAge:      c.Storage.MinAge,
+		KeepFree:    c.Storage.Reserve,
+		KeepDeleted: c.Storage.KeepDeleted,
+	}, log)
+	if err != nil {
+		return nil, err
+	}
+	if err := binding.Record(); err != nil {
+		return nil, errors.Join(err, store.Close())
+	}
+
+	return store, nil
+}
+
+func diskBinding(c config.Config) disk.Binding {
+	last, _ := endpoint.Load(c.DataDir) // opening the ports has failed on a damaged file
+	_, err := os.Stat(filepath.Join(c.DataDir, agent.InstanceFile))
+	dataDir, _ := filepath.Abs(c.DataDir)
+
+	return disk.Binding{
+		Dir:        storeDir(c),
+		DataDir:    cmp.Or(dataDir, c.DataDir),
+		WasStorage: err == nil && last.Storage.Advertise != "",
+	}
+}
+
+// missingDiskTimeout is how long a storage without its disk tries to tell the cluster.
+const missingDiskTimeout = 10 * time.Second
+
+// explainMissingDisk tells the cluster if a storage ends with err because its disk is missing, and
+// returns the error for people.
+func (n *node) explainMissingDisk(ctx context.Context, err error) error {
+	wrong, refused := errors.AsType[*disk.WrongDirError](err)
+	if errors.Is(err, disk.ErrDirGone) {
+		wrong = &disk.WrongDirError{Binding: diskBinding(n.cfg), Problem: "has disappeared while the storage was running"}
+	} else if !refused {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, missingDiskTimeout)
+	defer cancel()
+
+	missing := grid.MissingDisk{Dir: wrong.Dir, ConfirmFile: wrong.ConfirmFile()}
+	if err := n.report(ctx, &gridcmd.LeaveNode{ID: n.identity.ID(), MissingDisk: missing}); err != nil {
+		n.log.Warn("could not tell the cluster that the disk is missing", "error", err)
+	}
+
+	if !refused {
+		return wrong // the disk may be back when systemd starts the node again
+	}
+
+	return service.Permanent(wrong)
 }

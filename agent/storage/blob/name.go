@@ -83,6 +83,9 @@ func isLower(c byte) bool { return c >= 'a' && c <= 'z' }
 func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
+// KeyName is the name of the blob with the key of a repository. No other blob can be read without it.
+const KeyName = "kopia.repository"
+
 // IsReplaceable reports whether a peer with the right to delete may replace the blob. This is
 // true for one name, the engine's record of the last maintenance.
 func IsReplaceable(name string) bool { return name == "kopia.maintenance" }

@@ -14,6 +14,10 @@ func (s *Store) Delete(ns, name string, anyAge bool) error {
 		return err
 	}
 
+	if err := s.checkDir(); err != nil {
+		return err
+	}
+
 	lock := s.commitLock(ns, name)
 	lock.Lock()
 	defer lock.Unlock()

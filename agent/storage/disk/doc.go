@@ -6,6 +6,7 @@
 //
 //	{dir}/lock                                  held by the process that serves the directory
 //	{dir}/format                                version of the store's format
+//	{dir}/id                                    ties the store to its node; see [Binding]
 //	{dir}/tmp/…                                 uploads in progress; emptied at start
 //	{dir}/blobs/{namespace}/{2 hex}/{blob}      64 bytes of header, then the content
 //	{dir}/trash/{namespace}/{blob}~{time}       deleted blobs, kept for a while

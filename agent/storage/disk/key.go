@@ -6,14 +6,12 @@ import (
 	"slices"
 
 	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
 )
-
-// keyBlob holds the key of a repository. No other blob can be read without it.
-const keyBlob = "kopia.repository"
 
 // checkKey refuses an upload that would give a repository another key than it has had here.
 func (s *Store) checkKey(o backend.Upload) error {
-	if o.Name != keyBlob {
+	if o.Name != blob.KeyName {
 		return nil
 	}
 
@@ -23,13 +21,13 @@ func (s *Store) checkKey(o backend.Upload) error {
 	switch {
 	case slices.Contains(known, o.Sum):
 		return nil
-	case len(known) == 0 && (isCopy || !slices.Contains(s.Lost(o.Namespace), keyBlob)):
+	case len(known) == 0 && (isCopy || !slices.Contains(s.Lost(o.Namespace), blob.KeyName)):
 		return nil
 	}
 
 	return &backend.RefusedError{Cause: fmt.Errorf("repository %s has had a key file (%s) on this storage, and "+
 		"another one would make its backups unreadable; repair it from a copy, or give the client a new repository",
-		o.Namespace, keyBlob)}
+		o.Namespace, blob.KeyName)}
 }
 
 // knownKeys returns the checksum of a namespace's key. Earlier versions recorded none, so it may have
@@ -46,7 +44,7 @@ func (s *Store) knownKeys(ns string) (sums [][32]byte) {
 	}
 
 	for _, dir := range []string{s.quarantineDir(), s.trashDir()} {
-		paths, _ := filepath.Glob(filepath.Join(dir, ns, keyBlob+"~*")) // only a wrong pattern is an error
+		paths, _ := filepath.Glob(filepath.Join(dir, ns, blob.KeyName+"~*")) // only a wrong pattern is an error
 		for _, path := range paths {
 			if h, err := s.headerAt(path); err == nil {
 				sums = append(sums, h.sum)

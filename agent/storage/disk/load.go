@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -151,7 +152,7 @@ func (s *Store) loadHeader(ns, path string) (h header, err error) {
 func (s *Store) headerAt(path string) (h header, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return header{}, err
+		return header{}, cmp.Or(s.checkDir(), err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	return s.headerOf(f)
@@ -164,7 +165,7 @@ func (sp *namespace) add(name string, h header) {
 	sp.removeDamagedFile(name)
 	delete(sp.lost, name)
 
-	if name == keyBlob {
+	if name == blob.KeyName {
 		sp.key = h.sum
 	}
 }

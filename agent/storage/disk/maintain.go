@@ -8,30 +8,45 @@ import (
 	"bcm/agent/storage/trend"
 )
 
-// Maintain does hourly maintenance until ctx ends: it removes expired deleted blobs and records the
-// time and the free space.
+// checkDirEvery is how often a store looks whether its directory is still there.
+const checkDirEvery = time.Second
+
+// Maintain does hourly maintenance until ctx ends. It returns an error that wraps [ErrDirGone] if the
+// directory disappears.
 func (s *Store) Maintain(ctx context.Context) error {
-	tick := time.NewTicker(trend.SampleEvery)
-	defer tick.Stop()
+	hourly, watch := time.NewTicker(trend.SampleEvery), time.NewTicker(checkDirEvery)
+	defer hourly.Stop()
+	defer watch.Stop()
+
+	s.maintainOnce()
+
 	for {
-		if n, err := s.Reap(); err != nil {
-			s.log.Error("could not remove expired deleted blobs", "error", err)
-		} else if n > 0 {
-			s.log.Info("removed expired deleted blobs", "blobs", n)
-		}
-
-		if err := s.clock.saveTime(); err != nil {
-			s.log.Error("could not record the time", "error", err)
-		}
-		if err := s.takeSample(); err != nil {
-			s.log.Error("could not record the free space", "error", err)
-		}
-
 		select {
-		case <-tick.C:
+		case <-hourly.C:
+			s.maintainOnce()
+		case <-watch.C:
+			if err := s.checkDir(); err != nil {
+				return err
+			}
 		case <-ctx.Done():
 			return nil
 		}
+	}
+}
+
+// maintainOnce removes expired deleted blobs, and records the time and the free space.
+func (s *Store) maintainOnce() {
+	if n, err := s.Reap(); err != nil {
+		s.log.Error("could not remove expired deleted blobs", "error", err)
+	} else if n > 0 {
+		s.log.Info("removed expired deleted blobs", "blobs", n)
+	}
+
+	if err := s.clock.saveTime(); err != nil {
+		s.log.Error("could not record the time", "error", err)
+	}
+	if err := s.takeSample(); err != nil {
+		s.log.Error("could not record the free space", "error", err)
 	}
 }
 

@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -58,6 +57,10 @@ func (s *Store) loadMark() error {
 // nextMark writes a later timestamp to the mark file and returns it. The caller holds
 // s.markState.mu, except at start.
 func (s *Store) nextMark() (time.Time, error) {
+	if err := s.checkDir(); err != nil {
+		return time.Time{}, err
+	}
+
 	next := s.now()
 	if last := s.markState.mark.Latest; !next.After(last) {
 		next = last.Add(1)
@@ -93,9 +96,5 @@ func (s *Store) closeMark() error {
 	defer s.markState.mu.Unlock()
 
 	_, err := s.nextMark()
-	if errors.Is(err, os.ErrNotExist) {
-		return nil // the directory was removed, as at the end of a test
-	}
-
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -149,32 +150,42 @@ func (s *Store) setLostLocked(ns, name, why string) {
 	}
 }
 
-// A listing reads packs of directories up to a budget, of which each file takes a minimum.
+// A listing reads each kind of metadata up to a budget, of which each file takes a minimum.
 const (
-	directoryBudget = 8 << 20
-	minFileCost     = 64 << 10
+	metadataBudget = 8 << 20
+	minFileCost    = 64 << 10
 )
 
-// verifyMetadata reads the indexes of a namespace, and a random choice of the packs with its directories
-// and manifests. Backups have these in their caches, and would not notice that nobody else can read them.
+// verifyMetadata reads a choice of the indexes of a namespace, and of the packs with its directories and
+// manifests. Backups have these in their caches, and would not notice that nobody else can read them.
 func (s *Store) verifyMetadata(ns string) error {
-	packs := s.list(ns, "q", time.Time{})
-	rand.Shuffle(len(packs), func(i, j int) { packs[i], packs[j] = packs[j], packs[i] })
+	for _, prefix := range []string{"x", "q"} {
+		budget := int64(metadataBudget)
+		for _, info := range newestThenRandom(s.list(ns, prefix, time.Time{})) {
+			cost := max(info.Size, minFileCost)
+			if cost > budget {
+				continue
+			}
 
-	chosen, budget := s.list(ns, "x", time.Time{}), int64(directoryBudget)
-	for _, pack := range packs {
-		if cost := max(pack.Size, minFileCost); cost <= budget {
-			chosen, budget = append(chosen, pack), budget-cost
-		}
-	}
-
-	for _, info := range chosen {
-		if err := s.verify(ns, info.Name); err != nil {
-			return err
+			budget -= cost
+			if err := s.verify(ns, info.Name); err != nil {
+				return err
+			}
 		}
 	}
 
 	return nil
+}
+
+// newestThenRandom puts the newest blobs first, and the others in a random order.
+func newestThenRandom(all []blob.Info) []blob.Info {
+	const newest = 16
+
+	slices.SortFunc(all, func(a, b blob.Info) int { return b.Created.Compare(a.Created) })
+	rest := all[min(newest, len(all)):]
+	rand.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+
+	return all
 }
 
 // verify reads a blob, if there is one, and makes it lost if it is damaged.

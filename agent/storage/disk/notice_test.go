@@ -55,7 +55,7 @@ func TestKeyNameIsNeverGivenToOtherContent(t *testing.T) {
 		"at once":   func(_ *testing.T, s *Store) *Store { return s },
 		"restarted": func(t *testing.T, s *Store) *Store { return reopen(t, reopen(t, s)) },
 		"deleted": func(t *testing.T, s *Store) *Store {
-			must(t, s.Delete("ns", keyBlob, true))
+			must(t, s.Delete("ns", blob.KeyName, true))
 			return reopen(t, s)
 		},
 	}
@@ -64,20 +64,20 @@ func TestKeyNameIsNeverGivenToOtherContent(t *testing.T) {
 		for when, then := range afterwards {
 			t.Run(damage+", "+when, func(t *testing.T) {
 				s := openStore(t, t.TempDir(), Options{})
-				mustPut(t, s, "ns", keyBlob, []byte("the key"))
-				must(t, do(s.path("ns", keyBlob)))
+				mustPut(t, s, "ns", blob.KeyName, []byte("the key"))
+				must(t, do(s.path("ns", blob.KeyName)))
 				s = then(t, s)
 
-				copied := offer("ns", keyBlob, []byte("another"))
+				copied := offer("ns", blob.KeyName, []byte("another"))
 				copied.Created = time.Now()
 				_, errCopy := s.Put(copied, bytes.NewReader([]byte("another")))
-				errPut := put(s, "ns", keyBlob, []byte("another"))
+				errPut := put(s, "ns", blob.KeyName, []byte("another"))
 				if !errors.Is(errPut, blob.ErrForbidden) || !errors.Is(errCopy, blob.ErrForbidden) {
 					t.Fatalf("another key: %v; by a copy: %v", errPut, errCopy)
 				}
 
-				mustPut(t, s, "ns", keyBlob, []byte("the key"))
-				if got := content(t, s, "ns", keyBlob); string(got) != "the key" || len(s.Lost("ns")) > 0 {
+				mustPut(t, s, "ns", blob.KeyName, []byte("the key"))
+				if got := content(t, s, "ns", blob.KeyName); string(got) != "the key" || len(s.Lost("ns")) > 0 {
 					t.Errorf("the key is %q, and %q are lost", got, s.Lost("ns"))
 				}
 			})
@@ -89,22 +89,22 @@ func TestKeyNameIsNeverGivenToOtherContent(t *testing.T) {
 func TestKeyThatAnEarlierVersionLost(t *testing.T) {
 	for _, inTrash := range []bool{false, true} {
 		s := openStore(t, t.TempDir(), Options{KeepDeleted: time.Hour, MinAge: time.Nanosecond})
-		mustPut(t, s, "ns", keyBlob, []byte("the key"))
-		ledger := "+ns/" + keyBlob + "\n"
+		mustPut(t, s, "ns", blob.KeyName, []byte("the key"))
+		ledger := "+ns/" + blob.KeyName + "\n"
 		if inTrash {
 			ledger = ""
-			must(t, s.Delete("ns", keyBlob, false))
+			must(t, s.Delete("ns", blob.KeyName, false))
 		} else {
-			must(t, os.Remove(s.path("ns", keyBlob)))
+			must(t, os.Remove(s.path("ns", blob.KeyName)))
 		}
 
 		must(t, os.WriteFile(s.ledgerPath(), []byte(ledger), 0o600))
 		s = reopen(t, s)
-		if err := put(s, "ns", keyBlob, []byte("another")); !errors.Is(err, blob.ErrForbidden) {
+		if err := put(s, "ns", blob.KeyName, []byte("another")); !errors.Is(err, blob.ErrForbidden) {
 			t.Errorf("in the trash: %t: another key: %v", inTrash, err)
 		}
 
-		copied := offer("ns", keyBlob, []byte("the key"))
+		copied := offer("ns", blob.KeyName, []byte("the key"))
 		copied.Created = time.Now()
 		_, err := s.Put(copied, bytes.NewReader([]byte("the key")))
 		must(t, err)

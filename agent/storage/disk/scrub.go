@@ -145,6 +145,8 @@ func (sc *scrubRun) check(ctx context.Context, name string) error {
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
+	case err != nil && sc.store.checkDir() != nil:
+		return errors.Join(sc.store.checkDir(), err)
 	case errors.Is(err, os.ErrNotExist):
 		why = reasonMissing
 	case errors.Is(err, errNewerVersion):

@@ -37,12 +37,13 @@ type Options struct {
 
 // Store stores blobs in a directory. Its methods are safe for concurrent use.
 type Store struct {
-	dir   string
-	opt   Options
-	log   hclog.Logger
-	lock  *agent.DirLock
-	now   func() time.Time
-	clock *clock // provides now, and the age of blobs
+	dir    string
+	opt    Options
+	log    hclog.Logger
+	lock   *agent.DirLock
+	opened os.FileInfo // identifies the directory
+	now    func() time.Time
+	clock  *clock // provides now, and the age of blobs
 	// wrapWriter wraps the file of an upload; tests use it to simulate errors.
 	wrapWriter func(io.Writer) io.Writer
 	// inodes returns the inode counts of a file system; tests use it to simulate a shortage.
@@ -111,7 +112,7 @@ func Open(dir string, opt Options, log hclog.Logger) (*Store, error) {
 	}
 
 	steps := []func() error{
-		s.makeDirs, s.load, s.loadTrash, s.loadReleases,
+		s.makeDirs, s.noteDir, s.load, s.loadTrash, s.loadReleases,
 		s.loadSamples, s.openClock, s.emptyTmp, s.loadMark,
 	}
 	for _, step := range steps {
@@ -140,6 +141,10 @@ func (s *Store) makeDirs() error {
 
 // Close releases the directory. No other call may be in progress.
 func (s *Store) Close() error {
+	if s.checkDir() != nil {
+		return errors.Join(s.ledger.close(), s.lock.Unlock())
+	}
+
 	return errors.Join(s.closeMark(), s.clock.saveTime(), s.ledger.close(), s.lock.Unlock())
 }
 

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +19,7 @@ import (
 // blob, [blob.ErrNoRoom], [blob.ErrName], and one that wraps io.ErrUnexpectedEOF if the body is
 // too short. After an error nothing has changed. A damaged blob doesn't hold its name.
 func (s *Store) Put(o backend.Upload, body io.Reader) (blob.Info, error) {
-	if err := o.Check(); err != nil {
+	if err := cmp.Or(o.Check(), s.checkDir()); err != nil {
 		return blob.Info{}, err
 	}
 	if err := s.verify(o.Namespace, o.Name); err != nil {
@@ -173,7 +174,7 @@ func (s *Store) publish(o backend.Upload, h header, tmp string) (blob.Info, erro
 	}
 
 	s.ledger.record('+', o.Namespace, o.Name)
-	if o.Name == keyBlob {
+	if o.Name == blob.KeyName {
 		s.ledger.recordKey(o.Namespace, h.sum)
 	}
 

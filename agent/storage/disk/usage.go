@@ -177,8 +177,8 @@ func (s *Store) List(ns, prefix string, asOf time.Time) ([]blob.Info, error) {
 		return nil, err
 	}
 
-	if strings.HasPrefix(keyBlob, prefix) {
-		if err := s.verify(ns, keyBlob); err != nil {
+	if strings.HasPrefix(blob.KeyName, prefix) {
+		if err := s.verify(ns, blob.KeyName); err != nil {
 			return nil, err
 		}
 	}

@@ -44,7 +44,7 @@ type Period struct {
 }
 
 // KeyName is the name of a repository's key file.
-const KeyName = "kopia.repository"
+const KeyName = blob.KeyName
 
 // Reasons why an object is lost that say nothing against its content. They are stored.
 const (

@@ -361,7 +361,8 @@ func nodeRemove(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// confirmDataLoss asks the user to type the node's name if its removal would lose data.
+// confirmDataLoss asks the user to type the node's name if its removal takes the only copy of data
+// out of the grid. Without a terminal, --yes has confirmed that.
 func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref string) error {
 	i, _, err := command.Decode[client.Impact](g.Call(cmd.Context(), "GET",
 		command.Path("nodes", ref, "impact"), nil, nil))
@@ -379,9 +380,15 @@ func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref st
 	}
 
 	lost := format.Line(strings.Join(repositoriesAtRisk(i), ", "))
-	typed, err := a.Ask(cmd, fmt.Sprintf(
-		"Node %s has the only complete copy of: %s\nTo lose this data, type the name of the node: ",
-		format.Line(i.Node), lost))
+	fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has the only complete copy of: %s\n"+
+		"Nothing is deleted on its disk, but these backups count as lost until a storage with that disk joins.\n",
+		format.Line(i.Node), lost)
+
+	if !a.IsTerminal(cmd.InOrStdin()) {
+		return nil
+	}
+
+	typed, err := a.Ask(cmd, "To remove the node, type its name: ")
 	if err != nil {
 		return err
 	}

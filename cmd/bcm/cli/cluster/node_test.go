@@ -35,12 +35,13 @@ func TestForcedRemoval(t *testing.T) {
 	}{
 		{"storage-1\n", impactRow, true},
 		{"y\n", impactRow, false},
-		{"", impactRow, false},
+		{"\n", impactRow, false},
+		{"", impactRow, true}, // without a terminal
 		{"", `{"node":"storage-1","only_copies":[]}`, true},
 	} {
 		w := clitest.New(t).On("GET /v1/nodes/storage-1/impact", 200, c.impact).
 			On("DELETE /v1/nodes/storage-1", 204, "")
-		w.Stdin = c.typed
+		w.Stdin, w.Terminal = c.typed, c.typed != ""
 		got := w.Run("node", "remove", "storage-1", "--force", "-y")
 
 		done := w.LastRequest() == "DELETE /v1/nodes/storage-1?force=true"
