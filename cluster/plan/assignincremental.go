@@ -25,7 +25,8 @@ func incrementalAssign() Func {
 
 		this := newAssignState(v)
 		clients, known := last.changedClients(v)
-		same := known && this.nodesVersion == last.nodesVersion && (last.next.IsZero() || now.Before(last.next))
+		sameNodes := known && this.nodesVersion == last.nodesVersion && v.Buckets.Same(last.view.Buckets)
+		same := sameNodes && (last.next.IsZero() || now.Before(last.next))
 		if same && len(clients) == 0 {
 			this.fingerprint, this.next = last.fingerprint, last.next
 			last = this

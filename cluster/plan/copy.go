@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
 )
 
 // promoteAfter is how long the primary storage may be offline before a complete copy replaces
@@ -32,10 +33,10 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 		objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 		reportChanged: func(old, v *fsm.View, touch func(string)) bool {
 			return eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
-				touch(cmp.Or(after, before).ID)
+				touchWithVolumes(v, cmp.Or(after, before).ID, touch)
 			}) &&
 				eachChange(old.RepositoryCopies, v.RepositoryCopies, func(before, after *catalog.RepositoryCopy) {
-					touch(cmp.Or(after, before).Repository)
+					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
 				eachChange(old.Usages, v.Usages, func(before, after *catalog.Usage) {
 					touch(cmp.Or(after, before).Repository)
@@ -53,7 +54,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					}
 
 					for r := range v.Repositories.By("storage", cmp.Or(after, before).ID) {
-						touch(r.ID)
+						touchWithVolumes(v, r.ID, touch)
 					}
 
 					for u := range v.Usages.By("old", cmp.Or(after, before).ID) {
@@ -124,7 +125,7 @@ func (c *copyPass) decide(r *catalog.Repository) {
 
 		// Data that the source has lost must not be trimmed as pruned.
 		trim := primary.PrunedAt >= have.TrimmedAt && primary.PrunedAt != 0 && primary.Lost == 0 &&
-			!c.mayHaveLostData(r, have)
+			!c.mayHaveLostData(r, have) && volumes.MayTrim(c.v.Tables, r, id)
 		if have.AsOf > primary.ChangedAt && have.Lost == 0 && !trim {
 			continue
 		}

@@ -103,6 +103,7 @@ type placePass struct {
 	hasClientAgents bool
 	runningTasks    map[string]bool // whether a backup of the task is running
 	leased          map[string]bool // whether a maintenance job of the repository is running
+	ordered         map[string]bool // whether a job of the repository has taken its turn
 	backupsByClient map[string]int  // running backups by client
 	// backup managers that may process the data, by client with a placement constraint
 	managersByClient map[string][]string
@@ -116,6 +117,7 @@ func newPlacePass(v *fsm.View) *placePass {
 		workers:          make(map[string]*worker),
 		runningTasks:     make(map[string]bool),
 		leased:           make(map[string]bool),
+		ordered:          make(map[string]bool),
 		backupsByClient:  make(map[string]int),
 		managersByClient: make(map[string][]string),
 		backupsByStorage: make(map[string]int),
@@ -209,7 +211,7 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 	}
 
 	w := p.workerForJob(j)
-	if w == nil {
+	if w == nil || !p.takeTurn(j) {
 		return nil
 	}
 
@@ -224,6 +226,20 @@ func (p *placePass) placeJob(j *catalog.Job) fsm.Command {
 		Attempt: j.Attempt,
 		Node:    w.node.ID,
 	}
+}
+
+// takeTurn lets only one prune or copy of a repository with volumes start in a pass. They exclude each
+// other, and the view doesn't show the decisions of this pass yet.
+func (p *placePass) takeTurn(j *catalog.Job) bool {
+	r, ok := p.v.Repositories.Get(j.Repository)
+	if !ok || len(r.Volumes) == 0 || j.Kind != catalog.PruneJob && j.Kind != catalog.CopyJob {
+		return true
+	}
+
+	taken := p.ordered[r.ID]
+	p.ordered[r.ID] = true
+
+	return !taken
 }
 
 func (p *placePass) leaseTaken(repository string) bool {

@@ -72,7 +72,9 @@ var provePlan = objectPlan{
 }
 
 // proofPeriod returns the time over which the proofs are spread. It grows in steps with the grid.
-func proofPeriod(v *fsm.View) time.Duration { return proofSpacing << bits.Len(uint(v.Repositories.Len())) }
+func proofPeriod(v *fsm.View) time.Duration {
+	return proofSpacing << bits.Len(uint(v.Repositories.Len()))
+}
 
 // proof returns the verification of a backup without a proof, nil if none is due.
 func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {

@@ -66,7 +66,8 @@ var volumePlan = objectPlan{
 func reportChangedVolumes(old, v *fsm.View, touch func(string)) bool {
 	touchWhole := func(id string) { touch(v.WholeRepository(id)) }
 
-	return v.Nodes.Same(old.Nodes) && v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
+	return v.Nodes.Same(old.Nodes) && v.Buckets.Same(old.Buckets) &&
+		v.Version() == old.Version() && v.Maintenance() == old.Maintenance() &&
 		eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
 			touchWhole(cmp.Or(after, before).ID)
 		}) &&

@@ -193,6 +193,15 @@ func TestVolumesAreCopiedAndTrimmed(t *testing.T) {
 	g.now = g.now.Add(time.Second)
 	g.expect(plan.Copy,
 		"job.create copy repo-c1 on s2 from s1 trim bounded",
+		"job.create copy "+second.ID+" on s2 from s3",
+		"job.create copy "+third.ID+" on s2 from s4")
+
+	for range 2 { // the further volumes, then the first
+		g.runPlans()
+		g.work(nil)
+	}
+
+	g.expect(plan.Copy,
 		"job.create copy "+second.ID+" on s2 from s3 trim bounded",
 		"job.create copy "+third.ID+" on s2 from s4 trim bounded")
 }

@@ -140,6 +140,10 @@ func (c *Chooser) Fingerprint() uint64 {
 		}
 	}
 
+	for b := range c.v.Buckets.All() {
+		fmt.Fprintln(h, b.ID, b.Report.Locks.Mode, b.Report.Locks.Period)
+	}
+
 	for n := range offlineStorages(c.v) {
 		fmt.Fprintln(h, n.ID, c.offlineTooLong(n))
 	}
@@ -212,6 +216,8 @@ type requirements struct {
 	constraints []*fsm.Constraint
 
 	accepts func(*grid.Node) bool // limits the nodes that may be added; nil accepts all
+	// prefers selects the nodes that come first as the next one after those chosen; nil selects none.
+	prefers func(chosen []*grid.Node, n *grid.Node) bool
 }
 
 // requirementsOf combines what the clients of a repository require of its storages. The
@@ -279,9 +285,13 @@ func (pool *candidates) pick(
 	k := hashOf(key)
 	taken := slices.Clone(chosen)
 	for len(won) < n {
-		best := pool.bestStorage(k, taken, func(c *candidate) bool {
-			return pool.eligible(c, current, &req, taken) && (req.copies == 0 || req.sameDomain(taken, c.node) == nil)
-		})
+		best := pool.bestPreferred(k, current, &req, taken)
+		if best == nil {
+			best = pool.bestStorage(k, taken, func(c *candidate) bool {
+				apart := req.copies == 0 || req.sameDomain(taken, c.node) == nil
+				return apart && pool.eligible(c, current, &req, taken)
+			})
+		}
 		if best == nil && req.copies > 0 && req.spread == "" {
 			best = pool.bestStorage(k, taken, func(c *candidate) bool { return pool.eligible(c, current, &req, taken) })
 		}
@@ -293,6 +303,18 @@ func (pool *candidates) pick(
 	}
 
 	return won
+}
+
+// bestPreferred returns the best of the nodes that the requirements prefer, nil if none may be chosen.
+func (pool *candidates) bestPreferred(k uint64, current []string, req *requirements, taken []*grid.Node) *grid.Node {
+	if req.prefers == nil {
+		return nil
+	}
+
+	return pool.best(k, func(c *candidate) bool {
+		apart := req.spread == "" || req.sameDomain(taken, c.node) == nil
+		return apart && req.prefers(taken, c.node) && pool.eligible(c, current, req, taken)
+	})
 }
 
 func (pool *candidates) eligible(c *candidate, current []string, req *requirements, taken []*grid.Node) bool {

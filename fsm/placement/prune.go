@@ -14,7 +14,8 @@ import (
 // oldPruneMargin is the age of a running backup up to which the prunes of older programs keep its data.
 const oldPruneMargin = 4 * time.Hour
 
-// pruneWait returns why a job must wait so that prunes are safe, or the zero value.
+// pruneWait returns why a job must wait so that prunes destroy nothing, also in the copies, or the zero
+// value.
 func pruneWait(v *fsm.View, j *catalog.Job, r *catalog.Repository) Wait {
 	if j.Kind == catalog.ForgetJob {
 		for other := range v.Jobs.By("lease", r.ID) {
@@ -24,6 +25,9 @@ func pruneWait(v *fsm.View, j *catalog.Job, r *catalog.Repository) Wait {
 		}
 	}
 
+	if j.Kind == catalog.CopyJob {
+		return Wait{Text: volumes.WhyNoCopy(v.Tables, r, j)}
+	}
 	if j.Kind != catalog.PruneJob {
 		return Wait{}
 	}

@@ -30,7 +30,7 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	}
 
 	s := replicas{leaving: make(map[string]string)}
-	var stay []*grid.Node
+	var nodes []*grid.Node
 	var list []string
 	for i, id := range r.Storages {
 		n, exists := c.v.StorageNode(id)
@@ -42,29 +42,25 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 			continue
 		}
 
-		list = append(list, id)
-		if why := c.whyLeaving(n, &w, stay); why != "" {
-			s.leaving[id] = why
-		} else if !c.offlineTooLong(n) {
-			stay = append(stay, n)
-		}
+		list, nodes = append(list, id), append(nodes, n)
 	}
 
 	if len(list) == 0 {
 		return s
 	}
 
+	stay := c.staying(nodes, &w, s.leaving)
 	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
-		more := c.storages.pick(r.ID, nil, w, missing, stay)
+		more := c.replacements(r, w, stay, missing)
 		s.missing = missing - len(more)
 		list, allComplete = append(list, more...), false
 	}
 
-	for i, id := range slices.Clone(list) {
-		if s.leaving[id] != "" && allComplete && i > 0 {
-			list = slices.DeleteFunc(list, func(x string) bool { return x == id })
+	for _, n := range nodes[1:] {
+		if s.leaving[n.ID] != "" && allComplete && !c.awaitsReturn(n, stay) {
+			list = slices.DeleteFunc(list, func(id string) bool { return id == n.ID })
 		}
 	}
 
@@ -74,6 +70,26 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	}
 
 	return s
+}
+
+// staying returns the storages that keep their copies and count, in their order. It notes why the others
+// leave. After the primary, those that protect best get the places.
+func (c *Chooser) staying(nodes []*grid.Node, w *requirements, leaving map[string]string) []*grid.Node {
+	var stay []*grid.Node
+	rest := slices.Clone(nodes)
+	for next := 0; len(rest) > 0; next = strongest(c.v, stay, rest) {
+		n := rest[next]
+		rest = slices.Delete(rest, next, next+1)
+
+		if why := c.whyLeaving(n, w, stay); why != "" {
+			leaving[n.ID] = why
+		} else if !c.offlineTooLong(n) {
+			stay = append(stay, n)
+		}
+	}
+
+	slices.SortFunc(stay, func(a, b *grid.Node) int { return slices.Index(nodes, a) - slices.Index(nodes, b) })
+	return stay
 }
 
 // successorAmong returns the first of the storages that can become the primary of a repository now, ""
@@ -112,7 +128,19 @@ func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 
 	c := New(v, v.At.Time())
 	for r := range v.Repositories.By("storage", n.ID) {
-		if r.HasData && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
+		if !r.HasData {
+			continue
+		}
+
+		s := c.replicas(r, requirementsOf(v, r.ID))
+		others := slices.DeleteFunc(storageNodes(v, s.storages), func(o *grid.Node) bool { return o.ID == n.ID })
+
+		switch {
+		case s.missing == 0:
+		case lostLock(v, []*grid.Node{n}, others) != nil:
+			return fmt.Sprintf("no other storage locks its data as well: add one that does, "+
+				"switch off storage.bucket.lock on this one, or keep it with bcm node mode %s active", n.Name)
+		default:
 			return fmt.Sprintf(
 				"no other storage will do for its data: add one, "+
 					"or keep this one with bcm node mode %s active; "+

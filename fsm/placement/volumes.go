@@ -34,7 +34,7 @@ func (c *Chooser) VolumeStorages(volume *catalog.Repository) []string {
 }
 
 // AutomaticVolume chooses the storages on which a repository continues by itself. The error says why
-// it can't. The new volume never gets fewer copies than the current one.
+// it can't. The new volume is never less protected than the current one.
 func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
 	t := c.v.Tables
 	if r.NoAutoExtend || t.Maintenance().NoAutoExtend {
@@ -48,11 +48,31 @@ func (c *Chooser) AutomaticVolume(r *catalog.Repository) ([]string, error) {
 	}
 
 	storages := c.storagesWithRoom(r, "")
-	if len(storages) == 0 || len(storages) < min(t.WantedCopies(r.ID), len(volumes.Newest(t, r).Storages)) {
+	if len(storages) == 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "too few suitable storages have room for repository %s", r.Name)
+	}
+	if loss := Weakening(c.v, r.ID, volumes.Newest(t, r).Storages, storages); loss != "" {
+		return nil, fsm.Errorf(fsm.Conflict,
+			"too few suitable storages have room for repository %s: a new volume would have %s", r.Name, loss)
 	}
 
 	return storages, nil
+}
+
+// WeakerVolume says how the best volume that a repository could get now would be less protected than its
+// current one. It returns "" if it wouldn't, or if the repository gets no volumes by itself anyway.
+func (c *Chooser) WeakerVolume(r *catalog.Repository) string {
+	t := c.v.Tables
+	if r.NoAutoExtend || t.Maintenance().NoAutoExtend || volumes.CheckExtensible(t, r) != nil {
+		return ""
+	}
+
+	storages := c.storagesWithRoom(r, "")
+	if len(storages) == 0 {
+		return ""
+	}
+
+	return Weakening(c.v, r.ID, volumes.Newest(t, r).Storages, storages)
 }
 
 // CheckVolumeRequest returns an error if the repository of a backup has a full volume and won't
@@ -106,12 +126,13 @@ func (c *Chooser) PlannedVolume(r *catalog.Repository, primary string) ([]string
 
 // storagesWithRoom chooses the storages for a new volume, with another primary than except. As the
 // primary, it prefers a disk at the site to which backups are written now, then any disk. Buckets
-// come last, because they cost money.
+// come last, because they cost money, unless the only copy has to stay locked.
 func (c *Chooser) storagesWithRoom(r *catalog.Repository, except string) []string {
 	req := c.roomRequirements(r)
 	current, known := c.v.Nodes.Get(volumes.Newest(c.v.Tables, r).Storages[0])
 
 	for _, preferred := range []func(n *grid.Node) bool{
+		func(n *grid.Node) bool { return req.copies == 1 && req.prefers != nil && req.prefers(nil, n) },
 		func(n *grid.Node) bool { return !n.InBucket() && known && n.Site == current.Site },
 		func(n *grid.Node) bool { return !n.InBucket() },
 		func(*grid.Node) bool { return true },
@@ -145,6 +166,7 @@ func (c *Chooser) roomRequirements(r *catalog.Repository) requirements {
 
 	req := requirementsOf(c.v, r.ID)
 	req.accepts = func(n *grid.Node) bool { return volumes.HasRoom(n) && !slices.Contains(refusing, n.ID) }
+	req.keepLocks(c.v, volumes.Newest(c.v.Tables, r).Storages)
 
 	return req
 }

@@ -137,5 +137,5 @@ func WhyNoPrune(t *fsm.Tables, r *catalog.Repository) string {
 		}
 	}
 
-	return ""
+	return whyCopiesBlockPrune(t, r)
 }

@@ -9,6 +9,7 @@ import (
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/errcode"
 	"bcm/fsm/usage"
+	"bcm/fsm/volumes"
 )
 
 // copyHandler creates and ends jobs of the kind [catalog.CopyJob].
@@ -39,8 +40,20 @@ func (copyHandler) prepare(tx *fsm.Tx, c *CreateJob, j *catalog.Job) error {
 		return errcode.InvalidField("trim", "%s is the first storage, to which backups are written; it only gets back "+
 			"what it has lost, and is never trimmed, so leave out trim", tx.NodeName(j.RequestedNode))
 	}
+	if trimsTooEarly(tx, j) {
+		return fsm.Errorf(fsm.Conflict, "the copy of the first volume may still need what a trim of %s would delete; "+
+			"try again when the prune has ended and the first volume is copied", r.Name)
+	}
 
 	return nil
+}
+
+// trimsTooEarly reports whether a job would trim a further volume before the first volume is copied.
+func trimsTooEarly(tx *fsm.Tx, j *catalog.Job) bool {
+	r, ok := tx.Repositories.Get(j.Repository)
+
+	return ok && j.Trim != catalog.TrimNone && tx.Version() >= volumes.OrderSince &&
+		!volumes.MayTrim(tx.Tables, r, j.RequestedNode)
 }
 
 func (copyHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {

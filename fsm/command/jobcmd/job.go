@@ -55,6 +55,10 @@ func (c *AssignJob) Apply(tx *fsm.Tx) (string, error) {
 			}
 		}
 
+		if trimsTooEarly(tx, j) { // there was a prune while the job waited; the plan trims later
+			j.Trim = catalog.TrimNone
+		}
+
 		useCompleteSource(tx, j)
 		j.AssignedAt = tx.At
 		if err := catalogcmd.AssignRun(tx, &j.Run, c.From, c.Attempt, c.Node); err != nil {

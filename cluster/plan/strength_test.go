@@ -1,0 +1,168 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/placement"
+	"bcm/fsm/volumes"
+)
+
+var monthOfCompliance = bucket.Locks{Mode: bucket.Compliance, Period: 30 * 24 * time.Hour}
+
+// addAt starts a storage at a site, on a disk or with locks in a bucket.
+func (g *bucketGrid) addAt(id, site string, locks *bucket.Locks) {
+	g.t.Helper()
+	if locks == nil {
+		g.add(id, id, "")
+	} else {
+		g.add(id, id, "bucket-"+id)
+		g.report(id, func(r *bucket.Report) { r.Locks = *locks })
+		g.use(id, 50)
+	}
+
+	g.do("user:admin", &gridcmd.UpdateNode{ID: id, Site: &site})
+	g.settle()
+}
+
+// use reports how many percent of a storage are used.
+func (g *bucketGrid) use(id string, percent int64) {
+	n, _ := g.view().Nodes.Get(id)
+	capacity := n.Capacity
+	capacity.Total, capacity.Free = 100<<30, (100-percent)<<30
+
+	g.do("node:"+id, &gridcmd.ReportNode{
+		ID:          id,
+		Addresses:   n.Addresses,
+		Understands: fsm.Version,
+		Capacity:    capacity,
+	})
+}
+
+// newGridWithCopyOn creates a grid whose backup is on the disk s1, and on "far" at another site.
+func newGridWithCopyOn(t *testing.T, locks *bucket.Locks) *bucketGrid {
+	g := newBucketGrid(t, 2)
+	g.addAt("s1", "here", nil)
+	g.backUp()
+	g.addAt("far", "there", locks)
+	g.wantIntact("s1", "far")
+
+	return g
+}
+
+func TestAutomaticVolumeIsNeverWeaker(t *testing.T) {
+	const noLock = "no copy that is locked like that on far"
+	governance := bucket.Locks{Mode: bucket.Governance, Period: monthOfCompliance.Period}
+	shorter := bucket.Locks{Mode: bucket.Compliance, Period: time.Hour}
+
+	for name, c := range map[string]struct {
+		full, other *bucket.Locks // nil for a disk
+		site, loss  string
+	}{
+		"a disk after a lock":       {&monthOfCompliance, nil, "there", noLock},
+		"a bucket without a lock":   {&monthOfCompliance, &bucket.Locks{}, "there", noLock},
+		"a lock that can be lifted": {&monthOfCompliance, &governance, "there", noLock},
+		"a shorter lock":            {&monthOfCompliance, &shorter, "there", noLock},
+		"a disk after a bucket":     {&bucket.Locks{}, nil, "there", "no copy in a bucket"},
+		"a disk at the first site":  {nil, nil, "here", "copies at only 1 of 2 sites"},
+		"a disk at a third site":    {nil, nil, "elsewhere", ""},
+		"a stricter lock":           {&governance, &monthOfCompliance, "there", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGridWithCopyOn(t, c.full)
+			g.addAt("other", c.site, c.other)
+			g.use("far", 86)
+			wantText(t, "the alert", placement.New(g.view(), g.now).WeakerVolume(g.repository()), c.loss)
+
+			g.backUp()
+			if got := len(g.repository().Volumes); got == 0 != (c.loss != "") {
+				t.Fatalf("got %d further volumes, want one unless it has %q", got, c.loss)
+			}
+
+			if c.loss != "" {
+				g.do("user:admin", &catalogcmd.ExtendRepository{ID: repo, Storages: []string{"s1", "other"}})
+			}
+
+			v, r := g.view(), g.repository()
+			wantText(t, "the new volume", placement.VolumeWeakening(v, r, volumes.Newest(v.Tables, r)), c.loss)
+		})
+	}
+}
+
+func TestAutomaticVolumeFindsTheLock(t *testing.T) {
+	g := newGridWithCopyOn(t, &monthOfCompliance)
+	for _, id := range []string{"k1", "k2", "k3", "k4"} {
+		g.addAt(id, "there", &bucket.Locks{})
+	}
+
+	g.addAt("locked", "elsewhere", &monthOfCompliance)
+	g.use("far", 86)
+	g.backUp()
+	wantText(t, "the new volume", volumes.Newest(g.view().Tables, g.repository()).Storages, "[s1 locked]")
+}
+
+func TestDrainWaitsForAnotherLock(t *testing.T) {
+	for name, wayOut := range map[string]func(g *bucketGrid) (successor string){
+		"another lock": func(g *bucketGrid) string {
+			g.addAt("locked", "there", &monthOfCompliance)
+			return "locked"
+		},
+		"the lock is switched off": func(g *bucketGrid) string {
+			g.report("far", func(*bucket.Report) {})
+			return "s2"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGridWithCopyOn(t, &monthOfCompliance)
+			g.addAt("s2", "there", nil)
+			g.mode("far", grid.Draining)
+			g.settle()
+			g.wantIntact("s1", "far")
+
+			n, _ := g.view().Nodes.Get("far")
+			wantText(t, "the drain", placement.WhyDrainStuck(g.view(), n), "no other storage locks its data as well")
+
+			successor := wayOut(g)
+			g.settle()
+			g.wantIntact("s1", successor)
+		})
+	}
+}
+
+// Two outages leave three copies, of which the locked one is the last in the list.
+func TestSurplusCopyIsTheWeakest(t *testing.T) {
+	g := newGridWithCopyOn(t, &monthOfCompliance)
+	g.addAt("s2", "elsewhere", nil)
+	g.mark("far", grid.Offline)
+	g.wait(2 * time.Hour)
+	g.wantStorages("s1", "far", "s2")
+
+	g.mark("s1", grid.Offline)
+	g.wait(30 * time.Minute)
+	g.wantStorages("s2", "s1", "far")
+
+	g.mark("far", grid.Online)
+	g.mark("s1", grid.Online)
+	g.settle()
+	g.wantIntact("s2", "far")
+}
+
+func TestCopyReturnsToTheOtherSite(t *testing.T) {
+	g := newGridWithCopyOn(t, nil)
+	g.addAt("s2", "here", nil)
+	g.mark("far", grid.Offline)
+	g.wait(2 * time.Hour)
+	g.backUp()
+	if !g.view().HasCompleteCopy(g.repository(), "s2") {
+		t.Error("s2 has no copy during the outage")
+	}
+
+	g.mark("far", grid.Online)
+	g.settle()
+	g.wantIntact("s1", "far")
+}

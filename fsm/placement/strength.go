@@ -1,0 +1,155 @@
+package placement
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"bcm/fsm"
+	"bcm/fsm/bucket"
+	"bcm/fsm/catalog"
+	"bcm/fsm/grid"
+	"bcm/fsm/volumes"
+)
+
+// Weakening says how data of a repository on the storages to is less protected than on the storages
+// from, such as "no locked copy like that on cloud". It returns "" if it isn't.
+func Weakening(v *fsm.View, repository string, from, to []string) string {
+	before, after := storageNodes(v, from), storageNodes(v, to)
+	wanted := v.WantedCopies(repository)
+	var losses []string
+
+	if n := lostLock(v, before, after); n != nil {
+		losses = append(losses, "no copy that is locked like that on "+n.Name)
+	} else if hasBucket(before) && !hasBucket(after) {
+		losses = append(losses, "no copy in a bucket")
+	}
+
+	if had := min(len(from), wanted); len(to) < had {
+		losses = append(losses, fmt.Sprintf("only %d of %d copies", len(to), had))
+	} else if had := min(countSites(before), wanted); countSites(after) < had {
+		losses = append(losses, fmt.Sprintf("copies at only %d of %d sites", countSites(after), had))
+	}
+
+	return strings.Join(losses, " and ")
+}
+
+// VolumeWeakening says how a further volume is less protected than an earlier one, "" if it isn't.
+func VolumeWeakening(v *fsm.View, r, volume *catalog.Repository) string {
+	for _, earlier := range volumes.All(v.Tables, r) {
+		if earlier.ID == volume.ID {
+			break
+		}
+		if loss := Weakening(v, r.ID, earlier.Storages, volume.Storages); loss != "" {
+			return loss
+		}
+	}
+
+	return ""
+}
+
+func storageNodes(v *fsm.View, ids []string) (nodes []*grid.Node) {
+	for _, id := range ids {
+		if n, ok := v.StorageNode(id); ok {
+			nodes = append(nodes, n)
+		}
+	}
+
+	return nodes
+}
+
+func countSites(nodes []*grid.Node) int {
+	sites := make(map[string]bool)
+	for _, n := range nodes {
+		sites[n.Site] = true
+	}
+
+	return len(sites)
+}
+
+// lostLock returns one of the storages before whose lock none of those after matches, or nil.
+func lostLock(v *fsm.View, before, after []*grid.Node) *grid.Node {
+	for _, n := range before {
+		matches := func(other *grid.Node) bool { return locksAsWell(v, other, n) }
+		if lockOf(v, n).Mode != bucket.NoLock && !slices.ContainsFunc(after, matches) {
+			return n
+		}
+	}
+
+	return nil
+}
+
+// locksAsWell reports whether a storage locks its blobs at least as strictly and as long as another.
+func locksAsWell(v *fsm.View, n, other *grid.Node) bool {
+	have, want := lockOf(v, n), lockOf(v, other)
+
+	return (have.Mode == want.Mode || have.Mode == bucket.Compliance) && have.Period >= want.Period
+}
+
+func lockOf(v *fsm.View, n *grid.Node) bucket.Locks {
+	if b, ok := v.BucketOf(n.ID); ok {
+		return b.Report.Locks
+	}
+	return bucket.Locks{}
+}
+
+// keepLocks makes the choice of storages prefer those that match the locks of the current ones.
+func (req *requirements) keepLocks(v *fsm.View, current []string) {
+	if v.Buckets.Len() == 0 {
+		return
+	}
+
+	before := storageNodes(v, current)
+	req.prefers = func(chosen []*grid.Node, n *grid.Node) bool {
+		lost := lostLock(v, before, chosen)
+		return lost != nil && locksAsWell(v, n, lost)
+	}
+}
+
+// strongest returns the position of the candidate that adds most to the chosen storages: a lock, or else
+// a bucket, or else a site. If none adds anything, it returns the first.
+func strongest(v *fsm.View, chosen, candidates []*grid.Node) int {
+	if len(candidates) < 2 {
+		return 0
+	}
+
+	for _, adds := range []func(n *grid.Node) bool{
+		func(n *grid.Node) bool { return lostLock(v, []*grid.Node{n}, chosen) != nil },
+		func(n *grid.Node) bool { return n.InBucket() && !hasBucket(chosen) },
+		func(n *grid.Node) bool { return addsSite(chosen, n) },
+	} {
+		if i := slices.IndexFunc(candidates, adds); i >= 0 {
+			return i
+		}
+	}
+
+	return 0
+}
+
+func hasBucket(nodes []*grid.Node) bool { return slices.ContainsFunc(nodes, (*grid.Node).InBucket) }
+
+func addsSite(chosen []*grid.Node, n *grid.Node) bool {
+	return !slices.ContainsFunc(chosen, func(other *grid.Node) bool { return other.Site == n.Site })
+}
+
+// replacements chooses the missing storages of a repository. If a drain would take away its only locked
+// copy, one place stays free for a storage with such a lock, and so the drain doesn't end.
+func (c *Chooser) replacements(r *catalog.Repository, req requirements, stay []*grid.Node, missing int) []string {
+	req.keepLocks(c.v, r.Storages)
+	more := c.storages.pick(r.ID, nil, req, missing, stay)
+
+	draining := slices.DeleteFunc(storageNodes(c.v, r.Storages), func(n *grid.Node) bool {
+		return n.Mode != grid.Draining || c.offlineTooLong(n) || !c.v.Nodes.Has(n.ID)
+	})
+	if lostLock(c.v, draining, slices.Concat(stay, storageNodes(c.v, more))) != nil {
+		return more[:min(len(more), missing-1)]
+	}
+
+	return more
+}
+
+// awaitsReturn reports whether an offline storage keeps its place although it was replaced, because the
+// others are at fewer sites. When it returns, its replacement leaves.
+func (c *Chooser) awaitsReturn(n *grid.Node, stay []*grid.Node) bool {
+	return n.Mode == grid.Active && c.offlineTooLong(n) && addsSite(stay, n) && countSites(stay) < len(stay)
+}
