@@ -208,6 +208,27 @@ func TestNoRepositoryIsCreatedDuringRefill(t *testing.T) {
 	}
 }
 
+// Managers that remember no keys still say whether they know backups.
+func TestEmptyStorageIsNoPermission(t *testing.T) {
+	r := newTestEnv(t)
+	forget := r.order(fsm.ForgetOrder, "j1")
+	forget.Snapshot = "0123456789abcdef0123456789abcdef"
+
+	for _, o := range []fsm.Order{
+		r.backupOf("b1", tree(t)), forget, r.order(fsm.PruneOrder, "j2"), r.order(fsm.VerifyOrder, "j3"),
+	} {
+		o.Repository.HasBackups = true
+		_, err := r.role.Do(t.Context(), o, func(fsm.Progress) {})
+		blobs := r.Store.Stored("ns").Blobs
+		if err == nil || blobs > 0 {
+			t.Fatalf("%s: got %d blobs and the error %v, want an error and no blobs", o.Kind, blobs, err)
+		}
+		if o.Kind == fsm.BackupOrder && !strings.Contains(err.Error(), "bcm client update c1 --new-repository") {
+			t.Errorf("the error names no way out: %v", err)
+		}
+	}
+}
+
 func TestInvalidOrders(t *testing.T) {
 	r := newTestEnv(t)
 	for name, change := range map[string]func(*fsm.Order){

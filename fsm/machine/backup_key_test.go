@@ -6,6 +6,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
@@ -151,4 +152,20 @@ func TestProofOfBackups(t *testing.T) {
 	l.finishKeyed("late", false)
 	l.finishVerification("all", fsm.Succeeded)
 	want("after a verification of all", map[string]bool{"b": true, "late": false})
+}
+
+// Older programs create a repository whenever they find none, unless their order says "refilling".
+func TestOldAgentMayNotCreateAgain(t *testing.T) {
+	l := keyedEnv(t)
+	l.mustApply("node:keyer", &gridcmd.ReportNode{ID: "keyer", Version: "old", Understands: catalog.KeySince - 1})
+
+	for i, id := range []string{"first", "second"} {
+		l.startKeyed(id)
+		b, _ := l.view().Backups.Get(id)
+		if got := dispatch.BackupOrder(l.view(), b).Repository.Refilling; got != (i > 0) {
+			t.Errorf("the order of the %s backup forbids the creation: %t", id, got)
+		}
+
+		l.finishKeyed(id, false)
+	}
 }

@@ -2,7 +2,10 @@ package kopia
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -55,13 +58,17 @@ func (g *readerGrid) compareVerifications(
 	return got
 }
 
-// flipByte damages a file without changing its size, so that only reading it finds the damage.
+// flipByte damages a blob's file and corrects its header, so that only decrypting it finds the damage.
 func flipByte(t *testing.T, path string) (back func()) {
 	t.Helper()
 	flip := func() {
 		data, err := os.ReadFile(path)
 		if err == nil {
 			data[len(data)/3] ^= 1
+			sum := sha256.Sum256(data[64:])
+			copy(data[24:], sum[:])
+			binary.BigEndian.PutUint32(data[56:], crc32.Checksum(data[:56], crc32.MakeTable(crc32.Castagnoli)))
+
 			err = errors.Join(os.Chmod(path, 0o600), os.WriteFile(path, data, 0o600))
 		}
 

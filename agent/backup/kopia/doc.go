@@ -57,6 +57,12 @@
 // was in missing or truncated packs, and reports this in a warning. This also repairs older
 // snapshots with the same data. The others stay damaged, and a verification lists them.
 //
+// A file counts as unchanged only if the index has its data. At its end, a backup lists the
+// blobs again. If one has gone meanwhile, it verifies its snapshot before it succeeds.
+//
+// kopia gets the key file from memory, so a remembered one can replace that of the storage.
+// Backups and verifications compare the two with each other and with the indexes.
+//
 // kopia registers its metrics in the default registry of Prometheus, so don't serve that registry.
 //
 // # Cancelling a backup

@@ -53,7 +53,7 @@ func (e *Engine) acquire(ctx context.Context, r backup.Repo, mode mode) (h *hand
 		}
 	}
 
-	return nil, cmp.Or(err, noRepository(r))
+	return nil, cmp.Or(err, fmt.Errorf("%w (the storage has no key file kopia.repository)", noRepository(r)))
 }
 
 // acquireFilled is like acquireWithKey, but a storage without any index has no repository. A remembered

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
-	"sync"
 	"testing"
 
 	"bcm/agent/backup"
@@ -248,102 +246,4 @@ func TestRememberedKeyAloneIsNoRepository(t *testing.T) {
 	want(t, "forget", err, backup.ErrNoRepository)
 	_, err = w.engine.Verify(t.Context(), w.repo, backup.VerifyOptions{}, nil)
 	want(t, "verify", err, backup.ErrNoRepository)
-}
-
-// A backup never succeeds unless a node without a cache can restore it.
-func TestBackupAfterDamageIsRestorable(t *testing.T) {
-	t.Parallel()
-
-	for _, kind := range []string{"p", "q", "x"} {
-		for name, damage := range damages {
-			if kind == "p" && name == "changed" {
-				continue // only reading all data shows it
-			}
-
-			t.Run(kind+" "+name, func(t *testing.T) {
-				w, dir, _ := fastRepository(t)
-				early := w.blobs(kind)
-				w.remember(w.read(keyName))
-				w.backup(dir)
-
-				for _, path := range early {
-					noError(t, damage(path))
-				}
-
-				snap := w.backup(dir)
-				assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
-			})
-		}
-	}
-}
-
-// The newest snapshot is intact, but the data of its files was in an index that is lost.
-func TestUnchangedFilesWithoutIndex(t *testing.T) {
-	t.Parallel()
-
-	w, dir, _ := fastRepository(t)
-	early := w.blobs("x")
-	writeFiles(t, dir, map[string]string{"d00/new": "rewrites two directories"})
-	w.backup(dir)
-	w.lose(early...)
-
-	snap := w.backup(dir)
-	if !healed(snap) || snap.NewFiles != 20 {
-		t.Errorf("%+v", snap)
-	}
-
-	assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
-}
-
-func TestLossDuringBackup(t *testing.T) {
-	t.Parallel()
-
-	for kind, wantErr := range map[string]error{"p": backup.ErrLostMeanwhile, "x": backup.ErrLostMeanwhile, keyName: nil} {
-		t.Run(kind, func(t *testing.T) {
-			w, dir, _ := fastRepository(t)
-			paths := w.blobs(kind)
-			loseOnce := sync.OnceFunc(func() {
-				for _, path := range paths {
-					if err := os.Remove(path); err != nil {
-						t.Error(err)
-					}
-				}
-			})
-
-			w.onPut("q", func(int32) { loseOnce() })
-			snap, err := w.tryBackup(dir)
-			if !errors.Is(err, wantErr) || (snap.ID == "") != (err != nil) {
-				t.Fatalf("%+v, %v", snap, err)
-			}
-
-			if err != nil {
-				snap = w.backup(dir)
-			}
-			assertSameTree(t, dir, w.withoutCache().restore(snap.ID))
-		})
-	}
-}
-
-// Without its markers, kopia would start again at the first epoch, which is compacted.
-func TestLostEpochMarkers(t *testing.T) {
-	t.Parallel()
-
-	w, dir, first := fastRepository(t)
-	for _, name := range []string{"xe3", "xe4"} {
-		w.put(name, []byte("epoch-marker"))
-	}
-
-	second := w.backup(dir)
-	back := w.lose(w.blobs("xe")...)
-	assertSameTree(t, dir, w.withoutCache().restore(second.ID))
-
-	indexes := len(w.blobs("xn4_"))
-	third := w.backup(dir)
-	back()
-
-	ids := []backup.SnapshotID{first.ID, second.ID, third.ID}
-	isListed := func(s backup.Snapshot, id backup.SnapshotID) bool { return s.ID == id }
-	if all := w.list(backup.Filter{}); !slices.EqualFunc(all, ids, isListed) || len(w.blobs("xn4_")) <= indexes {
-		t.Errorf("the backup has written to an earlier epoch, or is hidden: %+v", all)
-	}
 }

@@ -86,7 +86,7 @@ func (f Files) Snapshots(ctx context.Context, s backend.Stored) ([]backend.Snaps
 	}
 
 	all, err := f.engine.Snapshots(ctx, repo, backup.Filter{})
-	if errors.Is(err, backup.ErrNoRepository) {
+	if errors.Is(err, backup.ErrNoRepository) && (!repo.Key.HasBackups || !repo.AsOf.IsZero()) {
 		return nil, nil
 	}
 	if err != nil {
