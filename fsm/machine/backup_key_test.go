@@ -169,3 +169,30 @@ func TestOldAgentMayNotCreateAgain(t *testing.T) {
 		l.finishKeyed(id, false)
 	}
 }
+
+func TestClientAgentCreatesItsRepository(t *testing.T) {
+	l := keyedEnv(t)
+	l.enrol("laptop", "")
+
+	var client string
+	for c := range l.view().Clients.All() {
+		if c.Node == "laptop" {
+			client = c.ID
+		}
+	}
+
+	l.mustApply("plan:assign", &catalogcmd.PutAssignment{Client: client, Storages: []string{"vault"}})
+	source := &fsm.Source{Paths: []string{"/x"}}
+	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: "own", Client: client, Source: source})
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		ID:       "own",
+		From:     fsm.Queued,
+		Node:     "laptop",
+		Storages: []string{"vault"},
+	})
+
+	l.mustApply("node:laptop",
+		&catalogcmd.ProposeKey{Backup: "own", Key: []byte("key")},
+		&catalogcmd.ReportKey{Run: "own", Storage: "vault", Problem: catalog.KeyBypassed})
+	l.wantKey("own", "key", catalog.KeyBypassed)
+}

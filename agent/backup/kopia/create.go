@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
@@ -28,7 +26,7 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 		return err
 	case found.key != nil || r.Key.File != nil:
 		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
-	case r.Key.HasBackups || hasData(found.blobs):
+	case r.Key.HasBackups || len(found.blobs) > 0:
 		return backup.ErrNoKey
 	}
 
@@ -49,14 +47,6 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 	}
 
 	return err
-}
-
-// hasData reports whether a repository has ever written to a namespace. The cluster's own notes don't
-// count, because they can be there first.
-func hasData(blobs []blob.Info) bool {
-	return slices.ContainsFunc(blobs, func(b blob.Info) bool {
-		return !strings.HasPrefix(b.Name, "bcm.") || strings.HasPrefix(b.Name, "bcm.volume.")
-	})
 }
 
 // keyRecorder is an empty storage that keeps the key file of a new repository. It drops kopia's lock

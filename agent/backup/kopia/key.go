@@ -133,7 +133,7 @@ func (e *Engine) inspect(ctx context.Context, r backup.Repo, mode mode) (*findin
 		return nil, err
 	case found.key == nil && r.Key.Refilling:
 		return nil, backup.ErrRefilling
-	case found.key == nil && r.Key.File == nil && !r.Key.HasBackups && !hasData(found.blobs):
+	case found.key == nil && r.Key.File == nil && !r.Key.HasBackups && len(found.blobs) == 0:
 		return nil, noRepository(r)
 	}
 

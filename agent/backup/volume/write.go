@@ -3,8 +3,6 @@ package volume
 import (
 	"context"
 	"errors"
-	"io"
-	"strings"
 	"time"
 
 	"bcm/agent/storage/blob"
@@ -102,7 +100,7 @@ func (r *Router) mark(ctx context.Context, volume Location) error {
 	}
 
 	// The content must never change, because a blob can be stored again only with the same one.
-	content := text("This repository has further data packs in the namespace " + volume.Namespace + ".\n")
+	content := blob.Bytes("This repository has further data packs in the namespace " + volume.Namespace + ".\n")
 	if _, err := r.putInFirst(ctx, markerPrefix+volume.Namespace, content, false); err != nil {
 		return err
 	}
@@ -110,12 +108,6 @@ func (r *Router) mark(ctx context.Context, volume Location) error {
 	marked.Store(volume.Namespace, true)
 	return nil
 }
-
-// text is the content of a small blob.
-type text string
-
-func (t text) Length() int         { return len(t) }
-func (t text) Open() io.ReadCloser { return io.NopCloser(strings.NewReader(string(t))) }
 
 // extend asks for a volume after a full one, and reports whether the set now has more than the given
 // number of further volumes. hadHeadroom says that the storage may not be completely full yet.

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -119,6 +120,15 @@ type Body interface {
 	Length() int
 	Open() io.ReadCloser
 }
+
+// Bytes is a [Body] in memory.
+type Bytes []byte
+
+// Length implements [Body].
+func (b Bytes) Length() int { return len(b) }
+
+// Open implements [Body].
+func (b Bytes) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }
 
 // Get writes a blob to w, or length bytes from offset on if length isn't negative. The error is
 // [ErrRange] if the blob is shorter.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"sync"
@@ -169,12 +168,6 @@ func (s *Namespace) ReadKey(ctx context.Context) ([]byte, error) {
 
 // WriteKey stores the key file. The error wraps [blob.ErrExists] if the storage has another one.
 func (s *Namespace) WriteKey(ctx context.Context, file []byte) error {
-	_, err := s.client.Put(ctx, format.KopiaRepositoryBlobID, keyFile(file), false)
+	_, err := s.client.Put(ctx, format.KopiaRepositoryBlobID, blob.Bytes(file), false)
 	return Classify(err)
 }
-
-// keyFile lets the storage client read a key file.
-type keyFile []byte
-
-func (f keyFile) Length() int         { return len(f) }
-func (f keyFile) Open() io.ReadCloser { return io.NopCloser(bytes.NewReader(f)) }
