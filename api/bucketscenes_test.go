@@ -118,6 +118,15 @@ func bucketScenes() []scene {
 			kinds: []string{"bucket_locks_ending", "bucket_without_storage"},
 			do:    later(21*day, removeStorage9),
 		},
+		{
+			name:  "the locks were switched off two weeks ago",
+			kinds: []string{"bucket_locks_ending", "bucket_locks_weakened"},
+			do: later(14*day, func(t *testing.T, w *testEnv) {
+				report := w.bucketReport()
+				report.Locks = bucket.Locks{}
+				w.Must(t, "node:s9", &bucketcmd.ReportBucket{Report: report})
+			}),
+		},
 		{"somebody has changed objects", []string{"bucket_tampered"}, reported(tamper)},
 		{"two storages have the same bucket", []string{"bucket_not_owned"}, func(t *testing.T, w *testEnv) {
 			copyInBucket(t, w, healthy)

@@ -76,6 +76,7 @@ listen:
     #secret_key_file: /etc/bcm/bucket-key # contains only the secret key
     #ca_file: /etc/bcm/ca.pem             # for a server with a certificate from your own authority
     #allow_http: false     # true allows an endpoint that begins with http://
+    #read_only: false      # true for a test of the recovery: only restores, and no change of the bucket
 
     # Object lock; none by default. With compliance, nobody can delete the data before its lock
     # ends, not even the owner of the account. Try it with governance and a short time first.

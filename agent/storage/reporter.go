@@ -161,6 +161,7 @@ func (r *bucketReporter) isDue(current *bucket.Report) bool {
 type condition struct {
 	location     bucket.Location
 	capabilities bucket.Capabilities
+	lockSettings string
 	outage       bool
 	tampering    bool
 	hasLocks     bool
@@ -172,6 +173,7 @@ func conditionOf(r *bucket.Report) condition {
 	return condition{
 		location:     r.Location,
 		capabilities: r.Check.Capabilities,
+		lockSettings: r.Locks.Settings(),
 		outage:       r.Outage.Since != 0,
 		tampering:    r.Tampering.LastSeen != 0,
 		hasLocks:     r.Locks.FirstEnd != 0,

@@ -33,6 +33,7 @@ func (a *collector) checkBuckets() {
 		}
 
 		a.checkTampering(b)
+		a.checkWeakening(b)
 		a.checkLockEnd(b, owner)
 		a.checkMinimumDuration(b, spans)
 
@@ -63,8 +64,9 @@ func (a *collector) checkBucketReport(b *bucket.Bucket, owner *grid.Node) {
 			outage:   true,
 			harm:     fmt.Sprintf("%s can't store or read backups: bucket %s is unavailable", owner.Name, b.Name),
 			cause:    capitalise(r.Outage.Reason),
-			nextStep: "Check the network, the provider and the keys. Try the bucket on " + owner.Name,
-			command:  checkCommand,
+			nextStep: "Check the network, the provider and the keys. If the bucket was deleted, create it again, " +
+				"and other copies refill it. Try the bucket on " + owner.Name,
+			command: checkCommand,
 		})
 
 		return
@@ -108,7 +110,7 @@ func (a *collector) checkLockEnd(b *bucket.Bucket, owner *grid.Node) {
 		return
 	}
 
-	locks, name := &b.Report.Locks, buckets.OwnerName(a.View, b)
+	locks, name := b.ExpectedLocks(), buckets.OwnerName(a.View, b)
 	end := a.formatTime(locks.FirstEnd)
 	p := problem{
 		severity: warning,
@@ -125,6 +127,10 @@ func (a *collector) checkLockEnd(b *bucket.Bucket, owner *grid.Node) {
 	}
 
 	switch {
+	case b.Report.Locks.Mode == bucket.NoLock:
+		p.cause = "Nobody renews their locks, because the configuration of " + name + " no longer has lock"
+		p.nextStep = "Set lock and lock_for again and restart it. If you want no locks, acknowledge the change"
+		p.command = a.bucketCommand("acknowledge", b)
 	case owner == nil:
 		p.cause = "Nobody renews their locks, because " + name + " was removed"
 		p.nextStep = "Start an empty storage with the same configuration. Create a token for it"
@@ -139,6 +145,25 @@ func (a *collector) checkLockEnd(b *bucket.Bucket, owner *grid.Node) {
 	}
 
 	a.add(p)
+}
+
+// checkWeakening reports locks that were removed or shortened in the configuration of a storage.
+func (a *collector) checkWeakening(b *bucket.Bucket) {
+	if b.Weakened.At == 0 {
+		return
+	}
+
+	a.add(problem{
+		severity: critical,
+		kind:     "bucket_locks_weakened",
+		impact:   AtRisk,
+		object:   buckets.Object(b),
+		since:    b.Weakened.At,
+		harm:     fmt.Sprintf("Backups in bucket %s are less protected against deletion than before", b.Name),
+		cause:    "In the configuration of " + buckets.OwnerName(a.View, b) + ", " + b.WeakeningText(),
+		nextStep: "Put lock and lock_for back and restart the storage. If the change is intended, acknowledge it",
+		command:  a.bucketCommand("acknowledge", b),
+	})
 }
 
 // checkTampering reports changes in a bucket that its storage didn't make.
@@ -157,8 +182,10 @@ func (a *collector) checkTampering(b *bucket.Bucket) {
 		harm:     fmt.Sprintf("Somebody may be trying to destroy the backups in bucket %s", b.Name),
 		cause: fmt.Sprintf("%s has found changes that it didn't make in %s",
 			buckets.OwnerName(a.View, b), fsm.Plural(t.Objects, "object")),
-		nextStep: "Replace the bucket's keys, verify its repositories, and then acknowledge the changes. List them",
-		command:  a.bucketCommand("show", b),
+		nextStep: "Replace the bucket's keys and verify its repositories. Lost data is repaired from other copies; " +
+			"if a repository stays unreadable, start a new one with bcm client update NAME --new-repository. " +
+			"Then acknowledge the changes. List them",
+		command: a.bucketCommand("show", b),
 	})
 }
 
@@ -171,8 +198,8 @@ func (a *collector) reportMissingStorage(b *bucket.Bucket) {
 		object:   buckets.Object(b),
 		harm:     fmt.Sprintf("The backups in bucket %s can't be restored or continued", b.Name),
 		cause:    "Its storage " + buckets.OwnerName(a.View, b) + " was removed. The data is still in the bucket",
-		nextStep: "Start an empty storage with the same configuration, or give the bucket up with " +
-			a.bucketCommand("remove", b) + ". Create a token for the storage",
+		nextStep: "Start an empty storage with the same configuration. Only if the bucket is lost too, give it up " +
+			"with " + a.bucketCommand("remove", b) + ". Create a token for the storage",
 		command: storageTokenCommand,
 	}
 	if b.Removed != nil {

@@ -24,7 +24,7 @@ type Bucket struct {
 	Name string `json:"name"`
 
 	// The most serious problem: tampered, no_storage, offline (its storage is), unreachable,
-	// locks_ending, check_failed or unused; otherwise ok
+	// locks_ending, locks_weakened, check_failed or unused; otherwise ok
 	Status string `json:"status"`
 
 	// Reason for the status; empty if it is ok
@@ -66,6 +66,9 @@ type Bucket struct {
 	// Absent if the storage sets no locks
 	Locks *BucketLocks `json:"locks,omitempty"`
 
+	// How the locks were removed or shortened; absent if they weren't, or a user has acknowledged it
+	Weakened string `json:"weakened,omitempty"`
+
 	// Absent before the first check
 	Check *BucketCheck `json:"check,omitempty"`
 
@@ -102,6 +105,7 @@ func showBucket(a *rest.API, v *fsm.View, b *bucket.Bucket) Bucket {
 		FullScrub:       buckets.FullScrubOf(b, space.LiveBlobs, space.Live),
 		MinimumDuration: model.FormatDuration(buckets.MinimumDuration(&b.Report)),
 		Locks:           showLocks(&b.Report.Locks),
+		Weakened:        b.WeakeningText(),
 		Check:           showCheck(&b.Report.Check),
 		Outage:          showOutage(&b.Report.Outage),
 		Tampering:       showTampering(b),
@@ -168,7 +172,8 @@ func BucketNoun(now func() time.Time) rest.Noun[bucket.Bucket, Bucket] {
 				"Give up a bucket that has no storage; nothing in it is deleted",
 				rest.NoContent(removeBucket)).Approvable(),
 			rest.Post("/v1/buckets/{bucket}/acknowledge", access.NodesWrite, "acknowledgeTampering",
-				"End the alert about the foreign changes found in a bucket so far", rest.Handle(acknowledgeTampering)),
+				"End the alerts about weakened locks, and about the foreign changes found in a bucket so far",
+				rest.Handle(acknowledgeTampering)),
 			costRoute(),
 		},
 	}

@@ -13,19 +13,20 @@ type Status string
 
 // The statuses of a bucket, the most serious first.
 const (
-	Tampered    Status = "tampered"
-	NoStorage   Status = "no_storage"
-	Offline     Status = "offline"
-	Unreachable Status = "unreachable"
-	LocksEnding Status = "locks_ending"
-	CheckFailed Status = "check_failed"
-	Unused      Status = "unused"
-	OK          Status = "ok"
+	Tampered      Status = "tampered"
+	NoStorage     Status = "no_storage"
+	Offline       Status = "offline"
+	Unreachable   Status = "unreachable"
+	LocksEnding   Status = "locks_ending"
+	LocksWeakened Status = "locks_weakened"
+	CheckFailed   Status = "check_failed"
+	Unused        Status = "unused"
+	OK            Status = "ok"
 )
 
 // Statuses returns all statuses, the most serious first.
 func Statuses() []Status {
-	return []Status{Tampered, NoStorage, Offline, Unreachable, LocksEnding, CheckFailed, Unused, OK}
+	return []Status{Tampered, NoStorage, Offline, Unreachable, LocksEnding, LocksWeakened, CheckFailed, Unused, OK}
 }
 
 // StatusOf returns the status of a bucket, and a reason unless it is OK.
@@ -46,7 +47,9 @@ func StatusOf(v *fsm.View, b *bucket.Bucket, now time.Time) (Status, string) {
 		return Unreachable, report.Outage.Reason
 	case LocksEndSoon(b, now):
 		return LocksEnding, "locks are not being renewed, and the first one lasts until " +
-			report.Locks.FirstEnd.Time().UTC().Format("2006-01-02 15:04 UTC")
+			b.ExpectedLocks().FirstEnd.Time().UTC().Format("2006-01-02 15:04 UTC")
+	case b.Weakened.At != 0:
+		return LocksWeakened, b.WeakeningText()
 	case len(report.Check.Problems) > 0:
 		return CheckFailed, report.Check.Problems[0]
 	}
@@ -57,7 +60,7 @@ func StatusOf(v *fsm.View, b *bucket.Bucket, now time.Time) (Status, string) {
 // LockWarningTime returns when the first lock has only a quarter of its period left, or 0 if the
 // bucket has no locks. Owners renew a lock when half is left.
 func LockWarningTime(b *bucket.Bucket) fsm.Time {
-	locks := &b.Report.Locks
+	locks := b.ExpectedLocks()
 	if locks.Mode == bucket.NoLock || locks.FirstEnd == 0 {
 		return 0
 	}

@@ -531,7 +531,7 @@ type Bucket struct {
 	// ReportedAt Time of the storage's last report, from which the other fields come
 	ReportedAt time.Time `json:"reported_at"`
 
-	// Status The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok
+	// Status The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, locks_weakened, check_failed or unused; otherwise ok
 	Status string `json:"status"`
 
 	// Storage Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place
@@ -543,6 +543,9 @@ type Bucket struct {
 
 	// Used Bytes of all blobs, with deleted ones that are still kept
 	Used int64 `json:"used"`
+
+	// Weakened How the locks were removed or shortened; absent if they weren't, or a user has acknowledged it
+	Weakened *string `json:"weakened,omitempty"`
 }
 
 // BucketCapabilities defines model for BucketCapabilities.
@@ -5176,7 +5179,7 @@ type ListBucketsParams struct {
 	// Next Continues a list: the value of next in the previous page
 	Next *string `form:"next,omitempty" json:"next,omitempty"`
 
-	// Status Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, check_failed, unused, ok
+	// Status Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, locks_weakened, check_failed, unused, ok
 	Status *[]string `form:"status,omitempty" json:"status,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -8228,7 +8231,7 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
 	GetBucket(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AcknowledgeTampering End the alert about the foreign changes found in a bucket so far
+	// AcknowledgeTampering End the alerts about weakened locks, and about the foreign changes found in a bucket so far
 	//
 	// Needs the right nodes:write.
 	//
@@ -10572,7 +10575,7 @@ func (c *Raw) GetBucket(ctx context.Context, bucket string, params *GetBucketPar
 	return c.Client.Do(req)
 }
 
-// AcknowledgeTampering End the alert about the foreign changes found in a bucket so far
+// AcknowledgeTampering End the alerts about weakened locks, and about the foreign changes found in a bucket so far
 //
 // Needs the right nodes:write.
 //
@@ -33085,7 +33088,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/buckets/{bucket} (the `GetBucket` operationId).
 	GetBucketWithResponse(ctx context.Context, bucket string, params *GetBucketParams, reqEditors ...RequestEditorFn) (*GetBucketResponse, error)
 
-	// AcknowledgeTamperingWithResponse End the alert about the foreign changes found in a bucket so far
+	// AcknowledgeTamperingWithResponse End the alerts about weakened locks, and about the foreign changes found in a bucket so far
 	//
 	// Needs the right nodes:write.
 	//
@@ -43767,7 +43770,7 @@ func (c *ClientWithResponses) GetBucketWithResponse(ctx context.Context, bucket 
 	return ParseGetBucketResponse(rsp)
 }
 
-// AcknowledgeTamperingWithResponse End the alert about the foreign changes found in a bucket so far
+// AcknowledgeTamperingWithResponse End the alerts about weakened locks, and about the foreign changes found in a bucket so far
 //
 // Needs the right nodes:write.
 //

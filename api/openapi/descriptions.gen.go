@@ -510,13 +510,15 @@ var descriptions = map[string]string{
 
 	"bcm/api/bucketapi.Bucket.ReportedAt": "Time of the storage's last report, from which the other fields come",
 
-	"bcm/api/bucketapi.Bucket.Status": "The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok",
+	"bcm/api/bucketapi.Bucket.Status": "The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, locks_weakened, check_failed or unused; otherwise ok",
 
 	"bcm/api/bucketapi.Bucket.Storage": "Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place",
 
 	"bcm/api/bucketapi.Bucket.Tampering": "Absent unless the storage has recently found changes that it didn't make",
 
 	"bcm/api/bucketapi.Bucket.Used": "Bytes of all blobs, with deleted ones that are still kept",
+
+	"bcm/api/bucketapi.Bucket.Weakened": "How the locks were removed or shortened; absent if they weren't, or a user has acknowledged it",
 
 	"bcm/api/bucketapi.BucketCapabilities.ConditionalCreate": "An upload with If-None-Match doesn't overwrite an object",
 

@@ -21,6 +21,8 @@ type Bucket struct {
 
 	// Acknowledged is the [Tampering.LastSeen] that a user has taken note of.
 	Acknowledged table.Time `cbor:"acknowledged,omitempty"`
+	// Weakened is set until a user acknowledges it, or the earlier locks are configured again.
+	Weakened Weakening `cbor:"weakened,omitzero" since:"9"`
 }
 
 // RemovedOwner keeps what placement knew about an owner, for the node that replaces it.

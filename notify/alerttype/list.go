@@ -14,6 +14,8 @@ var all = []Type{
 	{"bucket_locks_ending", Other, "A lock has less than a quarter of its period left",
 		"Start or replace the storage, or check its rights"},
 	{"bucket_locks_missing", Other, "Blobs in a bucket have no lock", "Check the storage's rights"},
+	{"bucket_locks_weakened", Other, "The locks of a bucket were removed or shortened",
+		"Put the settings back, or acknowledge the change"},
 	{"bucket_not_owned", Other, "A storage may not use its bucket", "Give it a prefix of its own"},
 	{"bucket_retention_short", Other, "The provider charges for longer than backups are kept", "Keep them longer"},
 	{"bucket_tampered", Other, "Somebody else has changed objects in a bucket",

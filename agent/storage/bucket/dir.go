@@ -17,6 +17,7 @@ import (
 	"bcm/agent/storage/bucket/index"
 	"bcm/agent/storage/release"
 	"bcm/agent/storage/trend"
+	"bcm/fsm/bucket"
 )
 
 func (s *Store) tmpDir() string    { return filepath.Join(s.dir, "tmp") }
@@ -86,6 +87,7 @@ func (s *Store) setIndexAside() error { return os.Rename(s.indexPath(), s.indexP
 const (
 	identityValue = "store"
 	checkValue    = "check"
+	locksValue    = "locks"
 	useValue      = "use"
 	caughtUpValue = "caught-up"
 )
@@ -111,6 +113,22 @@ func (s *Store) loadState() error {
 	s.caughtUp.Store(election.fence())
 
 	return errors.Join(errIdentity, errCheck, errUse, errElection)
+}
+
+// warnOfWeakerLocks logs if the configuration protects less than that of the last start. The alert is
+// the cluster's business, which also remembers the configuration of a machine that was replaced.
+func (s *Store) warnOfWeakerLocks(context.Context) error {
+	var before bucket.Locks
+	if _, err := s.index.Value(locksValue, &before); err != nil {
+		return err
+	}
+
+	now := s.worker.Locks()
+	if now.IsWeakerThan(before) {
+		s.log.Warn("the locks of the bucket were weakened", "before", before.Settings(), "now", now.Settings())
+	}
+
+	return s.index.SetValue(locksValue, bucket.Locks{Mode: now.Mode, Period: now.Period})
 }
 
 // markDir makes every version of bcm refuse the directory for a storage on a disk.

@@ -120,7 +120,7 @@ func Open(ctx context.Context, dir string, opt Options, log hclog.Logger) (_ *St
 	}
 
 	s.lifetime, s.stop = context.WithCancel(context.Background())
-	for _, step := range []func(context.Context) error{s.openDir, s.connect, s.startWorker} {
+	for _, step := range []func(context.Context) error{s.openDir, s.connect, s.startWorker, s.warnOfWeakerLocks} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, s.closeParts())
 		}

@@ -90,7 +90,17 @@ func (s *lostSite) loseAllMachines() {
 	check(t, os.Mkdir(s.host("backup-1"), 0o700))
 }
 
-// recoverAndRestore follows the manual from the section that recovers the manager to its end.
+// recoverAndResume follows the manual from the section that recovers the manager to its end.
+func (s *lostSite) recoverAndResume(section string) {
+	s.t.Helper()
+
+	s.recoverAndRestore(section)
+	s.waitFor(s.backup("web-1"), "succeeded")
+	s.awaitNoAlerts("bucket_")
+	s.awaitNoAlerts("backups_lost")
+}
+
+// recoverAndRestore follows the manual from the section that recovers the manager to the restores.
 func (s *lostSite) recoverAndRestore(section string) {
 	t := s.t
 	t.Helper()
@@ -118,10 +128,6 @@ func (s *lostSite) recoverAndRestore(section string) {
 	target := t.TempDir()
 	s.mustRun("repository", "restore", "web-2", s.first.Snapshot, "--node", "backup-1", "--target", target, "--wait")
 	sameTree(t, s.knownSource, target)
-
-	s.waitFor(s.backup("web-1"), "succeeded")
-	s.awaitNoAlerts("bucket_")
-	s.awaitNoAlerts("backups_lost")
 }
 
 // The commands of the manual build a new grid from the bucket, its configuration and the passphrase.
@@ -147,7 +153,30 @@ func TestRecoveryFromABucketAsInTheManual(t *testing.T) {
 
 	s.loseAllMachines()
 	testInvalidStorageConfigs(t, s)
+	s.recoverAndResume("Recover the manager")
+}
+
+// The manual's test of the recovery restores backups, and sends no request that changes the bucket.
+func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
+	testenv.Long(t, "each use of the passphrase takes seconds, on purpose")
+	t.Parallel() // mostly waits
+
+	s := newLostSite(t, s3server.Shared(t, s3server.MinIO), "recovery-bucket.md", func(h *manualEnv) {
+		h.runSection("Before anything is lost")
+	})
+	s.loseAllMachines()
+
+	proxy := s.storage.writer.Reader(t).Proxy(t)
+	bcmtest.WriteFile(t, filepath.Join(s.dir, "agent.yaml"), "name: storage-1\nroles: [backup-storage]\n"+
+		proxy.Bucket.YAML("prefix: "+bucketPrefix, "lock: compliance", "read_only: true"))
+
 	s.recoverAndRestore("Recover the manager")
+	s.mustRun("repository", "verify", "web-1", "--wait")
+	s.awaitOutput("read_only is set", "alert list")
+
+	if got := proxy.Counts(); got[s3server.Put]+got[s3server.Delete]+got[s3server.ExtendLock] > 0 {
+		t.Errorf("got the requests %v, want only reads", got)
+	}
 }
 
 // A recovery kit takes the place of the copies, also for a second loss of all machines.
@@ -166,7 +195,7 @@ func testRecoveryWithAKit(t *testing.T, server *s3server.Server) {
 
 	for range 2 {
 		s.loseAllMachines()
-		s.recoverAndRestore("Recover the manager from a recovery kit")
+		s.recoverAndResume("Recover the manager from a recovery kit")
 	}
 }
 

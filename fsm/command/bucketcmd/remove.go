@@ -3,8 +3,10 @@ package bucketcmd
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/bucket"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 )
@@ -60,7 +62,7 @@ func (c *RemoveBucket) DestructiveReason(tx *fsm.Tx) string {
 }
 
 // AcknowledgeTampering records that a user has seen the foreign changes in a bucket that its
-// storage has found so far.
+// storage has found so far, and a weakening of its locks.
 type AcknowledgeTampering struct {
 	ID string `cbor:"id"`
 }
@@ -72,16 +74,26 @@ func (c *AcknowledgeTampering) Apply(tx *fsm.Tx) (string, error) {
 		return "", err
 	}
 
-	if !old.IsTamperedWith() {
+	if !old.IsTamperedWith() && old.Weakened.At == 0 {
 		return "", fsm.Errorf(fsm.Conflict,
 			"bucket %s has no new signs of tampering, so there is nothing to acknowledge",
 			old.Name)
 	}
 
 	b := *old
-	b.Acknowledged = b.Report.Tampering.LastSeen
+	b.Weakened = bucket.Weakening{}
+
+	var details []string
+	if old.IsTamperedWith() {
+		b.Acknowledged = b.Report.Tampering.LastSeen
+		details = append(details, fsm.Plural(int(b.Report.Tampering.Objects), "object"))
+	}
+	if text := old.WeakeningText(); text != "" {
+		details = append(details, text)
+	}
+
 	fsm.Put(tx, tx.Buckets, &b)
-	tx.Detail = fsm.Plural(int(b.Report.Tampering.Objects), "object")
+	tx.Detail = strings.Join(details, "; ")
 
 	return b.ID, nil
 }

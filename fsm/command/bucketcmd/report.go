@@ -9,6 +9,8 @@ import (
 	"bcm/fsm/grid"
 )
 
+const reportKind = "bucket.report"
+
 // ReportBucket reports the bucket of the storage that sends it.
 type ReportBucket struct {
 	Report bucket.Report `cbor:"report"`
@@ -32,9 +34,16 @@ func (c *ReportBucket) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	if b.Owner == "" || b.Owner == n.ID {
+		weaker := tx.Version() >= bucket.WeakeningSince && b.NoteLocks(report.Locks, tx.At)
 		b.Name = report.Location.String()
 		b.Report, b.ReportedAt = report, tx.At
 		fsm.Put(tx, tx.Buckets, &b)
+
+		if weaker { // other reports are too frequent for the audit trail
+			tx.SetObject(bucket.Schema.Name, b.ID, b.Name)
+			tx.Detail = b.WeakeningText()
+			tx.RecordEntry(fsm.Entry{By: tx.By, Kind: reportKind}, nil)
+		}
 	}
 
 	if n.Bucket.StoreID != b.ID {

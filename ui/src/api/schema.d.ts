@@ -814,7 +814,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * End the alert about the foreign changes found in a bucket so far
+         * End the alerts about weakened locks, and about the foreign changes found in a bucket so far
          * @description Needs the right nodes:write.
          */
         post: operations["acknowledgeTampering"];
@@ -3313,7 +3313,7 @@ export interface components {
              * @description Time of the storage's last report, from which the other fields come
              */
             reported_at: string;
-            /** @description The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, check_failed or unused; otherwise ok */
+            /** @description The most serious problem: tampered, no_storage, offline (its storage is), unreachable, locks_ending, locks_weakened, check_failed or unused; otherwise ok */
             status: string;
             /** @description Name of the owner, the only storage that may change the bucket. It stays after the storage was removed, until another one takes its place */
             storage: string;
@@ -3326,6 +3326,8 @@ export interface components {
              * @description Bytes of all blobs, with deleted ones that are still kept
              */
             used: number;
+            /** @description How the locks were removed or shortened; absent if they weren't, or a user has acknowledged it */
+            weakened?: string;
         };
         BucketCapabilities: {
             /** @description An upload with If-None-Match doesn't overwrite an object */
@@ -6527,6 +6529,8 @@ export interface components {
         SyncDiff: {
             /** @description standalone or managed; for a standalone server, the steps show what managed mode would change */
             cluster_mode: string;
+            /** @description Enabled users whose password the server does not have; they must set it again */
+            missing_passwords?: string[];
             /** @description Name of the server */
             node: string;
             /** Format: int64 */
@@ -6580,13 +6584,13 @@ export interface components {
              * @description Time of the next attempt after a failure
              */
             retry_at: string | null;
-            /** @description in-step, syncing, failing, drift, unreachable or standalone */
+            /** @description in-step, syncing, failing, drift, waiting (for passwords), unreachable or standalone */
             status: string;
             /** Format: date-time */
             updated_at: string;
             /**
              * Format: int64
-             * @description Number of users whose new password the server does not have yet
+             * @description Number of enabled users whose password the server does not have
              */
             waiting_passwords: number;
             /** Format: int64 */
@@ -6849,6 +6853,8 @@ export interface components {
             origin: string;
             /** @description Origins of users with this name: cluster, and names of SEP sesam servers */
             origins: string[];
+            /** @description Names of managed servers on which the user's present state has not taken effect, or may not have */
+            pending?: string[];
             /**
              * Format: date-time
              * @description For an object on a server: when this state was first seen
@@ -6856,7 +6862,7 @@ export interface components {
             seen_at?: string;
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
-            /** @description in-step, waiting (a managed server lacks the newest password), drift (the user differs on one) or standalone (on none) */
+            /** @description in-step, waiting (a managed server lacks the newest password), drift (the user differs on one), unreachable (one can't be read), reserved (the name is that of a server's own account) or standalone (on none) */
             sync: string;
             /** Format: date-time */
             updated_at: string;
@@ -8828,7 +8834,7 @@ export interface operations {
                 limit?: number;
                 /** @description Continues a list: the value of next in the previous page */
                 next?: string;
-                /** @description Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, check_failed, unused, ok */
+                /** @description Status of the bucket: tampered, no_storage, offline, unreachable, locks_ending, locks_weakened, check_failed, unused, ok */
                 status?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
@@ -14221,7 +14227,7 @@ export interface operations {
                 group?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone */
+                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, unreachable, reserved, standalone */
                 sync?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;

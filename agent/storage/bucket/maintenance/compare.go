@@ -55,7 +55,7 @@ func (w *Worker) Compare(ctx context.Context) error {
 
 func (w *Worker) compareIfDue(ctx context.Context) error {
 	last := w.comparedAt.Load()
-	if last != nil && time.Since(*last) < w.comparisonInterval() {
+	if last != nil && time.Since(*last) < w.comparisonInterval() && !w.doubts.isDoubted("") {
 		return nil
 	}
 

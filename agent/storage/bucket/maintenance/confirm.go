@@ -29,7 +29,6 @@ func (w *Worker) Doubt() {
 	defer w.doubts.mu.Unlock()
 
 	w.doubts.raisedAt = time.Now()
-	w.comparedAt.Store(nil)
 }
 
 func (d *doubts) noteLoss(ns string) {

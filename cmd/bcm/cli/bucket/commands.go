@@ -26,7 +26,8 @@ func Commands(a *command.App) []*cobra.Command {
 			Name:  "status",
 			Usage: "filter by status",
 			Values: []string{
-				"tampered", "no_storage", "offline", "unreachable", "locks_ending", "check_failed", "unused", "ok",
+				"tampered", "no_storage", "offline", "unreachable", "locks_ending", "locks_weakened",
+				"check_failed", "unused", "ok",
 			},
 		}},
 	})
@@ -110,9 +111,10 @@ func acknowledge(a *command.App) *cobra.Command {
 	var r command.Output
 	cmd := &cobra.Command{
 		Use:   "acknowledge BUCKET",
-		Short: "End the alert about tampering with a bucket",
-		Long: `End the alert about the foreign changes that a storage has found in its bucket so far. Any
-further change raises it again. To see the changes, run: bcm bucket show BUCKET
+		Short: "End the alerts about tampering with a bucket and about weakened locks",
+		Long: `End the alerts about the foreign changes that a storage has found in its bucket so far, and
+about locks that were removed or shortened in its configuration. Any further change raises
+them again. To see the changes, run: bcm bucket show BUCKET
 
 ` + aboutArgument,
 		Args: usage.Args("BUCKET"),

@@ -56,6 +56,7 @@ func fields(a *command.App, b client.Bucket) []format.Field {
 		{"Used", format.Size(b.Used) + "; " + limit},
 		{"Deleted but locked", a.LockedText(b.LockedBytes, b.LockedUntil)},
 		{"Lock", lockText(b)},
+		{"Weakened", format.Value(b.Weakened)},
 		{"Locked at least until", a.Time(format.Value(locks.FirstEnd))},
 		{"Last renewal", a.Time(format.Value(locks.RenewedAt))},
 		{"Renewal failed", locks.Error},

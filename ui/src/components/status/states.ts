@@ -78,6 +78,7 @@ export const bucketStates = {
   unreachable: state('Unreachable', 'red', 'square'),
   check_failed: state('Check failed', 'red', 'square'),
   locks_ending: state('Locks ending', 'amber', 'diamond'),
+  locks_weakened: state('Locks weakened', 'amber', 'diamond'),
   unused: state('Unused', 'grey', 'hollow'),
   ok: state('Healthy', 'green', 'circle'),
 } satisfies Record<string, StateLook>

@@ -46,6 +46,7 @@ export function BucketDrawer({ bucket, onClose }: { bucket: string; onClose: () 
           {data.reason && <p className="drawer-reason">{capitalise(data.reason)}</p>}
           <GiveUp bucket={data} onDone={onClose} />
           <Tampering bucket={data} />
+          <Acknowledge bucket={data} />
           <Details rows={facts(data)} />
           <Costs bucket={data} />
           <h2>Locks</h2>
@@ -126,12 +127,11 @@ function Check({ check }: { check: Schemas['BucketCheck'] }) {
   )
 }
 
-/** Lists the foreign changes in a bucket, and lets the user end the alert about them. */
-function Tampering({ bucket }: { bucket: Bucket }) {
+/** Lets the user end the alerts about foreign changes and weakened locks. */
+function Acknowledge({ bucket }: { bucket: Bucket }) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('nodes:write')
-  const { tampering } = bucket
-  if (!tampering) return null
+  if (!bucket.weakened && bucket.tampering?.acknowledged !== false) return null
 
   const acknowledge = async () => {
     try {
@@ -143,6 +143,22 @@ function Tampering({ bucket }: { bucket: Bucket }) {
       notifyError('Could not acknowledge the changes', thrown)
     }
   }
+
+  return (
+    <>
+      {bucket.weakened && bucket.status !== 'locks_weakened' && <p>{capitalise(bucket.weakened)}.</p>}
+      <div className="drawer-actions">
+        <Action onClick={() => void acknowledge()} disabledReason={cannotWrite}>
+          Acknowledge
+        </Action>
+      </div>
+    </>
+  )
+}
+
+/** Lists the foreign changes in a bucket. */
+function Tampering({ bucket: { tampering } }: { bucket: Bucket }) {
+  if (!tampering) return null
 
   return (
     <>
@@ -159,13 +175,6 @@ function Tampering({ bucket }: { bucket: Bucket }) {
             <li key={example}>{example}</li>
           ))}
         </ul>
-      )}
-      {!tampering.acknowledged && (
-        <div className="drawer-actions">
-          <Action onClick={() => void acknowledge()} disabledReason={cannotWrite}>
-            Acknowledge
-          </Action>
-        </div>
       )}
     </>
   )
