@@ -68,6 +68,13 @@ func spaceScenes() []scene {
 				Reports: []usage.Report{{Repository: "r1", Purged: fsm.Fence{Index: 900}}},
 			})
 		}},
+		{"the only locked bucket is nearly full", []string{"volume_not_added"}, func(t *testing.T, w *testEnv) {
+			copyInBucket(t, w, healthy)
+			for id, free := range map[string]int64{"n1": 50, "n2": 50, "s9": 14} {
+				capacity := fsm.Capacity{Total: 100, Used: 100 - free, Free: free}
+				w.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Understands: fsm.Version, Capacity: capacity})
+			}
+		}},
 		{"a quota is exceeded", full, quota(usage.Report{Bytes: 550e3, Deleted: 100e3})},
 		{"a blob did not fit", full, quota(usage.Report{Bytes: 4e3, Refusal: usage.Refusal{Quota: 600e3}})},
 		{"a quota is nearly used up", nearly, quota(usage.Report{Bytes: 570e3, Refusal: usage.Refusal{Quota: 500e3}})},

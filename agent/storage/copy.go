@@ -77,9 +77,15 @@ func (c *copyRun) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.fetchAll(ctx, wanted); err != nil {
-		return err
+
+	// The indexes begin only when the last pack is here, or an interrupted copy would name packs that it lacks.
+	packs := slices.DeleteFunc(slices.Clone(wanted), func(info blob.Info) bool { return fetchPriority(info.Name) > 0 })
+	for _, part := range [][]blob.Info{packs, wanted[len(packs):]} {
+		if err := c.fetchAll(ctx, part); err != nil {
+			return err
+		}
 	}
+
 	if err := c.resolveDifferences(ctx, differing); err != nil {
 		return err
 	}

@@ -170,6 +170,27 @@ func TestCopyNeedsTheRightToRead(t *testing.T) {
 	}
 }
 
+// The last pack fails only when everything else has had the time to arrive.
+func TestCopyFetchesNoIndexBeforeAllPacks(t *testing.T) {
+	a, b := twoStorages(t, disk.Options{})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+
+	a.Wrap(func(h http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "/p7") {
+				<-r.Context().Done()
+			}
+			h.ServeHTTP(w, r)
+		})
+	})
+
+	_, err := b.Copy(ctx, a, ns)
+	if _, hasIndex := all(t, b, time.Time{})["x1"]; err == nil || hasIndex {
+		t.Errorf("got %v, with the index: %v; want a failed copy without it", err, hasIndex)
+	}
+}
+
 func TestCopyResumes(t *testing.T) { onEachBackend(t, copyResumes) }
 
 func copyResumes(t *testing.T, start startTwo) {

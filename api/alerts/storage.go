@@ -36,6 +36,7 @@ func (a *collector) checkStorage(n *grid.Node, node naming.Object) {
 
 	c, old := n.Capacity, copies.OldOnStorage(a.View, n.ID)
 	a.checkOldCopies(n, node, old)
+	a.checkExtension(n, node)
 
 	p := problem{
 		severity: warning,

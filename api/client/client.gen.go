@@ -4447,6 +4447,9 @@ type Volume struct {
 
 	// Used Bytes of the largest copy, with deleted data that is still kept
 	Used int64 `json:"used"`
+
+	// Weaker What it has if it is less protected than an earlier volume, such as "no copy in a bucket"
+	Weaker *string `json:"weaker,omitempty"`
 }
 
 // Wait defines model for Wait.

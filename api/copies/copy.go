@@ -9,6 +9,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/usage"
+	"bcm/fsm/volumes"
 )
 
 // Copy is the copy of a repository on one storage.
@@ -87,7 +88,7 @@ func copyState(v *fsm.View, r *catalog.Repository, storage string) string {
 		return "damaged"
 	case storage == r.Storages[0]:
 		return "written"
-	case v.HasCompleteCopy(r, storage):
+	case volumes.IsWhole(v.Tables, r, storage):
 		return "whole"
 	}
 

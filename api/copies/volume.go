@@ -6,6 +6,7 @@ import (
 	"bcm/api/naming"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/placement"
 	"bcm/fsm/volumes"
 )
 
@@ -29,6 +30,9 @@ type Volume struct {
 	// Bytes of the largest copy, with deleted data that is still kept
 	Used int64 `json:"used"`
 
+	// What it has if it is less protected than an earlier volume, such as "no copy in a bucket"
+	Weaker string `json:"weaker,omitempty"`
+
 	// Data on storages that the volume has left
 	OldCopies []OldCopies `json:"old_copies,omitempty"`
 }
@@ -47,6 +51,7 @@ func VolumesOf(v *fsm.View, r *catalog.Repository) (all []Volume) {
 			Storages:  naming.Nodes(v, volume.Storages),
 			Copies:    []Copy{},
 			Used:      largestCopy(v, volume),
+			Weaker:    placement.VolumeWeakening(v, r, volume),
 			OldCopies: OldOfRepository(v, volume),
 		}
 

@@ -8,6 +8,7 @@ import (
 	"bcm/api/naming"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/volumes"
 )
 
 // maxDetailedRepositories is the maximum number of repositories for which a scrape returns all
@@ -23,7 +24,7 @@ const recentScrubAge = 14 * 24 * time.Hour
 func isHealthyCopy(v *fsm.View, r *catalog.Repository, replica *catalog.RepositoryCopy) bool {
 	return replica.Lost == 0 &&
 		replica.Failures == 0 &&
-		v.HasCompleteCopy(r, replica.Storage) &&
+		volumes.IsWhole(v.Tables, r, replica.Storage) &&
 		(replica.ScrubbedAt == 0 || v.At.Sub(replica.ScrubbedAt) < recentScrubAge)
 }
 
@@ -52,7 +53,7 @@ func (s *stateCollector) collectCopies(put emitFunc, v *fsm.View) {
 
 		labels := []string{"repository", r.Name, "node", naming.Node(v, replica.Storage)}
 		put("bcm_copy_whole", "1 if a storage has a complete copy of a repository.",
-			boolValue(v.HasCompleteCopy(r, replica.Storage)), labels...)
+			boolValue(volumes.IsWhole(v.Tables, r, replica.Storage)), labels...)
 		put("bcm_copy_lost_blobs", "Blobs of a repository that a storage has lost.", float64(replica.Lost), labels...)
 		put("bcm_copy_failures", "Consecutive failures of copies and scrubs.", float64(replica.Failures), labels...)
 

@@ -968,6 +968,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/copies.Volume.Used": "Bytes of the largest copy, with deleted data that is still kept",
 
+	"bcm/api/copies.Volume.Weaker": "What it has if it is less protected than an earlier volume, such as \"no copy in a bucket\"",
+
 	"bcm/api/divisionapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
 
 	"bcm/api/divisionapi.Division.Node": "Name of the run's own node, which cuts the parts and joins them",

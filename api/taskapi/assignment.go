@@ -16,6 +16,7 @@ import (
 	"bcm/fsm/grid"
 	"bcm/fsm/placement"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/volumes"
 )
 
 // Assignment lists the nodes that are responsible for a client's data.
@@ -101,7 +102,7 @@ func showAssignment(_ *rest.API, v *fsm.View, a *catalog.Assignment) Assignment 
 	r, ok := v.Repositories.Get(c.Repository)
 	for position, id := range a.Storages {
 		n := assignedNode(v, id, grid.RoleStorage, position)
-		complete := ok && v.HasCompleteCopy(r, id)
+		complete := ok && volumes.IsWhole(v.Tables, r, id)
 		if n.Complete = &complete; complete {
 			out.Complete++
 		}

@@ -204,7 +204,7 @@ func (m *maintainPass) changedSincePrune(r *catalog.Repository) bool {
 // mayHaveIncompleteSnapshots reports whether the last prune may have kept what a failed or cancelled
 // backup has stored.
 func (m *maintainPass) mayHaveIncompleteSnapshots(r *catalog.Repository) bool {
-	for b := range dispatch.BackupsIn(m.v, r.ID) {
+	for b := range dispatch.AttemptedBackups(m.v, r.ID) {
 		if endedWithoutResult(b) && b.FinishedAt.Add(dispatch.KeepResumable) > r.PrunedAt {
 			return true
 		}

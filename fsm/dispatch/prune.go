@@ -23,17 +23,17 @@ func fillPruneOrder(v *fsm.View, j *catalog.Job, o *fsm.Order) {
 	}
 
 	histories := make(map[string]taskHistory)
-	for b := range BackupsIn(v, j.Repository) {
+	for b := range AttemptedBackups(v, j.Repository) {
 		histories[b.Task] = histories[b.Task].with(b, j.AssignedAt)
 	}
 
-	for b := range BackupsIn(v, j.Repository) {
+	for b := range AttemptedBackups(v, j.Repository) {
 		o.Known = append(o.Known, describeForPrune(v, b, histories[b.Task], j.AssignedAt))
 	}
 }
 
-// BackupsIn yields the backups of a repository that have had an attempt, including deleted ones.
-func BackupsIn(v *fsm.View, repository string) iter.Seq[*catalog.Backup] {
+// AttemptedBackups yields the backups of a repository that have had an attempt, including deleted ones.
+func AttemptedBackups(v *fsm.View, repository string) iter.Seq[*catalog.Backup] {
 	return func(yield func(*catalog.Backup) bool) {
 		for _, client := range clientsOf(v, repository) {
 			for b := range v.Backups.By("client", client) {

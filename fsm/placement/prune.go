@@ -47,7 +47,7 @@ func pruneWait(v *fsm.View, j *catalog.Job, r *catalog.Repository) Wait {
 // longBackupWait returns a reason if a prune on an outdated node could delete the data of an
 // unfinished backup.
 func longBackupWait(v *fsm.View, r *catalog.Repository, outdated *grid.Node) Wait {
-	for b := range dispatch.BackupsIn(v, r.ID) {
+	for b := range dispatch.AttemptedBackups(v, r.ID) {
 		if !b.Status.Ended() && v.At.Sub(b.CreatedAt) > oldPruneMargin {
 			return waitf("backup %s has not ended, and a prune on %s could delete its data; "+
 				"update that node, which runs version %s", b.ID, outdated.Name, outdated.Version)

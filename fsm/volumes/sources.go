@@ -119,8 +119,13 @@ func IsAvailable(t *fsm.Tables, storage string) bool {
 
 // WhyNoPrune returns why a repository must not be pruned now, "" if it may. A prune deletes the packs
 // that the indexes on its primary storage don't name. Another storage may have newer indexes that need
-// them: the source of a refill, or an old copy whose packs are in the same further volumes.
+// them: one with lost backups, the source of a refill, or an old copy whose packs are in the same
+// further volumes.
 func WhyNoPrune(t *fsm.Tables, r *catalog.Repository) string {
+	if storage := t.StorageWithLostData(r); storage != "" {
+		return t.NodeName(storage) + " may still have backups that count as lost, and a prune could damage them; " +
+			"bring it online, or remove it if it is gone for good"
+	}
 	if RefillSource(t, r) == "" && len(r.Volumes) == 0 || len(r.Storages) == 0 {
 		return ""
 	}

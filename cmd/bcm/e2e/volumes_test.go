@@ -9,6 +9,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"bcm/testenv"
+	"bcm/testenv/s3server"
 )
 
 // One backup is larger than each storage, and goes on with the next one in the same attempt. The
@@ -84,4 +87,48 @@ func TestRepositoryOutgrowsItsStorage(t *testing.T) {
 	g.drain("three")
 	stops["three"](syscall.SIGTERM)
 	g.restoreEqual(third, source)
+}
+
+// The locked bucket fills up. Only a person may continue without it, and a prune then reaches the copies
+// of both volumes.
+func TestVolumeKeepsItsLock(t *testing.T) {
+	testenv.Long(t, "waits for the size of a bucket and for a prune")
+	t.Parallel()
+
+	cloud := newBucketStorage(t, s3server.Shared(t, s3server.MinIO), "cloud", "lock_for: 30d", "capacity: 12MB")
+	disks := map[string]string{"one": smallDisk(t, "256m"), "two": smallDisk(t, "256m")}
+	g := newTestGrid(t, "--demo=false", "--managers=1", "--storages=0")
+
+	cloud.start(g)
+	for name, disk := range disks {
+		g.storageWith(name, filepath.Join(disk, name), "storage: {reserve: 0}")
+	}
+
+	source, data := t.TempDir(), make([]byte, 10<<20)
+	rand.NewChaCha8([32]byte{27}).Read(data)
+	check(t, os.WriteFile(filepath.Join(source, "large"), data, 0o644))
+
+	g.mustRun("client", "add", "nas", "--copies", "2")
+	g.mustRun("task", "add", "nas", "--client", "nas", "--path", source)
+	first := g.waitFor(g.backup("nas"), "succeeded")
+	g.awaitOutput("no copy that is locked like that on cloud", "alert list --json")
+
+	g.waitFor(g.backup("nas"), "succeeded")
+	if shown, _ := g.run("repository", "show", "nas"); strings.Contains(shown, "vol2") {
+		t.Fatalf("got\n%s\nwant no further volume", shown)
+	}
+
+	g.awaitOutput("less protected: it has no copy that is locked like that on cloud", "repository extend nas")
+	g.awaitNoAlerts("volume_")
+
+	makeTree(t, source, 3, 1)
+	last := g.waitFor(g.backup("nas"), "succeeded")
+	g.mustRun("backup", "remove", first.ID, "--yes")
+	g.mustRun("settings", "set", "--prune-every", "1m")
+	g.awaitTotal("/v1/jobs?kind=prune&status=succeeded", 1)
+	g.mustRun("settings", "set", "--prune-every", "24h")
+
+	g.awaitOutput(`(?s)On cloud:? +whole.*Volume 2.*On (one|two):? +whole`, "repository show nas")
+	g.awaitTotal("/v1/jobs?status=failed", 0)
+	g.restoreEqual(last, source)
 }

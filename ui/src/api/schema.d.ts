@@ -6946,6 +6946,8 @@ export interface components {
              * @description Bytes of the largest copy, with deleted data that is still kept
              */
             used: number;
+            /** @description What it has if it is less protected than an earlier volume, such as "no copy in a bucket" */
+            weaker?: string;
         };
         Wait: {
             /** @description Name of the node, if it waits for a certain one */

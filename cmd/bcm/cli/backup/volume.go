@@ -39,12 +39,12 @@ storages of all volumes. A volume can't be removed, but it moves when its storag
 				return err
 			}
 
-			storages := r.Storages
+			text := strings.Join(r.Storages, ", ")
 			for _, v := range format.Value(r.Volumes) {
-				storages = v.Storages
+				text = strings.Join(v.Storages, ", ") + weakerText(v)
 			}
 
-			return output.Write(cmd, data, "repository %s continues on %s", r.Name, strings.Join(storages, ", "))
+			return output.Write(cmd, data, "repository %s continues on %s", r.Name, text)
 		},
 	}
 
@@ -67,11 +67,19 @@ func volumeFields(a *command.App, all []client.Volume) (fields []format.Field) {
 			text += ", gets the new data"
 		}
 
-		fields = append(fields, format.Field{fmt.Sprint("Volume ", i+1), text})
+		fields = append(fields, format.Field{fmt.Sprint("Volume ", i+1), text + weakerText(v)})
 		fields = append(fields, copyFields(a, "  ", v.Copies, format.Value(v.OldCopies))...)
 	}
 
 	return fields
+}
+
+// weakerText returns a clause about a volume that is less protected than an earlier one, otherwise "".
+func weakerText(v client.Volume) string {
+	if loss := format.Value(v.Weaker); loss != "" {
+		return "; backups with data in this volume are less protected: it has " + loss
+	}
+	return ""
 }
 
 // copyFields describes the copies of a repository or a volume. indent goes before each label.

@@ -12,13 +12,14 @@ func TestVolumes(t *testing.T) {
 	const first = `"storages":["s1"],"copies":[{"storage":"s1","state":"written"}]`
 	const repository = `{"name":"nas","used":3072,"auto_extend":false,` + first + `,"volumes":[` +
 		`{"name":"nas","used":2048,` + first + `},` +
-		`{"name":"nas.vol2","used":1024,"storages":["s2"],"copies":[{"storage":"s2","state":"damaged"}]}]}`
+		`{"name":"nas.vol2","used":1024,"weaker":"no copy in a bucket",` +
+		`"storages":["s2"],"copies":[{"storage":"s2","state":"damaged"}]}]}`
 
 	for _, c := range []struct{ command, request, output string }{
 		{
 			"repository extend nas --storage s2",
 			`POST /v1/repositories/nas/extend {"storage":"s2"}`,
-			"repository nas continues on s2",
+			"repository nas continues on s2; .* less protected: it has no copy in a bucket",
 		},
 		{
 			"repository update nas --auto-extend=false",

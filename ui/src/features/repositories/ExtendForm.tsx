@@ -31,7 +31,9 @@ export function ExtendForm({ repository, onDone }: { repository: Repository; onD
       )
 
       await queries.invalidateQueries({ queryKey: keys.all('repositories') })
-      notifySuccess(`${repository.name} continues on ${extended.volumes?.at(-1)?.storages.join(', ')}.`)
+      const added = extended.volumes?.at(-1)
+      const weaker = added?.weaker ? ` New backups are less protected: the volume has ${added.weaker}.` : ''
+      notifySuccess(`${repository.name} continues on ${added?.storages.join(', ')}.${weaker}`)
       onDone()
     })
   }

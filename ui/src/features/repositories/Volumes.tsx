@@ -23,7 +23,8 @@ export function Volumes({ repository }: { repository: Repository }) {
       <p className="cell-muted">
         {volume.name}, {bytes(volume.used)}
         {i === 0 && '. It has the indexes and directories.'}
-        {i === volumes.length - 1 && '. New data goes here.'}
+        {i > 0 && (i === volumes.length - 1 ? '. New data goes here.' : '.')}
+        {volume.weaker && ` It is less protected than an earlier volume: it has ${volume.weaker}.`}
       </p>
       <Copies repository={{ ...repository, ...volume }} />
       <OldCopies all={volume.old_copies} repository={volume.name} />
