@@ -28,6 +28,8 @@ type Backup struct {
 	Missing int `cbor:"missing,omitempty"`
 	// what is suspicious about the result, until a person accepts it
 	Anomaly string `cbor:"anomaly,omitempty" since:"2"`
+	// of each path; only the newest backup of a task that is not suspicious keeps them, and later ones
+	Sizes *result.Sizes `cbor:"sizes,omitempty" since:"9"`
 	// when a node last saw that the storage has all that a restore needs; 0 if none has
 	ProvedAt table.Time `cbor:"proved_at,omitempty" since:"9"`
 	// when a verification found it damaged; a later proof counts instead

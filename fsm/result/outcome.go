@@ -38,6 +38,8 @@ type Outcome struct {
 	// of a failed sync: the server answered to the end, so all steps were tried
 	AllTried bool `cbor:"spoken,omitempty"`
 
+	Sizes *Sizes `cbor:"sizes,omitempty" since:"9"` // of a backup of files
+
 	AllWarnings *warninglist.List `cbor:"all_warnings,omitempty" since:"3"`
 	// of a backup: the node has seen that the storage has all that a restore needs
 	Proved bool `cbor:"proved,omitempty" since:"9"`

@@ -3,16 +3,19 @@ package catalogcmd
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/check"
 	"bcm/fsm/result"
+	"bcm/fsm/run"
 )
 
 // detectAnomaly returns what is suspicious about the result of a backup compared with the last
 // good one of its task, "" when nothing is. Without this check, a share that was not
-// mounted or a truncated dump would look like a success.
-func detectAnomaly(tx *fsm.Tx, b *catalog.Backup) string {
+// mounted or a truncated dump would look like a success. sizes is nil if the agent reports none.
+func detectAnomaly(tx *fsm.Tx, b *catalog.Backup, sizes *result.Sizes) string {
 	var last *catalog.Backup
 	for old := range tx.Backups.By("good", b.Task) {
 		if old.ID != b.ID && old.Anomaly == "" && (last == nil || old.StartedAt > last.StartedAt) {
@@ -20,21 +23,86 @@ func detectAnomaly(tx *fsm.Tx, b *catalog.Backup) string {
 		}
 	}
 
+	var lastStats *result.Stats
+	if last != nil {
+		lastStats = &last.Stats
+	}
+
+	if b.Task != "" && sizes != nil && max(len(sizes.Paths), len(sizes.Mounts)) <= result.MaxSizes {
+		b.Sizes = sizes
+	}
+
+	var found []string
+	measured, baseline := measuredBackups(tx, b)
+	if baseline != nil {
+		found = b.Sizes.Anomalies(baseline.Sizes)
+		if lastStats = &baseline.Stats; !b.Sizes.Covers(baseline.Sizes) {
+			lastStats = nil // the source was changed on purpose, so its sum says nothing
+		}
+	}
+
 	compare := result.FilesAnomaly
 	if len(sourceOf(tx.Tables, b).Command) > 0 {
 		compare = result.DumpAnomaly
 	}
-	if last == nil {
-		return compare(&b.Stats, nil)
+	if sum := compare(&b.Stats, lastStats); sum != "" {
+		found = append([]string{sum}, found...)
 	}
 
-	found := compare(&b.Stats, &last.Stats)
-	t, ok := tx.Tasks.Get(b.Task)
-	if ok && found != "" && t.NarrowedAt > last.StartedAt {
-		found += "; the paths, excludes or command of the task were changed in between"
+	if len(found) == 0 {
+		dropSizes(tx, measured)
+		return ""
 	}
 
-	return found
+	return describeAnomalies(tx, found, last)
+}
+
+// measuredBackups returns the other backups of a task that have sizes, and the newest of them that is not
+// suspicious. A deleted one still tells what the source had. There are none if b has no sizes.
+func measuredBackups(tx *fsm.Tx, b *catalog.Backup) (all []*catalog.Backup, baseline *catalog.Backup) {
+	if b.Sizes == nil {
+		return nil, nil
+	}
+
+	for old := range tx.Backups.By("task", b.Task) {
+		if old.Sizes == nil || old.ID == b.ID {
+			continue
+		}
+
+		all = append(all, old)
+		if old.Anomaly == "" && (baseline == nil || old.FinishedAt > baseline.FinishedAt) {
+			baseline = old
+		}
+	}
+
+	return all, baseline
+}
+
+// dropSizes removes sizes that no comparison needs any more, so that they don't grow with the history.
+func dropSizes(tx *fsm.Tx, backups []*catalog.Backup) {
+	for _, old := range backups {
+		b := *old
+		b.Sizes = nil
+		fsm.Put(tx, tx.Backups, &b)
+	}
+}
+
+// maxAnomalies is how many findings the text of an anomaly has.
+const maxAnomalies = 5
+
+func describeAnomalies(tx *fsm.Tx, found []string, last *catalog.Backup) string {
+	if more := len(found) - maxAnomalies; more > 0 {
+		found = append(found[:maxAnomalies], "and "+fsm.Plural(more, "more path"))
+	}
+
+	if last != nil {
+		t, ok := tx.Tasks.Get(last.Task)
+		if ok && t.NarrowedAt > last.StartedAt {
+			found = append(found, "the paths, excludes or command of the task were changed in between")
+		}
+	}
+
+	return check.Truncate(strings.Join(found, "; "), run.MaxMessage)
 }
 
 // sourceOf returns the source of a backup: its own or that of its task.

@@ -309,7 +309,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 			b.ProvedAt = tx.At
 		}
 		if b.IsGood() && tx.Version() >= 2 {
-			if b.Anomaly = detectAnomaly(tx, b); b.Anomaly != "" {
+			if b.Anomaly = detectAnomaly(tx, b, c.Outcome.Sizes); b.Anomaly != "" {
 				b.Status = fsm.Warning
 				b.Error = check.Truncate(b.Anomaly, run.MaxMessage)
 				c.Outcome.Warnings = append([]string{b.Anomaly}, c.Outcome.Warnings...)
