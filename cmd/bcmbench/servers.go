@@ -84,7 +84,8 @@ func (s *syncTest) manage(ctx context.Context, servers ...*benchgrid.Server) err
 	return s.awaitSync(ctx)
 }
 
-// awaitSync waits until no managed server has differences or waiting passwords.
+// awaitSync waits until no managed server has differences, and all lack only the password of the first
+// administrator, which is older than they are.
 func (s *syncTest) awaitSync(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
@@ -98,7 +99,7 @@ func (s *syncTest) awaitSync(ctx context.Context) error {
 
 		err := s.Call(ctx, http.MethodGet, "/v1/sync?cluster_mode=managed&limit=1000", nil, &status)
 		for _, server := range status.Items {
-			if server.Status != "in-step" || server.Waiting > 0 {
+			if server.Status != "waiting" || server.Waiting > 1 {
 				err = fmt.Errorf("%s is %s, %d passwords wait: %s",
 					server.Node, server.Status, server.Waiting, server.Error)
 			}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,6 +72,23 @@ func (g *testGrid) awaitInSync(what string, n int) {
 	})
 }
 
+// renewPassword waits until the cluster says that a server lacks the password of a user, and sets it.
+func (g *testGrid) renewPassword(user, password string) {
+	g.t.Helper()
+	g.awaitAlertText("sync_passwords", "missing for "+user)
+	g.eventually("the status names "+user, func() error {
+		out, err := g.run("sync", "status")
+		if err == nil || !strings.Contains(out, "set again: "+user) {
+			return fmt.Errorf("got %v: %s", err, out)
+		}
+
+		g.t.Log(out)
+		return nil
+	})
+
+	g.mustCall(http.MethodPatch, "/v1/users/"+user, object{"password": password}, nil)
+}
+
 // Managed servers converge even if managers and servers are killed: each has each user
 // exactly once, with the right password.
 func TestServersStayInStep(t *testing.T) {
@@ -85,8 +103,9 @@ func TestServersStayInStep(t *testing.T) {
 		})
 	}
 
-	g.awaitInSync("all servers are managed", servers)
 	password := pki.NewBearer("") + "-Aa1"
+	g.renewPassword(g.file.Admin.Name, password) // it was set before there were servers
+	g.awaitInSync("all servers are managed", servers)
 	begun := time.Now()
 	g.mustCall(http.MethodPost, "/v1/users",
 		object{"name": "first", "password": password, "groups": []string{"Operators"}}, nil)
@@ -107,6 +126,7 @@ func TestServersStayInStep(t *testing.T) {
 		}
 	}
 
+	g.wantOutput(true, "user disable first", "is disabled", "not in effect yet on "+g.file.Sesam[0].Name)
 	g.restart(g.file.Sesam[0].Name)
 	g.awaitInSync("all servers are in step again", servers)
 	check(t, g.read())
@@ -129,6 +149,16 @@ func TestServersStayInStep(t *testing.T) {
 		login := object{"username": fmt.Sprint("u", users-1), "secret": password, "type": "CLASSIC"}
 		sesamCall(t, s, http.MethodPost, "/sep/api/v2/auth/login", login, &session)
 	}
+
+	var present []struct {
+		ID   int
+		Name string
+	}
+
+	sesamCall(t, g.file.Sesam[0], http.MethodPost, "/sep/api/v2/users/find", object{"name": "u0"}, &present)
+	sesamCall(t, g.file.Sesam[0], http.MethodPost, "/sep/api/v2/users/delete", present[0].ID, nil)
+	g.renewPassword("u0", password)
+	g.awaitInSync("a deleted user is back with a password", servers)
 
 	g.restart(dead)
 	g.throughNode(g.file.Sesam[1].Name)
