@@ -25,7 +25,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 
 	b, err := s.cfg.Store.GetAsOf(c.ns, c.name, asOf)
 	if err != nil {
-		s.fail(w, c, err, blob.Info{})
+		s.failRead(w, r, c, err)
 		return
 	}
 	defer func() {
@@ -40,7 +40,7 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, c blobRequest) {
 		s.extendDeadline(w)
 
 		if err != nil {
-			s.fail(w, c, err, blob.Info{})
+			s.failRead(w, r, c, err)
 			return
 		}
 	}

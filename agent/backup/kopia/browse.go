@@ -13,6 +13,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/storage/blob"
 
 	"github.com/kopia/kopia/repo"
 	"github.com/kopia/kopia/repo/object"
@@ -155,7 +156,7 @@ func (e *Engine) Open(
 	path string,
 ) (io.ReadSeekCloser, error) {
 	op, inner, end := provider.Start(ctx, r, 0)
-	inner = withLogger(inner, e.opt.Log)
+	inner = withLogger(blob.WithRemains(inner, true), e.opt.Log)
 	h, err := e.acquire(inner, r, modeCached)
 	if err != nil {
 		end()

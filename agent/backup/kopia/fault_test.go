@@ -195,10 +195,11 @@ func TestVerifyFindsDamage(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil   func(path string) error
 		percent float64 // the lowest percentage that finds it
+		failed  int64   // files that can't be restored
 	}{
-		"flipped bits": {func(p string) error { return flip(p) }, 100},
-		"pack missing": {os.Remove, 0},
-		"pack shorter": {func(p string) error { return os.Truncate(p, 1000) }, 0},
+		"flipped bits": {func(p string) error { return flip(p) }, 100, 1},
+		"pack missing": {os.Remove, 0, 60},
+		"pack shorter": {func(p string) error { return os.Truncate(p, 1000) }, 0, 60},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRepository(t, Options{})
@@ -237,7 +238,7 @@ func TestVerifyFindsDamage(t *testing.T) {
 			stats, err := fresh.engine.Restore(t.Context(), fresh.repo, snap.ID, "/", backup.Target{Dir: target}, nil)
 			want(t, "restore", err, backup.ErrCorrupt)
 
-			if stats.Failed != report.ProblemCount || stats.Files+stats.Failed != 60 {
+			if stats.Failed != c.failed || report.ProblemCount < c.failed || stats.Files+stats.Failed != 60 {
 				t.Errorf("verification found %d, restore %+v", report.ProblemCount, stats)
 			}
 

@@ -6,6 +6,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
 	"bcm/agent/backup/kopia/provider"
+	"bcm/agent/storage/blob"
 )
 
 // withRepository refreshes the repository and calls work with it.
@@ -18,7 +19,7 @@ func (e *Engine) withRepository(
 	op, inner, end := provider.Start(ctx, r, 0)
 	defer end()
 
-	inner = withLogger(inner, e.opt.Log)
+	inner = withLogger(blob.WithRemains(inner, mode != modeWritable), e.opt.Log)
 	h, err := e.acquire(inner, r, mode)
 	if err != nil {
 		return err

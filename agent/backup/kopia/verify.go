@@ -9,6 +9,7 @@ import (
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/verify"
+	"bcm/agent/storage/blob"
 
 	"github.com/kopia/kopia/repo"
 )
@@ -78,6 +79,7 @@ func (e *Engine) verify(
 	}
 
 	return e.withRepository(ctx, r, modeUncached, func(ctx context.Context, h *handle) error {
+		ctx = blob.WithRemains(ctx, false) // it must name all backups that need a damaged pack
 		meter := backup.NewMeter(verify.Phase, ev)
 		defer meter.Stop()
 

@@ -20,6 +20,8 @@ type Backend interface {
 	Put(o Upload, body io.Reader) (blob.Info, error)
 	// GetAsOf opens a blob as it was at a time, or as it is now if that is zero.
 	GetAsOf(ns, name string, asOf time.Time) (*Reader, error)
+	// Remains opens what is left of a lost blob, unverified: at most length bytes from offset on.
+	Remains(ctx context.Context, ns, name string, offset, length int64) (io.ReadCloser, error)
 	// List returns the blobs whose names begin with prefix, sorted by name, as of a time.
 	List(ns, prefix string, asOf time.Time) ([]blob.Info, error)
 	// Delete removes a blob that has reached the minimum age, or a blob of any age if anyAge is

@@ -168,6 +168,10 @@ func (c *Client) read(ctx context.Context, name string, offset, length int64, w 
 			return err
 		}
 
+		if acceptsRemains(ctx, name) {
+			req.Header.Set(HeaderRemains, "1")
+		}
+
 		want := http.StatusOK
 		if length > 0 {
 			req.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))

@@ -27,8 +27,8 @@
 //
 // A blob is acknowledged when the bucket has it, with its lock, and the index has recorded it. Blobs
 // are read by version, so newer versions and delete markers change nothing. Every byte that is served
-// was compared with a checksum. An outage is always an error, never a missing blob or a short list.
-// So is a listing while the bucket refuses to describe an object of its namespace.
+// was compared with a checksum, except by [Store.Remains]. An outage is always an error, never a missing
+// blob or a short list. So is a listing while the bucket refuses to describe an object of its namespace.
 //
 // A listing of all blobs or all packs asks the bucket first, so that a backup can take it as proof.
 // The name of a key file is never given to other content while its namespace has blobs.

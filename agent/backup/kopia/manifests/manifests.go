@@ -121,6 +121,12 @@ func loadAll(ctx context.Context, rep repo.Repository, ids []manifest.ID) ([]*sn
 // LoadComplete returns a snapshot that has a root. Incomplete snapshots count as missing.
 func LoadComplete(ctx context.Context, rep repo.Repository, id backup.SnapshotID) (*snapshot.Manifest, error) {
 	m, err := loadOne(ctx, rep, manifest.ID(id))
+	if errors.Is(err, backup.ErrCorrupt) {
+		if m = salvage(ctx, rep, manifest.ID(id)); m != nil {
+			err = nil
+		}
+	}
+
 	incomplete := err == nil && m.IncompleteReason != ""
 	if incomplete || errors.Is(err, snapshot.ErrSnapshotNotFound) {
 		return nil, fmt.Errorf("%w: snapshot %s", backup.ErrNotFound, id)

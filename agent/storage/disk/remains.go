@@ -1,0 +1,45 @@
+package disk
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"bcm/agent/storage/backend"
+	"bcm/agent/storage/blob"
+)
+
+// Remains implements [backend.Backend]. It reads the damaged file, or else the newest in the quarantine.
+func (s *Store) Remains(_ context.Context, ns, name string, offset, length int64) (io.ReadCloser, error) {
+	if err := backend.CheckNames(ns, name); err != nil {
+		return nil, err
+	}
+
+	var paths []string
+	if s.expects(ns, name) {
+		paths, _ = filepath.Glob(filepath.Join(s.quarantineDir(), ns, name+"~*")) // only a wrong pattern is an error
+		paths = append(paths, s.path(ns, name))
+	}
+
+	for _, path := range slices.Backward(paths) {
+		info, err := os.Stat(path)
+		if err != nil || info.Size() <= headerSize+offset {
+			continue
+		}
+
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, fmt.Errorf("storage: %w", err)
+		}
+
+		return struct {
+			io.Reader
+			io.Closer
+		}{io.NewSectionReader(f, headerSize+offset, length), f}, nil
+	}
+
+	return nil, fmt.Errorf("%w: %s", blob.ErrMissing, name)
+}
