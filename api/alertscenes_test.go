@@ -12,6 +12,7 @@ import (
 	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/certcmd"
+	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/notifycmd"
@@ -67,6 +68,14 @@ func managerScenes() []scene {
 			kinds: []string{"clock_ahead"},
 			do:    func(_ *testing.T, w *testEnv) { w.Tick(-26 * time.Minute) },
 		},
+		{"the time has jumped", []string{"clock_unconfirmed"}, func(t *testing.T, w *testEnv) {
+			w.Must(t, "plan:clock", &clustercmd.SkipTime{Step: 3 * time.Hour})
+		}},
+		{"the clock of a node is behind", []string{"node_clock"}, func(_ *testing.T, w *testEnv) {
+			w.wrongClocks = map[string]time.Duration{"n1": -10 * time.Minute}
+		}},
+		{"a manager has created a second cluster", []string{"other_cluster"},
+			member(backend.Member{Address: "10.0.0.3:7444", OtherCluster: true})},
 		{"an external authority refuses a certificate", []string{"acme_failing"}, func(t *testing.T, w *testEnv) {
 			w.api.ACME = true
 			w.Must(t, "system:acme", &certcmd.RecordACME{

@@ -39,6 +39,8 @@ type soloCluster struct {
 	tunnels  map[string][]string // node -> managers
 	untried  string              // id of a storage that no other node has reached
 	folders  func(ctx context.Context, node, path string) (fsm.FolderListing, error)
+
+	wrongClocks map[string]time.Duration
 }
 
 func newSoloCluster() *soloCluster {
@@ -141,6 +143,8 @@ func (s *soloCluster) ProgressChanged() <-chan struct{} {
 
 func (s *soloCluster) GossipKey() []byte              { return []byte("gossip") }
 func (s *soloCluster) Leadership() backend.Leadership { return s.Status().Leadership }
+
+func (s *soloCluster) WrongClocks() map[string]time.Duration { return s.wrongClocks }
 
 func (s *soloCluster) Status() backend.Status {
 	s.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"bcm/cluster/clock"
 	"bcm/cluster/rpc"
 	"bcm/cluster/transport"
+	"bcm/fsm"
 	"bcm/pki"
 )
 
@@ -41,13 +42,19 @@ func (n *Node) RecordClock(r clock.Reading) {
 	}
 }
 
+// WrongClocks returns how far the clocks that disagree with the others are ahead, by node id. The
+// map must not be modified.
+func (n *Node) WrongClocks() map[string]time.Duration {
+	return n.witnesses.Verdict(n.state.Now()).Wrong
+}
+
 // shareClocks exchanges readings with the other managers until ctx ends.
 func (n *Node) shareClocks(ctx context.Context) {
 	var warnedAt time.Time
 	for round := 0; ctx.Err() == nil; round++ {
 		n.exchangeClocks(ctx, round%askSilentEvery == 0)
 
-		offset, wrong := n.witnesses.Verdict(n.state.Now()).Wrong[n.cfg.ID]
+		offset, wrong := n.WrongClocks()[n.cfg.ID]
 		if wrong && time.Since(warnedAt) > clockWarningEvery {
 			warnedAt = time.Now()
 			n.log.Warn("this host's clock differs from those of the other nodes; set it, for example with NTP",
@@ -118,4 +125,14 @@ func (n *Node) answerClock(_ context.Context, conn net.Conn) error {
 	}
 
 	return err
+}
+
+// describeClock adds to a member what the exchange of readings has shown.
+func (n *Node) describeClock(m *Member) {
+	if offset, wrong := n.WrongClocks()[m.ID]; wrong {
+		m.Clock = fsm.ClockFault(offset)
+	}
+
+	foreign, _ := n.foreign.Load(m.ID)
+	m.OtherCluster = foreign == true
 }

@@ -29,6 +29,7 @@ func (n *Node) reconcileMembers(term context.Context) {
 		StableFor:   n.cfg.StableFor,
 		Heartbeats:  n.heartbeats,
 		Disk:        n.store,
+		WrongClocks: n.WrongClocks,
 	}, time.Now())
 
 	for term.Err() == nil {
@@ -105,8 +106,8 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 			name, raftstore.RejoinAdvice)
 	}
 
-	if offset, wrong := n.witnesses.Verdict(n.state.Now()).Wrong[id]; wrong {
-		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s; set it, for example with NTP", name, fsm.ClockFault(offset))
+	if offset, wrong := n.WrongClocks()[id]; wrong {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s; set it", name, fsm.ClockFault(offset))
 	}
 
 	peer, alive := n.heartbeats.Alive(id, time.Now())

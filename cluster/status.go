@@ -30,8 +30,6 @@ type Status struct {
 	AppliedIndex     uint64 // of this member's state
 	Members          []Member
 	FailureTolerance int // voters that may still fail before no majority is left
-	// WrongClocks says how far the clocks of nodes are ahead, by id, if they disagree with the others.
-	WrongClocks map[string]time.Duration
 }
 
 // Member is a member of the raft group, as this member sees it.
@@ -47,6 +45,9 @@ type Member struct {
 	Low       string // warns that its disk will soon be too full; usually empty
 	FreeBytes int64  // free space on its disk
 	FreeFiles int64  // free inodes on its disk; 0 also on file systems that create them on demand
+
+	Clock        string // what is wrong with its clock; usually empty
+	OtherCluster bool   // a manager of another cluster answers at its address
 
 	Version     string // of its program
 	Understands int    // newest version of the stored formats that its program supports
@@ -76,7 +77,6 @@ func (n *Node) Status() Status {
 		CommitIndex:  n.raft.CommitIndex(),
 		AppliedIndex: v.Index,
 		Members:      n.memberStatuses(v),
-		WrongClocks:  n.witnesses.Verdict(v).Wrong,
 	}
 
 	voters, healthy := 0, 0
@@ -144,7 +144,8 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 		p.Low = disk.Warning
 		p.FreeBytes = disk.Space.Free
 		p.FreeFiles = disk.Space.FreeFiles
-		p.Healthy = p.Healthy && !p.Damaged && p.Full == ""
+		n.describeClock(&p)
+		p.Healthy = p.Healthy && !p.Damaged && p.Full == "" && p.Clock == ""
 		all = append(all, p)
 	}
 

@@ -45,7 +45,7 @@ func (n *Node) checkClockForTerm(term context.Context) {
 }
 
 func (n *Node) hasWrongClock() bool {
-	_, wrong := n.witnesses.Verdict(n.state.Now()).Wrong[n.cfg.ID]
+	_, wrong := n.WrongClocks()[n.cfg.ID]
 	return wrong
 }
 
@@ -54,7 +54,7 @@ func (n *Node) mustHandOver() bool { return n.hasWrongClock() && n.successor() !
 
 // successor returns the id of the manager with a right clock that should lead next, or "".
 func (n *Node) successor() string {
-	wrong := n.witnesses.Verdict(n.state.Now()).Wrong
+	wrong := n.WrongClocks()
 	servers := slices.Clone(n.servers())
 	for i, s := range servers {
 		if _, ok := wrong[string(s.ID)]; ok {

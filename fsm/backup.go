@@ -93,6 +93,10 @@ func (t *Tables) EnrolledClient(repository string) *catalog.Client {
 // WhyOldCopiesNeeded returns why the old copies of a repository must not be deleted now, "" when
 // all wanted copies are complete and undamaged.
 func (t *Tables) WhyOldCopiesNeeded(repository string) string {
+	if t.Clock().Unconfirmed() {
+		return "the cluster's time is not confirmed"
+	}
+
 	r, ok := t.Repositories.Get(repository)
 	if !ok && t.IsRemoved(repository) {
 		return ""

@@ -83,6 +83,10 @@ func (a *collector) reportOffline(n *grid.Node, node naming.Object) {
 	}
 
 	a.describeOutage(&p, n)
+	if _, wrong := a.Cluster.WrongClocks()[n.ID]; wrong {
+		p.nextStep, p.command = "Set its clock", ""
+	}
+
 	a.add(p)
 }
 

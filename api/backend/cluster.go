@@ -15,6 +15,8 @@ type Observer interface {
 	Leadership() Leadership
 	// HasReached reports whether another node has lately connected to a storage.
 	HasReached(storage string) bool
+	// WrongClocks returns how far the clocks that disagree with the others are ahead, by node id.
+	WrongClocks() map[string]time.Duration
 }
 
 // Cluster gives access to the replicated state and to the raft group of the managers.
@@ -119,6 +121,12 @@ type Member struct {
 
 	// Free inodes on the disk of the data directory
 	FreeFiles int64 `json:"free_files,omitempty"`
+
+	// What is wrong with its clock. It only leads if no other manager can
+	Clock string `json:"clock,omitempty"`
+
+	// A manager of another cluster answers at its address
+	OtherCluster bool `json:"other_cluster,omitempty"`
 
 	// Program version
 	Version string `json:"version"`

@@ -52,9 +52,10 @@ var errNoManagers = errors.New("no manager is known; name one, or a gossip addre
 type AgentClient struct {
 	identity   *pki.Holder
 	onManagers func([]fsm.Peer)
-	formats    atomic.Int64  // active version of the managers' state, from their last answer; 0 before the first
-	instance   string        // see [AgentClient.SetInstance]
-	wait       time.Duration // see [AgentClient.SetWait]
+	formats    atomic.Int64      // active version of the managers' state, from their last answer; 0 before the first
+	instance   string            // see [AgentClient.SetInstance]
+	clock      func(http.Header) // see [AgentClient.SetClock]
+	wait       time.Duration     // see [AgentClient.SetWait]
 
 	mu         sync.Mutex
 	conns      []*managerConn
@@ -130,6 +131,10 @@ func (c *AgentClient) newHTTPClient(protocol string, m fsm.Peer) *http.Client {
 // SetInstance makes every call identify this process, so that managers can detect a second
 // process with a copy of the node's directory. Call it before any other method.
 func (c *AgentClient) SetInstance(claim fsm.ClaimNode) { c.instance = claim.Header() }
+
+// SetClock makes every call carry a reading of this host's clock, which add puts into its headers.
+// Call it before any other method.
+func (c *AgentClient) SetClock(add func(http.Header)) { c.clock = add }
 
 // SetWait lets managers hold each request for orders for that long, in whole seconds, instead of
 // the usual three. Call it before any other method.
@@ -274,6 +279,9 @@ func (c *AgentClient) headers(path string) http.Header {
 	h := http.Header{"Content-Type": {"application/cbor"}}
 	if c.instance != "" {
 		h.Set(grid.InstanceHeader, c.instance)
+	}
+	if c.clock != nil {
+		c.clock(h)
 	}
 	if path == ordersPath && c.wait > 0 {
 		h.Set("Prefer", fmt.Sprintf("wait=%d", c.wait/time.Second))

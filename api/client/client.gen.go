@@ -1003,6 +1003,28 @@ type ClientProtection struct {
 	TooOldAt *time.Time `json:"too_old_at"`
 }
 
+// ClockInput defines model for ClockInput.
+type ClockInput struct {
+	// Time The right time. It must be within five minutes of the leader's clock. By default, the time on the manager that answers
+	Time *time.Time `json:"time,omitempty"`
+}
+
+// ClusterClock defines model for ClusterClock.
+type ClusterClock struct {
+	// Before The cluster's time before the unconfirmed step; null without one
+	Before *time.Time `json:"before"`
+
+	// Now Time on the manager that answers
+	Now time.Time `json:"now"`
+
+	// Status ok. unconfirmed: the time has made a large step. ahead: the cluster's time is in the future. Unless it is ok, nothing is deleted because of its age
+	Status string `json:"status"`
+
+	// Time Time of the cluster's last change
+	Time        time.Time    `json:"time"`
+	WrongClocks []WrongClock `json:"wrong_clocks"`
+}
+
 // ClusterState defines model for ClusterState.
 type ClusterState struct {
 	AppliedIndex int64 `json:"applied_index"`
@@ -2681,6 +2703,9 @@ type Me struct {
 type Member struct {
 	Address string `json:"address"`
 
+	// Clock What is wrong with its clock. It only leads if no other manager can
+	Clock *string `json:"clock,omitempty"`
+
 	// Damaged Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance
 	Damaged *bool `json:"damaged,omitempty"`
 
@@ -2702,6 +2727,9 @@ type Member struct {
 	// Low Disk resource that is running low
 	Low  *string `json:"low,omitempty"`
 	Name string  `json:"name"`
+
+	// OtherCluster A manager of another cluster answers at its address
+	OtherCluster *bool `json:"other_cluster,omitempty"`
 
 	// Understands Newest version of the stored formats that the program supports
 	Understands int64 `json:"understands"`
@@ -4481,6 +4509,15 @@ type Way struct {
 	Way string `json:"way"`
 }
 
+// WrongClock defines model for WrongClock.
+type WrongClock struct {
+	// AheadSeconds Seconds by which the clock is ahead; negative if it is behind
+	AheadSeconds int64 `json:"ahead_seconds"`
+
+	// Node Name of the node
+	Node string `json:"node"`
+}
+
 // MetricsParams defines parameters for Metrics.
 type MetricsParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -5508,6 +5545,33 @@ type GetClusterParams struct {
 
 	// Wait Longest time to wait for a state newer than index, such as 30s
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// GetClockParams defines parameters for GetClock.
+type GetClockParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
+// ConfirmClockParams defines parameters for ConfirmClock.
+type ConfirmClockParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
 }
 
 // GetGossipParams defines parameters for GetGossip.
@@ -7559,6 +7623,9 @@ type UpdateClientJSONRequestBody = ClientChange
 // EnrollClientJSONRequestBody defines body for EnrollClient for application/json ContentType.
 type EnrollClientJSONRequestBody = EnrolmentInput
 
+// ConfirmClockJSONRequestBody defines body for ConfirmClock for application/json ContentType.
+type ConfirmClockJSONRequestBody = ClockInput
+
 // SaveRecoveryKitJSONRequestBody defines body for SaveRecoveryKit for application/json ContentType.
 type SaveRecoveryKitJSONRequestBody = RecoveryKitInput
 
@@ -8394,6 +8461,31 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, params *GetClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetClock Get the cluster's time
+	//
+	// Needs the right cluster:read.
+	//
+	// Corresponds with GET /v1/cluster/clock (the `GetClock` operationId).
+	GetClock(ctx context.Context, params *GetClockParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConfirmClockWithBody Confirm the leader's time, or take the cluster's time back to it
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+	ConfirmClockWithBody(ctx context.Context, params *ConfirmClockParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConfirmClock Confirm the leader's time, or take the cluster's time back to it
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+	ConfirmClock(ctx context.Context, params *ConfirmClockParams, body ConfirmClockJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGossip Get the gossip key
 	//
@@ -10939,6 +11031,61 @@ func (c *Raw) GetFileHistory(ctx context.Context, client string, params *GetFile
 // Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 func (c *Raw) GetCluster(ctx context.Context, params *GetClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetClusterRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetClock Get the cluster's time
+//
+// Needs the right cluster:read.
+//
+// Corresponds with GET /v1/cluster/clock (the `GetClock` operationId).
+func (c *Raw) GetClock(ctx context.Context, params *GetClockParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetClockRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConfirmClockWithBody Confirm the leader's time, or take the cluster's time back to it
+//
+// Needs the right cluster:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+func (c *Raw) ConfirmClockWithBody(ctx context.Context, params *ConfirmClockParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConfirmClockRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConfirmClock Confirm the leader's time, or take the cluster's time back to it
+//
+// Needs the right cluster:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+func (c *Raw) ConfirmClock(ctx context.Context, params *ConfirmClockParams, body ConfirmClockJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConfirmClockRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -20174,6 +20321,189 @@ func NewGetClusterRequest(server string, params *GetClusterParams) (*http.Reques
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetClockRequest constructs an http.Request for the GetClock method
+func NewGetClockRequest(server string, params *GetClockParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/clock")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewConfirmClockRequest calls the generic ConfirmClock builder with application/json body
+func NewConfirmClockRequest(server string, params *ConfirmClockParams, body ConfirmClockJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewConfirmClockRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewConfirmClockRequestWithBody constructs an http.Request for the ConfirmClock method, with any body, and a specified content type
+func NewConfirmClockRequestWithBody(server string, params *ConfirmClockParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/clock/confirm")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
 	}
 
 	return req, nil
@@ -33278,6 +33608,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, params *GetClusterParams, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
+	// GetClockWithResponse Get the cluster's time
+	//
+	// Needs the right cluster:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/cluster/clock (the `GetClock` operationId).
+	GetClockWithResponse(ctx context.Context, params *GetClockParams, reqEditors ...RequestEditorFn) (*GetClockResponse, error)
+
+	// ConfirmClockWithBodyWithResponse Confirm the leader's time, or take the cluster's time back to it
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+	ConfirmClockWithBodyWithResponse(ctx context.Context, params *ConfirmClockParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConfirmClockResponse, error)
+
+	// ConfirmClockWithResponse Confirm the leader's time, or take the cluster's time back to it
+	//
+	// Needs the right cluster:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+	ConfirmClockWithResponse(ctx context.Context, params *ConfirmClockParams, body ConfirmClockJSONRequestBody, reqEditors ...RequestEditorFn) (*ConfirmClockResponse, error)
+
 	// GetGossipWithResponse Get the gossip key
 	//
 	// Needs the right cluster:write.
@@ -37608,6 +37965,102 @@ func (r GetClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetClockResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ClusterClock
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetClockResponse) GetJSON200() *ClusterClock {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetClockResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetClockResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetClockResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetClockResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetClockResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ConfirmClockResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ClusterClock
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ConfirmClockResponse) GetJSON200() *ClusterClock {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ConfirmClockResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ConfirmClockResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ConfirmClockResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ConfirmClockResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ConfirmClockResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -44086,6 +44539,51 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, params
 	return ParseGetClusterResponse(rsp)
 }
 
+// GetClockWithResponse Get the cluster's time
+//
+// Needs the right cluster:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/cluster/clock (the `GetClock` operationId).
+func (c *ClientWithResponses) GetClockWithResponse(ctx context.Context, params *GetClockParams, reqEditors ...RequestEditorFn) (*GetClockResponse, error) {
+	rsp, err := c.GetClock(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetClockResponse(rsp)
+}
+
+// ConfirmClockWithBodyWithResponse Confirm the leader's time, or take the cluster's time back to it
+//
+// Needs the right cluster:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+func (c *ClientWithResponses) ConfirmClockWithBodyWithResponse(ctx context.Context, params *ConfirmClockParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConfirmClockResponse, error) {
+	rsp, err := c.ConfirmClockWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConfirmClockResponse(rsp)
+}
+
+// ConfirmClockWithResponse Confirm the leader's time, or take the cluster's time back to it
+//
+// Needs the right cluster:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/clock/confirm (the `ConfirmClock` operationId).
+func (c *ClientWithResponses) ConfirmClockWithResponse(ctx context.Context, params *ConfirmClockParams, body ConfirmClockJSONRequestBody, reqEditors ...RequestEditorFn) (*ConfirmClockResponse, error) {
+	rsp, err := c.ConfirmClock(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConfirmClockResponse(rsp)
+}
+
 // GetGossipWithResponse Get the gossip key
 //
 // Needs the right cluster:write.
@@ -48356,6 +48854,72 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest ClusterState
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetClockResponse parses an HTTP response from a GetClockWithResponse call
+func ParseGetClockResponse(rsp *http.Response) (*GetClockResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetClockResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ClusterClock
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseConfirmClockResponse parses an HTTP response from a ConfirmClockWithResponse call
+func ParseConfirmClockResponse(rsp *http.Response) (*ConfirmClockResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ConfirmClockResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ClusterClock
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -38,6 +38,7 @@ func (s *stateCollector) Collect(ch chan<- prometheus.Metric) {
 	put("bcm_build_info", "The version of the program; the value is always 1.", 1, "version",
 		s.Version, "go", runtime.Version())
 	s.collectManagers(put, v)
+	s.collectClocks(put, v)
 	s.collectACME(put, v)
 	s.collectStateCopies(put, v)
 	s.collectNodes(put, v)

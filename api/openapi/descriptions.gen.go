@@ -182,6 +182,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.FoundFile.Unchanged": "Number of other backups with the same version; for a directory, of other backups that contain it",
 
+	"bcm/api/backend.Member.Clock": "What is wrong with its clock. It only leads if no other manager can",
+
 	"bcm/api/backend.Member.Damaged": "Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance",
 
 	"bcm/api/backend.Member.Differs": "Its state differs from that of the answering manager at the same log index, so one of the two is damaged",
@@ -193,6 +195,8 @@ var descriptions = map[string]string{
 	"bcm/api/backend.Member.Full": "Disk resource that is exhausted, so that the manager accepts no changes",
 
 	"bcm/api/backend.Member.Low": "Disk resource that is running low",
+
+	"bcm/api/backend.Member.OtherCluster": "A manager of another cluster answers at its address",
 
 	"bcm/api/backend.Member.Understands": "Newest version of the stored formats that the program supports",
 
@@ -666,6 +670,16 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Certificate.Warning": "Imported only: why clients may refuse it, such as a missing intermediate certificate",
 
+	"bcm/api/clusterapi.ClockInput.Time": "The right time. It must be within five minutes of the leader's clock. By default, the time on the manager that answers",
+
+	"bcm/api/clusterapi.ClusterClock.Before": "The cluster's time before the unconfirmed step; null without one",
+
+	"bcm/api/clusterapi.ClusterClock.Now": "Time on the manager that answers",
+
+	"bcm/api/clusterapi.ClusterClock.Status": "ok. unconfirmed: the time has made a large step. ahead: the cluster's time is in the future. Unless it is ok, nothing is deleted because of its age",
+
+	"bcm/api/clusterapi.ClusterClock.Time": "Time of the cluster's last change",
+
 	"bcm/api/clusterapi.ClusterState.Digest": "Hash of the state at digest_index; equal on all managers of the same version",
 
 	"bcm/api/clusterapi.ClusterState.FailureTolerance": "Number of managers that may fail now without stopping the cluster",
@@ -921,6 +935,10 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Verified.Broken": "Id of the first entry that does not match its predecessor",
 
 	"bcm/api/clusterapi.Verified.Events": "Number of checked entries",
+
+	"bcm/api/clusterapi.WrongClock.AheadSeconds": "Seconds by which the clock is ahead; negative if it is behind",
+
+	"bcm/api/clusterapi.WrongClock.Node": "Name of the node",
 
 	"bcm/api/copies.Copy.AsOf": "The copy has all data stored up to this time",
 

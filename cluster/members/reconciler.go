@@ -5,6 +5,7 @@ import (
 
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
+	"bcm/fsm"
 )
 
 // Disk describes the disk of the leader. [raftstore.Store] implements it.
@@ -20,6 +21,8 @@ type Config struct {
 	StableFor   time.Duration // a new manager must keep up for so long before it gets a vote
 	Heartbeats  *heartbeat.State
 	Disk        Disk
+	// WrongClocks returns how far the wrong clocks are ahead, by node id. It may be nil.
+	WrongClocks func() map[string]time.Duration
 }
 
 // Reconciler compares raft's configuration and the status of nodes with the state and the last
@@ -30,15 +33,21 @@ type Reconciler struct {
 
 	termStart      time.Time            // the timeout of a node without any contact starts here
 	keepingUpSince map[string]time.Time // of non-voters, by id
+	leftSince      map[string]fsm.Time  // when this leader first saw that a node had left, by id
 	removals       map[string]removal   // removed managers that are still in the group, by id
 }
 
 // NewReconciler returns the reconciler for a term that began at termStart.
 func NewReconciler(cfg Config, termStart time.Time) *Reconciler {
+	if cfg.WrongClocks == nil {
+		cfg.WrongClocks = func() map[string]time.Duration { return nil }
+	}
+
 	return &Reconciler{
 		Config:         cfg,
 		termStart:      termStart,
 		keepingUpSince: map[string]time.Time{},
+		leftSince:      map[string]fsm.Time{},
 		removals:       map[string]removal{},
 	}
 }

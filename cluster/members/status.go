@@ -1,6 +1,7 @@
 package members
 
 import (
+	"strings"
 	"time"
 
 	"bcm/fsm"
@@ -18,11 +19,13 @@ const restartGrace = 150 * time.Second
 // StatusChanges returns the commands that update the status of nodes.
 func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	var cmds []fsm.Command
+	wrongClocks := r.WrongClocks()
 	for n := range v.Nodes.All() {
 		if n.Certificate == "" {
 			continue // it has no agent; the node that monitors it reports its status
 		}
 
+		n = r.byLocalClock(n, now)
 		seen := r.Heartbeats.LastSeen(n.ID)
 		if n.ID == r.ID {
 			seen = now
@@ -38,7 +41,14 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 			reason = "it was shut down, and is not in maintenance"
 		}
 
-		if to != n.Status {
+		offset, wrong := wrongClocks[n.ID]
+		away := to == grid.Offline || to == grid.Left && n.Mode != grid.Maintenance
+		lockedOut := wrong && away && now.Sub(seen) >= r.NodeTimeout
+		if lockedOut {
+			to, reason = grid.Offline, fsm.ClockFault(offset)
+		}
+
+		if to != n.Status || lockedOut && !strings.Contains(n.Reason, "clock") {
 			cmds = append(cmds, &gridcmd.MarkNode{
 				ID:       n.ID,
 				From:     n.Status,
@@ -50,6 +60,22 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 	}
 
 	return cmds
+}
+
+// byLocalClock returns a node whose time of signing off can be compared with contacts. The log's time
+// may be ahead, so that time is at the latest when this leader first saw that the node had left.
+func (r *Reconciler) byLocalClock(n *grid.Node, now time.Time) *grid.Node {
+	if n.Status != grid.Left {
+		delete(r.leftSince, n.ID)
+		return n
+	}
+	if r.leftSince[n.ID] == 0 {
+		r.leftSince[n.ID] = fsm.At(now)
+	}
+
+	local := *n
+	local.UpdatedAt = min(n.UpdatedAt, r.leftSince[n.ID])
+	return &local
 }
 
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients

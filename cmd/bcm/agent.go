@@ -171,6 +171,7 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 		}
 	})
 
+	n.managers.SetClock(addClock)
 	n.managers.SetWait(pollTimeout(n.roles()))
 	if n.components, err = newRoleComponents(ctx, n.roles(), n.cfg, n.identity, n.report, n.log); err != nil {
 		return err
@@ -229,6 +230,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	})
 
 	group.Go(func() error { return n.searchManagers(ctx) })
+	group.Go(func() error { return n.watchClock(ctx) })
 	group.Go(func() error {
 		n.cfg.WarnUnused(ctx, n.managers, n.identity, n.log)
 		return nil

@@ -123,7 +123,9 @@ func (m *manager) ensureMember(ctx context.Context) (err error) {
 	case len(m.cfg.Join) > 0:
 		err = m.join(ctx)
 	default:
-		err = m.createCluster()
+		if err = m.checkNoGridCalls(ctx); err == nil {
+			err = m.createCluster()
+		}
 	}
 
 	if err != nil {
@@ -214,7 +216,7 @@ func (m *manager) startServers(group *errgroup.Group) []*http.Server {
 		return server
 	}
 
-	agents := serveOnMemberPort(transport.ALPNAgent, m.api.Agents().Handler())
+	agents := serveOnMemberPort(transport.ALPNAgent, m.node.ReadClocks(m.api.Agents().Handler()))
 	renewals := serveOnMemberPort(transport.ALPNRenew, m.api.Agents().LateRenewals())
 
 	return []*http.Server{web, agents, renewals}

@@ -83,6 +83,8 @@ func (s *singleManager) Status() backend.Status {
 
 func (s *singleManager) Tunnels(string) []string { return nil }
 
+func (s *singleManager) WrongClocks() map[string]time.Duration { return nil }
+
 func (s *singleManager) GossipKey() []byte { return make([]byte, 32) }
 
 func (s *singleManager) Progress(string) (fsm.Progress, bool) { return fsm.Progress{}, false }

@@ -111,6 +111,25 @@ var operatorCases = []commandCase{
 		out:      "the gossip key is being rotated\n",
 	},
 	{
+		args:   "operator clock show",
+		on:     "GET /v1/cluster/clock",
+		status: 200,
+		body: `{"status":"ahead","now":"2026-03-01T12:00:00Z","time":"2026-03-01T14:00:00Z",` +
+			`"wrong_clocks":[{"node":"web","ahead_seconds":-600}]}`,
+		requests: `GET /v1/cluster/clock`,
+		out: "the manager's clock shows 2026-03-01T12:00:00Z\nthe cluster's time is ahead, at 2026-03-01T14:00:00Z; " +
+			"if the clock is right, take the time back: bcm operator clock confirm\n" +
+			"web: its clock is 10 minutes behind\n",
+	},
+	{
+		args:     "operator clock confirm",
+		on:       "POST /v1/cluster/clock/confirm",
+		status:   200,
+		body:     `{"status":"ok"}`,
+		requests: `POST /v1/cluster/clock/confirm {"time":"2026-03-01T12:00:00Z"}`,
+		out:      "the time is confirmed: it is 2026-03-01T12:00:00Z\n",
+	},
+	{
 		args:     "audit verify",
 		on:       "GET /v1/events/verify",
 		status:   200,

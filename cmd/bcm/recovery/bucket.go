@@ -93,7 +93,7 @@ func (s *bucketSearch) list(ctx context.Context) ([]s3.Object, error) {
 
 	slices.SortFunc(versions, func(a, b s3.Object) int {
 		// The storage writes each name once, so the oldest version is its own.
-		return cmp.Or(cmp.Compare(b.Key, a.Key), a.Modified.Compare(b.Modified))
+		return cmp.Or(cmp.Compare(sortName(b), sortName(a)), a.Modified.Compare(b.Modified))
 	})
 
 	return versions, err
@@ -199,4 +199,14 @@ func (d *keptDownload) Read(p []byte) (int, error) {
 	}
 
 	return n, err
+}
+
+// sortName returns the name by which a copy is sorted. If a clock that was ahead has named it, the
+// bucket's time counts.
+func sortName(copied s3.Object) string {
+	name := strings.TrimPrefix(copied.Key, copiesPrefix)
+	if at, _ := statecopy.CreationTime(name); at.Sub(copied.Modified) > fsm.MaxClockSkew {
+		return statecopy.Name(copied.Modified, 0)
+	}
+	return name
 }

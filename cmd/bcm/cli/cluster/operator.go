@@ -26,6 +26,7 @@ func operator(a *command.App) *cobra.Command {
 			stateCopiesShow(a), stateCopiesSet(a), stateCopiesOff(a), stateCopiesCopy(a), stateCopiesRehearse(a)),
 		usage.Group("gossip", "Manage the gossip key, with which nodes find the managers",
 			gossipKeys(a), gossipRotate(a)),
+		usage.Group("clock", "Show and confirm the cluster's time", clockShow(a), clockConfirm(a)),
 		operatorDebug(a), operatorLog(a),
 	)
 }
@@ -117,6 +118,10 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 					return "damaged state"
 				case m.Full != nil && *m.Full != "":
 					return "disk full"
+				case format.Value(m.OtherCluster):
+					return "another cluster answers"
+				case format.Value(m.Clock) != "":
+					return strings.TrimPrefix(*m.Clock, "its ")
 				case m.Healthy:
 					return "healthy"
 				}
