@@ -157,8 +157,12 @@ func (m *manager) reconcileDataDir(ctx context.Context) error {
 		current := m.identity.Holder.Certificate()
 		me, ok := v.Nodes.Get(m.identity.ID())
 		_, known := v.Certificates.Get(current.SerialNumber.Text(16))
+		if !ok || known {
+			continue
+		}
+
 		fromFuture := me.NotAfter.Time().After(time.Now().Add(pki.ManagerLifetime)) // issued by a clock that was ahead
-		if !ok || known || me.NotAfter >= fsm.At(current.NotAfter) && !fromFuture {
+		if me.NotAfter >= fsm.At(current.NotAfter) && !fromFuture {
 			continue
 		}
 
