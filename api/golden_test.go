@@ -326,6 +326,7 @@ func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
 		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
+		"listUnknownRepositories", "adoptRepository", "removeRepository",
 		"extendRepository"}
 }
 

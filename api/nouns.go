@@ -35,6 +35,7 @@ func nouns(a *rest.API) []rest.Definition {
 		taskapi.TaskNoun(),
 		taskapi.ScheduleNoun(),
 		backupapi.RepositoryNoun(),
+		backupapi.UnknownRepositoryNoun(),
 		backupapi.SnapshotArea(),
 		bucketapi.BucketNoun(a.Now),
 		taskapi.AssignmentNoun(),

@@ -33,10 +33,10 @@ func rightsOfOperations() map[string]access.Right {
 		access.DataRead: "explainAssignment previewSchedule previewRetention",
 		access.DataWrite: `createClient updateClient removeClient createTask updateTask removeTask createSchedule
 			updateSchedule removeSchedule updateRepository extendRepository scrubRepository copyRepository reclaimNode
-			assignServer protectBackup acceptBackup`,
+			adoptRepository assignServer protectBackup acceptBackup`,
 
 		access.BackupsRead:    "cancelJob",
-		access.BackupsDelete:  "deleteBackup",
+		access.BackupsDelete:  "deleteBackup removeRepository",
 		access.BackupsRestore: "restoreBackup restoreRepository cancelRestore",
 		access.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,

@@ -133,6 +133,10 @@ func (r *Role) executor(kind fsm.OrderKind, link agent.Link) executor {
 func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	h := hooksOf(o)
 	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
+	if failure := r.describe(ctx, repo, o, &out); failure != nil {
+		r.warningLogger(o)(*failure)
+		all = append(all, *failure)
+	}
 	if failure := h.after(ctx, &out, err); failure != nil {
 		r.warningLogger(o)(*failure)
 		all = append(all, *failure)

@@ -162,6 +162,7 @@ func Of(in Input) (Alerts, error) {
 
 	if a.Access.May(access.DataRead) {
 		a.checkCopies()
+		a.checkFoundRepositories()
 		a.checkApprovals()
 	}
 

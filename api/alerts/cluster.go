@@ -22,6 +22,7 @@ func (a *collector) checkCluster() {
 	cluster := naming.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))}
 	a.checkACME(cluster)
 	a.checkStateCopies(cluster)
+	a.checkRewind(cluster)
 
 	ahead := a.View.At.Time().Sub(a.Now)
 	if a.View.At != 0 && ahead > maxClockSkew {

@@ -33,6 +33,12 @@ func ReclaimNode(c *rest.Call, in *ReclaimInput) (Reclaimed, error) {
 
 	chosen := rest.Visible(c, c.View.Repositories, copies.KeptRepositories(c.View, n.ID))
 	if in.Repository != "" {
+		f, found := c.View.FoundRepositories.Get(in.Repository)
+		if found && isListed(c, f) {
+			return Reclaimed{}, fsm.Errorf(fsm.Conflict, "%s is an unknown repository, not an old copy; "+
+				"to delete it on all storages: bcm repository remove %[1]s", f.ID)
+		}
+
 		r, ok := c.View.Repositories.Find(in.Repository)
 		if !ok || !c.Sees(r) {
 			return Reclaimed{}, rest.Unknown("repository", "repository", in.Repository)

@@ -124,6 +124,12 @@ type Addresses struct {
 	Storage *string `json:"storage,omitempty"`
 }
 
+// AdoptInput defines model for AdoptInput.
+type AdoptInput struct {
+	// Name Defaults to the name that it had
+	Name *string `json:"name,omitempty"`
+}
+
 // Alert defines model for Alert.
 type Alert struct {
 	// Action Request that carries out the next step; null if no single request can
@@ -2495,6 +2501,17 @@ type ListTask struct {
 	Total int64 `json:"total"`
 }
 
+// ListUnknownRepository defines model for ListUnknownRepository.
+type ListUnknownRepository struct {
+	Items []UnknownRepository `json:"items"`
+
+	// Next Cursor of the next page; absent on the last page
+	Next *string `json:"next,omitempty"`
+
+	// Total Number of items on all pages
+	Total int64 `json:"total"`
+}
+
 // ListUser defines model for ListUser.
 type ListUser struct {
 	Items []User `json:"items"`
@@ -2818,8 +2835,11 @@ type Node struct {
 	Status string `json:"status"`
 
 	// Tunnels Managers to which the node has an open tunnel for the servers behind it
-	Tunnels   *[]string `json:"tunnels,omitempty"`
-	UpdatedAt time.Time `json:"updated_at"`
+	Tunnels *[]string `json:"tunnels,omitempty"`
+
+	// UnknownRepositories Storages only: repositories that the cluster's state doesn't know; absent if there are none
+	UnknownRepositories *UnknownData `json:"unknown_repositories,omitempty"`
+	UpdatedAt           time.Time    `json:"updated_at"`
 
 	// Version Program version
 	Version string `json:"version"`
@@ -4331,6 +4351,49 @@ type TrailReach struct {
 
 	// Since Time of the oldest entry; null if there is none
 	Since *time.Time `json:"since"`
+}
+
+// UnknownData defines model for UnknownData.
+type UnknownData struct {
+	Bytes int64 `json:"bytes"`
+
+	// Count Number of repositories
+	Count int64 `json:"count"`
+}
+
+// UnknownRepository defines model for UnknownRepository.
+type UnknownRepository struct {
+	// Bytes Size of all copies together
+	Bytes int64 `json:"bytes"`
+
+	// Clients Names of up to eight clients that it had
+	Clients   []string  `json:"clients"`
+	CreatedAt time.Time `json:"created_at"`
+
+	// Id Unique id that never changes
+	Id string `json:"id"`
+
+	// Index Index of the last change
+	Index int64 `json:"index"`
+
+	// Name Name that it had; empty if it isn't known
+	Name string `json:"name"`
+
+	// OldCopies When the storages delete the copies of a removed repository
+	OldCopies *[]OldCopies `json:"old_copies,omitempty"`
+
+	// Readable Whether the cluster has its password, so that it can be adopted
+	Readable bool `json:"readable"`
+
+	// Reason Why the cluster doesn't adopt it by itself; empty if it is about to
+	Reason string `json:"reason"`
+
+	// RemovedAt When a user removed it; null if nobody has
+	RemovedAt *time.Time `json:"removed_at"`
+
+	// Storages Names of the storages with its data
+	Storages  []string  `json:"storages"`
+	UpdatedAt time.Time `json:"updated_at"`
 }
 
 // UnlimitedStorage defines model for UnlimitedStorage.
@@ -6819,6 +6882,21 @@ type ListRepositoriesParams struct {
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 }
 
+// RemoveRepositoryParams defines parameters for RemoveRepository.
+type RemoveRepositoryParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
 // GetRepositoryParams defines parameters for GetRepository.
 type GetRepositoryParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
@@ -6833,6 +6911,21 @@ type GetRepositoryParams struct {
 
 // UpdateRepositoryParams defines parameters for UpdateRepository.
 type UpdateRepositoryParams struct {
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Redirect Redirect changes to the leader (status 307) instead of forwarding them
+	Redirect *bool `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// BcmRequestId Id of the request. Repeating the request with the same id has no further effect
+	BcmRequestId *string `json:"Bcm-Request-Id,omitempty"`
+
+	// IfMatch Refuse the request if the object no longer has this ETag
+	IfMatch *string `json:"If-Match,omitempty"`
+}
+
+// AdoptRepositoryParams defines parameters for AdoptRepository.
+type AdoptRepositoryParams struct {
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -7422,6 +7515,30 @@ type PreviewRetentionParams struct {
 	IfMatch *string `json:"If-Match,omitempty"`
 }
 
+// ListUnknownRepositoriesParams defines parameters for ListUnknownRepositories.
+type ListUnknownRepositoriesParams struct {
+	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
+	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit Maximum number of objects on a page, up to 1000; default: 100
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Next Continues a list: the value of next in the previous page
+	Next *string `form:"next,omitempty" json:"next,omitempty"`
+
+	// Consistent Return the latest state of the cluster, not only this manager's state
+	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
+
+	// Index With wait: respond when the state is newer than this index
+	Index *int `form:"index,omitempty" json:"index,omitempty"`
+
+	// Wait Longest time to wait for a state newer than index, such as 30s
+	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+}
+
 // ListUsersParams defines parameters for ListUsers.
 type ListUsersParams struct {
 	// Q Returns only objects whose id, name or other texts contain this, regardless of case
@@ -7685,6 +7802,9 @@ type UpdateReceiverJSONRequestBody = ReceiverChange
 
 // UpdateRepositoryJSONRequestBody defines body for UpdateRepository for application/json ContentType.
 type UpdateRepositoryJSONRequestBody = RepositoryChange
+
+// AdoptRepositoryJSONRequestBody defines body for AdoptRepository for application/json ContentType.
+type AdoptRepositoryJSONRequestBody = AdoptInput
 
 // CopyRepositoryJSONRequestBody defines body for CopyRepository for application/json ContentType.
 type CopyRepositoryJSONRequestBody = CopyInput
@@ -9173,6 +9293,13 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/repositories (the `ListRepositories` operationId).
 	ListRepositories(ctx context.Context, params *ListRepositoriesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// RemoveRepository Delete an unknown repository, or one without clients and backups, on all storages
+	//
+	// Needs the right backups:delete.
+	//
+	// Corresponds with DELETE /v1/repositories/{repository} (the `RemoveRepository` operationId).
+	RemoveRepository(ctx context.Context, repository string, params *RemoveRepositoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetRepository Get a repository
 	//
 	// Needs the right data:read.
@@ -9197,6 +9324,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with PATCH /v1/repositories/{repository} (the `UpdateRepository` operationId).
 	UpdateRepository(ctx context.Context, repository string, params *UpdateRepositoryParams, body UpdateRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AdoptRepositoryWithBody Add an unknown repository to the cluster's state
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+	AdoptRepositoryWithBody(ctx context.Context, repository string, params *AdoptRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AdoptRepository Add an unknown repository to the cluster's state
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+	AdoptRepository(ctx context.Context, repository string, params *AdoptRepositoryParams, body AdoptRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CopyRepositoryWithBody Copy a repository to another storage
 	//
@@ -9589,6 +9734,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/tasks/{task}/retention/preview (the `PreviewRetention` operationId).
 	PreviewRetention(ctx context.Context, task string, params *PreviewRetentionParams, body PreviewRetentionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListUnknownRepositories List the repositories that storages have, but the cluster's state doesn't
+	//
+	// Needs the right data:read.
+	//
+	// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
+	ListUnknownRepositories(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListUsers List users
 	//
@@ -12662,6 +12814,23 @@ func (c *Raw) ListRepositories(ctx context.Context, params *ListRepositoriesPara
 	return c.Client.Do(req)
 }
 
+// RemoveRepository Delete an unknown repository, or one without clients and backups, on all storages
+//
+// Needs the right backups:delete.
+//
+// Corresponds with DELETE /v1/repositories/{repository} (the `RemoveRepository` operationId).
+func (c *Raw) RemoveRepository(ctx context.Context, repository string, params *RemoveRepositoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRemoveRepositoryRequest(c.Server, repository, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetRepository Get a repository
 //
 // Needs the right data:read.
@@ -12707,6 +12876,44 @@ func (c *Raw) UpdateRepositoryWithBody(ctx context.Context, repository string, p
 // Corresponds with PATCH /v1/repositories/{repository} (the `UpdateRepository` operationId).
 func (c *Raw) UpdateRepository(ctx context.Context, repository string, params *UpdateRepositoryParams, body UpdateRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUpdateRepositoryRequest(c.Server, repository, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AdoptRepositoryWithBody Add an unknown repository to the cluster's state
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+func (c *Raw) AdoptRepositoryWithBody(ctx context.Context, repository string, params *AdoptRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAdoptRepositoryRequestWithBody(c.Server, repository, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AdoptRepository Add an unknown repository to the cluster's state
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+func (c *Raw) AdoptRepository(ctx context.Context, repository string, params *AdoptRepositoryParams, body AdoptRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAdoptRepositoryRequest(c.Server, repository, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -13579,6 +13786,23 @@ func (c *Raw) PreviewRetentionWithBody(ctx context.Context, task string, params 
 // Corresponds with POST /v1/tasks/{task}/retention/preview (the `PreviewRetention` operationId).
 func (c *Raw) PreviewRetention(ctx context.Context, task string, params *PreviewRetentionParams, body PreviewRetentionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPreviewRetentionRequest(c.Server, task, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListUnknownRepositories List the repositories that storages have, but the cluster's state doesn't
+//
+// Needs the right data:read.
+//
+// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
+func (c *Raw) ListUnknownRepositories(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListUnknownRepositoriesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -28057,6 +28281,105 @@ func NewListRepositoriesRequest(server string, params *ListRepositoriesParams) (
 	return req, nil
 }
 
+// NewRemoveRepositoryRequest constructs an http.Request for the RemoveRepository method
+func NewRemoveRepositoryRequest(server string, repository string, params *RemoveRepositoryParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "repository", repository, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/repositories/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewGetRepositoryRequest constructs an http.Request for the GetRepository method
 func NewGetRepositoryRequest(server string, repository string, params *GetRepositoryParams) (*http.Request, error) {
 	var err error
@@ -28219,6 +28542,118 @@ func NewUpdateRepositoryRequestWithBody(server string, repository string, params
 	}
 
 	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.BcmRequestId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Bcm-Request-Id", *params.BcmRequestId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Bcm-Request-Id", headerParam0)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "If-Match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("If-Match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewAdoptRepositoryRequest calls the generic AdoptRepository builder with application/json body
+func NewAdoptRepositoryRequest(server string, repository string, params *AdoptRepositoryParams, body AdoptRepositoryJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewAdoptRepositoryRequestWithBody(server, repository, params, "application/json", bodyReader)
+}
+
+// NewAdoptRepositoryRequestWithBody constructs an http.Request for the AdoptRepository method, with any body, and a specified content type
+func NewAdoptRepositoryRequestWithBody(server string, repository string, params *AdoptRepositoryParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "repository", repository, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/repositories/%s/adopt", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
 	if err != nil {
 		return nil, err
 	}
@@ -31927,6 +32362,132 @@ func NewPreviewRetentionRequestWithBody(server string, task string, params *Prev
 	return req, nil
 }
 
+// NewListUnknownRepositoriesRequest constructs an http.Request for the ListUnknownRepositories method
+func NewListUnknownRepositoriesRequest(server string, params *ListUnknownRepositoriesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/unknown-repositories")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Next != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "next", *params.Next, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistent != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistent", *params.Consistent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Wait != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "wait", *params.Wait, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListUsersRequest constructs an http.Request for the ListUsers method
 func NewListUsersRequest(server string, params *ListUsersParams) (*http.Request, error) {
 	var err error
@@ -34419,6 +34980,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/repositories (the `ListRepositories` operationId).
 	ListRepositoriesWithResponse(ctx context.Context, params *ListRepositoriesParams, reqEditors ...RequestEditorFn) (*ListRepositoriesResponse, error)
 
+	// RemoveRepositoryWithResponse Delete an unknown repository, or one without clients and backups, on all storages
+	//
+	// Needs the right backups:delete.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/repositories/{repository} (the `RemoveRepository` operationId).
+	RemoveRepositoryWithResponse(ctx context.Context, repository string, params *RemoveRepositoryParams, reqEditors ...RequestEditorFn) (*RemoveRepositoryResponse, error)
+
 	// GetRepositoryWithResponse Get a repository
 	//
 	// Needs the right data:read.
@@ -34445,6 +35015,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PATCH /v1/repositories/{repository} (the `UpdateRepository` operationId).
 	UpdateRepositoryWithResponse(ctx context.Context, repository string, params *UpdateRepositoryParams, body UpdateRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*UpdateRepositoryResponse, error)
+
+	// AdoptRepositoryWithBodyWithResponse Add an unknown repository to the cluster's state
+	//
+	// Needs the right data:write.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+	AdoptRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *AdoptRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AdoptRepositoryResponse, error)
+
+	// AdoptRepositoryWithResponse Add an unknown repository to the cluster's state
+	//
+	// Needs the right data:write.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+	AdoptRepositoryWithResponse(ctx context.Context, repository string, params *AdoptRepositoryParams, body AdoptRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*AdoptRepositoryResponse, error)
 
 	// CopyRepositoryWithBodyWithResponse Copy a repository to another storage
 	//
@@ -34877,6 +35465,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/tasks/{task}/retention/preview (the `PreviewRetention` operationId).
 	PreviewRetentionWithResponse(ctx context.Context, task string, params *PreviewRetentionParams, body PreviewRetentionJSONRequestBody, reqEditors ...RequestEditorFn) (*PreviewRetentionResponse, error)
+
+	// ListUnknownRepositoriesWithResponse List the repositories that storages have, but the cluster's state doesn't
+	//
+	// Needs the right data:read.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
+	ListUnknownRepositoriesWithResponse(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*ListUnknownRepositoriesResponse, error)
 
 	// ListUsersWithResponse List users
 	//
@@ -41281,6 +41878,54 @@ func (r ListRepositoriesResponse) ContentType() string {
 	return ""
 }
 
+type RemoveRepositoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Approval
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RemoveRepositoryResponse) GetJSON202() *Approval {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RemoveRepositoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RemoveRepositoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RemoveRepositoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RemoveRepositoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RemoveRepositoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type GetRepositoryResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -41371,6 +42016,54 @@ func (r UpdateRepositoryResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UpdateRepositoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type AdoptRepositoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Repository
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AdoptRepositoryResponse) GetJSON200() *Repository {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AdoptRepositoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AdoptRepositoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AdoptRepositoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AdoptRepositoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AdoptRepositoryResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -42996,6 +43689,54 @@ func (r PreviewRetentionResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PreviewRetentionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListUnknownRepositoriesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ListUnknownRepository
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListUnknownRepositoriesResponse) GetJSON200() *ListUnknownRepository {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListUnknownRepositoriesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListUnknownRepositoriesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListUnknownRepositoriesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListUnknownRepositoriesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListUnknownRepositoriesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -45896,6 +46637,21 @@ func (c *ClientWithResponses) ListRepositoriesWithResponse(ctx context.Context, 
 	return ParseListRepositoriesResponse(rsp)
 }
 
+// RemoveRepositoryWithResponse Delete an unknown repository, or one without clients and backups, on all storages
+//
+// Needs the right backups:delete.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/repositories/{repository} (the `RemoveRepository` operationId).
+func (c *ClientWithResponses) RemoveRepositoryWithResponse(ctx context.Context, repository string, params *RemoveRepositoryParams, reqEditors ...RequestEditorFn) (*RemoveRepositoryResponse, error) {
+	rsp, err := c.RemoveRepository(ctx, repository, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRemoveRepositoryResponse(rsp)
+}
+
 // GetRepositoryWithResponse Get a repository
 //
 // Needs the right data:read.
@@ -45939,6 +46695,36 @@ func (c *ClientWithResponses) UpdateRepositoryWithResponse(ctx context.Context, 
 		return nil, err
 	}
 	return ParseUpdateRepositoryResponse(rsp)
+}
+
+// AdoptRepositoryWithBodyWithResponse Add an unknown repository to the cluster's state
+//
+// Needs the right data:write.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+func (c *ClientWithResponses) AdoptRepositoryWithBodyWithResponse(ctx context.Context, repository string, params *AdoptRepositoryParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AdoptRepositoryResponse, error) {
+	rsp, err := c.AdoptRepositoryWithBody(ctx, repository, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAdoptRepositoryResponse(rsp)
+}
+
+// AdoptRepositoryWithResponse Add an unknown repository to the cluster's state
+//
+// Needs the right data:write.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/repositories/{repository}/adopt (the `AdoptRepository` operationId).
+func (c *ClientWithResponses) AdoptRepositoryWithResponse(ctx context.Context, repository string, params *AdoptRepositoryParams, body AdoptRepositoryJSONRequestBody, reqEditors ...RequestEditorFn) (*AdoptRepositoryResponse, error) {
+	rsp, err := c.AdoptRepository(ctx, repository, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAdoptRepositoryResponse(rsp)
 }
 
 // CopyRepositoryWithBodyWithResponse Copy a repository to another storage
@@ -46659,6 +47445,21 @@ func (c *ClientWithResponses) PreviewRetentionWithResponse(ctx context.Context, 
 		return nil, err
 	}
 	return ParsePreviewRetentionResponse(rsp)
+}
+
+// ListUnknownRepositoriesWithResponse List the repositories that storages have, but the cluster's state doesn't
+//
+// Needs the right data:read.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/unknown-repositories (the `ListUnknownRepositories` operationId).
+func (c *ClientWithResponses) ListUnknownRepositoriesWithResponse(ctx context.Context, params *ListUnknownRepositoriesParams, reqEditors ...RequestEditorFn) (*ListUnknownRepositoriesResponse, error) {
+	rsp, err := c.ListUnknownRepositories(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListUnknownRepositoriesResponse(rsp)
 }
 
 // ListUsersWithResponse List users
@@ -51149,6 +51950,42 @@ func ParseListRepositoriesResponse(rsp *http.Response) (*ListRepositoriesRespons
 	return response, nil
 }
 
+// ParseRemoveRepositoryResponse parses an HTTP response from a RemoveRepositoryWithResponse call
+func ParseRemoveRepositoryResponse(rsp *http.Response) (*RemoveRepositoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RemoveRepositoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Approval
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseGetRepositoryResponse parses an HTTP response from a GetRepositoryWithResponse call
 func ParseGetRepositoryResponse(rsp *http.Response) (*GetRepositoryResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -51191,6 +52028,39 @@ func ParseUpdateRepositoryResponse(rsp *http.Response) (*UpdateRepositoryRespons
 	}
 
 	response := &UpdateRepositoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Repository
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseAdoptRepositoryResponse parses an HTTP response from a AdoptRepositoryWithResponse call
+func ParseAdoptRepositoryResponse(rsp *http.Response) (*AdoptRepositoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AdoptRepositoryResponse{
 		Body:         bodyBytes,
 		HTTPResponse: rsp,
 	}
@@ -52319,6 +53189,39 @@ func ParsePreviewRetentionResponse(rsp *http.Response) (*PreviewRetentionRespons
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest RetentionPreview
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListUnknownRepositoriesResponse parses an HTTP response from a ListUnknownRepositoriesWithResponse call
+func ParseListUnknownRepositoriesResponse(rsp *http.Response) (*ListUnknownRepositoriesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListUnknownRepositoriesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ListUnknownRepository
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -84,6 +84,9 @@ type Node struct {
 	// Storages only: data that has moved away, by state
 	OldCopies []copies.OldCopies `json:"old_copies,omitempty"`
 
+	// Storages only: repositories that the cluster's state doesn't know; absent if there are none
+	Unknown *copies.UnknownData `json:"unknown_repositories,omitempty"`
+
 	// Storages only: the bucket in which it keeps its data; absent for a disk
 	Bucket *naming.Object `json:"bucket,omitempty"`
 }
@@ -148,6 +151,7 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		NotAfter:    model.TimeOrNil(n.NotAfter),
 		OldCopies:   copies.OldOnStorage(v, n.ID),
 		Bucket:      buckets.OfNode(n),
+		Unknown:     copies.UnknownOnStorage(v, n.ID),
 	}
 }
 

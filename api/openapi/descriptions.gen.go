@@ -218,6 +218,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Snapshot.Task": "Name of the task at the time of the backup",
 
+	"bcm/api/backupapi.AdoptInput.Name": "Defaults to the name that it had",
+
 	"bcm/api/backupapi.Backup.Anomaly": "Reason why the result looks suspicious, for example because most files are gone. Retention of the task is suspended until a user accepts the backup",
 
 	"bcm/api/backupapi.Backup.Client": "Name of the client",
@@ -473,6 +475,22 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Stats.Skipped": "Restore only: existing files and links that were left unchanged",
 
 	"bcm/api/backupapi.Stats.Young": "Prune only: unused blobs that are still too new to delete",
+
+	"bcm/api/backupapi.UnknownRepository.Bytes": "Size of all copies together",
+
+	"bcm/api/backupapi.UnknownRepository.Clients": "Names of up to eight clients that it had",
+
+	"bcm/api/backupapi.UnknownRepository.Name": "Name that it had; empty if it isn't known",
+
+	"bcm/api/backupapi.UnknownRepository.OldCopies": "When the storages delete the copies of a removed repository",
+
+	"bcm/api/backupapi.UnknownRepository.Readable": "Whether the cluster has its password, so that it can be adopted",
+
+	"bcm/api/backupapi.UnknownRepository.Reason": "Why the cluster doesn't adopt it by itself; empty if it is about to",
+
+	"bcm/api/backupapi.UnknownRepository.RemovedAt": "When a user removed it; null if nobody has",
+
+	"bcm/api/backupapi.UnknownRepository.Storages": "Names of the storages with its data",
 
 	"bcm/api/backupapi.VerificationInput.Node": "Id or name of the backup manager to verify on; default any",
 
@@ -802,6 +820,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Node.Tunnels": "Managers to which the node has an open tunnel for the servers behind it",
 
+	"bcm/api/clusterapi.Node.Unknown": "Storages only: repositories that the cluster's state doesn't know; absent if there are none",
+
 	"bcm/api/clusterapi.Node.Version": "Program version",
 
 	"bcm/api/clusterapi.NodeChange.Mode": "active, draining or maintenance",
@@ -973,6 +993,8 @@ var descriptions = map[string]string{
 	"bcm/api/copies.OldCopies.State": "scheduled: deleted at freed_at; waiting: deleted when the reason is gone; kept: stays until a user reclaims the space",
 
 	"bcm/api/copies.OldCopies.Storage": "Name of the storage",
+
+	"bcm/api/copies.UnknownData.Count": "Number of repositories",
 
 	"bcm/api/copies.Volume.Copies": "Copy on each storage, in the order of storages",
 

@@ -246,7 +246,11 @@ func TestMovesDoNotBypassApprovals(t *testing.T) {
 func TestUsageOfStrangersIsNotRecorded(t *testing.T) {
 	l := moverEnv(t)
 
-	l.mustApply("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "unknown", Blobs: 1}}})
+	l.mustApply("node:spare", &catalogcmd.ReportUsage{Reports: []usage.Report{
+		{Repository: "no/name", Blobs: 1},
+		{Repository: "deleted", Deleted: 1},
+	}})
+
 	_, err := l.try("node:reader", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: "r-mover", Blobs: 1}}})
 
 	rows := l.view().Usages.Len()

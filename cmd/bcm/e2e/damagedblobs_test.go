@@ -25,7 +25,7 @@ type blobKind struct {
 
 var blobKinds = []blobKind{
 	{"key", "kopia.repository", true},
-	{"description", "bcm.", true},
+	{"description", "kopia.bcm-description.", true},
 	{"maintenance", "kopia.maintenance", true},
 	{"index", "xn", false},
 	{"metadata", "q", false},

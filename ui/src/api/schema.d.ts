@@ -2193,7 +2193,11 @@ export interface paths {
         get: operations["getRepository"];
         put?: never;
         post?: never;
-        delete?: never;
+        /**
+         * Delete an unknown repository, or one without clients and backups, on all storages
+         * @description Needs the right backups:delete.
+         */
+        delete: operations["removeRepository"];
         options?: never;
         head?: never;
         /**
@@ -2201,6 +2205,26 @@ export interface paths {
          * @description Needs the right data:write.
          */
         patch: operations["updateRepository"];
+        trace?: never;
+    };
+    "/v1/repositories/{repository}/adopt": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Add an unknown repository to the cluster's state
+         * @description Needs the right data:write.
+         */
+        post: operations["adoptRepository"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/repositories/{repository}/copy": {
@@ -2755,6 +2779,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/unknown-repositories": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the repositories that storages have, but the cluster's state doesn't
+         * @description Needs the right data:read.
+         */
+        get: operations["listUnknownRepositories"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/users": {
         parameters: {
             query?: never;
@@ -2948,6 +2992,10 @@ export interface components {
             /** @description Managers only: address of the port that SEP sesam servers share; the host name that a client asks for (SNI) selects the server */
             sesam?: string;
             storage?: string;
+        };
+        AdoptInput: {
+            /** @description Defaults to the name that it had */
+            name?: string;
         };
         Alert: {
             /** @description Request that carries out the next step; null if no single request can */
@@ -5138,6 +5186,16 @@ export interface components {
              */
             total: number;
         };
+        ListUnknownRepository: {
+            items: components["schemas"]["UnknownRepository"][];
+            /** @description Cursor of the next page; absent on the last page */
+            next?: string;
+            /**
+             * Format: int64
+             * @description Number of items on all pages
+             */
+            total: number;
+        };
         ListUser: {
             items: components["schemas"]["User"][];
             /** @description Cursor of the next page; absent on the last page */
@@ -5433,6 +5491,8 @@ export interface components {
             status: string;
             /** @description Managers to which the node has an open tunnel for the servers behind it */
             tunnels?: string[];
+            /** @description Storages only: repositories that the cluster's state doesn't know; absent if there are none */
+            unknown_repositories?: components["schemas"]["UnknownData"];
             /** Format: date-time */
             updated_at: string;
             /** @description Program version */
@@ -6820,6 +6880,50 @@ export interface components {
              * @description Time of the oldest entry; null if there is none
              */
             since: string | null;
+        };
+        UnknownData: {
+            /** Format: int64 */
+            bytes: number;
+            /**
+             * Format: int64
+             * @description Number of repositories
+             */
+            count: number;
+        };
+        UnknownRepository: {
+            /**
+             * Format: int64
+             * @description Size of all copies together
+             */
+            bytes: number;
+            /** @description Names of up to eight clients that it had */
+            clients: string[];
+            /** Format: date-time */
+            created_at: string;
+            /** @description Unique id that never changes */
+            id: string;
+            /**
+             * Format: int64
+             * @description Index of the last change
+             */
+            index: number;
+            /** @description Name that it had; empty if it isn't known */
+            name: string;
+            /** @description When the storages delete the copies of a removed repository */
+            old_copies?: components["schemas"]["OldCopies"][];
+            /** @description Whether the cluster has its password, so that it can be adopted */
+            readable: boolean;
+            /** @description Why the cluster doesn't adopt it by itself; empty if it is about to */
+            reason: string;
+            /**
+             * Format: date-time
+             * @description When a user removed it; null if nobody has
+             */
+            removed_at: string | null;
+            /** @description Names of the storages with its data */
+            storages: string[];
+            /** Format: date-time */
+            updated_at: string;
         };
         UnlimitedStorage: {
             /**
@@ -12687,6 +12791,55 @@ export interface operations {
             };
         };
     };
+    removeRepository: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                repository: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Nothing has changed yet: another user must grant the request */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Approval"];
+                };
+            };
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     updateRepository: {
         parameters: {
             query?: {
@@ -12710,6 +12863,52 @@ export interface operations {
         requestBody: {
             content: {
                 "application/json": components["schemas"]["RepositoryChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Repository"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    adoptRepository: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path: {
+                /** @description Id or name */
+                repository: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["AdoptInput"];
             };
         };
         responses: {
@@ -14199,6 +14398,50 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["RetentionPreview"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listUnknownRepositories: {
+        parameters: {
+            query?: {
+                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                q?: string;
+                /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name */
+                sort?: string;
+                /** @description Maximum number of objects on a page, up to 1000; default: 100 */
+                limit?: number;
+                /** @description Continues a list: the value of next in the previous page */
+                next?: string;
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ListUnknownRepository"];
                 };
             };
             /** @description Error */

@@ -46,6 +46,9 @@ func repositories(a *command.App) *cobra.Command {
 		repositorySnapshots(a),
 		repositoryFiles(a),
 		repositoryRestore(a),
+		repositoryUnknown(a),
+		repositoryAdopt(a),
+		repositoryRemove(a),
 	)
 }
 

@@ -22,7 +22,10 @@ func nodeReclaim(a *command.App) *cobra.Command {
 deleted automatically; "bcm node show" says why others are kept.
 
 The storage waits for its storage.keep_deleted first. It deletes an old copy only while all
-wanted copies of the repository are complete and undamaged.`,
+wanted copies of the repository are complete and undamaged.
+
+To delete a whole repository, such as one that the cluster doesn't know, see
+"bcm repository unknown" and "bcm repository remove".`,
 		Args: usage.Args("STORAGE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			storage, what := args[0], "all old copies"

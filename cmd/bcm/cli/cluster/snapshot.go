@@ -9,10 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/catalog"
 )
 
 func snapshotSave(a *command.App) *cobra.Command {
@@ -148,6 +150,17 @@ func snapshotInspect(a *command.App) *cobra.Command {
 	return cmd
 }
 
+// fateOfRepositories says what a restore does with the repositories that the snapshot lacks.
+func fateOfRepositories(a *command.App, cmd *cobra.Command) string {
+	state, _, err := command.Decode[client.ClusterState](a.Send(cmd, "GET", command.Path("cluster"), nil))
+	if err == nil && state.FormatVersion >= catalog.FoundSince {
+		return "Newer repositories are kept, and their backups can be restored"
+	}
+
+	return "Unless all managers are upgraded, the passwords of newer repositories are lost too, " +
+		"and with them their backups; save a snapshot of the present state first"
+}
+
 func snapshotRestore(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
@@ -160,7 +173,9 @@ func snapshotRestore(a *command.App) *cobra.Command {
 				return err
 			}
 
-			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s", a.Time(v.At.Time()))
+			err = a.Confirm(cmd, yes, "replace the state of all managers with that of %s. "+
+				"Clients, tasks, users and all other changes since then are lost. %s",
+				a.Time(v.At.Time()), fateOfRepositories(a, cmd))
 			if err != nil {
 				return err
 			}
