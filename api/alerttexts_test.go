@@ -37,7 +37,7 @@ func TestAlertTexts(t *testing.T) {
 	var out strings.Builder
 	told := make(map[string]bool)
 	for _, s := range slices.Concat(managerScenes(), nodeScenes(), taskScenes(), copyScenes(), spaceScenes(),
-		serverScenes(), stateCopyScenes(), bucketScenes(), evidenceScenes()) {
+		serverScenes(), stateCopyScenes(), olderStateScenes(), bucketScenes(), evidenceScenes()) {
 		w := newPopulatedEnv(t)
 		w.Must(t, "node:m1", &gridcmd.ReportNode{ID: "m1", Version: "test", Understands: fsm.Version})
 		w.Must(t, "plan:members", &fsm.RaiseVersion{To: fsm.Version})

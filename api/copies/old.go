@@ -66,6 +66,10 @@ func OldOfRepository(v *fsm.View, r *catalog.Repository) (all []OldCopies) {
 // OldOnStorage returns the old copies on a storage, added up by state and reason.
 func OldOnStorage(v *fsm.View, storage string) (sums []OldCopies) {
 	for u := range v.Usages.By("old", storage) {
+		if !v.Repositories.Has(u.Repository) && !u.Released(v.Epoch()) {
+			continue // it counts as an unknown repository
+		}
+
 		one := showOld(v, u)
 
 		i := slices.IndexFunc(sums, func(s OldCopies) bool { return s.State == one.State && s.Reason == one.Reason })

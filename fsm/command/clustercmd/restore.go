@@ -10,6 +10,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/audit"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/errcode"
 	"bcm/fsm/grid"
@@ -162,6 +163,7 @@ func replaceState(tx *fsm.Tx, v *fsm.View) error {
 		Value: strconv.AppendUint(nil, epoch, 10),
 	})
 
+	catalogcmd.KeepRepositories(tx, previous)
 	return nil
 }
 

@@ -133,6 +133,7 @@ func nodeFields(a *command.App, n client.Node) []format.Field {
 		{"Storage", storageText(n)},
 		{"Bucket", format.Value(n.Bucket).Name},
 		{"Old copies", a.OldCopiesText(format.Value(n.OldCopies)...)},
+		{"Unknown repositories", command.UnknownDataText(n.UnknownRepositories)},
 		{"Last seen", lastSeenText(a, n)},
 		{"Tunnels to", strings.Join(format.Value(n.Tunnels), ", ")},
 		{"Certificate", validUntilText(a, format.Value(n.CertificateNotAfter))},
