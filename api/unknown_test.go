@@ -18,13 +18,19 @@ func (w *testEnv) findRepository(t *testing.T, id, name string) {
 		w.Admit(t, "s9", "storage-9", grid.RoleStorage)
 	}
 
+	w.findRepositoryOn(t, "s9", id, name)
+}
+
+func (w *testEnv) findRepositoryOn(t *testing.T, storage, id, name string) {
+	t.Helper()
 	read := &catalogcmd.DescribeRepository{ID: id, Obstacle: catalog.Undescribed}
 	if name != "" {
 		read.Obstacle = ""
 		read.Description = catalog.Description{Name: name, Password: []byte("sealed"), Clients: []string{name}}
 	}
 
-	w.Must(t, "node:s9", &catalogcmd.ReportUsage{Reports: []usage.Report{{Repository: id, Blobs: 9, Bytes: 3 << 30}}})
+	report := usage.Report{Repository: id, Blobs: 9, Bytes: 3 << 30}
+	w.Must(t, "node:"+storage, &catalogcmd.ReportUsage{Reports: []usage.Report{report}})
 	w.Must(t, "system:adopt", read)
 }
 
