@@ -81,6 +81,8 @@ func (m *matrix) furnish(t *testing.T) {
 	})
 
 	m.furnishBucket(t)
+	m.findRepositoryOn(t, "n2", "x1", "found")
+	m.findRepositoryOn(t, "n2", "x2", "")
 	m.updateBackupManagers(t)
 
 	stats := fsm.Stats{Files: 1, Bytes: 1} // suspicious
@@ -136,6 +138,8 @@ func backupWays() []way {
 		newWay("protectBackup", "unpin", `PATCH /v1/backups/b1 {"pinned":false}`, access.DataWrite,
 			access.BackupsDelete),
 		newWay("copyRepository", "trim", `POST /v1/repositories/c1/copy {"to":"n3","trim":true}`, access.DataWrite),
+		newWay("adoptRepository", "unknown", "POST /v1/repositories/x1/adopt", access.DataWrite),
+		newWay("removeRepository", "unknown", "DELETE /v1/repositories/x2", access.BackupsDelete),
 		newWay("extendRepository", "by plan", `POST /v1/repositories/c1/extend {"storage":"n3"}`, access.DataWrite),
 		newWay("cancelJob", "restore", "POST /v1/jobs/j1/cancel", access.BackupsRead, access.BackupsRestore),
 	}

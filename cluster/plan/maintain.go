@@ -167,6 +167,10 @@ func (m *maintainPass) dueJob(
 }
 
 func (m *maintainPass) prune(r *catalog.Repository) {
+	if len(m.v.LostClients(r.ID)) > 0 {
+		return // it stays as it was found, because a storage with newer data may still turn up
+	}
+
 	every := m.settings.PruneEvery
 	since := max(r.ForgottenAt, r.PrunedAt)
 	if r.ForgottenAt == 0 || r.PrunedAt >= r.ForgottenAt.Add(max(pruneWindowAfterForget, 4*every)) {
