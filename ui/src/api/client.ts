@@ -1,4 +1,5 @@
 import createClient, { type Middleware } from 'openapi-fetch'
+import { parseDuration } from '../text/durations'
 import { base, publicPath } from './base'
 import { Problem } from './problem'
 import { localise } from './prose'
@@ -9,6 +10,8 @@ import type { ProblemBody } from './types'
 export interface Responder {
   by: string
   leader: string
+  /** Set while there is no leader: the time of the manager's state, or 0 if it is not known. */
+  stateAt?: number
 }
 
 type Listener = () => void
@@ -28,8 +31,13 @@ class Connection {
   update(headers: Headers) {
     const by = headers.get('Bcm-Served-By') ?? this.responder.by
     const leader = headers.get('Bcm-Leader') ?? this.responder.leader
-    if (by === this.responder.by && leader === this.responder.leader) return
-    this.responder = { by, leader }
+    let stateAt = leader ? undefined : this.responder.stateAt
+    if (headers.get('Bcm-Leader') === '' && stateAt === undefined) {
+      const age = parseDuration(headers.get('Bcm-Last-Contact') ?? '')
+      stateAt = age ? Date.now() - age : 0
+    }
+    if (by === this.responder.by && leader === this.responder.leader && stateAt === this.responder.stateAt) return
+    this.responder = { by, leader, stateAt }
     this.listeners.forEach((listener) => listener())
   }
 }

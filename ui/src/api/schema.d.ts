@@ -3238,7 +3238,7 @@ export interface components {
             until: string | null;
             /** Format: date-time */
             updated_at: string;
-            /** @description Reason why it can't start yet; only while it waits */
+            /** @description Reason why it can't start yet, or can't go on; only while it waits */
             waits_for?: components["schemas"]["Wait"];
         };
         BackupChange: {
@@ -4809,7 +4809,7 @@ export interface components {
             trim?: string;
             /** Format: date-time */
             updated_at: string;
-            /** @description Reason why it can't start yet; only while it waits */
+            /** @description Reason why it can't start yet, or can't go on; only while it waits */
             waits_for?: components["schemas"]["Wait"];
             /** @description Name of the node that must run the job */
             wanted_node?: string;

@@ -36,9 +36,10 @@ export function stats(w) {
       cells.set(key, cell)
     }
     if (!n.capacity) continue
-    const site = sites.get(n.site) ?? { site: n.site, used: 0, capacity: 0 }
+    const site = sites.get(n.site) ?? { site: n.site, used: 0, capacity: 0, free: 0 }
     site.used += n.capacity.used
     site.capacity += n.capacity.total
+    site.free += n.capacity.total - n.capacity.used
     sites.set(n.site, site)
   }
   const sum = (field) => [...sites.values()].reduce((n, s) => n + s[field], 0)

@@ -96,8 +96,17 @@ export function NextStep({ row, otherwise = null }: { row: ClientProtection; oth
       </Link>
     )
   }
+  const stopped = row.missing?.find(({ code }) => code === 'schedule')?.task
+  if (stopped && !row.failure) {
+    return (
+      <Link to="/tasks" search={{ task: stopped }} onClick={(event) => event.stopPropagation()}>
+        Show task
+      </Link>
+    )
+  }
+  const unreachable = row.missing?.some(({ code }) => code === 'reachable_copy') // a new backup would only wait
   const task = row.failure ?? row.tasks.find(({ status }) => !isFine(status))
-  if (!task || row.status === 'at_risk') return otherwise
+  if (!task || unreachable || row.status === 'at_risk') return otherwise
   const action = {
     label: 'Run task',
     method: 'POST',

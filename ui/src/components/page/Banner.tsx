@@ -1,5 +1,6 @@
+import { useQueryClient } from '@tanstack/react-query'
 import { useLocation } from '@tanstack/react-router'
-import { createContext, useContext, useEffect, useState } from 'react'
+import { createContext, useContext, useEffect, useRef } from 'react'
 import { useLiveState } from '../../api/live'
 import { useCluster, useManagers, useResponder } from '../../api/session'
 import { timeOfDay } from '../../text/format'
@@ -9,6 +10,7 @@ import { IconAlert } from '../icons'
 /** Why changes are impossible at the moment. */
 export interface Outage {
   kind: 'disconnected' | 'leaderless'
+  /** The time of the data on the page; 0 if it is not known. */
   since: number
   /** The addresses of this page on the other managers. */
   others: { name: string; url: string }[]
@@ -22,11 +24,10 @@ export function useOutage(): Outage | undefined {
   const { phase, since } = useLiveState()
   const disconnected = useDelayed(phase === 'reconnecting', 1500)
 
-  const cluster = useCluster()
-  const leaderless = cluster.data !== undefined && !cluster.data.leader
-  const leaderlessSince = useSince(leaderless)
+  useCluster() // its polls notice the loss of the leader on a quiet page
+  const { by, stateAt } = useResponder()
+  useReloadOnChange(stateAt !== undefined)
 
-  const { by } = useResponder()
   const href = useLocation({ select: (location) => location.href })
   const managers = useManagers().data?.items ?? [] // loaded now, since this manager can't provide them later
   const others = managers
@@ -34,13 +35,15 @@ export function useOutage(): Outage | undefined {
     .map(({ name, address }) => ({ name, url: `https://${address}${href}` }))
 
   if (disconnected) return { kind: 'disconnected', since, others }
-  return leaderless ? { kind: 'leaderless', since: leaderlessSince, others: [] } : undefined
+  return stateAt === undefined ? undefined : { kind: 'leaderless', since: stateAt, others: [] }
 }
 
 function outageText({ kind, since }: Outage, inDialog: boolean): string {
   const time = timeOfDay(since)
-  if (kind === 'leaderless')
-    return `Read-only: the managers have had no leader since ${time}. Running backups continue.`
+  if (kind === 'leaderless') {
+    const age = since ? `since ${time}` : 'since this manager started'
+    return `Read-only: the managers have had no leader ${age}. You see the data from that time. Running backups continue.`
+  }
 
   const effect = inDialog
     ? 'Nothing can be saved until it is back. Your entries stay in this tab.'
@@ -75,10 +78,12 @@ export function Banner({ inDialog = false }: { inDialog?: boolean }) {
   )
 }
 
-function useSince(condition: boolean): number {
-  const [since, setSince] = useState(Date.now)
+/** Loads all data again. Losing the leader changes the statuses of nodes and clients without an event. */
+function useReloadOnChange(leaderless: boolean) {
+  const queries = useQueryClient()
+  const before = useRef(leaderless)
   useEffect(() => {
-    if (condition) setSince(Date.now())
-  }, [condition])
-  return since
+    if (before.current !== leaderless) void queries.invalidateQueries()
+    before.current = leaderless
+  }, [leaderless, queries])
 }

@@ -12,7 +12,16 @@ import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
 import { AllWarnings } from './AllWarnings'
-import { changesOf, changeVerb, describePaths, destinationText, kindText, outcome, useCancelJob } from './jobs'
+import {
+  changesOf,
+  changeVerb,
+  describePaths,
+  destinationText,
+  kindText,
+  outcome,
+  skippedFiles,
+  useCancelJob,
+} from './jobs'
 import { partsText } from './readers'
 import { fraction, isActive, progressText, runDuration, waitText } from './run'
 import './job.css'
@@ -22,6 +31,10 @@ const cancelRights: Record<string, string> = { restore: 'backups:restore', verif
 export function JobBadge({ job }: { job: Job }) {
   if (job.dry_run && job.status === 'succeeded')
     return <StateBadge look={{ ...runStates.succeeded, word: 'Dry run', tone: 'grey' }} title="Nothing was written." />
+  if (skippedFiles(job) > 0) {
+    const word = job.stats.files === 0 ? 'Skipped' : 'Partial'
+    return <StateBadge look={{ ...runStates.warning, word }} title={outcome(job)} />
+  }
   return <StateBadge look={lookOf(runStates, job.status)} title={job.error || undefined} />
 }
 

@@ -59,6 +59,11 @@ export function destinationText(job: Pick<Job, 'origin' | 'target'>): string {
   return job.origin ? 'original location' : (job.target ?? '–')
 }
 
+/** Returns how many files a finished restore has left out, because different ones exist. */
+export function skippedFiles({ kind, dry_run, status, stats }: Job): number {
+  return kind === 'restore' && !dry_run && status === 'succeeded' ? (stats.skipped ?? 0) : 0
+}
+
 /** Summarises the result of a job. */
 export function outcome(job: Job): string {
   if (job.error) return job.error
@@ -72,6 +77,13 @@ export function outcome(job: Job): string {
   }
   if (job.kind === 'verify') return `${plural(stats.files, 'file')}, ${bytes(stats.bytes)} read`
   if (job.kind === 'restore' && job.dry_run) return `Nothing was written. A restore would change: ${changeText(job)}`
+  const skipped = skippedFiles(job)
+  if (skipped > 0) {
+    const why = skipped === 1 ? 'a different file is there' : `${count(skipped)} different files are there`
+    return stats.files === 0
+      ? `Nothing was restored: ${why}`
+      : `${plural(stats.files, 'file')} restored, ${count(skipped)} not: ${why}`
+  }
   if (job.kind === 'forget') return 'deleted'
   if (job.kind === 'prune') return `${plural(stats.deleted ?? 0, 'blob')} deleted`
   if (job.kind === 'copy' || job.kind === 'scrub') return `${plural(stats.files, 'blob')}, ${bytes(stats.bytes)}`

@@ -39,6 +39,7 @@ export function fraction(progress: Progress | null | undefined): number | undefi
 
 /** Describes the progress as far as it is known: "62 %, 18 min left". */
 export function progressText(progress: Progress | null | undefined): string {
+  if (progress?.phase === 'waiting') return `Waiting: ${progress.item}`
   const done = fraction(progress)
   const left = (progress?.eta_seconds ?? 0) * 1000
   const parts = []

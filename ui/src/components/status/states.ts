@@ -21,6 +21,7 @@ export const nodeStates = {
   joining: state('Joining', 'blue', 'ring'),
   left: state('Left', 'grey', 'hollow'),
   removed: state('Removed', 'grey', 'hollow'),
+  unknown: state('Unknown', 'grey', 'ring'),
   online: state('Online', 'green', 'circle'),
 } satisfies Record<string, StateLook>
 

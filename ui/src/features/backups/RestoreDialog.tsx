@@ -10,7 +10,7 @@ import { useBackupManagers } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { JobBadge, JobState } from '../../components/runs/JobView'
-import { changeText, useJob } from '../../components/runs/jobs'
+import { changeText, skippedFiles, useJob } from '../../components/runs/jobs'
 import { ReadersInput } from '../../components/runs/ReadersInput'
 import { readersProblem } from '../../components/runs/readers'
 import { isActive } from '../../components/runs/run'
@@ -227,16 +227,21 @@ interface RestoreProgressProps extends Pick<FormProps, 'onStarted' | 'onClose'> 
   onBack: () => void
 }
 
-/** Starts the exact restore that a dry run has previewed, on the same node. */
-function confirmExact({ id, backup, path, paths, node, origin, target, owners, readers }: Job) {
-  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, readers, exact: true }
-  const headers = { 'Bcm-Request-Id': `${id}-do` }
+type Rule = { exact: true } | { overwrite: 'beside' | 'always' }
+
+/** Repeats a restore or a dry run on the same node, with another rule for existing files. */
+function restoreAgain({ id, backup, path, paths, node, origin, target, owners, readers }: Job, rule: Rule) {
+  const body = { ...(paths ? { paths } : { path }), node, origin, target, owners, readers, ...rule }
+  const headers = { 'Bcm-Request-Id': `${id}-${'exact' in rule ? 'do' : rule.overwrite}` }
   return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
 }
 
 function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProps) {
   const { data: job, error, refetch } = useJob('restores', id)
-  const confirm = useMutation({ mutationFn: confirmExact, onSuccess: (started) => onStarted(started.id, false) })
+  const confirm = useMutation({
+    mutationFn: (rule: Rule) => restoreAgain(job!, rule),
+    onSuccess: (started) => onStarted(started.id, false),
+  })
   const previewed = job?.exact && job.dry_run && ['succeeded', 'warning'].includes(job.status)
   return (
     <div className="dialog">
@@ -259,8 +264,27 @@ function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProp
             Back
           </Button>
         )}
+        {job && skippedFiles(job) > 0 && (
+          <>
+            <Button
+              variant="default"
+              disabled={confirm.isPending}
+              onClick={() => confirm.mutate({ overwrite: 'beside' })}
+            >
+              Keep both
+            </Button>
+            <Button
+              color="danger"
+              title="The existing files are lost."
+              disabled={confirm.isPending}
+              onClick={() => confirm.mutate({ overwrite: 'always' })}
+            >
+              Replace
+            </Button>
+          </>
+        )}
         {previewed ? (
-          <Button color="danger" loading={confirm.isPending} onClick={() => confirm.mutate(job)}>
+          <Button color="danger" loading={confirm.isPending} onClick={() => confirm.mutate({ exact: true })}>
             Restore and remove
           </Button>
         ) : (

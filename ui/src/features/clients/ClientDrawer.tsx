@@ -111,6 +111,13 @@ function Protection({ client }: { client: string }) {
             </Link>
           </>
         )}
+        {row.missing
+          ?.filter(({ reason }) => reason !== row.reason)
+          .map(({ reason }) => (
+            <span key={reason} className="client-gap">
+              {reason}
+            </span>
+          ))}
       </span>
       <NextStep row={row} />
     </div>

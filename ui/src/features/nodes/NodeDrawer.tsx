@@ -13,8 +13,8 @@ import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { Meter } from '../../components/status/Meter'
-import { bytes, capitalise, dateTime, percent, plural } from '../../text/format'
+import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
+import { bytes, capitalise, dateTime, plural } from '../../text/format'
 import { LastSeen, NodeBadge } from './columns'
 import { Entrances } from './Entrances'
 import { ImpactOf } from './Impact'
@@ -118,22 +118,19 @@ function facts(node: Node): [string, React.ReactNode][] {
   }
   const labels = Object.entries(node.labels ?? {})
   if (labels.length > 0) rows.push(['Labels', labels.map(([key, value]) => `${key}=${value}`).join(', ')])
-  const { total = 0, used = 0, full_in_days } = node.capacity ?? {}
+  const { total = 0, used = 0, free = 0, full_in_days } = node.capacity ?? {}
   if (full_in_days !== undefined)
     rows.push(['Forecast', `full in about ${plural(full_in_days, 'day')} at the current rate`])
   if (node.capacity?.lost) rows.push(['Damage', `${plural(node.capacity.lost, 'blob')} damaged or missing`])
   if (node.bucket) rows.push(['Bucket', <BucketLink key="bucket" bucket={node.bucket} />])
   if (node.capacity?.unlimited) rows.push(['Capacity', `${bytes(used)} used, no limit`])
   if (total > 0) {
+    const space = { total, used, free }
     rows.push([
       'Capacity',
       <span key="capacity" className="drawer-capacity">
-        {bytes(used)} of {bytes(total)}, {percent(used, total)}
-        <Meter
-          label={`${percent(used, total)} full`}
-          total={total}
-          parts={[{ key: 'used', count: used, tone: used / total > 0.9 ? 'red' : 'accent' }]}
-        />
+        {fullPercent(space)} of {bytes(total)}: {spaceText(space)}
+        <SpaceMeter space={space} />
       </span>,
     ])
   }

@@ -2,13 +2,10 @@ import type { Node } from '../../api/types'
 import type { Column } from '../../components/list/DataGrid'
 import { roleIcon, roleList } from '../../components/nodes/roles'
 import { Ago } from '../../components/page/Ago'
-import { Meter } from '../../components/status/Meter'
+import { fullPercent, SpaceMeter, spaceText } from '../../components/status/SpaceMeter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, nodeStates } from '../../components/status/states'
-import { bytes, capitalise, percent } from '../../text/format'
-
-/** Share of used storage from which it is highlighted. */
-const nearlyFull = 0.9
+import { bytes, capitalise } from '../../text/format'
 
 /** Returns the state to show. Online nodes in draining mode are shown as draining. */
 export function shownState(node: Pick<Node, 'status' | 'mode'>): string {
@@ -31,9 +28,9 @@ export function NodeBadge({ node }: { node: Node }) {
   return <StateBadge look={lookOf(nodeStates, shownState(node))} title={node.reason || undefined} />
 }
 
-/** Share of a node's storage that is used. */
+/** How full the disk of a storage is. */
 export function CapacityCell({ node }: { node: Node }) {
-  const { total = 0, used = 0 } = node.capacity ?? {}
+  const { total = 0, used = 0, free = 0 } = node.capacity ?? {}
   if (node.capacity?.unlimited)
     return (
       <span className="cell-muted" title={`${bytes(used)} in a bucket`}>
@@ -41,14 +38,11 @@ export function CapacityCell({ node }: { node: Node }) {
       </span>
     )
   if (total <= 0) return <span className="cell-muted">–</span>
+  const space = { total, used, free }
   return (
-    <span className="cell-meter" title={`${bytes(used)} of ${bytes(total)}`}>
-      <Meter
-        label={`${percent(used, total)} full`}
-        total={total}
-        parts={[{ key: 'used', count: used, tone: used / total > nearlyFull ? 'red' : 'accent' }]}
-      />
-      {percent(used, total)}
+    <span className="cell-meter" title={spaceText(space)}>
+      <SpaceMeter space={space} />
+      {fullPercent(space)}
     </span>
   )
 }

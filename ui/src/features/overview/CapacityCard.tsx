@@ -1,7 +1,7 @@
 import { Link } from '@tanstack/react-router'
 import type { Stats } from '../../api/types'
-import { Meter } from '../../components/status/Meter'
-import { bytes, percent } from '../../text/format'
+import { SpaceMeter } from '../../components/status/SpaceMeter'
+import { bytes } from '../../text/format'
 import { hasSites } from './topology'
 
 /** Shows used storage by site. Without sites it would only repeat the storage tile. */
@@ -14,21 +14,17 @@ export function CapacityCard({ stats }: { stats: Stats | undefined }) {
         <h2>Capacity by site</h2>
       </div>
       <ul className="runs">
-        {sites.map(({ site, used, capacity }) => (
+        {sites.map(({ site, used, capacity, free }) => (
           <li key={site}>
             <span className="run-head">
               <Link to="/nodes" search={site ? { role: 'backup-storage', site } : { role: 'backup-storage' }}>
                 {site || 'No site'}
               </Link>
               <span className="run-left">
-                {bytes(used)} of {bytes(capacity)}
+                {bytes(used)} backups, {bytes(free)} free
               </span>
             </span>
-            <Meter
-              label={`${percent(used, capacity)} full`}
-              total={capacity}
-              parts={[{ key: 'used', count: used, tone: capacity > 0 && used / capacity > 0.9 ? 'red' : 'accent' }]}
-            />
+            <SpaceMeter space={{ total: capacity, used, free }} />
           </li>
         ))}
       </ul>

@@ -2,7 +2,8 @@ import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import type { Cluster, Stats } from '../../api/types'
 import { Meter, type Part } from '../../components/status/Meter'
-import { bytes, count, percent, plural } from '../../text/format'
+import { fullPercent, SpaceMeter } from '../../components/status/SpaceMeter'
+import { bytes, count, plural } from '../../text/format'
 
 interface Props {
   stats: Stats | undefined
@@ -58,6 +59,7 @@ function NodesTile({ stats }: Pick<Props, 'stats'>) {
   const problemTexts = [
     countWithStatus('offline') > 0 && `${count(countWithStatus('offline'))} offline`,
     countWithStatus('degraded') > 0 && `${count(countWithStatus('degraded'))} degraded`,
+    countWithStatus('unknown') > 0 && `${count(countWithStatus('unknown'))} unknown without a leader`,
   ].filter(Boolean)
   return (
     <Tile
@@ -131,27 +133,21 @@ function RunningTile({ stats }: Pick<Props, 'stats'>) {
 
 function StorageTile({ stats }: Pick<Props, 'stats'>) {
   if (!stats) return <Tile title="Storage used" {...loadingTile} />
-  const { used, capacity, unlimited } = stats.storage
+  const { used, capacity, free, unlimited } = stats.storage
   if (unlimited && capacity === 0)
     return (
       <Tile title="Storage used" figure={bytes(unlimited.used)} of="" note="In buckets, without a limit" meter={null} />
     )
 
-  const rest = unlimited ? `plus ${bytes(unlimited.used)} in buckets` : `${bytes(Math.max(0, capacity - used))} free`
-  const full = capacity > 0 && used / capacity > 0.9
+  const space = { total: capacity, used, free }
+  const rest = `${bytes(free)} free${unlimited ? `, plus ${bytes(unlimited.used)} in buckets` : ''}`
   return (
     <Tile
       title="Storage used"
       figure={bytes(used)}
       of={capacity > 0 ? `of ${bytes(capacity)}` : ''}
-      note={capacity > 0 ? `${percent(used, capacity)} full, ${rest}` : 'No storage has reported yet'}
-      meter={
-        <Meter
-          label={`${percent(used, capacity)} full`}
-          parts={[{ key: 'used', count: used, tone: full ? 'red' : 'accent' }]}
-          total={capacity}
-        />
-      }
+      note={capacity > 0 ? `${fullPercent(space)} full, ${rest}` : 'No storage has reported yet'}
+      meter={<SpaceMeter space={space} />}
     />
   )
 }

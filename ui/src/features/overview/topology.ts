@@ -4,7 +4,7 @@ import { tiers } from '../../components/nodes/roles'
 type Cell = Stats['nodes']['cells'][number]
 
 /** States in drawing order, problems first. */
-export const stateOrder = ['offline', 'degraded', 'draining', 'joining', 'left', 'online'] as const
+export const stateOrder = ['offline', 'degraded', 'draining', 'joining', 'left', 'unknown', 'online'] as const
 export type ShownState = (typeof stateOrder)[number]
 
 /** All nodes of one role at one site. */
