@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"bcm/agent/panics"
+	"bcm/backoff"
 	"bcm/fsm"
 )
 
@@ -141,6 +142,7 @@ func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
 		a.progress.update(p)
 	}
 
+	ctx = backoff.WithObserver(ctx, a.progress.begin(j.order.ID, j.order.Attempt))
 	out, err := panics.Catch(func() (fsm.Outcome, error) {
 		if linked, ok := j.role.(LinkedRole); ok {
 			return linked.DoLinked(ctx, j.order, progress, j.link)

@@ -8,6 +8,7 @@ import (
 
 	"bcm/backoff"
 	"bcm/fsm"
+	"bcm/fsm/run"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -32,7 +33,8 @@ type progressReporter struct {
 // runProgress is the latest progress of a run with its speed.
 type runProgress struct {
 	fsm.Progress
-	unsent       bool // the managers lack this progress
+	unsent       bool   // the managers lack this progress
+	waitsFor     string // why the run is stalled; "" if it is not
 	measuredAt   time.Time
 	files, bytes rateMeter
 }
@@ -52,6 +54,22 @@ func newProgressReporter(c Cluster, node string, log hclog.Logger) *progressRepo
 	}
 }
 
+// begin registers an attempt. It returns the function that reports what the attempt waits for.
+func (b *progressReporter) begin(id string, attempt int32) func(reason string) {
+	r := &runProgress{Progress: fsm.Progress{Run: id, Node: b.node, Attempt: attempt}}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.runs[id] = r
+
+	return func(reason string) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+
+		r.waitsFor = reason
+		r.unsent, b.dirty = true, true
+	}
+}
+
 // update stores the latest progress of a run.
 func (b *progressReporter) update(p fsm.Progress) {
 	p.Node = b.node
@@ -61,13 +79,12 @@ func (b *progressReporter) update(p fsm.Progress) {
 
 	r := b.runs[p.Run]
 	if r == nil || r.Attempt != p.Attempt {
-		r = &runProgress{
-			measuredAt: now,
-			files:      rateMeter{done: p.Files},
-			bytes:      rateMeter{done: p.Bytes},
-		}
-
+		r = new(runProgress)
 		b.runs[p.Run] = r
+	}
+	if r.measuredAt.IsZero() {
+		r.measuredAt = now
+		r.files.done, r.bytes.done = p.Files, p.Bytes
 	}
 
 	if passed := now.Sub(r.measuredAt); passed >= progressEvery { // longer intervals smooth out bursts
@@ -111,6 +128,17 @@ func (b *progressReporter) drop(run string) {
 	delete(b.runs, run)
 }
 
+// shown returns the progress as people should see it.
+func (r *runProgress) shown() fsm.Progress {
+	p := r.Progress
+	if r.waitsFor != "" {
+		p.Phase, p.Item = run.WaitingPhase, r.waitsFor
+		p.Rate, p.ETA = 0, 0
+	}
+
+	return p
+}
+
 // takeUnsent returns the progress that hasn't been sent yet.
 func (b *progressReporter) takeUnsent() []fsm.Progress {
 	b.mu.Lock()
@@ -125,7 +153,7 @@ func (b *progressReporter) takeUnsent() []fsm.Progress {
 	for _, r := range b.runs {
 		if r.unsent {
 			r.unsent = false
-			list = append(list, r.Progress)
+			list = append(list, r.shown())
 		}
 	}
 

@@ -49,6 +49,9 @@ func backsUp(id string, files int64, proved bool) step {
 	}
 }
 
+// sample stands for a verification that reads only some files.
+const sample catalog.JobKind = "sample"
+
 // reads runs a job for a backup, or for the whole repository if backup is "". It fails with an error
 // unless that is empty.
 func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step {
@@ -56,6 +59,12 @@ func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step
 		job := &jobcmd.CreateJob{ID: fmt.Sprint("job", w.view().Index), Kind: kind, Backup: backup}
 		if backup == "" {
 			job.Repository = "r1"
+		}
+		if kind == catalog.VerifyJob {
+			job.Percent = 100
+		}
+		if kind == sample {
+			job.Kind, job.Percent = catalog.VerifyJob, 10
 		}
 		if kind == catalog.RestoreJob {
 			job.Node, job.Restore.Target = "n1", "/srv/restored"
@@ -69,7 +78,22 @@ func reads(kind catalog.JobKind, backup, failure string, damaged ...string) step
 		w.Must(t, "user:admin", job)
 		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: job.ID, From: fsm.Queued, Node: "n1"})
 		w.Must(t, "node:n1", &jobcmd.FinishJob{ID: job.ID, Attempt: 1, Outcome: out})
+		scrubs(t, w, "scrub-"+job.ID)
 	}
+}
+
+// scrubs lets the primary storage find nothing wrong with its blobs, which ends a suspicion of it.
+func scrubs(t *testing.T, w *testEnv, id string) {
+	w.Must(t, "plan:scrub", &jobcmd.CreateJob{
+		ID:         id,
+		Kind:       catalog.ScrubJob,
+		Repository: "r1",
+		Node:       "n2",
+	})
+
+	out := fsm.Outcome{Status: fsm.Succeeded, Copy: &fsm.CopyReport{Blobs: 9}}
+	w.Must(t, "plan:place", &jobcmd.AssignJob{ID: id, From: fsm.Queued, Node: "n2"})
+	w.Must(t, "node:n2", &jobcmd.FinishJob{ID: id, Attempt: 1, Outcome: out})
 }
 
 func copiesTo(results ...fsm.Outcome) step {
@@ -147,13 +171,17 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"at_risk 1 backup":          {"a second task without a backup": {secondTask}},
 		"at_risk 1 leader":          {"no leader": {func(_ *testing.T, w *testEnv) { w.status.Leader = "" }}},
 		"at_risk 1 intact": {
-			"an older backup is damaged":     {reads(verify, "", damaged, "snap-1")},
-			"the repository can't be opened": {reads(verify, "", "wrong repository password")},
+			"a sample after a failed restore": {reads(restore, "b3", damaged), reads(sample, "", "")},
+			"an older backup is damaged":      {reads(verify, "", damaged, "snap-1")},
+			"the repository can't be opened":  {reads(verify, "", "wrong repository password")},
+			"a later sample has missed it":    {reads(verify, "", damaged, "snap-1"), reads(sample, "", "")},
 			"a later verification had no result": {
 				reads(verify, "", damaged, "snap-1"), reads(verify, "", "storage unavailable"),
 			},
 		},
-		"at_risk 1 intact proof":          {"a restore has failed": {reads(restore, "b3", damaged)}},
+		"at_risk 1 intact proof": {
+			"a restore has failed": {reads(restore, "b3", damaged)},
+		},
 		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}},
 		"at_risk 1 intact all_copies":     {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
 		"at_risk 0 reachable_copy": {

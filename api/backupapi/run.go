@@ -9,6 +9,7 @@ import (
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/placement"
+	"bcm/fsm/run"
 )
 
 // Run has the fields that backups, restores and verifications share.
@@ -37,14 +38,14 @@ type Run struct {
 	// Progress; only while it runs
 	Progress *Progress `json:"progress,omitempty"`
 
-	// Reason why it can't start yet; only while it waits
+	// Reason why it can't start yet, or can't go on; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 
 	// Parts and readers; only if it is divided
 	Division *divisionapi.DivisionSummary `json:"division,omitempty"`
 }
 
-// Wait says what a queued or interrupted run waits for.
+// Wait says what a run waits for.
 type Wait struct {
 	// The reason for people
 	Text string `json:"text" example:"storage-2, which has the data of web-1, is offline"`
@@ -164,6 +165,9 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 		p, ok := a.Cluster.Progress(id)
 		if ok && p.Attempt == r.Attempt {
 			out.Progress = ShowProgress(p)
+			if p.Phase == run.WaitingPhase {
+				out.WaitsFor = &Wait{Text: p.Item}
+			}
 		}
 	}
 

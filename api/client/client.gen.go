@@ -407,7 +407,7 @@ type Backup struct {
 	Until     *time.Time `json:"until"`
 	UpdatedAt time.Time  `json:"updated_at"`
 
-	// WaitsFor Reason why it can't start yet; only while it waits
+	// WaitsFor Reason why it can't start yet, or can't go on; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 }
 
@@ -2090,7 +2090,7 @@ type Job struct {
 	Trim      *string   `json:"trim,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// WaitsFor Reason why it can't start yet; only while it waits
+	// WaitsFor Reason why it can't start yet, or can't go on; only while it waits
 	WaitsFor *Wait `json:"waits_for,omitempty"`
 
 	// WantedNode Name of the node that must run the job

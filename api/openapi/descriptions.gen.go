@@ -454,7 +454,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Run.Status": "queued, assigned, running, succeeded, warning, failed, cancelled, interrupted or deleted; unknown for some backups of SEP sesam servers",
 
-	"bcm/api/backupapi.Run.WaitsFor": "Reason why it can't start yet; only while it waits",
+	"bcm/api/backupapi.Run.WaitsFor": "Reason why it can't start yet, or can't go on; only while it waits",
 
 	"bcm/api/backupapi.RunWarnings.More": "Number of further warnings that were not stored",
 

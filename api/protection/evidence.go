@@ -174,7 +174,7 @@ func (e *evaluator) checkIntact(t *Task) (Status, string) {
 		j := e.damage.Repositories[r.ID]
 		return AtRisk, fmt.Sprintf("Its repository was found damaged at %s; see bcm job show %s.",
 			FormatTime(j.FinishedAt), j.ID)
-	case last != nil && last.Repository == r.ID && last.FinishedAt > r.VerifiedAt && stats.SawDamage(&last.Run):
+	case last != nil && last.Repository == r.ID && last.FinishedAt > r.VerifiedAt && last.FoundDamage():
 		return AtRisk, fmt.Sprintf("The last backup of %s found its repository damaged; see bcm backup show %s.",
 			t.Task.Name, last.ID)
 	case r.VolumeLostAt > max(b.FinishedAt, b.ProvedAt, r.VerifiedAt):

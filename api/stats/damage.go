@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -8,40 +9,45 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// damageErrors are the words with which agents of all versions report missing or damaged data.
-var damageErrors = []string{
-	"repository damaged", "no repository in the namespace", "wrong repository password", "not found: snapshot",
-}
+func foundDamage(j *catalog.Job) bool { return len(j.DamagedSnapshots) > 0 || j.FoundDamage() }
 
-// SawDamage reports whether a run has failed because stored data is missing or damaged.
-func SawDamage(r *fsm.Run) bool {
-	return r.Status == fsm.Failed &&
-		slices.ContainsFunc(damageErrors, func(words string) bool { return strings.Contains(r.Error, words) })
-}
-
-func foundDamage(j *catalog.Job) bool { return len(j.DamagedSnapshots) > 0 || SawDamage(&j.Run) }
-
-// recordRead remembers a restore or verification of one backup that has found damage, until a later
-// one has read the same data.
+// recordRead remembers the last full verification of each repository, and the restores and
+// verifications of single backups that have found damage. A finding stays until a later job has read
+// the same data; a job that fails for another reason says nothing.
 func (r *Results) recordRead(j *catalog.Job) {
-	reads := j.Kind == catalog.VerifyJob || j.Kind == catalog.RestoreJob && j.AsOf == 0
-	before := r.last.FailedReads[j.Backup]
-	if !reads || j.Backup == "" || before != nil && before.FinishedAt > j.FinishedAt {
+	if j.Repair && j.Status == fsm.Succeeded {
+		r.repairedAt[j.Repository] = j.FinishedAt
+	}
+
+	reads := j.Kind == catalog.VerifyJob || j.Kind == catalog.RestoreJob && j.Backup != "" && j.AsOf == 0
+	if !reads || j.Status != fsm.Succeeded && !foundDamage(j) {
 		return
 	}
 
+	maps.DeleteFunc(r.last.FailedReads, func(_ string, failed *catalog.Job) bool { return r.refutes(j, failed) })
+
+	before := r.last.Verified[j.Repository]
 	switch {
-	case foundDamage(j):
-		r.last.FailedReads[j.Backup] = j
-	case before != nil && j.Status == fsm.Succeeded && hasReadAsMuch(j, before):
-		delete(r.last.FailedReads, j.Backup)
+	case j.Backup != "":
+		if foundDamage(j) {
+			r.last.FailedReads[j.Backup] = j
+		}
+	case before == nil || !foundDamage(before) || foundDamage(j) || r.refutes(j, before):
+		r.last.Verified[j.Repository] = j
 	}
 }
 
-// hasReadAsMuch reports whether a successful job has read what another one could not.
-func hasReadAsMuch(j, failed *catalog.Job) bool {
+// refutes reports whether a job has read what an earlier one could not. A sample may miss the damage,
+// so it is enough only after a repair.
+func (r *Results) refutes(j, failed *catalog.Job) bool {
+	covers := j.Repository == failed.Repository && (j.Backup == "" || j.Backup == failed.Backup)
+	if !covers || j.Status != fsm.Succeeded || j.FinishedAt < failed.FinishedAt {
+		return false
+	}
+
 	if j.Kind == catalog.VerifyJob {
-		return true
+		readNoFiles := failed.Kind == catalog.VerifyJob && failed.Percent == 0
+		return j.Percent == 100 || readNoFiles || r.repairedAt[j.Repository] > failed.FinishedAt
 	}
 
 	all := strings.Trim(j.Restore.Path, "/") == "" && len(j.Restore.Only) == 0
@@ -57,14 +63,12 @@ type Damage struct {
 	Repositories map[string]*catalog.Job // by the id of a repository with such backups, or that can't be opened
 }
 
-// Damage returns the damage that restores and verifications have found. It ends when the backup is
-// deleted, or when a later verification passes.
+// Damage returns the damage that restores and verifications have found. Deleted backups don't count.
 func (l *Last) Damage(v *fsm.View) Damage {
 	d := Damage{make(map[string]*catalog.Job), make(map[string]*catalog.Job)}
 	add := func(b *catalog.Backup, j *catalog.Job) {
-		r, ok := v.Repositories.Get(b.Repository)
-		if ok && b.IsGood() && max(b.ProvedAt, r.VerifiedAt) <= j.FinishedAt {
-			d.Backups[b.ID], d.Repositories[r.ID] = j, j
+		if b.IsGood() {
+			d.Backups[b.ID], d.Repositories[b.Repository] = j, j
 		}
 	}
 
@@ -75,7 +79,7 @@ func (l *Last) Damage(v *fsm.View) Damage {
 	}
 
 	for repository, j := range l.Verified {
-		if len(j.DamagedSnapshots) == 0 && SawDamage(&j.Run) {
+		if len(j.DamagedSnapshots) == 0 && j.FoundDamage() {
 			d.Repositories[repository] = j
 		}
 		for _, b := range DamagedBackups(v, j) {

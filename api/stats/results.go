@@ -21,10 +21,11 @@ type Results struct {
 
 	mu            sync.Mutex
 	last          Last
-	readIndex     uint64   // index up to which it has read
-	startIndex    uint64   // backups that finished before this index are not reported
-	reportedUntil fsm.Time // backups that ended by then were reported, and are not reported again when they change
-	newestEnd     fsm.Time // end of the newest reported backup
+	repairedAt    map[string]fsm.Time // end of the last repair from a copy, by repository id
+	readIndex     uint64              // index up to which it has read
+	startIndex    uint64              // backups that finished before this index are not reported
+	reportedUntil fsm.Time            // backups that ended by then were reported, and are not reported again when they change
+	newestEnd     fsm.Time            // end of the newest reported backup
 }
 
 // Last has the last results of tasks in a state.
@@ -49,6 +50,7 @@ func NewResults(cluster backend.Cluster, ended func(v *fsm.View, b *catalog.Back
 		cluster:       cluster,
 		onBackupEnded: ended,
 		last:          noResults(),
+		repairedAt:    make(map[string]fsm.Time),
 	}
 }
 
@@ -86,7 +88,6 @@ func (r *Results) Read() (Last, error) {
 
 	for j := range v.Jobs.Since(r.readIndex) {
 		r.recordDrill(v, j)
-		r.recordVerification(j)
 		r.recordRead(j)
 	}
 
@@ -189,21 +190,6 @@ func (r *Results) recordDrill(v *fsm.View, j *catalog.Job) {
 	}
 	if j.Status == fsm.Succeeded && j.Report.Proves() && HasValidSignature(v, j.Report) {
 		r.last.DrillSucceeded[k] = max(r.last.DrillSucceeded[k], j.FinishedAt)
-	}
-}
-
-// recordVerification remembers the last full verification of a repository. One that has failed for
-// another reason than damage has no result, and must not replace one that found some.
-func (r *Results) recordVerification(j *catalog.Job) {
-	fullVerification := j.Kind == catalog.VerifyJob && j.Backup == ""
-	hasResult := j.Status == fsm.Succeeded || foundDamage(j)
-	if !fullVerification || !hasResult {
-		return
-	}
-
-	before := r.last.Verified[j.Repository]
-	if before == nil || before.FinishedAt <= j.FinishedAt {
-		r.last.Verified[j.Repository] = j
 	}
 }
 

@@ -16,9 +16,10 @@ type Files struct {
 	now     func() time.Time
 }
 
-// Cluster returns the state, which says which storages are online.
+// Cluster returns the state, which says which storages are online, and starts verifications.
 type Cluster interface {
 	View(ctx context.Context, f fsm.Freshness) (*fsm.View, error)
+	Apply(ctx context.Context, by string, cmd fsm.Command) (fsm.Result, error)
 }
 
 // New returns Files that read with files.
@@ -36,7 +37,7 @@ func (f *Files) List(
 	r := f.beginRead(ctx, s)
 	defer r.end()
 	all, err := f.files.List(r, s, path, page)
-	return all, r.withCause(err)
+	return all, f.noteDamage(s, r.withCause(err))
 }
 
 // Snapshots implements [backend.Files].
@@ -77,7 +78,7 @@ func (f *Files) Walk(
 		return visit(rel, file, open)
 	}
 
-	return r.withCause(f.files.Walk(r, s, path, visitAnswered))
+	return f.noteDamage(s, r.withCause(f.files.Walk(r, s, path, visitAnswered)))
 }
 
 // Open implements [backend.Files]. Once the storage has answered, reading waits for it longer.
@@ -86,17 +87,18 @@ func (f *Files) Open(ctx context.Context, s backend.Stored, path string) (io.Rea
 	content, file, err := f.files.Open(r, s, path)
 	if err != nil {
 		defer r.end()
-		return nil, file, r.withCause(err)
+		return nil, file, f.noteDamage(s, r.withCause(err))
 	}
 
 	r.stopWatching()
-	return &openFile{content, r}, file, nil
+	return &openFile{content, r, func(err error) error { return f.noteDamage(s, err) }}, file, nil
 }
 
 // openFile is a file whose context ends when it is closed.
 type openFile struct {
 	io.ReadSeekCloser
-	ctx *readContext
+	ctx        *readContext
+	noteDamage func(error) error
 }
 
 // Close implements [io.Closer].

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -26,6 +27,7 @@ type roleComponents struct {
 	roles         []agent.Role
 	engine        backup.Engine
 	store         backend.Store
+	diskID        uint64 // of the store
 	storageServer *storage.Server
 	log           hclog.Logger
 
@@ -81,6 +83,10 @@ func newRoleComponents(
 
 			grants := new(storage.Grants)
 			p.store = store
+			if !c.Storage.Bucket.Enabled() {
+				p.diskID = diskID(cmp.Or(c.Storage.Dir, filepath.Join(c.DataDir, "storage")))
+			}
+
 			p.housekeeper = storage.NewHousekeeper(store, report, log.Named("storage"))
 			p.storageServer = storage.NewServer(storage.Config{
 				Store:  store,
@@ -135,5 +141,6 @@ func (p *roleComponents) capacity() fsm.Capacity {
 		p.log.Warn("reading the storage's capacity failed", "error", err)
 	}
 
+	capacity.DiskID = p.diskID
 	return p.housekeeper.Capacity(capacity)
 }

@@ -95,7 +95,7 @@ groups:
   - name: bcm-nodes
     rules:
       - alert: BcmNodeOffline
-        expr: max without (instance, job) (bcm_node_up{mode!="maintenance"}) == 0
+        expr: max without (instance, job) (bcm_node_up{mode!="maintenance"}) == 0 unless on () max(bcm_raft_has_leader) == 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -16,3 +16,6 @@ type Progress struct {
 	ETA        int64  `cbor:"eta"`  // seconds; 0 while unknown
 	Item       string `cbor:"item,omitempty"`
 }
+
+// WaitingPhase is the phase of a run that is stalled. Its item says what it waits for.
+const WaitingPhase = "waiting"

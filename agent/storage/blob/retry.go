@@ -7,6 +7,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,6 +25,9 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 		err := try(ctx, c.urls[attempt%len(c.urls)])
 		if err == nil || !isTemporary(err) {
 			c.outageLog.available()
+			if attempt > 0 {
+				backoff.Announce(ctx, "")
+			}
 			if err != nil {
 				err = fmt.Errorf("%s: %w", operation, err)
 			}
@@ -34,6 +39,7 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 		}
 
 		c.outageLog.unavailable(operation, err)
+		backoff.Announce(ctx, describeOutage(c.urls[attempt%len(c.urls)], err))
 		if failed.IsZero() {
 			failed = time.Now()
 		} else if time.Since(failed) > c.opt.OutageTimeout {
@@ -46,6 +52,15 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 			return fmt.Errorf("%s: %w", operation, context.Cause(ctx))
 		}
 	}
+}
+
+// describeOutage says why a storage can't be used, without the URL of the failed request.
+func describeOutage(base string, err error) string {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		err = failed.Err
+	}
+
+	return fmt.Sprintf("the storage at %s is unavailable: %v", strings.TrimPrefix(base, "https://"), err)
 }
 
 // isTemporary reports whether to retry. Everything except a definite answer of the storage is

@@ -2,7 +2,6 @@ package catalogcmd
 
 import (
 	"slices"
-	"strings"
 
 	"bcm/fsm"
 	"bcm/fsm/catalog"
@@ -138,16 +137,10 @@ func withVolumes(tx *fsm.Tx, repository string) []*catalog.Repository {
 	return append([]*catalog.Repository{r}, volumes.Further(tx.Tables, r)...)
 }
 
-// FoundDamage reports whether a run has ended because stored data is damaged. Agents of all versions
-// use these words.
-func FoundDamage(r *fsm.Run) bool {
-	return r.Status == fsm.Failed && strings.Contains(r.Error, "repository damaged")
-}
-
 // SuspectDamage has all copies of a repository scrubbed if a run has found damage. A reader of part of
 // a blob can't tell the storage which one it was, and only what a storage knows to be lost is repaired.
 func SuspectDamage(tx *fsm.Tx, repository string, run *fsm.Run) {
-	if !FoundDamage(run) || tx.Version() < catalog.LossSince {
+	if !run.FoundDamage() || tx.Version() < catalog.LossSince {
 		return
 	}
 

@@ -45,7 +45,7 @@ func readsOldCopy(tx *fsm.Tx, j *catalog.Job) bool {
 // recordProofs records which backups a verification has found intact, and which damaged. One that
 // names damaged snapshots has checked the others too.
 func recordProofs(tx *fsm.Tx, j *catalog.Job, damaged []string) {
-	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !catalogcmd.FoundDamage(&j.Run)) {
+	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !j.FoundDamage()) {
 		return
 	}
 

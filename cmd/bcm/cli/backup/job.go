@@ -115,6 +115,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 		{"As of", a.Time(format.Value(j.AsOf))},
 		{"Damaged backups", strings.Join(format.Value(j.DamagedBackups), ", ")},
 		{"Requested by", j.By},
+		{"Waits for", waitText(a, j.WaitsFor)},
 		{"Progress", progressText},
 		{"Divided", dividedText("job", j.Id, j.Division)},
 		{"Processed", figures},

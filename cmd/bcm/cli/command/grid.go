@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,7 @@ type Grid struct {
 
 	managers *client.Grid
 	target   target
+	stale    atomic.Pointer[staleState] // set once a manager without a leader has answered
 }
 
 // Grid returns a client for the grid that flags, environment or session select. It does
@@ -130,6 +132,9 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 	for waited := time.Duration(0); ; waited += g.RetryPause {
 		res, err := g.managers.Call(ctx, method, path, query, body)
 		if err == nil {
+			if s := staleStateOf(res.Header); s != nil && method == http.MethodGet {
+				g.stale.Store(s)
+			}
 			return res, nil
 		}
 
@@ -193,6 +198,8 @@ func (a *App) Send(cmd *cobra.Command, method, path string, body any) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
+	defer g.warnIfStale(a, cmd)
+
 	return g.Call(cmd.Context(), method, path, nil, body)
 }
 

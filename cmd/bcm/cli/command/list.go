@@ -103,6 +103,8 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 				return err
 			}
 
+			defer g.warnIfStale(a, cmd)
+
 			forPrograms := o.JSON || o.Quiet
 			if forPrograms && l.CheckState == nil {
 				return l.stream(cmd, g, l.requestPath(args), query, o)
@@ -114,6 +116,9 @@ func List[T any](a *App, l Listing[T]) *cobra.Command {
 			}
 
 			err = l.Print(a, cmd, o.Output, rows)
+			if err == nil && l.CheckState != nil && g.stale.Load() != nil {
+				return usage.Unmetf("the present state of the %s is unknown", l.Noun)
+			}
 			if err != nil || l.Note == nil || forPrograms {
 				return err
 			}

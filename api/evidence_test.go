@@ -1,0 +1,62 @@
+package api
+
+import (
+	"context"
+	"io"
+	"testing"
+
+	"bcm/api/backend"
+	"bcm/api/rest"
+	"bcm/fsm"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+)
+
+// damagedFiles has backups whose files can't be opened.
+type damagedFiles struct{ fakeFiles }
+
+func (damagedFiles) Open(context.Context, backend.Stored, string) (io.ReadSeekCloser, backend.File, error) {
+	return nil, backend.File{}, fsm.Errorf(fsm.Unavailable, "the backup cannot be read: repository damaged")
+}
+
+func TestDownloadOfDamagedDataStartsOneVerification(t *testing.T) {
+	w := newProvedEnv(t)
+	w.rebuild(t, rest.Config{
+		Cluster: w.soloCluster,
+		Key:     w.key,
+		Now:     w.Clock,
+		Files:   damagedFiles{},
+	})
+
+	for range 2 {
+		w.want(t, 503, "GET", "/v1/backups/b3/files/content?path=/a", "")
+	}
+	if n := w.view().Jobs.Count("backup", "b3"); n != 1 {
+		t.Errorf("got %d jobs, want one", n)
+	}
+}
+
+func TestNothingIsOnlineWithoutLeader(t *testing.T) {
+	w := newProvedEnv(t)
+	for _, leader := range []string{"m1", ""} {
+		w.status.Leader = leader
+		w.mentions(t, "/v1/nodes", `"status":"online"`, leader != "")
+		w.mentions(t, "/v1/stats", `"status":"online"`, leader != "")
+		w.mentions(t, "/metrics", `bcm_node_up{mode="active",node="storage-1"} 1`, leader != "")
+	}
+}
+
+func TestSharedDiskCountsOnce(t *testing.T) {
+	w := newProvedEnv(t)
+	for id, disk := range map[string]uint64{"s3": 7, "s4": 7, "s5": 0, "s6": 0} {
+		w.Admit(t, id, id, grid.RoleStorage)
+		w.Must(t, "node:"+id, &gridcmd.ReportNode{ID: id, Capacity: fsm.Capacity{
+			Total:  100,
+			Used:   10,
+			Free:   5,
+			DiskID: disk,
+		}})
+	}
+
+	w.mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
+}

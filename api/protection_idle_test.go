@@ -1,0 +1,44 @@
+package api
+
+import (
+	"fmt"
+	"testing"
+
+	"bcm/api/notificationapi"
+	"bcm/fsm"
+	"bcm/fsm/catalog"
+	"bcm/fsm/command/catalogcmd"
+)
+
+// BenchmarkIdleAlerts measures what the leader of an idle grid with a receiver does every ten
+// seconds, for 10,000 protected clients.
+func BenchmarkIdleAlerts(b *testing.B) {
+	w := newPopulatedEnv(b)
+	storages := []string{"n2"}
+	for i := range 10_000 {
+		id := fmt.Sprintf("web-%05d", i)
+		repository := catalog.NewRepository{ID: id, Password: []byte("x")}
+		w.Must(b, "user:admin", &catalogcmd.CreateClient{ID: id, Name: id, Repository: repository},
+			&catalogcmd.CreateTask{
+				ID:       id,
+				Name:     id,
+				Client:   id,
+				Source:   fsm.Source{Paths: []string{"/srv"}},
+				Schedule: "nightly",
+			})
+
+		w.Must(b, "plan:assign", &catalogcmd.PutAssignment{Client: id, Managers: []string{"n1"}, Storages: storages})
+		w.backup(b, id, id)
+		w.Must(b, "node:n1", &catalogcmd.FinishBackup{ID: id, Attempt: 1, Outcome: fsm.Outcome{
+			Status:   fsm.Succeeded,
+			Snapshot: id,
+			Stats:    fsm.Stats{Files: 1},
+		}})
+	}
+
+	for b.Loop() {
+		if all, err := notificationapi.CurrentAlerts(w.api, w.view()); err != nil || len(all) > 9 {
+			b.Fatal(len(all), err)
+		}
+	}
+}
