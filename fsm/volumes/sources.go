@@ -87,6 +87,7 @@ func Sources(t *fsm.Tables, volume *catalog.Repository, use Use, near string) []
 		return []int{
 			rankOf(IsAvailable(t, id)),
 			rankOf(IsComplete(t, volume, id)),
+			rankOf(!isUnreachable(t, id)),
 			rankOf(id == near),
 			rankOf(isSameSite(t, id, near)),
 		}
@@ -102,6 +103,11 @@ func rankOf(preferred bool) int {
 		return 0
 	}
 	return 1
+}
+
+func isUnreachable(t *fsm.Tables, storage string) bool {
+	n, ok := t.Nodes.Get(storage)
+	return ok && n.IsUnreachable()
 }
 
 func isSameSite(t *fsm.Tables, a, b string) bool {
