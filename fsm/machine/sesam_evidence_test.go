@@ -6,6 +6,7 @@ import (
 
 	"bcm/fsm"
 	"bcm/fsm/command/accesscmd"
+	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/command/sesamcmd"
 	"bcm/fsm/remote"
 	"bcm/fsm/sesamstate"
@@ -72,6 +73,7 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 	}{
 		"nothing has changed":      {func(l *testEnv) { l.seeAda("r-ada", 100, true) }, false},
 		"disabled on the server":   {func(l *testEnv) { l.seeAda("r-ada", 200, false) }, false},
+		"our change, seen late":    {func(l *testEnv) { l.sendUnseen(); l.seeAda("r-ada", 200, true) }, false},
 		"an older image":           {func(l *testEnv) { l.seeAda("r-ada", 50, true) }, true},
 		"reset on the server":      {func(l *testEnv) { l.seeAda("r-ada", 200, true) }, true},
 		"replaced on the server":   {func(l *testEnv) { l.seeAda("other", 200, false) }, true},
@@ -91,6 +93,20 @@ func TestLostPasswordsAreNoticed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// sendUnseen sends a new password of ada in an order after which the server can't be read.
+func (l *testEnv) sendUnseen() {
+	l.setPassword("ada", []byte("unseen"))
+	l.mustApply("plan:sync",
+		&sesamcmd.CreateSync{
+			ID:       "unseen",
+			Server:   "v1",
+			Revision: sesamsync.Revision(l.view().Tables),
+			Steps:    sesamsync.Differences(l.view(), l.server()),
+		},
+		&jobcmd.AssignJob{ID: "unseen", From: fsm.Queued, Node: "m1"})
+	l.mustApply("node:m1", &jobcmd.FinishJob{ID: "unseen", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded}})
 }
 
 func (l *testEnv) setPassword(user string, sealed []byte) {

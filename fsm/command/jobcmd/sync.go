@@ -33,7 +33,7 @@ func (syncHandler) record(tx *fsm.Tx, j *catalog.Job, o *fsm.Outcome) {
 		step := &carried[i]
 		m, ok := tx.RemoteObject(s.ID, step.Kind, step.Name)
 		if ok && len(m.Facts.Diff(&step.Facts)) == 0 {
-			recordCompletedStep(tx, m, step.Do)
+			recordCompletedStep(tx, m, step.Do, j)
 		}
 
 		switch {
@@ -85,8 +85,12 @@ func completedSteps(o *fsm.Outcome, steps []fsm.Step) (done []fsm.Step) {
 
 // recordCompletedStep records in an object of a server what the cluster has done with it, and that
 // the last change there was the cluster's.
-func recordCompletedStep(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind) {
+func recordCompletedStep(tx *fsm.Tx, m *sesamstate.RemoteObject, action fsm.StepKind, j *catalog.Job) {
 	done := *m
+	if m.Kind == fsm.ServerUser && m.UpdatedAt < j.CreatedAt && tx.Version() >= 9 {
+		done.Changed = 0 // the report of this change comes later, and must not look like a reset of the password
+	}
+
 	done.ChangedBy = access.OriginCluster
 	done.Managed = m.Managed || action == fsm.CreateStep || action == fsm.ChangeStep
 	done.DisabledByCluster = m.DisabledByCluster || action == fsm.DisableStep
