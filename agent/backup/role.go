@@ -211,6 +211,7 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 		Warnings: warningTexts(snap.Warnings),
 		Missing:  snap.MissingPaths,
 		Log:      snap.Notes,
+		Sizes:    snap.Sizes,
 	}
 	if err == nil {
 		out.Snapshot = string(snap.ID)

@@ -177,6 +177,7 @@ func sendArchive(c *rest.Call) error {
 	add := func(rel string, f backend.File, open func() (io.ReadCloser, error)) error {
 		if out == nil { // the path exists, so the response can begin
 			beginArchive(c, s, top, format)
+			response.begin()
 			out = archive.New(format, response)
 		}
 		return out.Add(path.Join(top, rel), f, open)

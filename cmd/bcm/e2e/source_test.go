@@ -54,7 +54,6 @@ func (g *testGrid) awaitAlertText(kind, text string) {
 }
 
 func testUnmountedShare(t *testing.T, g *testGrid) {
-	t.Skip("the agent reports no sizes yet")
 	local, export := t.TempDir(), t.TempDir()
 	makeTree(t, local, 60, 1)
 	bcmtest.WriteFile(t, filepath.Join(export, "report"), "x")

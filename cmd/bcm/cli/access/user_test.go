@@ -30,7 +30,7 @@ func TestUserPasswd(t *testing.T) {
 	w.Secrets = []string{"old one", "a new secret", "a new secret"}
 	got := w.Run("user", "passwd")
 	if got.Code != 0 ||
-		w.LastRequest() != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
+		w.Requests[0] != `POST /v1/me/password {"new_password":"a new secret","old_password":"old one"}` {
 		t.Errorf("%+v, asked %s", got, w.LastRequest())
 	}
 
