@@ -186,7 +186,8 @@ func TestCopyFetchesNoIndexBeforeAllPacks(t *testing.T) {
 	})
 
 	_, err := b.Copy(ctx, a, ns)
-	if _, hasIndex := all(t, b, time.Time{})["x1"]; err == nil || hasIndex {
+	_, hasIndex := all(t, b, time.Time{})["x1"]
+	if err == nil || hasIndex {
 		t.Errorf("got %v, with the index: %v; want a failed copy without it", err, hasIndex)
 	}
 }

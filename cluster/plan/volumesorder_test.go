@@ -87,7 +87,8 @@ func testCopiesOfVolumes(t *testing.T, seed uint64, layout []string) {
 			}
 
 			g.now = g.now.Add(time.Second)
-			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: copySucceeded(fsm.CopyReport{})})
+			out := copySucceeded(fsm.CopyReport{})
+			g.do("node:"+j.Node, &jobcmd.FinishJob{ID: j.ID, Attempt: j.Attempt, Outcome: out})
 		}
 
 		if pack := m.index["s2"]; !m.packs[offSite][pack] {

@@ -2,7 +2,6 @@ package kopia
 
 import (
 	"context"
-	"slices"
 
 	"bcm/agent/backup"
 	"bcm/agent/backup/kopia/manifests"
@@ -32,9 +31,12 @@ func (e *Engine) Forget(
 		}
 
 		addExpired(all, keep, toDelete)
-		unwanted := slices.DeleteFunc(all, func(m *snapshot.Manifest) bool { return !toDelete[backup.SnapshotID(m.ID)] })
-		for _, m := range unwanted {
-			deleted = append(deleted, backup.SnapshotID(m.ID))
+
+		var unwanted []*snapshot.Manifest
+		for _, m := range all {
+			if id := backup.SnapshotID(m.ID); toDelete[id] {
+				unwanted, deleted = append(unwanted, m), append(deleted, id)
+			}
 		}
 
 		return classifyWrite(ctx, repo.DirectWriteSession(ctx, h.rep, repo.WriteSessionOptions{Purpose: "forget"},

@@ -65,8 +65,7 @@ func (e *Engine) prune(
 		defer meter.Stop()
 
 		stats.HeldBy, stats.HeldFor = oldestUnfinished(known, h.rep.Time())
-		options := repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded}
-		err = repo.DirectWriteSession(ctx, h.rep, options, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+		work := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 			obsolete := obsoleteSnapshots(all, known)
 			if err := manifests.Delete(ctx, w, obsolete); err != nil {
 				return err
@@ -78,8 +77,10 @@ func (e *Engine) prune(
 			}
 
 			return forgetLost(ctx, h, w)
-		})
+		}
 
+		options := repo.WriteSessionOptions{Purpose: "prune", OnUpload: meter.AddUploaded}
+		err = repo.DirectWriteSession(ctx, h.rep, options, work)
 		stats.Deleted, stats.TooYoung = op.Deletions()
 		return classifyWrite(ctx, err)
 	})

@@ -118,7 +118,8 @@ func TestForgetIgnoresTheClockOfTheWriter(t *testing.T) {
 	ahead.engine = newEngine(t, Options{now: func() time.Time { return time.Now().Add(2 * time.Hour) }})
 
 	_, err := w.engine.Forget(t.Context(), w.repo, backup.Retention{}, ahead.backupOfRun("run", t.TempDir()).ID)
-	if left := w.withoutCache().runsWithSnapshots(); err != nil || len(left) > 0 {
+	left := w.withoutCache().runsWithSnapshots()
+	if err != nil || len(left) > 0 {
 		t.Errorf("got the snapshots of %q, %v, want none", left, err)
 	}
 }

@@ -111,7 +111,12 @@ func TestVolumeKeepsItsLock(t *testing.T) {
 	g.mustRun("client", "add", "nas", "--copies", "2")
 	g.mustRun("task", "add", "nas", "--client", "nas", "--path", source)
 	first := g.waitFor(g.backup("nas"), "succeeded")
-	g.awaitOutput("no copy that is locked like that on cloud", "alert list --json")
+	g.eventually("the alert says what a new volume would lack", func() error {
+		if alerts, _ := g.run("alert", "list", "--json"); !strings.Contains(alerts, "locked like that on cloud") {
+			return errors.New(alerts)
+		}
+		return nil
+	})
 
 	g.waitFor(g.backup("nas"), "succeeded")
 	if shown, _ := g.run("repository", "show", "nas"); strings.Contains(shown, "vol2") {
