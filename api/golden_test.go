@@ -318,6 +318,8 @@ func watchRequests() []goldenRequest {
 		{"getJobDivision", "GET", "/v1/jobs/j2/division", ""},
 		{"listBuckets", "GET", "/v1/buckets", ""},
 		{"listBucketCosts", "GET", "/v1/bucket-costs", ""},
+		{"getClock", "GET", "/v1/cluster/clock", ""},
+		{"confirmClock", "POST", "/v1/cluster/clock/confirm", ""},
 	}
 }
 

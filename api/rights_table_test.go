@@ -41,7 +41,7 @@ func rightsOfOperations() map[string]access.Right {
 		access.BackupsRun: `createBackup cancelBackup rerunBackup startTask verifyBackup verifyRepository
 			cancelVerification drillBackup cancelDrill silenceAlert endSilence`,
 
-		access.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings
+		access.ClusterWrite: `transferLeadership removeMember restoreSnapshot rotateGossip changeSettings confirmClock
 			saveRecoveryKit changeStateCopies setMailServer removeMailServer createReceiver updateReceiver
 			removeReceiver testReceiver`,
 	} {

@@ -77,7 +77,8 @@ func TestTimeNeverGoesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if row, _ := n.state.Now().Settings.Get(put.Name); row.Index != result.Index || row.UpdatedAt < e.At {
+	row, _ := n.state.Now().Settings.Get(put.Name)
+	if row.Index != result.Index || row.UpdatedAt < e.At {
 		t.Errorf("the change has time %v after %v", row.UpdatedAt, e.At)
 	}
 }

@@ -12,10 +12,6 @@ import (
 	"bcm/fsm/grid"
 )
 
-// maxClockSkew is how far the time of the log may be ahead of the local clock. The slots of
-// schedules have the same limit.
-const maxClockSkew = 5 * time.Minute
-
 // checkCluster reports problems of the managers as a group, such as a missing leader.
 func (a *collector) checkCluster() {
 	s := a.Status()
@@ -23,22 +19,8 @@ func (a *collector) checkCluster() {
 	a.checkACME(cluster)
 	a.checkStateCopies(cluster)
 	a.checkRewind(cluster)
-
-	ahead := a.View.At.Time().Sub(a.Now)
-	if a.View.At != 0 && ahead > maxClockSkew {
-		a.add(problem{
-			severity: critical,
-			kind:     "clock_ahead",
-			impact:   AtRisk,
-			object:   cluster,
-			harm:     "Schedules may skip backups for the next " + fsm.Plural(int(ahead.Minutes())+1, "minute"),
-			cause: fmt.Sprintf(
-				"The cluster's time is ahead of the clock of %s, because a manager led with a wrong clock",
-				a.Manager),
-			nextStep: "Correct the clocks of all managers. Run important tasks by hand until this alert is gone",
-			command:  "bcm task run TASK",
-		})
-	}
+	a.checkTime(cluster, s)
+	a.checkClocks()
 
 	explained := a.checkManagers(s.Members)
 	var voters, failed []string
@@ -166,8 +148,12 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 			a.add(p)
 		}
 
+		if m.OtherCluster {
+			a.reportOtherCluster(m)
+		}
+
 		if m.Voter && !m.Healthy {
-			known := m.Damaged || m.Full != "" || a.isPlannedAbsence(m.ID)
+			known := m.Damaged || m.Full != "" || m.Clock != "" || m.OtherCluster || a.isPlannedAbsence(m.ID)
 			explained = explained || known
 			unexplained = unexplained || !known
 		}

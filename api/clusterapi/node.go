@@ -135,7 +135,7 @@ func showNode(a *rest.API, v *fsm.View, n *grid.Node) Node {
 		Roles:       model.List(n.Roles),
 		Allowed:     model.List(n.Allowed),
 		Status:      string(n.Status),
-		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), placement.WhyDrainStuck(v, n)),
+		Reason:      cmp.Or(n.Reason, n.WhyBucketUnusable(), placement.WhyDrainStuck(v, n), clockFault(a, n.ID)),
 		Mode:        string(n.Mode),
 		Drained:     v.Drained(n),
 		Site:        n.Site,

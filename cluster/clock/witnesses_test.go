@@ -69,7 +69,8 @@ func TestReadingsAreSharedOnceAndExpire(t *testing.T) {
 		w, v := gridOf(t, "m1:a:0 s1:b:2")
 		w.News()
 		w.Record(Reading{"s1", fsm.At(time.Now().Add(2 * time.Hour)), "b"}, true)
-		if news := w.News(); len(news) != 1 || len(w.Verdict(v).Wrong) != 1 {
+		news := w.News()
+		if len(news) != 1 || len(w.Verdict(v).Wrong) != 1 {
 			t.Errorf("news %v, verdict %+v", news, w.Verdict(v))
 		}
 

@@ -170,7 +170,8 @@ func TestWrongClockDoesNotLead(t *testing.T) {
 			time.Sleep(2 * time.Second)
 
 			for _, m := range c.Leader().Status().Members {
-				if named := strings.Contains(m.Clock, "2 hours"); named != (m.ID == wrong.ID) || named == m.Healthy {
+				named := strings.Contains(m.Clock, "2 hours")
+				if named != (m.ID == wrong.ID) || named == m.Healthy {
 					t.Errorf("%+v", m)
 				}
 			}
@@ -211,7 +212,8 @@ func TestOnlyManagerLeadsWithWrongClock(t *testing.T) {
 		tellTime(c, storage, "other", 0)
 		mustWrite(t, c)
 
-		if wrong := m.WrongClocks(); len(wrong) != 1 || wrong[m.ID] != 2*time.Hour {
+		wrong := m.WrongClocks()
+		if len(wrong) != 1 || wrong[m.ID] != 2*time.Hour {
 			t.Errorf("the wrong clocks are %v", wrong)
 		}
 	})

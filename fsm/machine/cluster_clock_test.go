@@ -144,7 +144,9 @@ func TestTimeComesBack(t *testing.T) {
 		if v.At != l.now || !v.TimeIsSure(l.now) {
 			t.Errorf("the cluster's time is %s at %s: %+v", v.At, l.now, v.Clock())
 		}
-		if got := backupIDs(v); !slices.Equal(got, order) || v.GoodBackups("t1")[0].FinishedAt > l.now {
+
+		got := backupIDs(v)
+		if !slices.Equal(got, order) || v.GoodBackups("t1")[0].FinishedAt > l.now {
 			t.Errorf("the backups were %v, and are %v", order, got)
 		}
 		if was, _ := before.Backups.Get(held); *l.backup(held).Hold != *was.Hold {
@@ -153,7 +155,9 @@ func TestTimeComesBack(t *testing.T) {
 		if token, _ := v.Tokens.Get("new"); token.ExpiresAt.Sub(l.now).Round(time.Hour) != 30*24*time.Hour {
 			t.Errorf("a token for 30 days expires at %s", token.ExpiresAt)
 		}
-		if _, broken := v.VerifyChain(); broken != "" || l.replay().Now().Digest() != v.Digest() {
+
+		_, broken := v.VerifyChain()
+		if broken != "" || l.replay().Now().Digest() != v.Digest() {
 			t.Errorf("the audit trail is broken at %q, or a replica differs", broken)
 		}
 

@@ -1077,6 +1077,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/cluster/clock": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get the cluster's time
+         * @description Needs the right cluster:read.
+         */
+        get: operations["getClock"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/clock/confirm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Confirm the leader's time, or take the cluster's time back to it
+         * @description Needs the right cluster:write.
+         */
+        post: operations["confirmClock"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster/gossip": {
         parameters: {
             query?: never;
@@ -3842,6 +3882,33 @@ export interface components {
              */
             too_old_at: string | null;
         };
+        ClockInput: {
+            /**
+             * Format: date-time
+             * @description The right time. It must be within five minutes of the leader's clock. By default, the time on the manager that answers
+             */
+            time?: string;
+        };
+        ClusterClock: {
+            /**
+             * Format: date-time
+             * @description The cluster's time before the unconfirmed step; null without one
+             */
+            before: string | null;
+            /**
+             * Format: date-time
+             * @description Time on the manager that answers
+             */
+            now: string;
+            /** @description ok. unconfirmed: the time has made a large step. ahead: the cluster's time is in the future. Unless it is ok, nothing is deleted because of its age */
+            status: string;
+            /**
+             * Format: date-time
+             * @description Time of the cluster's last change
+             */
+            time: string;
+            wrong_clocks: components["schemas"]["WrongClock"][];
+        };
         ClusterState: {
             /** Format: int64 */
             applied_index: number;
@@ -5383,6 +5450,8 @@ export interface components {
         };
         Member: {
             address: string;
+            /** @description What is wrong with its clock. It only leads if no other manager can */
+            clock?: string;
             /** @description Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance */
             damaged?: boolean;
             /** @description Its state differs from that of the answering manager at the same log index, so one of the two is damaged */
@@ -5406,6 +5475,8 @@ export interface components {
             /** @description Disk resource that is running low */
             low?: string;
             name: string;
+            /** @description A manager of another cluster answers at its address */
+            other_cluster?: boolean;
             /**
              * Format: int64
              * @description Newest version of the stored formats that the program supports
@@ -7081,6 +7152,15 @@ export interface components {
             listen: number;
             /** @description Type of the route: passthrough, port, sni or data */
             way: string;
+        };
+        WrongClock: {
+            /**
+             * Format: int64
+             * @description Seconds by which the clock is ahead; negative if it is behind
+             */
+            ahead_seconds: number;
+            /** @description Name of the node */
+            node: string;
         };
     };
     responses: never;
@@ -9783,6 +9863,85 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ClusterState"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getClock: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description With wait: respond when the state is newer than this index */
+                index?: number;
+                /** @description Longest time to wait for a state newer than index, such as 30s */
+                wait?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterClock"];
+                };
+            };
+            /** @description Error */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    confirmClock: {
+        parameters: {
+            query?: {
+                /** @description Return the latest state of the cluster, not only this manager's state */
+                consistent?: boolean;
+                /** @description Redirect changes to the leader (status 307) instead of forwarding them */
+                redirect?: boolean;
+            };
+            header?: {
+                /** @description Id of the request. Repeating the request with the same id has no further effect */
+                "Bcm-Request-Id"?: string;
+                /** @description Refuse the request if the object no longer has this ETag */
+                "If-Match"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                "application/json": components["schemas"]["ClockInput"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterClock"];
                 };
             };
             /** @description Error */
