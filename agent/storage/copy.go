@@ -130,8 +130,8 @@ func (c *copyRun) checkSameRepository(ctx context.Context) error {
 }
 
 var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
-	"the two would hide some of them; nothing was copied. Restore from the other storage with: " +
-	"bcm repository restore NAME --storage STORAGE")
+	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
+	"bcm repository snapshots NAME --storage STORAGE")
 
 // checkSameHistory returns an error if this copy has gone on without the source, which has started or
 // compacted epochs of indexes that this one doesn't know. The engine ignores the indexes of such epochs.

@@ -135,7 +135,8 @@ func (a *collector) adviseRepair(p *problem, r *catalog.Repository) {
 // newRepositoryAdvice names the way out when a repository can't be repaired.
 func (a *collector) newRepositoryAdvice(r *catalog.Repository) string {
 	client := "CLIENT"
-	if names := a.clientsOf(r); len(names) == 1 && a.Access.May(access.DataRead) {
+	names := a.clientsOf(r)
+	if len(names) == 1 && a.Access.May(access.DataRead) {
 		client = shellQuote(names[0])
 	}
 

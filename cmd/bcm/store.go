@@ -106,7 +106,7 @@ const missingDiskTimeout = 10 * time.Second
 func (n *node) explainMissingDisk(ctx context.Context, err error) error {
 	wrong, refused := errors.AsType[*disk.WrongDirError](err)
 	if errors.Is(err, disk.ErrDirGone) {
-		wrong = &disk.WrongDirError{Binding: diskBinding(n.cfg), Problem: "has disappeared while the storage was running"}
+		wrong = &disk.WrongDirError{Binding: diskBinding(n.cfg), Problem: "has disappeared"}
 	} else if !refused {
 		return err
 	}

@@ -101,7 +101,8 @@ func TestOldCopyBringsLostBackupsBack(t *testing.T) {
 
 	l.mustApply("user:root", &catalogcmd.ReleaseCopies{Storage: "from", Repositories: []string{"r-mover"}})
 	l.verifyMover("")
-	if got := l.lostBackups(); len(got) > 0 || l.mover().LostAt != 0 {
+	got := l.lostBackups()
+	if len(got) > 0 || l.mover().LostAt != 0 {
 		t.Errorf("after a verification of all, %q are lost: %+v", got, l.mover())
 	}
 
@@ -133,7 +134,8 @@ func TestRemovalLosesOnlyWhatNoCopyHas(t *testing.T) {
 	l.mustApply("plan:copy", &catalogcmd.PromoteCopy{Repository: "r-mover", From: l.mover().Index, Storage: "to"})
 	l.backUpMover("to")
 
-	if got := l.lostBackups(); len(lost) != 1 || !slices.Equal(got, lost) {
+	got := l.lostBackups()
+	if len(lost) != 1 || !slices.Equal(got, lost) {
 		t.Errorf("lost after the removal: %q; after the promotion and a backup: %q", lost, got)
 	}
 }
@@ -161,10 +163,21 @@ func TestDamagedBackupsAreNotGood(t *testing.T) {
 	l := copyEnv(t)
 	l.upgrade()
 	l.mustApply("user:root",
-		&catalogcmd.CreateTask{ID: "t4", Name: "far", Client: "c4", Source: fsm.Source{Paths: []string{"/x"}}},
+		&catalogcmd.CreateTask{
+			ID:     "t4",
+			Name:   "far",
+			Client: "c4",
+			Source: fsm.Source{Paths: []string{"/x"}},
+		},
 		&catalogcmd.CreateBackup{ID: "second", Task: "t4"})
-	l.mustApply("plan:place",
-		&catalogcmd.AssignBackup{ID: "second", From: fsm.Queued, Node: "b1", Storages: []string{"s1"}})
+
+	l.mustApply("plan:place", &catalogcmd.AssignBackup{
+		ID:       "second",
+		From:     fsm.Queued,
+		Node:     "b1",
+		Storages: []string{"s1"},
+	})
+
 	l.mustApply("node:b1",
 		&catalogcmd.FinishBackup{ID: "second", Attempt: 1, Outcome: fsm.Outcome{Status: fsm.Succeeded, Snapshot: "s"}})
 

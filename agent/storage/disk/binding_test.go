@@ -82,7 +82,8 @@ func TestVanishedDiskLosesNoBlobs(t *testing.T) {
 	}
 
 	must(t, s.Close())
-	if written, _ := os.ReadDir(dir); len(written) > 0 || len(s.Lost("ns")) > 0 {
+	written, _ := os.ReadDir(dir)
+	if len(written) > 0 || len(s.Lost("ns")) > 0 {
 		t.Errorf("written to the mount point: %v; lost: %q", written, s.Lost("ns"))
 	}
 }

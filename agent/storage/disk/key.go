@@ -34,7 +34,8 @@ func (s *Store) checkKey(o backend.Upload) error {
 // to come from the files in the quarantine and the trash.
 func (s *Store) knownKeys(ns string) (sums [][32]byte) {
 	s.mu.RLock()
-	if sp := s.namespaces[ns]; sp != nil && sp.key != [32]byte{} {
+	sp := s.namespaces[ns]
+	if sp != nil && sp.key != [32]byte{} {
 		sums = append(sums, sp.key)
 	}
 	s.mu.RUnlock()

@@ -77,7 +77,8 @@ func TestKeyNameIsNeverGivenToOtherContent(t *testing.T) {
 				}
 
 				mustPut(t, s, "ns", blob.KeyName, []byte("the key"))
-				if got := content(t, s, "ns", blob.KeyName); string(got) != "the key" || len(s.Lost("ns")) > 0 {
+				got := content(t, s, "ns", blob.KeyName)
+				if string(got) != "the key" || len(s.Lost("ns")) > 0 {
 					t.Errorf("the key is %q, and %q are lost", got, s.Lost("ns"))
 				}
 			})

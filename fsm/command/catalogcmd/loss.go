@@ -91,7 +91,8 @@ func SeekLostData(tx *fsm.Tx, repository string) {
 		}
 	}
 
-	if u := tx.UsageOf(r.ID, primary); u.Blobs > 0 && u.AskedAt < r.LostAt {
+	u := tx.UsageOf(r.ID, primary)
+	if u.Blobs > 0 && u.AskedAt < r.LostAt {
 		ChangeUsage(tx, r.ID, primary, func(u *usage.Copy) { u.AskedAt = tx.At })
 		RequestVerification(tx, r.ID)
 	}

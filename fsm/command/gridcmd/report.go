@@ -9,7 +9,6 @@ import (
 	"bcm/fsm/check"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
-	"bcm/fsm/run"
 	"bcm/fsm/usage"
 )
 
@@ -55,6 +54,9 @@ func (c *ReportNode) Apply(tx *fsm.Tx) (string, error) {
 	return n.ID, nil
 }
 
+// maxPathBytes limits a path that a node reports.
+const maxPathBytes = 1024
+
 // LeaveNode reports that a node signs off.
 type LeaveNode struct {
 	ID string `cbor:"id"`
@@ -71,8 +73,8 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status = grid.Left
-	n.MissingDisk.Dir = check.Truncate(c.MissingDisk.Dir, run.MaxMessage)
-	n.MissingDisk.ConfirmFile = check.Truncate(c.MissingDisk.ConfirmFile, run.MaxMessage)
+	n.MissingDisk.Dir = check.Truncate(c.MissingDisk.Dir, maxPathBytes)
+	n.MissingDisk.ConfirmFile = check.Truncate(c.MissingDisk.ConfirmFile, maxPathBytes)
 	fsm.Put(tx, tx.Nodes, &n)
 
 	return n.ID, nil

@@ -49,13 +49,17 @@ func recordProofs(tx *fsm.Tx, j *catalog.Job, damaged []string) {
 		return
 	}
 
+	// Another copy may lack backups that the primary has.
+	r, ok := tx.Repositories.Get(j.Repository)
+	readsPrimary := j.Storage == "" || ok && slices.Index(r.Storages, j.Storage) == 0
+
 	damaged = slices.Sorted(slices.Values(damaged))
 	for _, old := range verifiedBackups(tx, j) {
 		b := *old
-		if _, hit := slices.BinarySearch(damaged, b.Snapshot); hit {
-			b.DamagedAt = j.AssignedAt
-		} else {
+		if _, hit := slices.BinarySearch(damaged, b.Snapshot); !hit {
 			b.ProvedAt = max(b.ProvedAt, j.AssignedAt) // the storage may have lost data since the job began
+		} else if readsPrimary {
+			b.DamagedAt = j.AssignedAt
 		}
 
 		fsm.Put(tx, tx.Backups, &b)

@@ -384,7 +384,6 @@ func confirmDataLoss(a *command.App, cmd *cobra.Command, g *command.Grid, ref st
 	fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has the only complete copy of: %s\n"+
 		"Nothing is deleted on its disk, but these backups count as lost until a storage with that disk joins.\n",
 		format.Line(i.Node), lost)
-
 	if !a.IsTerminal(cmd.InOrStdin()) {
 		return nil
 	}
