@@ -14,6 +14,7 @@ import (
 	"bcm/api/alerts"
 	"bcm/fsm"
 	"bcm/fsm/catalog"
+	"bcm/fsm/command/accesscmd"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/command/gridcmd"
@@ -272,6 +273,12 @@ func serverScenes() []scene {
 				Attempt: 1,
 				Outcome: fsm.Outcome{Status: fsm.Failed, Error: "the account bcm may not change users"},
 			})
+		}},
+		{"a server lacks a password", []string{"sync_passwords"}, func(t *testing.T, w *testEnv) {
+			managed(t, w)
+			hash := "set on a manager's console"
+			admin, _ := w.view().Users.Named("admin")
+			w.Must(t, "system:reset", &accesscmd.UpdateUser{ID: admin.ID, Password: &hash})
 		}},
 		{"somebody changed users on a managed server", []string{"sync_drift"}, func(t *testing.T, w *testEnv) {
 			managed(t, w)

@@ -146,7 +146,8 @@ func UserNoun() rest.Noun[access.User, User] {
 				Name:    "sync",
 				Summary: "Sync status of the user on managed SEP sesam servers",
 				AllowedValues: []string{
-					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone, rest.SyncUnreachable, syncReserved,
+					rest.SyncInStep, syncWaiting, rest.SyncDrift, rest.SyncStandalone,
+					rest.SyncUnreachable, syncReserved,
 				},
 				HasInView: func(v *fsm.View, u *access.User, key string) bool {
 					status, _ := userSync(v, u)

@@ -16,7 +16,7 @@ func init() {
 	addGoldenStep("sizes", func(l *testEnv) {
 		l.addSizedTask()
 		l.finishSized("sized-1", twoShares())
-		l.finishSized("sized-2", twoShares(func(s *result.Sizes) { s.Paths[1] = result.PathSize{Path: "/b", Bare: true} }))
+		l.finishSized("sized-2", twoShares(emptyB))
 	})
 }
 
@@ -29,6 +29,8 @@ func (l *testEnv) addSizedTask() {
 		Source: source,
 	})
 }
+
+func emptyB(s *result.Sizes) { s.Paths[1] = result.PathSize{Path: "/b", Bare: true} }
 
 // twoShares returns the sizes of a large and a small share, after some changes.
 func twoShares(changes ...func(*result.Sizes)) *result.Sizes {
@@ -70,7 +72,7 @@ func TestEachPathIsCompared(t *testing.T) {
 		"emptied below":      {func(s *sizes) { s.Mounts[0].Files = 0 }, "/a/usb: no file was there"},
 		"a path is removed":  {func(s *sizes) { s.Paths, s.Mounts = s.Paths[1:], nil }, ""},
 		"most is excluded":   {func(s *sizes) { s.Filter, s.Paths[0].Files = 2, 0 }, ""},
-		"excludes and loss":  {func(s *sizes) { s.Filter, s.Paths[1] = 2, result.PathSize{Path: "/b", Bare: true} }, "/b: no"},
+		"excludes and loss":  {func(s *sizes) { s.Filter = 2; emptyB(s) }, "/b: no"},
 		"removal and a loss": {func(s *sizes) { s.Paths = []result.PathSize{{Path: "/b", Files: 1}} }, "/b: only 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -90,8 +92,8 @@ func TestEachPathIsCompared(t *testing.T) {
 				return
 			}
 
-			later := l.now.Add(1000 * time.Hour)
-			for _, d := range catalog.ApplyRetention(fsm.Retention{Last: 1}, l.view().GoodBackups("sized"), time.UTC, later) {
+			good, later := l.view().GoodBackups("sized"), l.now.Add(1000*time.Hour)
+			for _, d := range catalog.ApplyRetention(fsm.Retention{Last: 1}, good, time.UTC, later) {
 				if !d.Keep {
 					t.Errorf("the retention deletes backup %s", d.Backup.ID)
 				}

@@ -49,7 +49,7 @@ type SesamServer struct {
 
 	Accounts []GroupAccount    `cbor:"accounts,omitempty"`          // by group
 	Error    string            `cbor:"error,omitempty"`             // why it could not be read the last time
-	ReadAt   table.Time        `cbor:"read_at,omitempty" since:"9"` // the last confirmed read; 0 if its node confirms none
+	ReadAt   table.Time        `cbor:"read_at,omitempty" since:"9"` // the last confirmed read, if any
 	Sync     remote.SyncState  `cbor:"sync"`                        // of a managed server
 	KeyPair  grid.KeyPairState `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
 

@@ -89,7 +89,8 @@ func TestHugeFolderWithManyGhostsIsListedOnceMore(t *testing.T) {
 	counters, err := m.Counters()
 	noError(t, err)
 
-	if got := len(warnedPaths(snap, isMissing)); got != ghosts || snap.Files != 1 {
+	got := len(warnedPaths(snap, isMissing))
+	if got != ghosts || snap.Files != 1 {
 		t.Errorf("got %d files and %d missing ones, want 1 and %d", snap.Files, got, ghosts)
 	}
 	if got := counters.ByKind["opendir"]; got > 8 {
@@ -116,7 +117,7 @@ func TestDeletedNamesAreNoWarnings(t *testing.T) {
 	}})
 
 	snap := w.backup(dir)
-	if got := warnedPaths(snap, isMissing); len(got) > 0 || snap.Files >= 150 {
+	if len(warnedPaths(snap, isMissing)) > 0 || snap.Files >= 150 {
 		t.Errorf("got %d files and the warnings %v, want fewer than 150 and none", snap.Files, snap.Warnings)
 	}
 }

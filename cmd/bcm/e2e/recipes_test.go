@@ -59,7 +59,7 @@ func newKitchen(t *testing.T, g *testGrid, recipe, program string) *kitchen {
 	k := &kitchen{testGrid: g.within(t), dir: dir}
 	k.backUp = strings.ReplaceAll(scripts[0][1], "/srv/app", dir+"/app")
 	k.restore = strings.ReplaceAll(scripts[1][1], "/srv/app", dir+"/app")
-	k.exports = fmt.Sprintf("PATH=%s:$PATH:/usr/sbin:$(ls -d /usr/lib/postgresql/*/bin | tail -1)\n", filepath.Dir(g.bin))
+	k.exports = "PATH=" + filepath.Dir(g.bin) + ":$PATH:/usr/sbin:$(ls -d /usr/lib/postgresql/*/bin | tail -1)\n"
 
 	return k
 }
@@ -73,7 +73,8 @@ func (k *kitchen) shell(script string) *exec.Cmd {
 // must runs a script and checks that its output has a text.
 func (k *kitchen) must(script, want string) {
 	k.t.Helper()
-	if out, err := output(k.shell(script)); err != nil || !strings.Contains(out, want) {
+	out, err := output(k.shell(script))
+	if err != nil || !strings.Contains(out, want) {
 		k.t.Fatalf("%s\ngot %v, want success and %q:\n%s", script, err, want, out)
 	}
 }

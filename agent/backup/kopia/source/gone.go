@@ -127,7 +127,8 @@ func (d *dirNode) dropDeleted(open map[string]doubt) error {
 		maps.DeleteFunc(open, func(name string, _ doubt) bool { return !listed[name] })
 
 		var now unix.Stat_t
-		if err := unix.Fstat(fd, &now); err != nil || now.Ctim == last || len(open) == 0 {
+		err = unix.Fstat(fd, &now)
+		if err != nil || now.Ctim == last || len(open) == 0 {
 			return err
 		}
 

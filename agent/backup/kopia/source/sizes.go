@@ -143,7 +143,8 @@ func mountsBelow(all []mounttable.Mount, paths []string) (points []string) {
 			image := m.Type == "overlay" || m.Type == "squashfs"
 			transient := transientMount.MatchString(m.Point) && !transientMount.MatchString(resolved)
 
-			if at := path.Join(top, rel); within && !image && !transient && !slices.Contains(paths, at) {
+			at := path.Join(top, rel)
+			if within && !image && !transient && !slices.Contains(paths, at) {
 				points = append(points, at)
 			}
 		}

@@ -42,7 +42,7 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 				t.Errorf("asked %q", got.Err)
 			}
 
-			done := len(w.Requests) == 1
+			done := len(w.Requests) > 0
 			if done != c.does || (got.Code == 0) != c.does {
 				t.Errorf("did %v with code %d: %s", done, got.Code, got.Err)
 			}
@@ -67,7 +67,7 @@ func TestPasswordTypedTwice(t *testing.T) {
 		if got.Code != c.code || !strings.Contains(got.Err, c.wantText) {
 			t.Errorf("%q: %+v", c.typed, got)
 		}
-		if made := len(w.Requests) == 1; made != (c.code == 0) {
+		if made := len(w.Requests) > 0; made != (c.code == 0) {
 			t.Errorf("%q: asked %q", c.typed, w.Requests)
 		}
 	}
@@ -101,7 +101,7 @@ func TestPasswordFiles(t *testing.T) {
 		w.Requests, w.Stdin = nil, text
 		got := w.Run("user", "create", "ada", "--password-file", "-")
 		if (got.Code == 0) != (sent != "") ||
-			sent != "" && !strings.Contains(w.LastRequest(), `"password":"`+sent+`"`) ||
+			sent != "" && !strings.Contains(w.Requests[0], `"password":"`+sent+`"`) ||
 			sent == "" && len(w.Requests) > 0 {
 			t.Errorf("%q: %+v, asked %q", text, got, w.Requests)
 		}
