@@ -125,7 +125,7 @@ func TestRetryDuringElection(t *testing.T) {
 		On("PATCH /v1/users/ada", 503, clitest.NoLeaderResponse).
 		On("PATCH /v1/users/ada", 200, clitest.UserRow)
 	got := w.Run("user", "disable", "ada")
-	if got.Code != 0 || len(w.Requests) != 3 {
+	if got.Code != 0 || len(w.Requests) != 4 { // the last one asks where the change is pending
 		t.Errorf("%+v, asked %q", got, w.Requests)
 	}
 }
