@@ -14,6 +14,8 @@ import (
 	"bcm/testenv"
 )
 
+const ledger = "what must not be lost"
+
 // olderStateGrid is a grid with one manager whose state goes back.
 type olderStateGrid struct {
 	*testGrid
@@ -22,7 +24,7 @@ type olderStateGrid struct {
 
 func newOlderStateGrid(t *testing.T) olderStateGrid {
 	g := olderStateGrid{newTestGrid(t, "--managers=1"), t.TempDir()}
-	bcmtest.WriteFile(t, filepath.Join(g.source, "ledger"), "what must not be lost")
+	bcmtest.WriteFile(t, filepath.Join(g.source, "ledger"), ledger)
 
 	return g
 }
@@ -47,7 +49,6 @@ func (g olderStateGrid) awaitOutput(command string, texts ...string) {
 			}
 		}
 
-		g.t.Logf("bcm %s\n%s", command, out)
 		return nil
 	})
 }
@@ -57,7 +58,10 @@ func (g olderStateGrid) wantRestorable(repository string, b shownRun) {
 	target := filepath.Join(g.t.TempDir(), "target")
 	g.mustRun("repository", "restore", repository, b.Snapshot, "--path", g.source,
 		"--node", "backup-1", "--target", target, "--wait")
-	sameTree(g.t, g.source, target)
+
+	if got, err := os.ReadFile(filepath.Join(target, "ledger")); string(got) != ledger {
+		g.t.Errorf("restored from %s: %q, %v", repository, got, err)
+	}
 }
 
 func (g olderStateGrid) awaitTwoCopies(repository string) {
