@@ -328,8 +328,7 @@ func elsewhereTested() []string {
 	return []string{"logout", "join", "saveSnapshot", "saveRecoveryKit", "getStateCopies", "changeStateCopies",
 		"getArchive", "stream", "followLog", "getProfile", "metrics", "openapi", "docs",
 		"proxyNode", "passThrough", "passClient", "getBucket", "removeBucket", "acknowledgeTampering",
-		"listUnknownRepositories", "adoptRepository", "removeRepository",
-		"extendRepository"}
+		"listUnknownRepositories", "adoptRepository", "removeRepository", "extendRepository"}
 }
 
 // TestGolden compares the response of each operation with its golden file, so that changes of

@@ -28,7 +28,8 @@ func TestSeal(t *testing.T) {
 func TestSealRepeatably(t *testing.T) {
 	key := Key(NewSecret())
 	sealed := SealRepeatably(key, "a", []byte("text"))
-	if got, err := Open(key, "a", sealed); err != nil || string(got) != "text" {
+	got, err := Open(key, "a", sealed)
+	if err != nil || string(got) != "text" {
 		t.Errorf("opened %q, %v", got, err)
 	}
 	if !bytes.Equal(sealed, SealRepeatably(key, "a", []byte("text"))) {

@@ -31,7 +31,8 @@ func TestWaitingBackupGoesToTheNewRepository(t *testing.T) {
 	g.newRepository("fresh")
 	g.settle()
 
-	if b, _ := g.view().Backups.Get(waiting.ID); b.Status != fsm.Succeeded || b.Repository != "fresh" {
+	b, _ := g.view().Backups.Get(waiting.ID)
+	if b.Status != fsm.Succeeded || b.Repository != "fresh" {
 		t.Errorf("the backup is %s in %s", b.Status, b.Repository)
 	}
 	if old := g.repository("c1-old"); !slices.Equal(old.Storages, []string{"s1"}) {
@@ -49,7 +50,8 @@ func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {
 	g.settle()
 
 	for _, name := range []string{"c1", "c1-old"} {
-		if on := g.repository(name).Storages; len(on) != 2 || slices.Contains(on, "s1") {
+		on := g.repository(name).Storages
+		if len(on) != 2 || slices.Contains(on, "s1") {
 			t.Errorf("repository %s is on %v", name, on)
 		}
 	}

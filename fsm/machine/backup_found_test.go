@@ -104,7 +104,8 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 	l.reportData("s2", 120, "x") // it was offline, and has a newer backup
 	l.wantVolumes("mail", "s1,s2<s2 + s1,s2 + s2,s1<s1")
 
-	if a := dispatch.RepositoryAccess(l.view(), "x", ""); string(a.Sealed) != "sealed x" || !a.HasBackups {
+	a := dispatch.RepositoryAccess(l.view(), "x", "")
+	if string(a.Sealed) != "sealed x" || !a.HasBackups {
 		t.Errorf("a node gets %+v, which must neither lack the password nor allow a new key", a)
 	}
 
@@ -113,7 +114,8 @@ func TestAdoptionFindsAllCopiesAndVolumes(t *testing.T) {
 		Name:       "mail",
 		Repository: catalog.NewRepository{ID: "unused", Password: []byte("other")},
 	})
-	if c, _ := l.view().Clients.Get("c9"); c.Repository != "x" || c.Copies != 2 {
+	c, _ := l.view().Clients.Get("c9")
+	if c.Repository != "x" || c.Copies != 2 {
 		t.Errorf("the client that was added again: %+v", c)
 	}
 
@@ -268,7 +270,8 @@ func TestStateThatWentBackBeginsAnEpoch(t *testing.T) {
 
 		reverted.mustApply("node:s1", report, report)
 		noticed, _ := reverted.view().LastRewind()
-		if epoch := reverted.view().Epoch(); epoch != 1 || noticed == 0 {
+		epoch := reverted.view().Epoch()
+		if epoch != 1 || noticed == 0 {
 			t.Errorf("after %d changes: epoch %d, noticed at %v", changesSince, epoch, noticed)
 		}
 
@@ -300,7 +303,8 @@ func TestFirstBackupOfARepositoryMakesACopyOfTheStateDue(t *testing.T) {
 	l.mustApply("user:root", newRepository("c1", "fresh"))
 	l.assignStorage("c1", "s1")
 	finish("first")
-	if soon := dueIn(); usual < 5*time.Minute || soon > time.Minute {
+	soon := dueIn()
+	if usual < 5*time.Minute || soon > time.Minute {
 		t.Errorf("a copy is due in %v after an ordinary backup, and in %v after a first one", usual, soon)
 	}
 }

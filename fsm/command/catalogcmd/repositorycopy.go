@@ -52,7 +52,8 @@ func MarkChanged(tx *fsm.Tx, repository string, pruned bool) {
 
 // outdateStateCopies records that the copies of the state lack the first backup of a repository.
 func outdateStateCopies(tx *fsm.Tx) {
-	if s := tx.StateCopies(); s.Key != nil && tx.Version() >= catalog.FoundSince {
+	s := tx.StateCopies()
+	if s.Key != nil && tx.Version() >= catalog.FoundSince {
 		s.Needed = tx.Index
 		fsm.Put(tx, tx.Settings, &fsm.Setting{Meta: fsm.Meta{ID: fsm.StateCopiesSetting}, Value: table.MustEncode(&s)})
 	}
