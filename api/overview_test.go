@@ -167,7 +167,12 @@ func TestCellsAndSites(t *testing.T) {
 	}
 
 	if want := []stats.SiteStorage{
-		{Site: "fra1", Used: 40, Capacity: 100},
+		{
+			Site:     "fra1",
+			Used:     40,
+			Capacity: 100,
+			Free:     60,
+		},
 	}; !reflect.DeepEqual(got.Storage.Sites, want) {
 		t.Errorf("sites: %+v, want %+v", got.Storage.Sites, want)
 	}

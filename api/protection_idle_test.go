@@ -37,7 +37,8 @@ func BenchmarkIdleAlerts(b *testing.B) {
 	}
 
 	for b.Loop() {
-		if all, err := notificationapi.CurrentAlerts(w.api, w.view()); err != nil || len(all) > 9 {
+		all, err := notificationapi.CurrentAlerts(w.api, w.view())
+		if err != nil || len(all) > 9 {
 			b.Fatal(len(all), err)
 		}
 	}

@@ -21,11 +21,12 @@ type Results struct {
 
 	mu            sync.Mutex
 	last          Last
-	repairedAt    map[string]fsm.Time // end of the last repair from a copy, by repository id
-	readIndex     uint64              // index up to which it has read
-	startIndex    uint64              // backups that finished before this index are not reported
-	reportedUntil fsm.Time            // backups that ended by then were reported, and are not reported again when they change
-	newestEnd     fsm.Time            // end of the newest reported backup
+	readIndex     uint64   // index up to which it has read
+	startIndex    uint64   // backups that finished before this index are not reported
+	reportedUntil fsm.Time // backups that ended by then were reported, and are not reported again when they change
+	newestEnd     fsm.Time // end of the newest reported backup
+
+	repairedAt map[string]fsm.Time // end of the last repair from a copy, by repository id
 }
 
 // Last has the last results of tasks in a state.

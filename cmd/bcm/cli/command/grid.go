@@ -132,9 +132,11 @@ func (g *Grid) Open(ctx context.Context, method, path string, query url.Values, 
 	for waited := time.Duration(0); ; waited += g.RetryPause {
 		res, err := g.managers.Call(ctx, method, path, query, body)
 		if err == nil {
-			if s := staleStateOf(res.Header); s != nil && method == http.MethodGet {
+			s := staleStateOf(res.Header)
+			if s != nil && method == http.MethodGet {
 				g.stale.Store(s)
 			}
+
 			return res, nil
 		}
 
