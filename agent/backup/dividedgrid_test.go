@@ -207,7 +207,13 @@ func (n *gridNode) Orders(ctx context.Context, node string, after uint64) (fsm.O
 	if n.cutOff.Load() {
 		return fsm.Orders{}, errUnreachable
 	}
-	return n.manager().Orders(ctx, node, after, 3*time.Second)
+
+	orders, err := n.manager().Orders(ctx, node, after, 3*time.Second)
+	for i := range orders.Items {
+		orders.Items[i].Description = nil // the simulated engine has no storage for it
+	}
+
+	return orders, err
 }
 
 func (n *gridNode) Report(ctx context.Context, node string, cmd fsm.Command) error {

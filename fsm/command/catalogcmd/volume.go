@@ -130,7 +130,7 @@ func updateVolumes(tx *fsm.Tx, r *catalog.Repository) {
 // rediscoverVolume adds a volume again that a storage reports, but that a restored state doesn't
 // know. Without it, the repository would lack the data that was stored there.
 func rediscoverVolume(tx *fsm.Tx, storage string, report usage.Report) {
-	mayBeOlder := tx.Epoch() > 0 || tx.Version() >= catalog.FoundSince // not every step back is noticed
+	mayBeOlder := tx.Epoch() > 0 || tx.FoundRepositories.Has(volumes.ParentID(report.Repository))
 	if tx.Version() < volumes.Since || !mayBeOlder || tx.Repositories.Has(report.Repository) {
 		return
 	}
