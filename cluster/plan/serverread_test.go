@@ -1,0 +1,40 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	"bcm/cluster/plan"
+	"bcm/fsm"
+	"bcm/fsm/command/sesamcmd"
+	"bcm/fsm/sesamstate"
+)
+
+func TestServerThatNobodyReadsIsUnreachable(t *testing.T) {
+	g := newEmptyGrid(t)
+	id := g.servers(1)[0]
+	monitor := "node:h-" + id
+	g.upgrade()
+
+	after := func(d time.Duration, want bool) {
+		t.Helper()
+		g.now = g.now.Add(d)
+		runPlans(g, map[string]plan.Func{"sync": plan.Sync})
+		if s, _ := g.view().Servers.Get(id); s.Reachable() != want {
+			t.Fatalf("after %v: got the error %q, want reachable: %v", d, s.Error, want)
+		}
+	}
+
+	for range 5 {
+		g.do(monitor, &sesamcmd.ConfirmRead{ID: id})
+		after(sesamstate.ConfirmInterval, true)
+	}
+
+	after(sesamstate.MaxUnread, false)
+	if err := g.try(monitor, &sesamcmd.ConfirmRead{ID: id}); fsm.CodeOf(err) != fsm.Conflict {
+		t.Errorf("got %v, want a conflict that makes the node report again", err)
+	}
+
+	g.do(monitor, &sesamcmd.ObserveServer{ID: id})
+	after(time.Second, true)
+}
