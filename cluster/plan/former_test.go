@@ -8,6 +8,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/grid"
+	"bcm/fsm/placement"
 )
 
 func (g *volumeGrid) newRepository(id string) {
@@ -62,4 +63,20 @@ func TestFormerRepositoryKeepsItsCopiesThroughADrain(t *testing.T) {
 	if n, _ := g.view().Nodes.Get("s1"); !n.Drained {
 		t.Error("the drain doesn't end")
 	}
+}
+
+func TestDrainNamesARepositoryWithoutClient(t *testing.T) {
+	g := newVolumeGrid(t)
+	g.reportSize("s2", "found", 10)
+	g.do("system:adopt", &catalogcmd.DescribeRepository{
+		ID:          "found",
+		Description: catalog.Description{Name: "db", Password: []byte("sealed")},
+	})
+
+	g.do("system:adopt", &catalogcmd.AdoptRepository{ID: "found"})
+	g.mode("s2", grid.Draining)
+	g.settle()
+
+	n, _ := g.view().Nodes.Get("s2")
+	wantText(t, "the drain", placement.WhyDrainStuck(g.view(), n), "bcm client add NAME --repository db")
 }
