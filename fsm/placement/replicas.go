@@ -128,6 +128,12 @@ func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 
 	c := New(v, v.At.Time())
 	for r := range v.Repositories.By("storage", n.ID) {
+		whole, ok := v.Repositories.Get(v.WholeRepository(r.ID))
+		if ok && r.HasData && v.Clients.Count("repository", whole.ID) == 0 {
+			return fmt.Sprintf("repository %s has no client, so its data doesn't move: "+
+				"give it one with bcm client add NAME --repository %[1]s, and a task", whole.Name)
+		}
+
 		if !r.HasData {
 			continue
 		}
