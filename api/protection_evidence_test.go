@@ -105,6 +105,15 @@ func loses(storage string, blobs int64) step {
 	return applies("node:"+storage, &catalogcmd.ReportUsage{Reports: reports})
 }
 
+// findsKey lets a verification report a problem with the key on the storage n2.
+func findsKey(problem catalog.KeyProblem) step {
+	return func(t *testing.T, w *testEnv) {
+		w.Must(t, "user:admin", &jobcmd.CreateJob{ID: "key", Kind: catalog.VerifyJob, Repository: "r1"})
+		w.Must(t, "plan:place", &jobcmd.AssignJob{ID: "key", From: fsm.Queued, Node: "n1"})
+		w.Must(t, "node:n1", &catalogcmd.ReportKey{Run: "key", Storage: "n2", Problem: problem})
+	}
+}
+
 // newProvedEnv returns a populated env with the newest formats, in which c1 has the proved backup b3.
 func newProvedEnv(t *testing.T) *testEnv {
 	t.Helper()
@@ -182,7 +191,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		"at_risk 1 intact proof": {
 			"a restore has failed": {reads(restore, "b3", damaged)},
 		},
-		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}},
+		"at_risk 0 reachable_copy intact": {"lost blobs": {loses("n2", 2)}, "two keys": {findsKey(catalog.KeyForeign)}},
 		"at_risk 1 intact all_copies":     {"lost blobs in one of two": {copiesTo(copied), loses("n2", 2)}},
 		"at_risk 0 reachable_copy": {
 			"nobody has tried the storage": {untried("n2")},
@@ -296,6 +305,9 @@ func evidenceScenes() []scene {
 			"no other node reaches it at 10.0.0.2:7446; backup-1 says: connection refused")},
 		{"a restore meets damaged data", []string{"backup_unreadable"},
 			reads(catalog.RestoreJob, "b1", "repository damaged: 1 of 20 were not restored")},
+		{"a key file is missing", []string{"repository_key"}, findsKey(catalog.KeyMissing)},
+		{"a key file is bypassed", []string{"repository_key"}, findsKey(catalog.KeyBypassed)},
+		{"a repository has two keys", []string{"repository_key"}, findsKey(catalog.KeyForeign)},
 		{"maintenance is forgotten", []string{"node_in_maintenance"}, all(maintenance, waits(25*time.Hour))},
 		{"the only storage is down for maintenance", []string{"node_in_maintenance"},
 			all(maintenance, marks("n2", grid.Offline, ""))},

@@ -191,8 +191,8 @@ func (h *Holder) ServerTLS(alpn ...string) *tls.Config {
 // that has expired while they were offline. So it accepts certificates that are not valid now;
 // the handshake still proves that the peer has the key. The caller must decide who may renew,
 // and must serve nothing else.
-func (h *Holder) RenewalTLS(alpn ...string) *tls.Config {
-	cfg := h.ServerTLS(alpn...)
+func (h *Holder) RenewalTLS(alpn string) *tls.Config {
+	cfg := h.ServerTLS(alpn)
 	cfg.VerifyConnection = func(state tls.ConnectionState) error {
 		if _, err := h.identify(state, x509.ExtKeyUsageClientAuth, nearestValidTime); err != nil {
 			return err

@@ -38,6 +38,7 @@ func (a *collector) checkCopies() {
 		a.checkRefill(r, repository)
 		a.checkMovedData(r, repository)
 		a.checkQuota(r, repository)
+		a.checkKey(r, repository)
 	}
 }
 

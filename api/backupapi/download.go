@@ -9,8 +9,6 @@ import (
 	"bcm/api/naming"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/catalog"
-	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/result"
 )
 
@@ -63,7 +61,9 @@ func (d *download) end(err error) error {
 	}
 
 	if errors.Is(err, result.ErrDamaged) {
-		err = d.reportDamage(err)
+		d.call.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", err)
+		err = fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
+			"bcm repository verify %s", d.stored.Backup, naming.Repository(d.call.View, d.stored.Repository.Namespace))
 	}
 
 	if d.begun {
@@ -83,33 +83,6 @@ func (d *download) end(err error) error {
 	return err
 }
 
-// reportDamage has the copies scrubbed that were read, and returns the error for the client.
-func (d *download) reportDamage(cause error) error {
-	c, access := d.call, d.stored.Repository
-	c.Logger.Error("a download found damaged data", "backup", d.stored.Backup, "error", cause)
-
-	var read []*catalogcmd.SuspectCopy
-	if len(access.Storages) > 0 {
-		read = append(read, &catalogcmd.SuspectCopy{ID: access.Namespace, Storage: access.Storages[0].ID})
-	}
-	for _, volume := range access.Volumes {
-		read = append(read, &catalogcmd.SuspectCopy{ID: volume.Namespace, Storage: volume.Storage.ID})
-	}
-
-	for _, cmd := range read {
-		known, ok := c.View.RepositoryCopies.Get(catalog.RepositoryCopyID(cmd.ID, cmd.Storage))
-		if ok && known.Suspect {
-			continue
-		}
-		if _, err := c.ApplyAsSystem("download", cmd); err != nil {
-			c.Logger.Warn("can't record the damage", "repository", cmd.ID, "error", err)
-		}
-	}
-
-	return fsm.Errorf(fsm.Conflict, "the stored data of backup %s is damaged; to find all affected backups, run: "+
-		"bcm repository verify %s", d.stored.Backup, naming.Repository(c.View, access.Namespace))
-}
-
 // watchedFile tells a download of the error that ends reading early.
 type watchedFile struct {
 	io.ReadSeeker
@@ -119,7 +92,7 @@ type watchedFile struct {
 func (f watchedFile) Read(p []byte) (int, error) {
 	n, err := f.ReadSeeker.Read(p)
 	if n > 0 && err != nil {
-		return n, nil // the next call returns the error again
+		return n, nil //nolint:nilerr // the next call returns the error again
 	}
 
 	if err != nil && !errors.Is(err, io.EOF) {

@@ -134,8 +134,10 @@ func describeDamage(v *fsm.View, r *catalog.Repository, c *catalog.RepositoryCop
 		return " has " + fsm.Plural(max(c.Lost, u.Lost), "damaged or missing blob")
 	case c.RefillFrom != "" && v.RefillFrom(r, c.Storage) != "":
 		return " has not got its data back yet"
+	case r.KeyProblemOn(u.Storage) != "":
+		return " has a missing or wrong key file"
 	case c.Suspect:
-		return " has sent damaged data"
+		return " may have damaged data"
 	case c.DifferingBlobs > 0:
 		return " has data that differs from the first copy"
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -101,11 +100,18 @@ func NewPort(cfg Config, ln net.Listener, log hclog.Logger) *Port {
 // returns the reason why it cannot accept any more.
 func (p *Port) Serve() error {
 	config := p.cfg.Identity.ServerTLS(ALPNRaft, ALPNRPC, ALPNAgent, ALPNTunnel, ALPNMembership)
-	renewal := p.cfg.Identity.RenewalTLS(ALPNRenew, ALPNClock)
+	timeless := map[string]*tls.Config{ // accept certificates that are not valid now
+		ALPNRenew: p.cfg.Identity.RenewalTLS(ALPNRenew),
+		ALPNClock: p.cfg.Identity.RenewalTLS(ALPNClock),
+	}
+
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Contains(hello.SupportedProtos, ALPNRenew) || slices.Contains(hello.SupportedProtos, ALPNClock) {
-			return renewal, nil
+		for _, alpn := range hello.SupportedProtos {
+			if special := timeless[alpn]; special != nil {
+				return special, nil
+			}
 		}
+
 		return nil, nil // nil keeps the configuration above
 	}
 

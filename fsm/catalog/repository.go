@@ -88,9 +88,6 @@ var RepositorySchema = table.Define(table.Schema[Repository]{
 		table.ByText("extended", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
 			return len(r.Volumes) > 0
 		}),
-		table.ByText("key-fault", func(r *Repository) *string { return &r.Name }, func(r *Repository) bool {
-			return len(r.KeyFaults) > 0
-		}),
 	},
 })
 

@@ -17,7 +17,7 @@ func TestBucketLosesItsLocksAndThenItsObjects(t *testing.T) {
 	t.Parallel() // mostly waits
 
 	s := newBucketStorage(t, s3server.Shared(t, s3server.MinIO), "cloud")
-	g := newTestGrid(t, "--managers=1", "--backup-managers=1", "--storages=0", "--demo=false")
+	g := newTestGrid(t, "--managers=1", "--backup-managers=2", "--storages=0", "--demo=false")
 	s.start(g)
 
 	config, err := os.ReadFile(s.config)
@@ -28,7 +28,7 @@ func TestBucketLosesItsLocksAndThenItsObjects(t *testing.T) {
 		g.command("agent", "--config", s.config, "--data-dir", s.dir, "--listen-storage", g.host+":0"))
 
 	const change = "from compliance for 30d to none"
-	for _, command := range []string{"alert list", "audit list", "bucket show cloud"} {
+	for _, command := range []string{"bucket show cloud", "audit list"} {
 		g.awaitOutput(change, command)
 	}
 
@@ -39,10 +39,6 @@ func TestBucketLosesItsLocksAndThenItsObjects(t *testing.T) {
 	makeTree(t, source, 20, 1)
 	g.addClientAt("db", "place=cloud", source)
 	g.waitFor(g.backup("db"), "succeeded")
-
-	s.proxy.Reset()
-	g.waitFor(g.backup("db"), "succeeded")
-	t.Logf("requests of an unchanged backup: %v", s.proxy.Requests())
 
 	client := s.writer.Client(t, "")
 	for _, object := range s.writer.Versions(t, bucketPrefix+"blobs/") {

@@ -125,6 +125,8 @@ func (s *lostSite) recoverAndRestore(section string) {
 	sameTree(t, s.knownSource, restored)
 	sameTree(t, s.laterSource, restored+"-later")
 
+	s.awaitOutput(s.first.Snapshot, "repository snapshots web-2") // once the storage has reported its data
+
 	target := t.TempDir()
 	s.mustRun("repository", "restore", "web-2", s.first.Snapshot, "--node", "backup-1", "--target", target, "--wait")
 	sameTree(t, s.knownSource, target)
@@ -172,7 +174,7 @@ func TestRecoveryWithAReadOnlyStorage(t *testing.T) {
 
 	s.recoverAndRestore("Recover the manager")
 	s.mustRun("repository", "verify", "web-1", "--wait")
-	s.awaitOutput("read_only is set", "alert list")
+	s.awaitOutput("read_only is set", "bucket show storage-1")
 
 	if got := proxy.Counts(); got[s3server.Put]+got[s3server.Delete]+got[s3server.ExtendLock] > 0 {
 		t.Errorf("got the requests %v, want only reads", got)

@@ -4,5 +4,4 @@ import "slices"
 
 // Kinds describes the commands of this package.
 var Kinds = slices.Concat(backupCommands, assignmentCommands, clientCommands, repositoryCommands,
-	repositoryCopyCommands, scheduleCommands, taskCommands, usageCommands, volumeCommands, keyCommands,
-	suspectCommands)
+	repositoryCopyCommands, scheduleCommands, taskCommands, usageCommands, volumeCommands, keyCommands)

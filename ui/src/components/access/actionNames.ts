@@ -94,7 +94,6 @@ export const actionNames: Record<string, string> = {
   'repository.place': 'Storages of a volume changed',
   'repository.promote': 'Primary storage changed',
   'repository.purge': 'Old copy deleted',
-  'repository.suspect': 'Damaged data found',
   'repository.remove': 'Repository removed',
   'repository.update': 'Repository updated',
   'schedule.create': 'Schedule created',
