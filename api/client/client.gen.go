@@ -7562,7 +7562,7 @@ type ListUsersParams struct {
 	// Origin Origin: cluster, or the id or name of a SEP sesam server
 	Origin *[]string `form:"origin,omitempty" json:"origin,omitempty"`
 
-	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, unreachable, reserved, standalone
+	// Sync Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved
 	Sync *[]string `form:"sync,omitempty" json:"sync,omitempty"`
 
 	// Consistent Return the latest state of the cluster, not only this manager's state

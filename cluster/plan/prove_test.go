@@ -32,7 +32,8 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	g.upgrade()
 
 	id := expect("after the upgrade", time.Minute, 1)[0]
-	if j, _ := g.view().Jobs.Get(id); j.Backup != "newest" || j.Percent != 0 {
+	j, _ := g.view().Jobs.Get(id)
+	if j.Backup != "newest" || j.Percent != 0 {
 		t.Errorf("%+v", j)
 	}
 
@@ -93,7 +94,8 @@ func TestProveFindsKeyInCopy(t *testing.T) {
 	}
 
 	g.expect(plan.Prove)
-	if r, _ := g.view().Repositories.Get(repo); string(r.Key) != "key" || len(r.KeyFaults) > 0 {
+	r, _ := g.view().Repositories.Get(repo)
+	if string(r.Key) != "key" || len(r.KeyFaults) > 0 {
 		t.Errorf("%+v", r)
 	}
 }

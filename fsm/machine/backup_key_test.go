@@ -37,7 +37,8 @@ func (l *testEnv) addKeyedClient() {
 }
 
 func (l *testEnv) startKeyed(id string) {
-	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "keyed", Source: &fsm.Source{Paths: []string{"/x"}}})
+	source := &fsm.Source{Paths: []string{"/x"}}
+	l.mustApply("user:root", &catalogcmd.CreateBackup{ID: id, Client: "keyed", Source: source})
 	l.mustApply("plan:place", &catalogcmd.AssignBackup{
 		ID:       id,
 		From:     fsm.Queued,

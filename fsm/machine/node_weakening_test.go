@@ -49,7 +49,8 @@ func TestWeakerLocksAreRecorded(t *testing.T) {
 		events := l.view().Events.Len()
 		got := l.reportLocks("k1", bucket.Locks{Mode: step.mode, Period: step.period}).WeakeningText()
 
-		if audited := l.view().Events.Len() > events; got != step.want || audited != step.isAudited {
+		audited := l.view().Events.Len() > events
+		if got != step.want || audited != step.isAudited {
 			t.Errorf("%+v: got %q and an audit entry: %v", step, got, audited)
 		}
 	}

@@ -112,12 +112,12 @@ func (b *backupRun) withWriter(
 		return err
 	}
 
-	options := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
-	err = repo.DirectWriteSession(inner, h.rep, options, func(ctx context.Context, w repo.DirectRepositoryWriter) error {
+	session := repo.WriteSessionOptions{Purpose: "backup", OnUpload: b.meter.AddUploaded}
+	write := func(ctx context.Context, w repo.DirectRepositoryWriter) error {
 		b.evidence.index = w
 		return work(ctx, w)
-	})
-	if err := classifyWrite(inner, err); err != nil {
+	}
+	if err := classifyWrite(inner, repo.DirectWriteSession(inner, h.rep, session, write)); err != nil {
 		return err
 	}
 

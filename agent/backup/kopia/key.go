@@ -164,7 +164,8 @@ func (e *Engine) chooseKey(
 		return nil, problem, err
 	}
 
-	isStored, isRemembered := bytes.Equal(found.handle.keyFile, found.key), bytes.Equal(found.handle.keyFile, r.Key.File)
+	isStored := bytes.Equal(found.handle.keyFile, found.key)
+	isRemembered := bytes.Equal(found.handle.keyFile, r.Key.File)
 	switch {
 	case !isStored:
 		problem, err = found.restoreKey(ctx, r, mode)

@@ -117,7 +117,8 @@ func TestCreationStoresTheDecidedKey(t *testing.T) {
 	noError(t, err)
 
 	w.repo.Key.Propose = func(context.Context, []byte) ([]byte, error) { return nil, errors.New("no leader") }
-	if err := w.engine.Create(t.Context(), w.repo); err == nil || w.Store.Stored(ns).Blobs > 0 {
+	err = w.engine.Create(t.Context(), w.repo)
+	if err == nil || w.Store.Stored(ns).Blobs > 0 {
 		t.Fatalf("a key was stored without a decision: %v", err)
 	}
 
@@ -130,7 +131,8 @@ func TestCreationStoresTheDecidedKey(t *testing.T) {
 	// The node that proposed the key was killed before it stored it.
 	w = newTestEnv(t, Options{})
 	w.repo.Key.File = decided
-	if snap := w.backup(t.TempDir()); snap.WarningCount != 0 || !bytes.Equal(w.read(keyName), decided) {
+	snap := w.backup(t.TempDir())
+	if snap.WarningCount != 0 || !bytes.Equal(w.read(keyName), decided) {
 		t.Errorf("after a kill: %+v", snap)
 	}
 }
@@ -227,7 +229,8 @@ func TestOpenRepositoryFollowsTheKey(t *testing.T) {
 
 	images[0]()
 	w.backup(dir)
-	if all := w.list(backup.Filter{}); len(all) != 2 || all[0].ID != ids[0] {
+	all := w.list(backup.Filter{})
+	if len(all) != 2 || all[0].ID != ids[0] {
 		t.Errorf("%+v", all)
 	}
 }

@@ -126,7 +126,8 @@ func TestLostEpochMarkers(t *testing.T) {
 
 	ids := []backup.SnapshotID{first.ID, second.ID, third.ID}
 	isListed := func(s backup.Snapshot, id backup.SnapshotID) bool { return s.ID == id }
-	if all := w.list(backup.Filter{}); !slices.EqualFunc(all, ids, isListed) || len(w.blobs("xn4_")) <= indexes {
+	all := w.list(backup.Filter{})
+	if !slices.EqualFunc(all, ids, isListed) || len(w.blobs("xn4_")) <= indexes {
 		t.Errorf("the backup has written to an earlier epoch, or is hidden: %+v", all)
 	}
 }

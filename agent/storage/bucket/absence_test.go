@@ -49,7 +49,8 @@ func (n *node) scrub() backend.ScrubReport {
 func (n *node) destroy(keys string) {
 	n.t.Helper()
 	for _, o := range n.bucket.Versions(n.t, prefix+keys) {
-		wantError(n.t, "removing", n.direct().Delete(n.t.Context(), strings.TrimPrefix(o.Key, prefix), o.VersionID), nil)
+		err := n.direct().Delete(n.t.Context(), strings.TrimPrefix(o.Key, prefix), o.VersionID)
+		wantError(n.t, "removing", err, nil)
 	}
 }
 
@@ -149,7 +150,9 @@ func TestSpellOf404sPasses(t *testing.T) {
 		"by itself":    func(n *node) { eventually(n.t, "no lost blob", func() bool { return len(n.Lost(ns)) == 0 }) },
 		"by a listing": func(n *node) { n.wantNames("p1", "p2") },
 		"by a read":    func(*node) {},
-		"by an upload": func(n *node) { wantError(n.t, "other content", n.tryPut("p1", []byte("more")), blob.ErrExists) },
+		"by an upload": func(n *node) {
+			wantError(n.t, "other content", n.tryPut("p1", []byte("more")), blob.ErrExists)
+		},
 	} {
 		for kind, features := range plainAndLocked {
 			t.Run(name+" "+kind, func(t *testing.T) {
@@ -217,7 +220,8 @@ func TestBucketThatWasGoneIsCompared(t *testing.T) {
 	n.destroy("")
 	n.proxy.Intercept(nil)
 
-	if got, err := n.List(ns, "x", time.Time{}); len(got) > 0 || err != nil {
+	got, err := n.List(ns, "x", time.Time{})
+	if len(got) > 0 || err != nil {
 		t.Errorf("got %v, %v; want no blob", got, err)
 	}
 }
@@ -319,7 +323,8 @@ func TestMovedBucket(t *testing.T) {
 
 				n.open().own(2).wantBlob("p1", []byte("one"))
 				if machine == "new" && !withMetadata {
-					wantText(t, fmt.Errorf("%q", n.scrub().Problems), "p2: lacks the metadata; copy with `rclone copy -M`")
+					wantText(t, fmt.Errorf("%q", n.scrub().Problems),
+						"p2: lacks the metadata; copy with `rclone copy -M`")
 					wantText(t, fmt.Errorf("%q", n.Report().Check.Problems), "rclone copy -M")
 					n.copyAgain("p2", []byte("two"))
 				}

@@ -85,7 +85,8 @@ func (s *Store) confirm(ns, prefix string, asOf time.Time) error {
 	defer cancel()
 
 	proof := asOf.IsZero() && (prefix == "" || prefix == "p")
-	if err := s.worker.Confirm(ctx, ns, proof); err != nil || s.index.Totals(ns).Refused <= 0 {
+	err := s.worker.Confirm(ctx, ns, proof)
+	if err != nil || s.index.Totals(ns).Refused <= 0 {
 		return s.explain(err)
 	}
 

@@ -35,7 +35,8 @@ func (g *testGrid) repositoryPasswords() map[string]string {
 	passwords := make(map[string]string)
 	table := g.mustRun("manager", "repository-passwords", "--kit", kit, "--passphrase-file", passphrase)
 	for line := range strings.Lines(table) {
-		if fields := strings.Fields(line); len(fields) == 3 && fields[1] != "ID" { // name, ID and password
+		fields := strings.Fields(line)
+		if len(fields) == 3 && fields[1] != "ID" { // name, ID and password
 			passwords[fields[1]] = fields[2]
 		}
 	}

@@ -14631,7 +14631,7 @@ export interface operations {
                 group?: string[];
                 /** @description Origin: cluster, or the id or name of a SEP sesam server */
                 origin?: string[];
-                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, unreachable, reserved, standalone */
+                /** @description Sync status of the user on managed SEP sesam servers: in-step, waiting, drift, standalone, unreachable, reserved */
                 sync?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;

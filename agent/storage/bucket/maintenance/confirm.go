@@ -83,7 +83,8 @@ func (w *Worker) Confirm(ctx context.Context, ns string, proof bool) error {
 	case !proof:
 		return nil
 	default:
-		if intact, err := w.hasSample(ctx, ns); intact || err != nil {
+		intact, err := w.hasSample(ctx, ns)
+		if intact || err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"bcm/agent/storage/bucket/index"
@@ -35,15 +36,18 @@ func TestLostBlobsAreAskedForLessAndLess(t *testing.T) {
 		n.run()
 
 		time.Sleep(10 * time.Second)
+		synctest.Wait()
 		n.wantLost("p1")
 		b.setRefusal(nil)
 		time.Sleep(10 * time.Second)
+		synctest.Wait()
 		n.wantServed("p1")
 		n.wantTampering()
 
 		b.destroy(blobs + "p1")
 		b.forgetRequests()
 		time.Sleep(period)
+		synctest.Wait()
 		n.wantLost("p1")
 
 		if got := len(b.seen(listRequest, blobs)); got > 20 {

@@ -250,7 +250,8 @@ func (e *examination) examineAbsent(ctx context.Context, o index.Object) error {
 	if !isRefusal(ctx, refusal) {
 		return refusal
 	}
-	if moved, err := e.followMove(ctx, o); moved || err != nil {
+	moved, err := e.followMove(ctx, o)
+	if moved || err != nil {
 		return err
 	}
 
