@@ -106,32 +106,13 @@ func TestAutomaticVolumeFindsTheLock(t *testing.T) {
 	wantText(t, "the new volume", volumes.Newest(g.view().Tables, g.repository()).Storages, "[s1 locked]")
 }
 
-func TestDrainWaitsForAnotherLock(t *testing.T) {
-	for name, wayOut := range map[string]func(g *bucketGrid) (successor string){
-		"another lock": func(g *bucketGrid) string {
-			g.addAt("locked", "there", &monthOfCompliance)
-			return "locked"
-		},
-		"the lock is switched off": func(g *bucketGrid) string {
-			g.report("far", func(*bucket.Report) {})
-			return "s2"
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			g := newGridWithCopyOn(t, &monthOfCompliance)
-			g.addAt("s2", "there", nil)
-			g.mode("far", grid.Draining)
-			g.settle()
-			g.wantIntact("s1", "far")
-
-			n, _ := g.view().Nodes.Get("far")
-			wantText(t, "the drain", placement.WhyDrainStuck(g.view(), n), "no other storage locks its data as well")
-
-			successor := wayOut(g)
-			g.settle()
-			g.wantIntact("s1", successor)
-		})
-	}
+func TestDrainPrefersAnotherLock(t *testing.T) {
+	g := newGridWithCopyOn(t, &monthOfCompliance)
+	g.addAt("s2", "there", nil)
+	g.addAt("locked", "there", &monthOfCompliance)
+	g.mode("far", grid.Draining)
+	g.settle()
+	g.wantIntact("s1", "locked")
 }
 
 // Two outages leave three copies, of which the locked one is the last in the list.

@@ -53,7 +53,8 @@ func (c *Chooser) replicas(r *catalog.Repository, w requirements) replicas {
 	allComplete := !slices.ContainsFunc(stay, func(n *grid.Node) bool { return !c.v.HasCompleteCopy(r, n.ID) })
 	missing := w.copies - len(stay)
 	if missing > 0 {
-		more := c.replacements(r, w, stay, missing)
+		w.keepLocks(c.v, r.Storages)
+		more := c.storages.pick(r.ID, nil, w, missing, stay)
 		s.missing = missing - len(more)
 		list, allComplete = append(list, more...), false
 	}
@@ -134,19 +135,7 @@ func WhyDrainStuck(v *fsm.View, n *grid.Node) string {
 				"give it one with bcm client add NAME --repository %[1]s, and a task", whole.Name)
 		}
 
-		if !r.HasData {
-			continue
-		}
-
-		s := c.replicas(r, requirementsOf(v, r.ID))
-		others := slices.DeleteFunc(storageNodes(v, s.storages), func(o *grid.Node) bool { return o.ID == n.ID })
-
-		switch {
-		case s.missing == 0:
-		case lostLock(v, []*grid.Node{n}, others) != nil:
-			return fmt.Sprintf("no other storage locks its data as well: add one that does, "+
-				"switch off storage.bucket.lock on this one, or keep it with bcm node mode %s active", n.Name)
-		default:
+		if r.HasData && c.replicas(r, requirementsOf(v, r.ID)).missing > 0 {
 			return fmt.Sprintf(
 				"no other storage will do for its data: add one, "+
 					"or keep this one with bcm node mode %s active; "+

@@ -132,22 +132,6 @@ func addsSite(chosen []*grid.Node, n *grid.Node) bool {
 	return !slices.ContainsFunc(chosen, func(other *grid.Node) bool { return other.Site == n.Site })
 }
 
-// replacements chooses the missing storages of a repository. If a drain would take away its only locked
-// copy, one place stays free for a storage with such a lock, and so the drain doesn't end.
-func (c *Chooser) replacements(r *catalog.Repository, req requirements, stay []*grid.Node, missing int) []string {
-	req.keepLocks(c.v, r.Storages)
-	more := c.storages.pick(r.ID, nil, req, missing, stay)
-
-	draining := slices.DeleteFunc(storageNodes(c.v, r.Storages), func(n *grid.Node) bool {
-		return n.Mode != grid.Draining || c.offlineTooLong(n) || !c.v.Nodes.Has(n.ID)
-	})
-	if lostLock(c.v, draining, slices.Concat(stay, storageNodes(c.v, more))) != nil {
-		return more[:min(len(more), missing-1)]
-	}
-
-	return more
-}
-
 // awaitsReturn reports whether an offline storage keeps its place although it was replaced, because the
 // others are at fewer sites. When it returns, its replacement leaves.
 func (c *Chooser) awaitsReturn(n *grid.Node, stay []*grid.Node) bool {
