@@ -125,8 +125,8 @@ func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.Repository
 		p.harm = fmt.Sprintf("The data of %s may have been tampered with", clients)
 		p.cause = fmt.Sprintf("The content of %s differs between %s and %s",
 			fsm.Plural(int(replica.DifferingBlobs), "blob"), storage, naming.Node(a.View, r.Storages[0]))
-		p.nextStep = "Find out which of the two storages was changed: verify the repository on each, " +
-			"with --storage. If it is the first one, " + a.newRepositoryAdvice(r)
+		p.nextStep = "Find out which of the two storages was changed: restore a backup from each, " +
+			"with bcm repository restore --storage. If it is the first one, " + a.newRepositoryAdvice(r)
 		a.add(p)
 	}
 

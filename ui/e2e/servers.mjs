@@ -97,11 +97,11 @@ export async function servers(report, window, grid) {
     await window.picture('server-manage')
     await dialog.getByRole('button', { name: 'Manage server' }).click()
     await dialog.waitFor({ state: 'hidden' })
-    await until('the server is in sync', async () => (await state()).status === 'in-step')
+    await until('the server lacks only passwords', async () => (await state()).status === 'waiting')
   })
-  await report.check('the server is in sync, and a new user is added to it', async () => {
+  await report.check('the server lacks the passwords of earlier users, and a new user is added to it', async () => {
     await window.go('/sync')
-    await window.row(server.name).getByText('In sync').waitFor()
+    await window.row(server.name).getByText('Passwords missing').waitFor()
     await grid.ask('POST', '/v1/users', { name: 'sync-e2e', password: 'correct horse battery', groups: ['Operators'] })
     await until('the user is on the server', async () => {
       const { items } = await grid.ask('GET', `/v1/nodes/${server.name}/objects?kind=user&q=sync-e2e`)
@@ -118,7 +118,7 @@ export async function servers(report, window, grid) {
     await dialog.getByText('no changes').waitFor()
     await dialog.getByRole('button', { name: 'Sync now' }).click()
     await page.getByText('Sync of 1 server started.').waitFor()
-    await until('the server is in sync', async () => (await state()).status === 'in-step')
+    await until('the server lacks only passwords', async () => (await state()).status === 'waiting')
   })
   await report.check('the server is made standalone after its name was typed', async () => {
     await window.go(`/nodes?node=${server.name}`)

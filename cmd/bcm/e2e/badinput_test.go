@@ -243,7 +243,7 @@ func TestForeignDirectories(t *testing.T) {
 		"of another cluster": {
 			dir:      node,
 			args:     []string{"agent", "--join", foreign + "," + testenv.ReserveAddress(t)},
-			wantText: []string{"cluster c1", "another cluster", "another directory"},
+			wantText: []string{"cluster c1", "another cluster", "rename the directory"},
 		},
 		"of an agent": {
 			dir:      node,

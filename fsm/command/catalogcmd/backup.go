@@ -320,7 +320,7 @@ func (c *FinishBackup) Apply(tx *fsm.Tx) (string, error) {
 			MarkChanged(tx, b.Repository, false)
 		}
 
-		SuspectDamage(tx, b.Repository, &b.Run)
+		SuspectDamage(tx, b.Repository, &b.Run, b.Storages[:min(1, len(b.Storages))]...)
 		tx.Detail = string(b.Status)
 		if t, ok := tx.Tasks.Get(b.Task); ok {
 			b.Retry(t.Retry, b.StartDeadline, tx.At)

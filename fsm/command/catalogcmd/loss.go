@@ -138,9 +138,10 @@ func withVolumes(tx *fsm.Tx, repository string) []*catalog.Repository {
 	return append([]*catalog.Repository{r}, volumes.Further(tx.Tables, r)...)
 }
 
-// SuspectDamage has all copies of a repository scrubbed if a run has found damage. A reader of part of
-// a blob can't tell the storage which one it was, and only what a storage knows to be lost is repaired.
-func SuspectDamage(tx *fsm.Tx, repository string, run *fsm.Run) {
+// SuspectDamage has the copies of a repository scrubbed if a run has found damage: those on the storages
+// that it has read, or all if they are unknown. A reader of part of a blob can't tell the storage which
+// one it was, and only what a storage knows to be lost is repaired.
+func SuspectDamage(tx *fsm.Tx, repository string, run *fsm.Run, read ...string) {
 	if !run.FoundDamage() || tx.Version() < catalog.LossSince {
 		return
 	}
@@ -152,7 +153,9 @@ func SuspectDamage(tx *fsm.Tx, repository string, run *fsm.Run) {
 
 	for _, r := range all {
 		for _, storage := range r.Storages {
-			ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.Suspect = true })
+			if len(read) == 0 || slices.Contains(read, storage) {
+				ChangeRepositoryCopy(tx, r.ID, storage, func(c *catalog.RepositoryCopy) { c.Suspect = true })
+			}
 		}
 	}
 }

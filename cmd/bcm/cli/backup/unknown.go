@@ -55,7 +55,8 @@ func repositoryAdopt(a *command.App) *cobra.Command {
 		Long: `Add a repository from the list of "bcm repository unknown" to the cluster's state, with its
 copies and volumes. This also takes back its removal. Its snapshots can then be listed and
 restored, and are kept until you remove the repository.`,
-		Args: usage.Args("ID"),
+		Args:        usage.Args("ID"),
+		Annotations: command.ArgumentNouns{"ID": "unknown"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if name == "" && cmd.Flags().Changed("name") {
 				return usage.Errorf("--name is empty; give one, or leave it out to keep the repository's name")

@@ -135,7 +135,7 @@ func TestSnapshotRestore(t *testing.T) {
 
 	w := clitest.New(t).On("POST /v1/cluster/snapshot", 204, "")
 	got := w.Run("operator", "snapshot", "restore", path)
-	if got.Code != 2 || len(w.Requests) > 0 {
+	if got.Code != 2 || !strings.HasPrefix(w.LastRequest(), "GET ") {
 		t.Errorf("did not ask: %+v", got)
 	}
 	if got := w.Run("operator", "snapshot", "restore", path, "--yes"); got.Code != 0 {

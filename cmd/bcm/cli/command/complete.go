@@ -39,6 +39,7 @@ var nouns = map[string]noun{
 	"active job":        {path: "jobs", query: activeQuery},
 	"receiver":          {path: "receivers"},
 	"repository":        {path: "repositories"},
+	"unknown":           {path: "unknown-repositories", byID: true},
 	"schedule":          {path: "schedules"},
 	"task":              {path: "tasks"},
 	"token":             {path: "join-tokens", byID: true},

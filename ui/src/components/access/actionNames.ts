@@ -19,7 +19,7 @@ export const actionNames: Record<string, string> = {
   'backup.protect': 'Pin or hold changed',
   'backup.start': 'Backup started',
   'backup.stop': 'Backup timed out',
-  'bucket.acknowledge': 'Tampering acknowledged',
+  'bucket.acknowledge': 'Changes of a bucket acknowledged',
   'bucket.elect': 'Owner of a bucket elected',
   'bucket.remove': 'Bucket given up',
   'bucket.report': 'Bucket status reported',
