@@ -23,7 +23,8 @@ function commandKinds(): string[] {
 
 describe('the names of actions', () => {
   it('cover exactly the commands of the cluster', () => {
-    const actions = new Set([...commandKinds(), 'cluster.recover']) // a recovery is audited, but is not a command
+    // A recovery is audited, but is not a command. The lists lack commands without fields.
+    const actions = new Set([...commandKinds(), 'cluster.recover', 'clock.tick', 'clock.unskip'])
 
     expect(Object.keys(actionNames)).toEqual([...actions].sort())
   })

@@ -42,7 +42,7 @@ function outageText({ kind, since }: Outage, inDialog: boolean): string {
   const time = timeOfDay(since)
   if (kind === 'leaderless') {
     const age = since ? `since ${time}` : 'since this manager started'
-    return `Read-only: the managers have had no leader ${age}. You see the data from that time. Running backups continue.`
+    return `Read-only: the managers have had no leader ${age}. This data is from then. Running backups continue.`
   }
 
   const effect = inDialog

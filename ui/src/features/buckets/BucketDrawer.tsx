@@ -131,7 +131,8 @@ function Check({ check }: { check: Schemas['BucketCheck'] }) {
 function Acknowledge({ bucket }: { bucket: Bucket }) {
   const queries = useQueryClient()
   const cannotWrite = useDisabledReason('nodes:write')
-  if (!bucket.weakened && bucket.tampering?.acknowledged !== false) return null
+  const tampered = bucket.tampering && !bucket.tampering.acknowledged
+  if (!bucket.weakened && !tampered) return null
 
   const acknowledge = async () => {
     try {
