@@ -280,8 +280,8 @@ func (r linkedRole) verify(ctx context.Context, repo Repo, o fsm.Order, ev Event
 	return out, err
 }
 
-// forget deletes a snapshot from the repository. It succeeds if the snapshot or the whole
-// repository doesn't exist.
+// forget deletes a snapshot from the repository. It succeeds if the snapshot doesn't exist. A
+// missing repository is an error if the cluster knows backups in it.
 func (r *Role) forget(ctx context.Context, repo Repo, o fsm.Order, _ Events) (fsm.Outcome, error) {
 	if o.Snapshot == "" {
 		return fsm.Outcome{}, fmt.Errorf("%w: no snapshot to forget", errIncompleteOrder)
@@ -304,8 +304,8 @@ func expectedSnapshots(o fsm.Order) (ids []SnapshotID) {
 	return ids
 }
 
-// prune deletes the data that no snapshot uses any more. It succeeds if the repository doesn't
-// exist.
+// prune deletes the data that no snapshot uses any more. A missing repository is an error if the
+// cluster knows backups in it.
 func (r *Role) prune(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
 	stats, err := r.engine.Prune(ctx, repo, orderLease{ctx}, ev, knownBackups(o)...)
 	if errors.Is(err, ErrNoRepository) && !repo.Key.HasBackups {

@@ -182,10 +182,13 @@ func (g *damageTable) prune() {
 		return
 	}
 
-	ended := func(g *testGrid, c *damageCase) int {
-		var jobs struct{ Total int }
-		g.mustCall(http.MethodGet, "/v1/jobs?kind=prune&status=succeeded,failed&repository="+c.name, nil, &jobs)
-		return jobs.Total
+	ended := func(g *testGrid, c *damageCase) (total int) {
+		for _, status := range []string{"succeeded", "warning", "failed"} {
+			var jobs struct{ Total int }
+			g.mustCall(http.MethodGet, "/v1/jobs?kind=prune&status="+status+"&repository="+c.name, nil, &jobs)
+			total += jobs.Total
+		}
+		return total
 	}
 
 	before := make(map[*damageCase]int)
