@@ -7,8 +7,8 @@ import (
 	"bcm/fsm/catalog"
 )
 
-// checkKey reports a repository whose key is bad on a storage. One that no client writes to any more
-// stays as it is.
+// checkKey reports a repository whose key is bad on a storage. It skips repositories that no client
+// writes to any more.
 func (a *collector) checkKey(r *catalog.Repository, repository naming.Object) {
 	faults := r.CurrentKeyFaults()
 	if len(faults) == 0 || a.View.CountWriters(r.ID) == 0 {

@@ -122,7 +122,7 @@ type Member struct {
 	// Free inodes on the disk of the data directory
 	FreeFiles int64 `json:"free_files,omitempty"`
 
-	// What is wrong with its clock. It only leads if no other manager can
+	// Problem with the manager's clock. Such a manager leads only if no other can
 	Clock string `json:"clock,omitempty"`
 
 	// A manager of another cluster answers at its address

@@ -2720,7 +2720,7 @@ type Me struct {
 type Member struct {
 	Address string `json:"address"`
 
-	// Clock What is wrong with its clock. It only leads if no other manager can
+	// Clock Problem with the manager's clock. Such a manager leads only if no other can
 	Clock *string `json:"clock,omitempty"`
 
 	// Damaged Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance
@@ -4539,7 +4539,7 @@ type Volume struct {
 	// Used Bytes of the largest copy, with deleted data that is still kept
 	Used int64 `json:"used"`
 
-	// Weaker What it has if it is less protected than an earlier volume, such as "no copy in a bucket"
+	// Weaker Reason why the volume is less protected than an earlier one, such as "no copy in a bucket"
 	Weaker *string `json:"weaker,omitempty"`
 }
 

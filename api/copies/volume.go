@@ -30,7 +30,7 @@ type Volume struct {
 	// Bytes of the largest copy, with deleted data that is still kept
 	Used int64 `json:"used"`
 
-	// What it has if it is less protected than an earlier volume, such as "no copy in a bucket"
+	// Reason why the volume is less protected than an earlier one, such as "no copy in a bucket"
 	Weaker string `json:"weaker,omitempty"`
 
 	// Data on storages that the volume has left

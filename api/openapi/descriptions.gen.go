@@ -182,7 +182,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.FoundFile.Unchanged": "Number of other backups with the same version; for a directory, of other backups that contain it",
 
-	"bcm/api/backend.Member.Clock": "What is wrong with its clock. It only leads if no other manager can",
+	"bcm/api/backend.Member.Clock": "Problem with the manager's clock. Such a manager leads only if no other can",
 
 	"bcm/api/backend.Member.Damaged": "Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance",
 
@@ -1008,7 +1008,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/copies.Volume.Used": "Bytes of the largest copy, with deleted data that is still kept",
 
-	"bcm/api/copies.Volume.Weaker": "What it has if it is less protected than an earlier volume, such as \"no copy in a bucket\"",
+	"bcm/api/copies.Volume.Weaker": "Reason why the volume is less protected than an earlier one, such as \"no copy in a bucket\"",
 
 	"bcm/api/divisionapi.CurrentPart.Percent": "Estimated percentage done; absent if the size of the part is unknown",
 

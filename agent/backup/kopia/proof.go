@@ -157,7 +157,7 @@ func (b *backupRun) prove(ctx context.Context, h *handle) error {
 		return err
 	}
 
-	// Nobody knows the snapshot, and it would fail each verification of the repository.
+	// Delete the new snapshot: the cluster won't record it, and it would fail each verification.
 	if _, err := e.Forget(ctx, r, backup.Retention{}, id); err != nil {
 		e.opt.Log.Warn("can't delete a damaged snapshot", "snapshot", id, "error", err)
 	}

@@ -24,7 +24,7 @@ func (e *Engine) Verify(
 	_, inner, end := provider.Start(ctx, r, 0)
 	defer end()
 
-	// What one of two keys opens can still be verified.
+	// If the repository has two keys, verify the snapshots that the remaining key opens.
 	found, err := e.inspect(withLogger(inner, e.opt.Log), r, modeUncached)
 	if err == nil {
 		defer e.release(found.handle)

@@ -93,7 +93,7 @@ type damageTable struct {
 	secrets  map[string]string // passwords of the repositories, by their ids
 }
 
-// One blob of a repository is damaged, and then a backup, a scrub and a prune run. Whatever could be
+// One blob of a repository is damaged, and then a backup, a scrub and a prune run. Each backup that could be
 // restored from the remaining data can be restored afterwards, a good copy heals everything, and a
 // client is never protected while its backup can't be restored.
 func TestDamagedBlobs(t *testing.T) {

@@ -61,7 +61,7 @@ func (c *damageCase) mustBackUp(g *testGrid) {
 	}
 }
 
-// restore returns an error if a restore fails. One that succeeds must give the right files.
+// restore returns an error if the restore fails. It fails the test if the restored files are wrong.
 func (b *judgedBackup) restore(g *testGrid) error {
 	target := filepath.Join(g.t.TempDir(), "target")
 	request := object{"path": "/", "node": "backup-1", "target": target}

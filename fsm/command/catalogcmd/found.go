@@ -82,8 +82,8 @@ func adopt(tx *fsm.Tx, f *catalog.FoundRepository, r catalog.Repository) {
 }
 
 // attachCopy makes a storage that has reported data one of those of an adopted repository or volume.
-// Nobody knows which copy is the newest. If this one differs from the primary, that counts as a loss, so
-// the primary fetches what it lacks.
+// The cluster can't tell which copy is the newest. So a difference from the primary counts as a loss,
+// and the primary fetches what it lacks.
 func attachCopy(tx *fsm.Tx, namespace, storage string) {
 	ChangeUsage(tx, namespace, storage, func(u *usage.Copy) {
 		u.MarkCurrent(fsm.Fence{Epoch: tx.Epoch(), Index: tx.Index})

@@ -42,8 +42,8 @@ func readsOldCopy(tx *fsm.Tx, j *catalog.Job) bool {
 	return tx.Version() >= catalog.LossSince && tx.UsageOf(j.Repository, j.Storage).Old
 }
 
-// recordProofs records which backups a verification has found intact, and which damaged. One that
-// names damaged snapshots has checked the others too.
+// recordProofs records which backups a verification has found intact, and which damaged. If it
+// names damaged snapshots, it has checked the others too.
 func recordProofs(tx *fsm.Tx, j *catalog.Job, damaged []string) {
 	if j.Status != fsm.Succeeded && (len(damaged) == 0 || !j.FoundDamage()) {
 		return

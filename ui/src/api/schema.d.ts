@@ -5450,7 +5450,7 @@ export interface components {
         };
         Member: {
             address: string;
-            /** @description What is wrong with its clock. It only leads if no other manager can */
+            /** @description Problem with the manager's clock. Such a manager leads only if no other can */
             clock?: string;
             /** @description Its state differs from that of most managers. It cannot lead and does not count towards the failure tolerance */
             damaged?: boolean;
@@ -7121,7 +7121,7 @@ export interface components {
              * @description Bytes of the largest copy, with deleted data that is still kept
              */
             used: number;
-            /** @description What it has if it is less protected than an earlier volume, such as "no copy in a bucket" */
+            /** @description Reason why the volume is less protected than an earlier one, such as "no copy in a bucket" */
             weaker?: string;
         };
         Wait: {
