@@ -5,7 +5,6 @@ import (
 
 	"bcm/cluster/heartbeat"
 	"bcm/cluster/raftstore"
-	"bcm/fsm"
 )
 
 // Disk describes the disk of the leader. [raftstore.Store] implements it.
@@ -33,7 +32,7 @@ type Reconciler struct {
 
 	termStart      time.Time            // the timeout of a node without any contact starts here
 	keepingUpSince map[string]time.Time // of non-voters, by id
-	leftSince      map[string]fsm.Time  // when this leader first saw that a node had left, by id
+	departures     map[string]departure // of nodes that have left, by id
 	removals       map[string]removal   // removed managers that are still in the group, by id
 }
 
@@ -47,7 +46,7 @@ func NewReconciler(cfg Config, termStart time.Time) *Reconciler {
 		Config:         cfg,
 		termStart:      termStart,
 		keepingUpSince: map[string]time.Time{},
-		leftSince:      map[string]fsm.Time{},
+		departures:     map[string]departure{},
 		removals:       map[string]removal{},
 	}
 }

@@ -66,16 +66,22 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 // may be ahead, so that time is at the latest when this leader first saw that the node had left.
 func (r *Reconciler) byLocalClock(n *grid.Node, now time.Time) *grid.Node {
 	if n.Status != grid.Left {
-		delete(r.leftSince, n.ID)
+		delete(r.departures, n.ID)
 		return n
 	}
-	if r.leftSince[n.ID] == 0 {
-		r.leftSince[n.ID] = fsm.At(now)
+	if r.departures[n.ID].index != n.Index { // it may have come back and left again since the last look
+		r.departures[n.ID] = departure{n.Index, fsm.At(now)}
 	}
 
 	local := *n
-	local.UpdatedAt = min(n.UpdatedAt, r.leftSince[n.ID])
+	local.UpdatedAt = min(n.UpdatedAt, r.departures[n.ID].seenAt)
 	return &local
+}
+
+// departure says when the leader first saw a version of the row of a node that has left.
+type departure struct {
+	index  uint64
+	seenAt fsm.Time
 }
 
 // offlineAfter returns how long a node may be silent before it counts as offline. Agents of clients

@@ -56,6 +56,20 @@ func TestNodeInMaintenanceStaysLeft(t *testing.T) {
 	}
 }
 
+// A node comes back and leaves again between two looks of the leader. Its last contact is then no sign of life.
+func TestNodeThatLeavesTwiceStaysLeft(t *testing.T) {
+	first := time.Unix(1_000_000, 0)
+	second := first.Add(5 * time.Second)
+	r := NewReconciler(Config{}, first)
+
+	for i, at := range []time.Time{first, second} {
+		n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(at), Index: uint64(i + 1)}, Status: grid.Left}
+		if got := observedStatus(r.byLocalClock(n, at), at, first, at, 9*time.Second); got != grid.Left {
+			t.Errorf("departure %d: got %s, want %s", i+1, got, grid.Left)
+		}
+	}
+}
+
 func TestOfflineAfter(t *testing.T) {
 	for _, tt := range []struct {
 		role          string
