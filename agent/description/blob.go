@@ -15,15 +15,12 @@ import (
 	"bcm/pki"
 )
 
-const (
-	prefix  = "kopia.bcm-description."
-	maxSize = 64 << 10
-)
+const maxSize = 64 << 10
 
 // Store stores a sealed description in the client's namespace, unless it is there already.
 func Store(ctx context.Context, c *blob.Client, sealed []byte) error {
 	sum := sha256.Sum256(sealed)
-	name := fmt.Sprintf("%s%x", prefix, sum[:8])
+	name := fmt.Sprintf("%s%x", blob.DescriptionPrefix, sum[:8])
 
 	stored, err := c.Stat(ctx, name)
 	if err == nil && stored.Sum == sum {
@@ -37,7 +34,7 @@ func Store(ctx context.Context, c *blob.Client, sealed []byte) error {
 // read returns the newest description of a repository that the key opens, or else the obstacle.
 func read(ctx context.Context, c *blob.Client, key pki.Key, id string) (catalog.Description, catalog.Obstacle, error) {
 	var all []blob.Info
-	err := c.List(ctx, prefix, func(info blob.Info) error {
+	err := c.List(ctx, blob.DescriptionPrefix, func(info blob.Info) error {
 		if info.Size <= maxSize {
 			all = append(all, info)
 		}

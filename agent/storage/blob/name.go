@@ -88,6 +88,9 @@ func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 // KeyName is the name of the blob with the key of a repository. No other blob can be read without it.
 const KeyName = "kopia.repository"
 
+// DescriptionPrefix begins the names of the blobs with a repository's sealed password and settings.
+const DescriptionPrefix = "kopia.bcm-description."
+
 // IsReplaceable reports whether a peer with the right to delete may replace the blob. This is
 // true for one name, the engine's record of the last maintenance.
 func IsReplaceable(name string) bool { return name == "kopia.maintenance" }

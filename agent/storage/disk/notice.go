@@ -156,10 +156,10 @@ const (
 	minFileCost    = 64 << 10
 )
 
-// verifyMetadata reads a choice of the indexes of a namespace, and of the packs with its directories and
-// manifests. Backups have these in their caches, and would not notice that nobody else can read them.
+// verifyMetadata reads a choice of a namespace's descriptions, indexes, and packs with directories and
+// manifests. Backups don't read these from the storage, and would not notice that nobody can.
 func (s *Store) verifyMetadata(ns string) error {
-	for _, prefix := range []string{"x", "q"} {
+	for _, prefix := range []string{blob.DescriptionPrefix, "x", "q"} {
 		budget := int64(metadataBudget)
 		for _, info := range newestThenRandom(s.list(ns, prefix, time.Time{})) {
 			cost := max(info.Size, minFileCost)

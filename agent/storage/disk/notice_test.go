@@ -129,6 +129,18 @@ func TestReaderNoticesDamage(t *testing.T) {
 	}
 }
 
+func TestListingReadsWhatBackupsDoNot(t *testing.T) {
+	for _, name := range []string{blob.KeyName, blob.DescriptionPrefix + "1", "xn0", "q1"} {
+		s := openStore(t, t.TempDir(), Options{})
+		mustPut(t, s, "ns", name, []byte("data"))
+		must(t, damages["changed"](s.path("ns", name)))
+
+		if listed(t, s, name) {
+			t.Errorf("%s is listed after it was changed, want it lost", name)
+		}
+	}
+}
+
 func TestListingFollowsTheFiles(t *testing.T) {
 	for _, count := range []int{1, maxSizeChecks + 2} {
 		s := openStore(t, t.TempDir(), Options{})
