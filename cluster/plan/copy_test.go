@@ -237,6 +237,22 @@ func TestScrubRegularlyAndAfterDamage(t *testing.T) {
 	}
 }
 
+func TestPauseBetweenScrubsFollowsTheSize(t *testing.T) {
+	pauses := map[int64]time.Duration{0: 30 * time.Second, 600 << 20: 10 * time.Minute, 1 << 40: time.Hour}
+	for size, want := range pauses {
+		g := newCopied(t)
+		g.now = g.now.Add(7 * 24 * time.Hour)
+		for range g.apply(plan.Scrub) {
+			g.finishNext(catalog.ScrubJob, copySucceeded(fsm.CopyReport{Bytes: size}))
+		}
+
+		g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
+		if _, next := g.plan(plan.Scrub); next.Sub(g.now).Round(time.Second) != want {
+			t.Errorf("%d bytes: the next scrub is in %v, want %v", size, next.Sub(g.now), want)
+		}
+	}
+}
+
 // The settings define the interval. If scrubs are turned off, a storage only scrubs after damage.
 func TestScrubInterval(t *testing.T) {
 	g := newCopied(t)

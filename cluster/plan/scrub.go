@@ -14,8 +14,13 @@ import (
 	"bcm/fsm/grid"
 )
 
-// suspectScrubPause is the minimum time between two scrubs when damage is suspected.
-const suspectScrubPause = time.Hour
+// suspectScrubPause returns the minimum time between two scrubs when damage is suspected. It limits
+// their cost, so it is short for a small copy.
+func suspectScrubPause(c *catalog.RepositoryCopy) time.Duration {
+	const bytesPerSecond = 1 << 20
+
+	return time.Duration(min(max(c.Bytes/bytesPerSecond, 30), 3600)) * time.Second
+}
 
 // Scrub makes each storage verify its copies of repositories regularly. The settings define how
 // often, and the scrubs are spread evenly. A repository is scrubbed soon after damage was found. A
@@ -149,7 +154,7 @@ func (s *scrubSchedule) nextScrub(r *catalog.Repository, storage string) (at tim
 	}
 
 	if repoCopy.Suspect || cached(s.suspect, storage, func() bool { return hasUnexplainedLoss(s.view, storage) }) {
-		soon := repoCopy.ScrubbedAt.Add(suspectScrubPause).Time()
+		soon := repoCopy.ScrubbedAt.Add(suspectScrubPause(repoCopy)).Time()
 		if at.IsZero() || soon.Before(at) {
 			at = soon
 		}

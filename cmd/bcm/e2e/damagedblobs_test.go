@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"bcm/agent/storage/blob"
 	"bcm/testenv"
 )
 
@@ -24,8 +25,8 @@ type blobKind struct {
 }
 
 var blobKinds = []blobKind{
-	{"key", "kopia.repository", true},
-	{"description", "kopia.bcm-description.", true},
+	{"key", blob.KeyName, true},
+	{"description", blob.DescriptionPrefix, true},
 	{"maintenance", "kopia.maintenance", true},
 	{"index", "xn", false},
 	{"metadata", "q", false},

@@ -121,6 +121,13 @@ func (c *damageCase) judge(g *testGrid) {
 
 // awaitHealing waits until the blob is back, and the client protected.
 func (c *damageCase) awaitHealing(g *testGrid) {
+	defer func() {
+		if g.t.Failed() {
+			jobs, _ := g.within(g.t).run("job", "list", "--repository", c.name)
+			g.t.Logf("the jobs of the repository:\n%s", jobs)
+		}
+	}()
+
 	g.eventually("the damage is healed", func() error {
 		replaced := c.kind.name == "maintenance" || c.kind.name == "description"
 		if !replaced && !bytes.Equal(c.storage.blobs(g.t, c.namespace)[c.blob], c.content) {
