@@ -153,7 +153,7 @@ func adoptRepository(c *rest.Call, in *AdoptInput) (Repository, error) {
 	if f == nil {
 		r, err := rest.FindVisible(c, c.View.Repositories, "repository")
 		if err != nil {
-			return Repository{}, err
+			return Repository{}, adviseListing(err)
 		}
 
 		return Repository{}, fsm.Errorf(fsm.Conflict, "the cluster has repository %s already", r.Name)
@@ -179,5 +179,14 @@ func removeRepository(c *rest.Call) (err error) {
 		_, err = c.Apply(cmd)
 	}
 
-	return err
+	return adviseListing(err)
+}
+
+// adviseListing adds to the error about a repository that wasn't found where to look for it.
+func adviseListing(err error) error {
+	if fsm.CodeOf(err) != fsm.NotFound {
+		return err
+	}
+
+	return fsm.Errorf(fsm.NotFound, "%v; bcm repository unknown lists the IDs of those that only storages have", err)
 }
