@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -158,7 +159,7 @@ func (l *listing) fetch(ctx context.Context) (page, error) {
 		return page{}, r.fail(ErrUnsupported, errors.New("the server listed objects instead of versions"))
 	case err != nil:
 		return page{}, r.fail(ErrUnavailable, err)
-	case !document.answers(l.position):
+	case !document.answers(cmp.Or(l.position.key, r.query.Get("start-after"))): // versitygw returns that as a token
 		return page{}, r.fail(ErrUnavailable, errors.New("the server sent another page than the requested one"))
 	case current.truncated && l.visited[current.next]:
 		return page{}, r.fail(ErrUnavailable, errors.New("the server sent a page that doesn't lead to the next one"))

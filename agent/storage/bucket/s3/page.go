@@ -93,11 +93,11 @@ func (d pageDocument) parse(root, prefix string, versions bool) (page, error) {
 	return result, nil
 }
 
-// answers reports whether the page begins at a position. Not all servers say where it begins.
-func (d pageDocument) answers(position marker) bool {
+// answers reports whether the page begins after a key or token. Not all servers say where it begins.
+func (d pageDocument) answers(after string) bool {
 	echo := cmp.Or(d.KeyMarker, d.ContinuationToken)
 
-	return echo == "" || echo == position.key || d.decode(echo) == position.key
+	return echo == "" || echo == after || d.decode(echo) == after
 }
 
 func (d pageDocument) decode(key string) string {
