@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"testing"
+	"time"
 
 	"bcm/api/backend"
 	"bcm/api/rest"
@@ -59,4 +60,10 @@ func TestSharedDiskCountsOnce(t *testing.T) {
 	}
 
 	w.mentions(t, "/v1/stats", `"storage":{"used":40,"capacity":300,"free":15,`, true)
+}
+
+func TestWrongClockHasAMetric(t *testing.T) {
+	w := newTestEnv(t)
+	w.wrongClocks = map[string]time.Duration{"m1": -10 * time.Minute}
+	w.mentions(t, "/metrics", `bcm_node_clock_offset_seconds{node="manager-1"} -600`, true)
 }

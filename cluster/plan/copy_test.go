@@ -247,8 +247,10 @@ func TestPauseBetweenScrubsFollowsTheSize(t *testing.T) {
 		}
 
 		g.do("node:s2", &gridcmd.ReportNode{ID: "s2", Capacity: fsm.Capacity{Lost: 2}})
-		if _, next := g.plan(plan.Scrub); next.Sub(g.now).Round(time.Second) != want {
-			t.Errorf("%d bytes: the next scrub is in %v, want %v", size, next.Sub(g.now), want)
+		scrubbed, _ := g.view().RepositoryCopies.Get(catalog.RepositoryCopyID("repo-c1", "s2"))
+		_, next := g.plan(plan.Scrub)
+		if got := next.Sub(scrubbed.ScrubbedAt.Time()); got != want {
+			t.Errorf("%d bytes: got a pause of %v, want %v", size, got, want)
 		}
 	}
 }

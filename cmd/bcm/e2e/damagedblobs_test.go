@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"bcm/agent/storage/blob"
 	"bcm/testenv"
@@ -183,29 +185,27 @@ func (g *damageTable) prune() {
 		return
 	}
 
-	ended := func(g *testGrid, c *damageCase) (total int) {
-		for _, status := range []string{"succeeded", "warning", "failed"} {
-			var jobs struct{ Total int }
-			g.mustCall(http.MethodGet, "/v1/jobs?kind=prune&status="+status+"&repository="+c.name, nil, &jobs)
-			total += jobs.Total
-		}
-		return total
-	}
-
-	before := make(map[*damageCase]int)
-	for _, c := range g.cases {
-		before[c] = ended(g.testGrid, c)
-	}
-
+	query := "/v1/jobs?kind=prune&limit=1000&from=" + url.QueryEscape(time.Now().Format(time.RFC3339Nano))
 	g.mustRun("settings", "set", "--prune-every", "1m")
-	g.each("prune", func(g *testGrid, c *damageCase) {
-		g.eventually("a prune has ended", func() error {
-			if ended(g, c) == before[c] {
-				return fmt.Errorf("there are still %d", before[c])
+
+	pending := slices.DeleteFunc(slices.Clone(g.cases), func(c *damageCase) bool { return c.failed })
+	for before := len(pending); before > 0; before = len(pending) {
+		g.eventually("another repository is pruned", func() error {
+			var jobs struct{ Items []shownRun }
+			g.mustCall(http.MethodGet, query, nil, &jobs)
+			for _, j := range jobs.Items {
+				if j.good() || j.Status == "failed" {
+					pending = slices.DeleteFunc(pending, func(c *damageCase) bool { return c.name == j.Repository })
+				}
+			}
+
+			if len(pending) == before {
+				return fmt.Errorf("%d are left, such as %s", before, pending[0].name)
 			}
 			return nil
 		})
-	})
+	}
+
 	g.mustRun("settings", "set", "--prune-every", "0")
 }
 
