@@ -27,9 +27,14 @@ var (
 	ErrCancelled = errors.New("cancelled")
 	// ErrWithdrawn means that the run is no longer assigned to this node.
 	ErrWithdrawn = errors.New("the order was withdrawn")
+	// ErrStalled means that the run makes no progress here, and another node should try.
+	ErrStalled = errors.New(run.StalledReason)
 	// ErrStopping means that the agent is shutting down.
 	ErrStopping = errors.New(run.AgentStopped)
 )
+
+// ErrJournal is wrapped by the error of an agent that has stopped because it couldn't write its journal.
+var ErrJournal = errors.New("the agent can't record its runs")
 
 // Config configures an agent. The fields from Facts on are optional.
 type Config struct {
@@ -289,7 +294,7 @@ func (a *Agent) writeJournal(records ...record) error {
 
 func (a *Agent) fail(err error) {
 	select {
-	case a.journalErr <- err:
+	case a.journalErr <- fmt.Errorf("%w: %w", ErrJournal, err):
 	default: // only the first error is reported
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"bcm/agent/panics"
-	"bcm/backoff"
+	"bcm/agent/stall"
 	"bcm/fsm"
 )
 
@@ -104,12 +104,12 @@ func (a *Agent) runAttempt(ctx, reportCtx context.Context, j *job) {
 	log := a.log.With("run", o.ID, "attempt", o.Attempt, "kind", o.Kind)
 	log.Info("run started")
 	outcome, err := a.callRole(ctx, j)
+	outcome.Log = append(outcome.Log, a.progress.drop(o.ID)...)
 	end := finalRecord(context.Cause(ctx), outcome, err)
 	end.ID = o.ID
 	end.Attempt = o.Attempt
 	end.CleanupResult = outcome.Cleanup
 	j.cancel(nil)
-	a.progress.drop(o.ID)
 
 	if end.CleanupResult != nil && end.CleanupResult.Error != "" {
 		log.Error("cleanup failed", "error", end.CleanupResult.Error)
@@ -142,7 +142,8 @@ func (a *Agent) callRole(ctx context.Context, j *job) (fsm.Outcome, error) {
 		a.progress.update(p)
 	}
 
-	ctx = backoff.WithObserver(ctx, a.progress.begin(j.order.ID, j.order.Attempt))
+	ctx = stall.NewContext(ctx)
+	a.progress.begin(j.order.ID, j.order.Attempt, stall.Of(ctx))
 	out, err := panics.Catch(func() (fsm.Outcome, error) {
 		if linked, ok := j.role.(LinkedRole); ok {
 			return linked.DoLinked(ctx, j.order, progress, j.link)
@@ -165,7 +166,7 @@ func finalRecord(cause error, out fsm.Outcome, err error) record {
 	}
 
 	switch {
-	case errors.Is(err, errAgentEnded):
+	case errors.Is(err, errAgentEnded), errors.Is(err, ErrStalled):
 		return record{Event: eventInterrupted, Reason: err.Error()}
 	case errors.Is(cause, ErrStopping), errors.Is(cause, ErrWithdrawn), errors.Is(cause, errStorageMoved):
 		return record{Event: eventInterrupted, Reason: cause.Error()}

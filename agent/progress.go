@@ -2,10 +2,12 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"sync"
 	"time"
 
+	"bcm/agent/stall"
 	"bcm/backoff"
 	"bcm/fsm"
 	"bcm/fsm/run"
@@ -16,6 +18,8 @@ import (
 const (
 	progressEvery   = 500 * time.Millisecond
 	progressTimeout = 3 * time.Second
+	repeatWaitEvery = 10 * time.Second // managers forget progress that isn't repeated
+	maxWaitNotes    = 10
 	maxETA          = 30 * 24 * time.Hour // upper limit of the ETA, as a stalled run would have none
 )
 
@@ -25,18 +29,21 @@ type progressReporter struct {
 	node    string
 	log     hclog.Logger
 
-	mu    sync.Mutex
-	runs  map[string]*runProgress
-	dirty bool
+	mu   sync.Mutex
+	runs map[string]*runProgress
 }
 
 // runProgress is the latest progress of a run with its speed.
 type runProgress struct {
 	fsm.Progress
-	unsent       bool   // the managers lack this progress
-	waitsFor     string // why the run is stalled; "" if it is not
+	unsent       bool // the managers lack this progress
+	sentAt       time.Time
 	measuredAt   time.Time
 	files, bytes rateMeter
+
+	monitor *stall.Monitor
+	wait    stall.Wait
+	notes   []string // about earlier waits, for the log of the run
 }
 
 // rateMeter measures how fast a counter grows.
@@ -54,20 +61,11 @@ func newProgressReporter(c Cluster, node string, log hclog.Logger) *progressRepo
 	}
 }
 
-// begin registers an attempt. It returns the function that reports what the attempt waits for.
-func (b *progressReporter) begin(id string, attempt int32) func(reason string) {
-	r := &runProgress{Progress: fsm.Progress{Run: id, Node: b.node, Attempt: attempt}}
+// begin registers an attempt.
+func (b *progressReporter) begin(id string, attempt int32, m *stall.Monitor) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.runs[id] = r
-
-	return func(reason string) {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-
-		r.waitsFor = reason
-		r.unsent, b.dirty = true, true
-	}
+	b.runs[id] = &runProgress{Progress: fsm.Progress{Run: id, Node: b.node, Attempt: attempt}, monitor: m}
 }
 
 // update stores the latest progress of a run.
@@ -97,9 +95,12 @@ func (b *progressReporter) update(p fsm.Progress) {
 
 	// Small files are limited by the time per file, large ones by the time per byte.
 	p.ETA = max(r.files.secondsLeft(p.TotalFiles-p.Files), r.bytes.secondsLeft(p.TotalBytes-p.Bytes))
+	if p.Files > r.Files || p.Bytes > r.Bytes || p.Errors > r.Errors {
+		r.monitor.Moved()
+	}
+
 	r.Progress = p
 	r.unsent = true
-	b.dirty = true
 }
 
 // measure updates the rate, averaged over about five seconds.
@@ -121,19 +122,50 @@ func (f *rateMeter) secondsLeft(rest int64) int64 {
 	return int64(math.Ceil(min(float64(rest)/f.rate, maxETA.Seconds())))
 }
 
-// drop removes a run that has ended.
-func (b *progressReporter) drop(run string) {
+// drop removes a run that has ended, and returns what it has had to wait for.
+func (b *progressReporter) drop(run string) (notes []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
+	r := b.runs[run]
+	if r == nil {
+		return nil
+	}
+
 	delete(b.runs, run)
+	b.setWait(r, stall.Wait{})
+
+	return r.notes
+}
+
+// setWait records what a run waits for now.
+func (b *progressReporter) setWait(r *runProgress, w stall.Wait) {
+	last := r.wait
+	r.wait = w
+
+	isNew := w.Text != last.Text
+	r.unsent = r.unsent || isNew || w.Text != "" && time.Since(r.sentAt) >= repeatWaitEvery
+
+	if w.For >= stall.After && (isNew || last.For < stall.After) && !w.Planned {
+		b.log.Warn("a run makes no progress", "run", r.Run, "cause", w.Text)
+	}
+	if last.For >= stall.After && w.For < last.For && !last.Planned && len(r.notes) < maxWaitNotes {
+		r.notes = append(r.notes, fmt.Sprintf("no progress for %v: %s", last.For.Round(time.Second), last.Text))
+	}
 }
 
 // shown returns the progress as people should see it.
 func (r *runProgress) shown() fsm.Progress {
 	p := r.Progress
-	if r.waitsFor != "" {
-		p.Phase, p.Item = run.WaitingPhase, r.waitsFor
-		p.Rate, p.ETA = 0, 0
+	if r.wait.Text == "" {
+		return p
+	}
+
+	p.Phase = run.WaitingPhase
+	p.Item, p.Storage = r.wait.Text, r.wait.Storage
+	p.Rate, p.ETA = 0, 0
+	if !r.wait.Planned {
+		p.Stalled = r.wait.For.Truncate(time.Second)
 	}
 
 	return p
@@ -144,15 +176,11 @@ func (b *progressReporter) takeUnsent() []fsm.Progress {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if !b.dirty {
-		return nil
-	}
-
-	b.dirty = false
 	var list []fsm.Progress
 	for _, r := range b.runs {
+		b.setWait(r, r.monitor.Wait())
 		if r.unsent {
-			r.unsent = false
+			r.unsent, r.sentAt = false, time.Now()
 			list = append(list, r.shown())
 		}
 	}

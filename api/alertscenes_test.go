@@ -18,6 +18,7 @@ import (
 	"bcm/fsm/command/notifycmd"
 	"bcm/fsm/grid"
 	"bcm/fsm/receiver"
+	"bcm/fsm/run"
 	"bcm/fsm/warninglist"
 )
 
@@ -150,6 +151,15 @@ func nodeScenes() []scene {
 				Reason: "its clock is off by 3m",
 			})
 		}},
+		{"the disk of a storage is read-only", []string{"node_degraded"}, func(t *testing.T, w *testEnv) {
+			w.Must(t, "plan:members", &gridcmd.MarkNode{
+				ID:     "n2",
+				From:   grid.Online,
+				To:     grid.Degraded,
+				Reason: "the disk of /srv/bcm is read-only",
+				Sick:   true,
+			})
+		}},
 		{"a node was cloned", []string{"node_copied"}, func(t *testing.T, w *testEnv) {
 			w.Must(t, "node:n1", &fsm.ClaimNode{ID: "n1", Instance: "i1", Place: "host-1 (10.0.0.1, /var/lib/bcm)"},
 				&fsm.ClaimNode{
@@ -219,6 +229,16 @@ func taskScenes() []scene {
 			kinds: []string{"backup_overdue"},
 			do:    func(_ *testing.T, w *testEnv) { w.Tick(50 * time.Hour) },
 		},
+		{"the source of a backup hangs", []string{"run_stalled"}, func(_ *testing.T, w *testEnv) {
+			w.SetProgress([]fsm.Progress{{
+				Run:     "b2",
+				Node:    "n1",
+				Attempt: 1,
+				Phase:   run.WaitingPhase,
+				Item:    "the file system of /srv/data does not respond",
+				Stalled: 12 * time.Minute,
+			}})
+		}},
 		{
 			name:  "a folder of a task is gone",
 			kinds: []string{"source_missing"},

@@ -98,6 +98,8 @@ func (s *soloCluster) ListFolder(ctx context.Context, node, path string) (fsm.Fo
 
 func (s *soloCluster) AnswerFolder(context.Context, string, fsm.FolderAnswer) error { return nil }
 
+func (s *soloCluster) RecordDiskFault(_, _ string) {}
+
 func (s *soloCluster) RecordProbe(string, grid.Probe) {}
 
 func (s *soloCluster) HasReached(storage string) bool { return storage != s.untried }

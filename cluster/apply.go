@@ -103,7 +103,10 @@ func (n *Node) deliver(ctx context.Context, e fsm.Entry) (fsm.Result, error) {
 
 // sendOnce sends the entry once, to the current leader.
 func (n *Node) sendOnce(ctx context.Context, e *fsm.Entry) (fsm.Result, error) {
-	if n.raft.State() == raft.Leader {
+	if err := n.checkAside(); err != nil {
+		return fsm.Result{}, err
+	}
+	if n.isLeader() {
 		return n.propose(ctx, *e)
 	}
 
@@ -275,6 +278,10 @@ func decodeFromLog(e fsm.Entry) (fsm.Command, error) {
 
 // leaderID returns the id of the leader as far as this node knows, or "".
 func (n *Node) leaderID() string {
+	if n.standsAside() {
+		return ""
+	}
+
 	_, id := n.raft.LeaderWithID()
 	return string(id)
 }

@@ -127,7 +127,7 @@ func (n *Node) handler() http.Handler {
 // requireLeader returns an error for a call that only the leader can serve, if this node does not
 // lead or the peer is no longer a manager.
 func (n *Node) requireLeader(from rpc.Peer) error {
-	if n.raft.State() != raft.Leader {
+	if !n.isLeader() {
 		return &rpc.LeaderError{Cause: raft.ErrNotLeader}
 	}
 
@@ -161,7 +161,7 @@ func (n *Node) runOnLeader(ctx context.Context, path string, in, out any, local 
 		changed := n.leader.Changed()
 		var err error
 		switch leader := n.leaderID(); {
-		case n.raft.State() == raft.Leader:
+		case n.isLeader():
 			err = local(ctx)
 		case leader == "" || leader == n.cfg.ID:
 			err = &rpc.LeaderError{Cause: raft.ErrNotLeader}

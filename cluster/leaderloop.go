@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"bcm/backoff"
 )
 
@@ -20,7 +18,7 @@ func (n *Node) runLeaderLoop(ctx context.Context) {
 	for {
 		changed := n.leader.Changed()
 		n.steps.Follow(n.state.Now().At)
-		if n.raft.State() == raft.Leader {
+		if n.isLeader() {
 			n.serveTerm(ctx, n.raft.CurrentTerm())
 		}
 

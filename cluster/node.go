@@ -369,7 +369,10 @@ func (n *Node) withDefaultTimeout(ctx context.Context) (context.Context, context
 	return context.WithTimeout(ctx, n.cfg.Timeout)
 }
 
+// isLeader reports whether this node leads. While its disk hangs, raft can't step down by itself.
+func (n *Node) isLeader() bool { return n.raft.State() == raft.Leader && !n.standsAside() }
+
 // leads reports whether this node is the leader of a term.
 func (n *Node) leads(term uint64) bool {
-	return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
+	return n.isLeader() && n.raft.CurrentTerm() == term
 }

@@ -22,6 +22,11 @@ func (n *Node) Orders(ctx context.Context, node string, after uint64, wait time.
 	n.Seen(node)
 	defer n.Seen(node)
 
+	err := n.checkCurrent()
+	if err != nil && node != n.cfg.ID {
+		return fsm.Orders{}, err
+	}
+
 	end := time.NewTimer(wait)
 	defer end.Stop()
 
@@ -97,6 +102,10 @@ func (n *Node) Progresses() []fsm.Progress {
 
 		return isReader || divided && d.Open
 	})
+
+	for i, p := range all {
+		all[i] = readers.NameNodes(v, p)
+	}
 
 	for _, d := range v.Divisions.Walk("open", false, nil) {
 		if p, ok := readers.Progress(v, d.ID, n.heartbeats.Progress); ok {

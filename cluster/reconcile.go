@@ -110,6 +110,10 @@ func (n *Node) checkCanLead(id string, servers []raft.Server) error {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s; set it", name, fsm.ClockFault(offset))
 	}
 
+	if fault := n.heartbeats.DiskFault(id); fault != "" {
+		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, fault)
+	}
+
 	peer, alive := n.heartbeats.Alive(id, time.Now())
 	if alive && peer.DiskFull {
 		return fsm.Errorf(fsm.Conflict, "%s cannot lead: %s", name, peer.Disk.Shortage)

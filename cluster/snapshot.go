@@ -53,7 +53,7 @@ func (n *Node) RestoreSnapshot(ctx context.Context, from io.Reader) error {
 
 	var err error
 	switch leader := n.leaderID(); {
-	case n.raft.State() == raft.Leader:
+	case n.isLeader():
 		err = n.restore(ctx, from)
 	case leader == "" || leader == n.cfg.ID:
 		err = &rpc.LeaderError{Cause: raft.ErrNotLeader}

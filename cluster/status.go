@@ -42,6 +42,7 @@ type Member struct {
 	Differs   bool   // its state differs from the one here at the same index
 	Damaged   bool   // its state differs from that of most members: it must not lead, and counts as failed
 	Full      string // why its disk is too full for changes; empty if it is not
+	DiskFault string // why it can't write to its disk at all; usually empty
 	Low       string // warns that its disk will soon be too full; usually empty
 	FreeBytes int64  // free space on its disk
 	FreeFiles int64  // free inodes on its disk; 0 also on file systems that create them on demand
@@ -57,7 +58,7 @@ type Member struct {
 func (n *Node) Leadership() Leadership {
 	l := Leadership{
 		Leader:      n.leaderID(),
-		IsLeader:    n.raft.State() == raft.Leader,
+		IsLeader:    n.isLeader(),
 		LastContact: n.lastContact(),
 	}
 	if m, ok := n.state.Now().Nodes.Get(l.Leader); ok {
@@ -94,7 +95,7 @@ func (n *Node) Status() Status {
 }
 
 func (n *Node) lastContact() time.Duration {
-	if n.raft.State() == raft.Leader {
+	if n.isLeader() {
 		return 0
 	}
 
@@ -141,11 +142,12 @@ func (n *Node) memberStatuses(v *fsm.View) []Member {
 
 		p.Damaged = damaged[p.ID]
 		p.Full = disk.Shortage
+		p.DiskFault = n.heartbeats.DiskFault(p.ID)
 		p.Low = disk.Warning
 		p.FreeBytes = disk.Space.Free
 		p.FreeFiles = disk.Space.FreeFiles
 		n.describeClock(&p)
-		p.Healthy = p.Healthy && !p.Damaged && p.Full == "" && p.Clock == ""
+		p.Healthy = p.Healthy && !p.Damaged && p.Full == "" && p.DiskFault == "" && p.Clock == ""
 		all = append(all, p)
 	}
 

@@ -43,7 +43,7 @@ func (n *Node) transfer(ctx context.Context, to string) error {
 	}
 
 	servers := f.Configuration().Servers
-	if to == n.cfg.ID && n.raft.State() == raft.Leader {
+	if to == n.cfg.ID && n.isLeader() {
 		return nil
 	}
 
@@ -114,7 +114,7 @@ func (n *Node) leave() {
 
 	go n.cancelWithoutMajority(ctx, cancel)
 	n.recordRefusedLogins(ctx)
-	if n.raft.State() == raft.Leader {
+	if n.isLeader() {
 		handOverCtx, cancel := context.WithTimeout(ctx, leaveHandOverTimeout)
 		if err := n.transfer(handOverCtx, ""); err != nil {
 			n.log.Info("leaving without handing over the leadership", "reason", err)

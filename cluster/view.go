@@ -71,7 +71,10 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 }
 
 func (n *Node) requestReadIndex(ctx context.Context) (uint64, error) {
-	if n.raft.State() == raft.Leader {
+	if err := n.checkAside(); err != nil {
+		return 0, err
+	}
+	if n.isLeader() {
 		return n.confirmedIndex(ctx)
 	}
 

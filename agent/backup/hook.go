@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"bcm/agent"
+	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/fsm/result"
 )
@@ -105,7 +106,10 @@ func (h *hooks) run(ctx context.Context, label string, command []string, status 
 	stdout, stderr := h.runner.Tail(), h.runner.Tail()
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	begin := time.Now()
+	ended := stall.Of(ctx).Await(stall.Cause{Text: label + ", " + cmd.Name + ", is still running", Planned: true})
 	err = cmd.Run()
+	ended()
+	stall.Of(ctx).Moved()
 	h.logResult(label, cmd, time.Since(begin).Round(time.Millisecond), err, stdout, stderr)
 
 	switch {

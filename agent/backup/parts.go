@@ -9,6 +9,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/parts"
+	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/fsm/division"
 )
@@ -54,6 +55,9 @@ func (c clusterParts) Stop(ctx context.Context, number int) error {
 }
 
 func (c clusterParts) Next(ctx context.Context) (PartResult, error) {
+	defer stall.Of(ctx).Moved()
+	defer stall.Of(ctx).Await(stall.Cause{})() // the readers say what they wait for
+
 	ended, err := c.coordinator.Next(ctx)
 	amount := ended.Result.Amount
 
@@ -87,6 +91,7 @@ func (r linkedRole) readParts(ctx context.Context, repo Repo, o fsm.Order, ev Ev
 		repo:     repo,
 		order:    whole,
 		progress: ev,
+		endHang:  func() {},
 	}
 
 	return fsm.Outcome{}, parts.Read(ctx, r.link, worker.work, r.log.With("run", whole.ID, "attempt", whole.Attempt))
@@ -99,7 +104,8 @@ type partWorker struct {
 	order    fsm.Order // of the whole run
 	progress Events
 
-	done division.Amount // of the earlier parts
+	done    division.Amount // of the earlier parts
+	endHang func()          // see [partWorker.watch]
 
 	// Parts share the throttle, since a new one would allow a burst at the start of each part.
 	throttle *Throttle
@@ -148,14 +154,35 @@ func (w *partWorker) callEngine(ctx context.Context, p Part, shares int, ev Even
 			return PartResult{}, err
 		}
 
-		return engine.BackupPart(ctx, w.repo, *o.Source, p, opt, ev)
+		return w.watch(ctx, sourceCause(o.Source), func() (PartResult, error) {
+			return engine.BackupPart(ctx, w.repo, *o.Source, p, opt, ev)
+		})
 	case o.Kind == fsm.RestoreOrder && o.Restore != nil:
-		return engine.RestorePart(ctx, w.repo, SnapshotID(o.Snapshot), o.Restore.Path, w.role.target(o), p, ev)
+		target := w.role.target(o)
+		return w.watch(ctx, targetCause(target), func() (PartResult, error) {
+			return engine.RestorePart(ctx, w.repo, SnapshotID(o.Snapshot), o.Restore.Path, target, p, ev)
+		})
 	case o.Kind == fsm.VerifyOrder:
 		return engine.VerifyPart(ctx, w.repo, w.role.verifyOptions(o), p, ev)
 	}
 
 	return PartResult{}, fmt.Errorf("%w: parts of a %s", errUnknownKind, o.Kind)
+}
+
+// watch does a part, and blames a stall on cause. After a part that hangs, the reader counts as stalled
+// until another one ends. Otherwise each new part would hide the stall for a minute.
+func (w *partWorker) watch(ctx context.Context, cause stall.Cause, do func() (PartResult, error)) (PartResult, error) {
+	defer stall.Of(ctx).Await(cause)()
+
+	result, err := do()
+	w.endHang()
+
+	if errors.Is(err, ErrHung) {
+		cause.Known = true
+		w.endHang = stall.Of(ctx).Await(cause)
+	}
+
+	return result, err
 }
 
 // shareLimits gives a part its share of the limits of the source.

@@ -13,6 +13,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/panics"
+	"bcm/agent/stall"
 	"bcm/fsm"
 	"bcm/fsm/grid"
 	"bcm/pki"
@@ -107,6 +108,10 @@ func (r *Role) DoLinked(
 		repo.Volumes = r.connector.linkedVolumes(link, o)
 	}
 
+	if o.Kind != fsm.PartsOrder { // a reader may be idle
+		defer stall.Of(ctx).Await(engineCause(o.Kind))()
+	}
+
 	out, err := execute(ctx, repo, o, func(e Event) { progress(progressOf(e)) })
 	return out, WithNodeName(err, r.node)
 }
@@ -131,8 +136,16 @@ func (r *Role) executor(kind fsm.OrderKind, link agent.Link) executor {
 
 // backup runs the task's hooks and makes a backup between them.
 func (r linkedRole) backup(ctx context.Context, repo Repo, o fsm.Order, ev Events) (fsm.Outcome, error) {
+	ctx, release := leaveIfSourceHangs(ctx, o)
+	defer release()
+
 	h := hooksOf(o)
 	out, all, err := r.prepareAndStore(ctx, repo, h, ev)
+	cause := context.Cause(ctx)
+	if err != nil && errors.Is(cause, agent.ErrStalled) {
+		err = cause
+	}
+
 	if failure := r.describe(ctx, repo, o, &out); failure != nil {
 		r.warningLogger(o)(*failure)
 		all = append(all, *failure)
@@ -192,6 +205,8 @@ func (r linkedRole) store(ctx context.Context, repo Repo, o fsm.Order, ev Events
 	division, endParts := r.divide(ctx, o)
 	defer endParts()
 
+	defer stall.Of(ctx).Await(sourceCause(o.Source))()
+
 	opt.Division = division
 	snap, err := r.engine.Backup(ctx, repo, *o.Source, opt, ev)
 	if errors.Is(err, ErrNoRepository) {
@@ -232,6 +247,8 @@ func (r linkedRole) restore(ctx context.Context, repo Repo, o fsm.Order, ev Even
 
 	target := r.target(o)
 	target.Division = division
+	defer stall.Of(ctx).Await(targetCause(target))()
+
 	stats, err := r.engine.Restore(ctx, repo, SnapshotID(o.Snapshot), o.Restore.Path, target, ev)
 	out := fsm.Outcome{
 		Stats: fsm.Stats{

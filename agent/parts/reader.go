@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/panics"
+	"bcm/agent/stall"
 	"bcm/fsm/command/partcmd"
 	"bcm/fsm/division"
 )
@@ -60,6 +61,10 @@ func Read(ctx context.Context, link agent.Link, work Worker, log hclog.Logger) e
 	}
 
 	defer r.outbox.close()
+
+	go stall.Of(ctx).WatchLocal(ctx, func(cause string) {
+		r.outbox.send(&partcmd.StallReader{ReaderOrder: r.order, Cause: cause})
+	})
 
 	for ; ctx.Err() == nil; o, changed = link.Order() {
 		if o.Reading != nil {

@@ -40,6 +40,8 @@ type Cluster interface {
 	Seen(node string)
 	// SetProgress records the progress of runs.
 	SetProgress(progress []fsm.Progress)
+	// RecordDiskFault records what a node reports about its disks.
+	RecordDiskFault(node, fault string)
 	// RecordProbe records whether a node could connect to a storage.
 	RecordProbe(node string, p grid.Probe)
 	// AnswerFolder delivers a node's answer to the manager that waits for it.
@@ -61,6 +63,7 @@ func (a *API) Handler() http.Handler {
 	mux.Handle("POST /v1/agent/progress", handle(a, a.authenticate, a.progress))
 	mux.Handle("POST /v1/agent/folder", handle(a, a.authenticate, a.answerFolder))
 	mux.Handle("POST /v1/agent/probe", handle(a, a.authenticate, a.probe))
+	mux.Handle("POST /v1/agent/disk", handle(a, a.authenticate, a.diskFault))
 	mux.Handle("POST "+renewPath, handle(a, a.authenticate, a.renew))
 
 	return mux
@@ -161,5 +164,11 @@ func (a *API) answerFolder(ctx context.Context, node string, in fsm.FolderAnswer
 // probe receives the result of a probe that a manager has requested with the node's orders.
 func (a *API) probe(_ context.Context, node string, in grid.Probe) (*noContent, error) {
 	a.Cluster.RecordProbe(node, in)
+	return nil, nil
+}
+
+// diskFault receives why a node can't write to a disk, or "" if it can.
+func (a *API) diskFault(_ context.Context, node, fault string) (*noContent, error) {
+	a.Cluster.RecordDiskFault(node, fault)
 	return nil, nil
 }

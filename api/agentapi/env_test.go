@@ -53,7 +53,9 @@ func (w *testEnv) Orders(_ context.Context, node string, _ uint64, wait time.Dur
 	return dispatch.Orders(w.State.Now(), node), nil
 }
 
-func (w *testEnv) Seen(node string)               { w.seen = append(w.seen, node) }
+func (w *testEnv) Seen(node string)            { w.seen = append(w.seen, node) }
+func (w *testEnv) RecordDiskFault(_, _ string) {}
+
 func (w *testEnv) RecordProbe(string, grid.Probe) {}
 func (w *testEnv) SetProgress(all []fsm.Progress) { w.runs = all }
 

@@ -178,6 +178,7 @@ func Of(in Input) (Alerts, error) {
 		a.checkDamagedBackups(last)
 		a.checkFailedReads(last)
 		a.checkDrills(last)
+		a.checkWaitingRuns()
 	}
 
 	for i := range a.items {

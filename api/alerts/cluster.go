@@ -148,12 +148,19 @@ func (a *collector) checkManagers(members []backend.Member) (explained bool) {
 			a.add(p)
 		}
 
+		// Without a majority that can write, the state can't record the fault.
+		n, ok := a.View.Nodes.Get(m.ID)
+		if ok && m.DiskFault != "" && !n.Sick {
+			a.reportSick(n, m.DiskFault)
+		}
+
 		if m.OtherCluster {
 			a.reportOtherCluster(m)
 		}
 
 		if m.Voter && !m.Healthy {
-			known := m.Damaged || m.Full != "" || m.Clock != "" || m.OtherCluster || a.isPlannedAbsence(m.ID)
+			sick := m.Full != "" || m.DiskFault != ""
+			known := m.Damaged || sick || m.Clock != "" || m.OtherCluster || a.isPlannedAbsence(m.ID)
 			explained = explained || known
 			unexplained = unexplained || !known
 		}

@@ -24,6 +24,8 @@ func (a *collector) checkNode(n *grid.Node) {
 		a.reportMissingDisk(n, node)
 	case n.Status == grid.Offline: // a node that was shut down gets time for a reboot first
 		a.reportOffline(n, node)
+	case n.Sick:
+		a.reportSick(n, n.Reason)
 	case n.IsUnreachable():
 		a.reportUnreachable(n, node)
 	case n.Status == grid.Degraded:
@@ -54,6 +56,25 @@ func (a *collector) checkNode(n *grid.Node) {
 	}
 
 	a.checkHTTPSCertificate(n, node)
+}
+
+// reportSick reports a node that can't write to a disk.
+func (a *collector) reportSick(n *grid.Node, fault string) {
+	p := problem{
+		severity: critical,
+		kind:     "node_degraded",
+		impact:   AtRisk,
+		object:   naming.ObjectOf(a.View.Nodes.Name(), n.ID, n.Name),
+		harm:     n.Name + " does no work",
+		cause:    capitalise(fault),
+		nextStep: "Repair the disk, or free space on it. The node then goes on by itself. The kernel's log has details",
+		command:  "journalctl -k",
+	}
+	if n.Has(grid.RoleStorage) {
+		p.harm = n.Name + " stores nothing, and backups without another complete copy wait for it"
+	}
+
+	a.add(p)
 }
 
 // systemdUnit returns the systemd unit that runs a node.

@@ -15,6 +15,8 @@ type Observer interface {
 	Leadership() Leadership
 	// HasReached reports whether another node has lately connected to a storage.
 	HasReached(storage string) bool
+	// Progresses returns the progress of all runs.
+	Progresses() []fsm.Progress
 	// WrongClocks returns how far the clocks that disagree with the others are ahead, by node id.
 	WrongClocks() map[string]time.Duration
 }
@@ -33,14 +35,14 @@ type Cluster interface {
 	Orders(ctx context.Context, node string, after uint64, wait time.Duration) (fsm.Orders, error)
 	// Seen records that a node has contacted this manager.
 	Seen(node string)
+	// RecordDiskFault records what a node reports about its disks.
+	RecordDiskFault(node, fault string)
 	// RecordProbe records whether a node could connect to a storage.
 	RecordProbe(node string, p grid.Probe)
 	// SetProgress records the progress of runs.
 	SetProgress(progress []fsm.Progress)
 	// Progress returns the progress of a run, if it is known.
 	Progress(run string) (fsm.Progress, bool)
-	// Progresses returns the progress of all runs.
-	Progresses() []fsm.Progress
 	// ProgressChanged returns a channel that is closed when any progress changes.
 	ProgressChanged() <-chan struct{}
 	// Tunnels returns the ids of the managers to which a node has an open tunnel.
@@ -112,6 +114,9 @@ type Member struct {
 
 	// Disk resource that is exhausted, so that the manager accepts no changes
 	Full string `json:"full,omitempty"`
+
+	// Why the manager can't write to its disk, which hangs, is read-only or fails
+	DiskFault string `json:"disk_fault,omitempty"`
 
 	// Disk resource that is running low
 	Low string `json:"low,omitempty"`

@@ -88,6 +88,11 @@ func buildLog(c *rest.Call, noun string, m *fsm.Meta, r *fsm.Run, stats fsm.Stat
 		return Lines{}, err
 	}
 
+	p, ok := c.Cluster.Progress(m.ID)
+	if ok && r.Status.Live() && p.Attempt == r.Attempt && p.Phase == run.WaitingPhase {
+		l.add(fsm.At(c.Now()), levelWarning, "waiting: %s", p.Item)
+	}
+
 	slices.SortStableFunc(l.lines, func(a, b Line) int { return a.At.Compare(b.At) })
 	return Lines{Items: model.List(l.lines), Total: len(l.lines)}, nil
 }

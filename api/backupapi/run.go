@@ -53,7 +53,7 @@ type Wait struct {
 	// Name of the node, if it waits for a certain one
 	Node string `json:"node,omitempty"`
 
-	// Time at which this node was last online
+	// Time at which this node was last online, or of the last progress
 	Since *time.Time `json:"since,omitempty"`
 }
 
@@ -167,6 +167,9 @@ func showRun(a *rest.API, v *fsm.View, id string, r *fsm.Run, stats fsm.Stats) R
 			out.Progress = ShowProgress(p)
 			if p.Phase == run.WaitingPhase {
 				out.WaitsFor = &Wait{Text: p.Item}
+			}
+			if p.Stalled > 0 && out.WaitsFor != nil {
+				out.WaitsFor.Since = new(a.Now().Add(-p.Stalled).Truncate(time.Second))
 			}
 		}
 	}

@@ -1,12 +1,10 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -61,12 +59,6 @@ type AgentClient struct {
 	conns      []*managerConn
 	lastAnswer time.Time       // time of the last answer
 	hostNames  map[string]bool // host names in the managers' certificates
-}
-
-// managerConn is the connection to one manager.
-type managerConn struct {
-	fsm.Peer
-	http *http.Client
 }
 
 // NewAgentClient returns an AgentClient to the managers. An entry without an id stands for any
@@ -217,6 +209,11 @@ func (c *AgentClient) ReportProbe(ctx context.Context, p grid.Probe) error {
 	return c.call(ctx, agentCallTimeout, "probe", p, nil)
 }
 
+// ReportDiskFault tells the managers why this node can't write to a disk, or with "" that it can.
+func (c *AgentClient) ReportDiskFault(ctx context.Context, fault string) error {
+	return c.call(ctx, agentCallTimeout, "disk", fault, nil)
+}
+
 // call tries the managers one after the other until one answers.
 func (c *AgentClient) call(ctx context.Context, limit time.Duration, path string, in, out any) error {
 	return c.callWith(ctx, limit, path, in, out, func(conn *managerConn) *http.Client { return conn.http })
@@ -288,57 +285,6 @@ func (c *AgentClient) headers(path string) http.Header {
 	}
 
 	return h
-}
-
-// call sends the request to one manager.
-func (conn *managerConn) call(
-	ctx context.Context,
-	clientFor *http.Client,
-	limit time.Duration,
-	path string,
-	headers http.Header,
-	body []byte,
-	out any,
-) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost,
-		"https://"+conn.Address+"/v1/agent/"+path, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-
-	req.Header = headers
-	resp, err := clientFor.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAgentResponse))
-	if err != nil {
-		return err
-	}
-	if resp.StatusCode >= 300 {
-		return decodeAgentError(resp, answer)
-	}
-	if out == nil {
-		return nil
-	}
-
-	return fsm.Decode(answer, out)
-}
-
-// decodeAgentError decodes the error in a manager's answer.
-func decodeAgentError(resp *http.Response, body []byte) error {
-	e := new(fsm.Error)
-	err := fsm.Decode(body, e)
-	if err != nil || e.Code == "" {
-		return fmt.Errorf("answered %s", resp.Status)
-	}
-
-	return e
 }
 
 // updateManagers replaces the known managers by those that the cluster has now.

@@ -2729,6 +2729,9 @@ type Member struct {
 	// Differs Its state differs from that of the answering manager at the same log index, so one of the two is damaged
 	Differs bool `json:"differs"`
 
+	// DiskFault Why the manager can't write to its disk, which hangs, is read-only or fails
+	DiskFault *string `json:"disk_fault,omitempty"`
+
 	// FreeBytes Free bytes on the disk of the data directory
 	FreeBytes *int64 `json:"free_bytes,omitempty"`
 
@@ -4548,7 +4551,7 @@ type Wait struct {
 	// Node Name of the node, if it waits for a certain one
 	Node *string `json:"node,omitempty"`
 
-	// Since Time at which this node was last online
+	// Since Time at which this node was last online, or of the last progress
 	Since *time.Time `json:"since,omitempty"`
 
 	// Text The reason for people

@@ -1,6 +1,7 @@
 package clusterapi
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -65,15 +66,16 @@ func readinessChecks(a *rest.API, v *fsm.View) []readinessCheck {
 	}
 }
 
-// checkDisk reports whether a manager's disk has room for changes, and otherwise what is
-// exhausted. If no other manager is healthy, it returns true anyway, because no other one could
+// checkDisk reports whether a manager's disk can take changes, and otherwise why
+// not. If no other manager is healthy, it returns true anyway, because no other one could
 // take the changes.
 func checkDisk(members []backend.Member, name string) (ok bool, detail string) {
 	ok, detail = true, "has room"
 	otherIsHealthy := false
 	for _, m := range members {
-		if m.Name == name && m.Full != "" {
-			ok, detail = false, m.Full
+		fault := cmp.Or(m.DiskFault, m.Full)
+		if m.Name == name && fault != "" {
+			ok, detail = false, fault
 		}
 		if m.Name != name && m.Healthy {
 			otherIsHealthy = true

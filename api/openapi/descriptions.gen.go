@@ -188,6 +188,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backend.Member.Differs": "Its state differs from that of the answering manager at the same log index, so one of the two is damaged",
 
+	"bcm/api/backend.Member.DiskFault": "Why the manager can't write to its disk, which hangs, is read-only or fails",
+
 	"bcm/api/backend.Member.FreeBytes": "Free bytes on the disk of the data directory",
 
 	"bcm/api/backend.Member.FreeFiles": "Free inodes on the disk of the data directory",
@@ -500,7 +502,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Wait.Node": "Name of the node, if it waits for a certain one",
 
-	"bcm/api/backupapi.Wait.Since": "Time at which this node was last online",
+	"bcm/api/backupapi.Wait.Since": "Time at which this node was last online, or of the last progress",
 
 	"bcm/api/backupapi.Wait.Text": "The reason for people",
 

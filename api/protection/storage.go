@@ -29,6 +29,8 @@ func (e *evaluator) storage(id string) storage {
 		s.fault = s.name + " was shut down"
 	case !n.Up():
 		s.fault = s.name + " is " + string(n.Status)
+	case n.Sick:
+		s.fault = s.name + " can't work: " + n.Reason
 	case n.WhyBucketUnusable() != "":
 		s.fault = s.name + " can't use its bucket"
 	case n.IsUnreachable():

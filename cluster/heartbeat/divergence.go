@@ -40,6 +40,7 @@ func (msg Message) forPeer(v *fsm.View, self string, to *grid.Node, disk raftsto
 	local, ok := v.Nodes.Get(self)
 	if to.Understands < digestVersion {
 		msg.Folders, msg.Probes = nil, nil
+		msg.DiskFaults = nil
 	}
 
 	switch {

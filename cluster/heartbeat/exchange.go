@@ -31,8 +31,9 @@ type Message struct {
 	Progress []fsm.Progress       `cbor:"progress,omitempty"`
 	Tunnels  map[string]bool      `cbor:"tunnels,omitempty"`
 	// Programs before format version 2 refuse a heartbeat with these fields.
-	Folders []fsm.FolderRequest `cbor:"folders,omitempty"`
-	Probes  []grid.Probe        `cbor:"probes,omitempty"`
+	Folders    []fsm.FolderRequest `cbor:"folders,omitempty"`
+	Probes     []grid.Probe        `cbor:"probes,omitempty"`
+	DiskFaults map[string]string   `cbor:"disk_faults,omitempty"` // by node; "" for one that has ended
 }
 
 // Contact says when a manager was last in contact with a node.
@@ -64,6 +65,7 @@ func (s *State) Run(ctx context.Context) {
 		msg := s.message(now)
 		disk := s.cfg.Disk()
 		msg.Probes = s.reach.refresh(v, now)
+		msg.DiskFaults = s.diskFaults.news(now)
 		msg.Applied = v.Index
 		msg.Digest = v.Digest()
 
@@ -125,6 +127,10 @@ func (s *State) Receive(from string, msg Message) error {
 		if c.AgeMillis >= 0 && s.recordContact(c.ID, now.Add(-time.Duration(c.AgeMillis)*time.Millisecond), false) {
 			appeared = true
 		}
+	}
+
+	for node, fault := range msg.DiskFaults {
+		s.diskFaults.record(node, fault, false)
 	}
 
 	s.setProgress(msg.Progress, false)

@@ -38,7 +38,7 @@ type State struct {
 
 	// mu guards the maps and tunnels. progressChanged and requestsChanged are closed and replaced
 	// under it, together with the change that they announce. The functions of cfg are never called
-	// while it is held. lag, comparisons and reach have locks of their own.
+	// while it is held. The fields from lag on have locks of their own.
 	mu              sync.Mutex
 	seen            map[string]time.Time // last contact with each node, at any manager
 	seenLocally     map[string]time.Time // last contact with each node, at this manager
@@ -53,6 +53,7 @@ type State struct {
 	lag         lagTracker
 	comparisons comparisons
 	reach       reachability
+	diskFaults  diskFaults
 }
 
 // Peer is what the last heartbeat of another manager said.
@@ -87,6 +88,7 @@ func New(cfg Config) *State {
 		requestsChanged: make(chan struct{}),
 		sendNow:         make(chan struct{}, 1),
 		reach:           reachability{news: map[probeKey]probeNews{}},
+		diskFaults:      diskFaults{byNode: map[string]diskFault{}},
 	}
 }
 
@@ -127,6 +129,12 @@ func (s *State) Alive(id string, now time.Time) (Peer, bool) {
 	defer s.mu.Unlock()
 	peer, ok := s.peers[id]
 	return peer, ok && now.Sub(peer.ReceivedAt) <= aliveFor
+}
+
+// CanWrite reports whether another manager is alive, and has a disk that works and has room.
+func (s *State) CanWrite(id string, now time.Time) bool {
+	peer, alive := s.Alive(id, now)
+	return alive && !peer.DiskFull && s.DiskFault(id) == ""
 }
 
 // markUnreachable records that a manager cannot be called, before its last heartbeat expires.

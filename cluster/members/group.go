@@ -83,7 +83,7 @@ func (r *Reconciler) NextChange(v *fsm.View, servers []raft.Server, now time.Tim
 		switch {
 		case !ok && (alive || joining):
 			return &Change{AddNonvoter, n.ID}
-		case ok && suffrage != raft.Voter && r.isStable(n.ID, peer, alive, now):
+		case ok && suffrage != raft.Voter && r.isStable(n.ID, peer, now):
 			ready = append(ready, n.ID)
 		}
 	}
@@ -111,8 +111,8 @@ func (r *Reconciler) mayRemoveNow(id string, index uint64, now time.Time) bool {
 }
 
 // isStable reports whether a manager has kept up for long enough to get a vote.
-func (r *Reconciler) isStable(id string, peer heartbeat.Peer, alive bool, now time.Time) bool {
-	if !alive || peer.DiskFull || peer.Diverged || !r.Heartbeats.KeepsUp(peer.ReceivedAt, peer.Applied) {
+func (r *Reconciler) isStable(id string, peer heartbeat.Peer, now time.Time) bool {
+	if !r.Heartbeats.CanWrite(id, now) || peer.Diverged || !r.Heartbeats.KeepsUp(peer.ReceivedAt, peer.Applied) {
 		delete(r.keepingUpSince, id)
 		return false
 	}

@@ -16,10 +16,6 @@ func (r *Reconciler) reachStatus(
 	status grid.NodeStatus,
 	now time.Time,
 ) (to grid.NodeStatus, reason string) {
-	if status != grid.Online && status != grid.Degraded {
-		return status, ""
-	}
-
 	reached, failure := r.Heartbeats.Reach(n.ID, now)
 	switch {
 	case reached:

@@ -32,10 +32,7 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 		}
 
 		to := observedStatus(n, seen, r.termStart, now, offlineAfter(n, r.NodeTimeout))
-		to, reason := r.diskStatus(n, to, now)
-		if n.Has(grid.RoleStorage) {
-			to, reason = r.reachStatus(v, n, to, now)
-		}
+		to, reason, sick := r.health(v, n, to, now)
 		if n.Status == grid.Left && to == grid.Offline {
 			seen = leftAt(n, seen)
 			reason = "it was shut down, and is not in maintenance"
@@ -48,12 +45,14 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 			to, reason = grid.Offline, fsm.ClockFault(offset)
 		}
 
-		if to != n.Status || lockedOut && !strings.Contains(n.Reason, "clock") {
+		otherCause := sick != n.Sick || sick && reason != n.Reason
+		if to != n.Status || otherCause || lockedOut && !strings.Contains(n.Reason, "clock") {
 			cmds = append(cmds, &gridcmd.MarkNode{
 				ID:       n.ID,
 				From:     n.Status,
 				To:       to,
 				Reason:   reason,
+				Sick:     sick,
 				LastSeen: fsm.At(seen),
 			})
 		}
@@ -129,14 +128,45 @@ func leftAt(n *grid.Node, seen time.Time) time.Time {
 	return seen
 }
 
-// diskStatus returns Degraded for a manager whose disk is too full for changes.
-func (r *Reconciler) diskStatus(
+// health decides whether a node that is up is online or degraded.
+func (r *Reconciler) health(
+	v *fsm.View,
+	n *grid.Node,
+	status grid.NodeStatus,
+	now time.Time,
+) (to grid.NodeStatus, reason string, sick bool) {
+	if status != grid.Online && status != grid.Degraded {
+		return status, "", false
+	}
+
+	fault := r.Heartbeats.DiskFault(n.ID)
+	if fault != "" && v.Version() >= grid.SickSince {
+		return grid.Degraded, fault, true
+	}
+
+	if n.Sick {
+		// A new leader may not have heard of the fault yet.
+		if now.Sub(r.termStart) < r.NodeTimeout {
+			return status, n.Reason, true
+		}
+		status = grid.Online
+	}
+
+	to, reason = r.spaceStatus(n, status, now)
+	if n.Has(grid.RoleStorage) {
+		to, reason = r.reachStatus(v, n, to, now)
+	}
+
+	return to, reason, false
+}
+
+// spaceStatus returns Degraded for a manager whose disk is too full for changes.
+func (r *Reconciler) spaceStatus(
 	m *grid.Node,
 	status grid.NodeStatus,
 	now time.Time,
 ) (to grid.NodeStatus, reason string) {
-	up := status == grid.Online || status == grid.Degraded
-	if !m.Has(grid.RoleManager) || !up {
+	if !m.Has(grid.RoleManager) {
 		return status, ""
 	}
 

@@ -11,14 +11,13 @@ import (
 )
 
 // Successor returns the id of the manager that should lead instead of self: the most
-// up-to-date voter that is alive and has room on its disk. It returns "" if there is none.
+// up-to-date voter that is alive and can write to its disk. It returns "" if there is none.
 func Successor(heartbeats *heartbeat.State, self string, servers []raft.Server, now time.Time) string {
 	var candidates []raft.Server
 	damaged := Damaged(heartbeats, servers)
 	for _, s := range servers {
 		id := string(s.ID)
-		peer, alive := heartbeats.Alive(id, now)
-		healthy := alive && !peer.DiskFull && !damaged[id]
+		healthy := heartbeats.CanWrite(id, now) && !damaged[id]
 		if s.Suffrage == raft.Voter && id != self && healthy {
 			candidates = append(candidates, s)
 		}

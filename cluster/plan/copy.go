@@ -48,7 +48,7 @@ func copyPlan(maxPause time.Duration) *objectPlan {
 					touchWithVolumes(v, cmp.Or(after, before).Repository, touch)
 				}) &&
 				eachChange(old.Nodes, v.Nodes, func(before, after *grid.Node) {
-					stayedUp := before != nil && after != nil && before.Up() && after.Up()
+					stayedUp := before != nil && after != nil && before.Works() && after.Works()
 					if stayedUp && before.Mode == after.Mode && sameBucket(before, after) {
 						return // the node has only sent a routine report
 					}
@@ -173,7 +173,7 @@ func (c *copyPass) createJob(
 	job jobcmd.CreateJob,
 	primary *catalog.RepositoryCopy,
 ) {
-	if c.hasOpenCopyJob(r.ID, job.Node) || !storageUsable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
+	if c.hasOpenCopyJob(r.ID, job.Node) || !storageWritable(c.v, job.Node) || c.v.AwaitsReplacement(job.Storage) {
 		return
 	}
 
@@ -227,7 +227,7 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 	var best *catalog.RepositoryCopy
 	for _, id := range disksFirst(c.v, r.Storages[1:]) {
 		repoCopy, ok := c.v.RepositoryCopies.Get(catalog.RepositoryCopyID(r.ID, id))
-		if !ok || repoCopy.AsOf == 0 || !storageUsable(c.v, id) {
+		if !ok || repoCopy.AsOf == 0 || !storageWritable(c.v, id) {
 			continue
 		}
 		if known && !c.v.HasCompleteCopy(r, id) {
@@ -253,7 +253,7 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 // needsSuccessor reports whether a complete copy should replace the primary storage of a repository.
 func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) bool {
 	since := max(primary.LastSeen, primary.UpdatedAt)
-	if primary.Up() {
+	if primary.Works() {
 		since = primary.Bucket.Outage.Since
 	}
 
@@ -262,7 +262,7 @@ func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) boo
 		return true
 	case primary.Mode == grid.Maintenance || since == 0:
 		return false
-	case c.v.AwaitsReplacement(primary.ID) && hasWaitingBackup(c.v, r):
+	case (primary.Sick || c.v.AwaitsReplacement(primary.ID)) && hasWaitingBackup(c.v, r):
 		return true
 	}
 
@@ -320,6 +320,12 @@ func disksFirst(v *fsm.View, storages []string) []string {
 func storageUsable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
 	return ok && n.Serves()
+}
+
+// storageWritable reports whether runs can write to a storage. One that is sick can still be read.
+func storageWritable(v *fsm.View, id string) bool {
+	n, ok := v.Nodes.Get(id)
+	return ok && n.Serves() && !n.Sick
 }
 
 // hasOpenCopyJob reports whether there is an unfinished copy job to a storage.

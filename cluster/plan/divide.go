@@ -1,16 +1,19 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/command/partcmd"
 	"bcm/fsm/division"
 	"bcm/fsm/grid"
 	"bcm/fsm/readers"
+	"bcm/fsm/run"
 )
 
 const (
@@ -21,6 +24,8 @@ const (
 	// lostReaderPause is how long a lost reader gets no parts. A node that shuts down still counts
 	// as online for a moment.
 	lostReaderPause = 15 * time.Second
+	// stallGrace is how long the other readers have to report that they hang too.
+	stallGrace = 10 * time.Second
 	// partWaitLimit is how long parts wait for busy nodes while no other part is being read.
 	partWaitLimit = time.Minute
 )
@@ -51,8 +56,8 @@ func Divide(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	}
 
 	for _, d := range started {
-		run := &dividedRun{dividePass: pass, d: d}
-		run.decide()
+		r := &dividedRun{dividePass: pass, d: d}
+		r.decide()
 	}
 
 	return pass.cmds, pass.next
@@ -129,12 +134,8 @@ func (r *dividedRun) decide() {
 const stateRestored = "the state of the cluster was restored"
 
 func (r *dividedRun) isCancelled() bool {
-	run := r.v.BackupRun(r.d.ID)
-	if run == nil {
-		run = r.v.JobRun(r.d.ID)
-	}
-
-	return run == nil || run.Cancel
+	whole := cmp.Or(r.v.BackupRun(r.d.ID), r.v.JobRun(r.d.ID))
+	return whole == nil || whole.Cancel
 }
 
 // endLostReaders ends the readers that can't go on, and reports whether there are any.
@@ -142,6 +143,7 @@ func (r *dividedRun) endLostReaders() (found bool) {
 	for _, reader := range r.d.ActiveReaders() {
 		if fault := r.faultOf(reader); fault != "" {
 			r.endReader(reader, fault)
+			r.moveIfOwnNodeHangs(reader)
 			found = true
 		}
 	}
@@ -161,6 +163,10 @@ func (r *dividedRun) faultOf(reader *division.Reader) string {
 		return fmt.Sprintf("node %s did not start within %s", r.v.NodeName(reader.Node), readerStartGrace)
 	}
 
+	if reader.StalledAt != 0 && r.hasPassed(reader.StalledAt, stallGrace) && r.hasWorkingNode() {
+		return run.StalledReason + ": " + reader.Reason
+	}
+
 	for _, number := range reader.Held {
 		p := r.part(number)
 		if p.StopAt != 0 && r.hasPassed(p.StopAt, cancelGrace) {
@@ -169,6 +175,31 @@ func (r *dividedRun) faultOf(reader *division.Reader) string {
 	}
 
 	return ""
+}
+
+// moveIfOwnNodeHangs interrupts a backup whose own node has a reader that is given up as hung. That node
+// could not join the parts.
+func (r *dividedRun) moveIfOwnNodeHangs(reader *division.Reader) {
+	hangs := reader.Node == r.d.Node && reader.StalledAt != 0
+	if hangs && r.d.Backup != nil && r.d.Attempt <= run.MaxMoves {
+		r.cmds = append(r.cmds, &catalogcmd.InterruptBackup{
+			ID:      r.d.ID,
+			Attempt: r.d.Attempt,
+			Reason:  run.StalledReason + ": " + reader.Reason,
+		})
+	}
+}
+
+// hasWorkingNode reports whether a node that may read parts is not known to hang. If all hang, the
+// server is to blame, and the readers wait for it.
+func (r *dividedRun) hasWorkingNode() bool {
+	works := func(node string) bool {
+		reader := r.d.Reader(node)
+		return reader == nil || !reader.Refused && reader.StalledAt == 0
+	}
+
+	return works(r.d.Node) ||
+		slices.ContainsFunc(readers.OfRun(r.v.Tables, r.d.ID), func(n *grid.Node) bool { return works(n.ID) })
 }
 
 func (r *dividedRun) endReader(reader *division.Reader, fault string) {

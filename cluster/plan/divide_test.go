@@ -94,6 +94,13 @@ func (g dividedGrid) end(end division.End, numbers ...int) {
 	}
 }
 
+// stall lets readers report why they make no progress, or with "" that they do.
+func (g dividedGrid) stall(cause string, nodes ...string) {
+	for _, node := range nodes {
+		g.do("node:"+node, &partcmd.StallReader{ReaderOrder: g.orderOf(node), Cause: cause})
+	}
+}
+
 // fill occupies all slots of nodes with backups of another source.
 func (g dividedGrid) fill(nodes ...string) {
 	for _, node := range nodes {
@@ -203,6 +210,25 @@ func TestDivideWhileReading(t *testing.T) {
 			g.do("node:b1", &partcmd.StopParts{Coordinator: g.coordinator(), Numbers: []int{2}})
 			g.wait(5 * time.Minute)
 		}, "b1:1,6 b3:3,4 b4:5 failed:1"},
+		"sick": {6, func(g dividedGrid) { g.markSick("b2") }, "b1:1,6 b3:3,4 b4:2,5"},
+		"a mount hangs": {6, func(g dividedGrid) {
+			g.stall("no answer", "b2")
+			g.wait(10 * time.Second)
+			g.end(division.Complete, 2, 5)
+			g.wait(time.Hour)
+			g.add(1, "b4") // b2 would be free
+		}, "b1:1,6 b3:3,4!"},
+		"a mount hangs for a moment": {6, func(g dividedGrid) {
+			g.stall("no answer", "b2")
+			g.wait(9 * time.Second)
+			g.stall("", "b2")
+			g.wait(time.Hour)
+		}, "b1:1,6 b2:2,5 b3:3,4"},
+		"the server hangs": {6, func(g dividedGrid) {
+			g.mark("b4", grid.Offline)
+			g.stall("no answer", "b1", "b2", "b3")
+			g.wait(time.Hour)
+		}, "b1:1,6 b2:2,5 b3:3,4"},
 		"restored state": {8, func(g dividedGrid) {
 			g.do("user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 		}, "failed:8"},

@@ -21,7 +21,7 @@ const (
 )
 
 // Fail interrupts runs whose node can no longer work on them or does not do so in time, and runs
-// that write to a removed storage. This withdraws the node's permission to write, so that an
+// that write to a removed or sick storage. This withdraws the node's permission to write, so that an
 // attempt that continues unnoticed stores nothing. [Place] tries the run again later. Fail also
 // ends backups that could not start within their window, and those that exceed the maximum
 // runtime of their task.
@@ -37,8 +37,8 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	for _, b := range v.Backups.Walk("active", false, nil) {
 		reason := cmp.Or(
 			attemptFailure(v, &b.Run, &b.Meta, grid.RoleBackupManager, due),
-			storageRemoved(v, b.Storages),
-			storageRemoved(v, volumePrimaries(v, b.Repository)),
+			storageFault(v, b.Storages),
+			storageFault(v, volumePrimaries(v, b.Repository)),
 		)
 		if reason != "" {
 			cmds = append(cmds, &catalogcmd.InterruptBackup{
@@ -65,7 +65,7 @@ func Fail(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	for _, j := range v.Jobs.Walk("active", false, nil) {
 		reason := cmp.Or(
 			attemptFailure(v, &j.Run, &j.Meta, j.Kind.Role(), due),
-			storageRemoved(v, storagesWrittenBy(v, j)),
+			storageFault(v, storagesWrittenBy(v, j)),
 		)
 		if reason != "" {
 			cmds = append(cmds, &jobcmd.InterruptJob{
@@ -126,6 +126,8 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 		return fmt.Sprintf("node %s is offline", n.Name)
 	case n.Status == grid.Left:
 		return fmt.Sprintf("node %s has left the grid", n.Name)
+	case n.Sick:
+		return fmt.Sprintf("node %s can't work: %s", n.Name, n.Reason)
 	case n.Mode == grid.Maintenance:
 		return fmt.Sprintf("node %s is in maintenance", n.Name)
 	case !n.CanActAs(role):
@@ -135,13 +137,16 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 	return ""
 }
 
-// storageRemoved returns why a run cannot write to its storages any more, or "" if it can. A
-// storage that is only offline may come back. A removed one does not, and no copy can replace
-// it while a run still writes to it.
-func storageRemoved(v *fsm.View, storages []string) string {
+// storageFault returns why a run cannot write to its storages any more, or "" if it can. A
+// storage that is only offline may come back in a moment. One that was removed or is sick does not,
+// and no copy can replace it while a run still writes to it.
+func storageFault(v *fsm.View, storages []string) string {
 	for _, id := range storages {
-		if _, ok := v.Nodes.Get(id); !ok {
+		switch n, ok := v.Nodes.Get(id); {
+		case !ok:
 			return fmt.Sprintf("storage %s was removed from the grid", audit.NameOf(v.Tombstones, v.Nodes, id))
+		case n.Sick:
+			return fmt.Sprintf("storage %s can't work: %s", n.Name, n.Reason)
 		}
 	}
 

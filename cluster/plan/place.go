@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 	"bcm/fsm/dispatch"
 	"bcm/fsm/grid"
 	"bcm/fsm/placement"
+	"bcm/fsm/readers"
+	"bcm/fsm/run"
 	"bcm/fsm/volumes"
 )
 
@@ -190,7 +193,7 @@ func (p *placePass) clientHasCapacity(client string) bool {
 func (p *placePass) storageHasCapacity(storage string) bool {
 	n := cached(p.backupsByStorage, storage, func() int { return p.v.Backups.Count("writing", storage) })
 	s, ok := p.v.Nodes.Get(storage)
-	return ok && storageUsable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
+	return ok && storageWritable(p.v, storage) && (s.Parallel == 0 || n < s.Parallel)
 }
 
 // cached returns the value of a key, and computes it first if it is missing.
@@ -297,6 +300,12 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 		return nil
 	}
 
+	if strings.HasPrefix(b.Error, run.StalledReason) {
+		if others := otherReaders(p.v, b); len(others) > 0 {
+			allowedNodes = others
+		}
+	}
+
 	for _, id := range a.Managers {
 		w := p.worker(id)
 		if w.acceptsBackup() && nodeAllowed(allowedNodes, id) && w.node.WhyUnfit(&c.Placement.Managers) == "" {
@@ -317,6 +326,18 @@ func (p *placePass) workerForBackup(b *catalog.Backup, a *catalog.Assignment) *w
 	}
 
 	return p.leastBusy(fit)
+}
+
+// otherReaders returns the nodes that could take over a backup whose source hangs on its last node.
+func otherReaders(v *fsm.View, b *catalog.Backup) (ids []string) {
+	d, divided := v.Divisions.Get(b.ID)
+	for _, n := range readers.OfRun(v.Tables, b.ID) {
+		if n.ID != b.Node && !(divided && d.IsRefused(n.ID)) {
+			ids = append(ids, n.ID)
+		}
+	}
+
+	return ids
 }
 
 // matchingManagers returns the backup managers that meet a constraint.
@@ -348,7 +369,7 @@ func (p *placePass) dataAvailable(j *catalog.Job) bool {
 	case j.Storage != "":
 		return storageUsable(p.v, j.Storage)
 	case changesPrimary(j.Kind):
-		return storageUsable(p.v, r.Storages[0])
+		return storageWritable(p.v, r.Storages[0])
 	}
 
 	return slices.ContainsFunc(dispatch.StoragesWithData(p.v, r), func(id string) bool {

@@ -63,7 +63,7 @@ func (s *scrubSchedule) decide(v *fsm.View, now time.Time) (cmds []fsm.Command, 
 	}
 
 	for _, storage := range slices.Sorted(maps.Keys(s.dueByStorage)) {
-		if v.Jobs.Count("scrub", storage) > 0 || !storageUsable(v, storage) {
+		if v.Jobs.Count("scrub", storage) > 0 || !storageWritable(v, storage) {
 			continue
 		}
 

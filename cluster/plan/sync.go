@@ -112,7 +112,7 @@ func (s *syncPass) monitorFor(server *sesamstate.SesamServer) string {
 // readyMonitor returns id if that node is up and can connect to servers, or else "".
 func readyMonitor(v *fsm.View, id string) string {
 	n, ok := v.Nodes.Get(id)
-	if ok && n.Up() && n.Mode != grid.Maintenance && n.CanActAs(grid.RoleSesam) {
+	if ok && n.Works() && n.Mode != grid.Maintenance && n.CanActAs(grid.RoleSesam) {
 		return id
 	}
 	return ""

@@ -26,7 +26,7 @@ func (w *worker) acceptsBackup() bool {
 func (p *placePass) worker(id string) *worker {
 	return cached(p.workers, id, func() *worker {
 		n, ok := p.v.Nodes.Get(id)
-		if !ok || n.Mode != grid.Active || !n.Up() {
+		if !ok || n.Mode != grid.Active || !n.Works() {
 			return nil
 		}
 

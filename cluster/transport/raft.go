@@ -2,8 +2,10 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -37,6 +39,7 @@ type Raft struct {
 	inbox chan raft.RPC
 	done  chan struct{}
 	once  sync.Once
+	muted atomic.Bool
 }
 
 // NewRaft returns the transport of the member with an id, over its port. It passes incoming
@@ -61,7 +64,7 @@ func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger
 		for {
 			select {
 			case rpc := <-under.Consumer():
-				if !intercept(rpc) {
+				if !t.refuse(rpc) && !intercept(rpc) {
 					t.put(rpc)
 				}
 			case <-t.done:
@@ -71,6 +74,46 @@ func NewRaft(p *Port, id string, intercept func(raft.RPC) bool, log hclog.Logger
 	}()
 
 	return t
+}
+
+var errMuted = errors.New("the manager takes no part at the moment")
+
+// SetMuted says whether to drop all messages, in both directions. It returns the previous setting.
+func (t *Raft) SetMuted(muted bool) bool { return t.muted.Swap(muted) }
+
+// Muted reports whether messages are dropped.
+func (t *Raft) Muted() bool { return t.muted.Load() }
+
+// refuse answers an incoming message with an error if the transport is muted.
+func (t *Raft) refuse(rpc raft.RPC) bool {
+	muted := t.Muted()
+	if muted {
+		rpc.Respond(nil, errMuted)
+	}
+
+	return muted
+}
+
+// SetHeartbeatHandler implements [raft.Transport].
+func (t *Raft) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if !t.refuse(rpc) {
+			handle(rpc)
+		}
+	})
+}
+
+// RequestPreVote implements [raft.WithPreVote]. Each election of a follower begins with it.
+func (t *Raft) RequestPreVote(
+	id raft.ServerID,
+	to raft.ServerAddress,
+	args *raft.RequestPreVoteRequest,
+	resp *raft.RequestPreVoteResponse,
+) error {
+	if t.Muted() {
+		return errMuted
+	}
+	return t.NetworkTransport.RequestPreVote(id, to, args, resp)
 }
 
 // Consumer implements [raft.Transport].
@@ -147,6 +190,10 @@ func (t *Raft) AppendEntries(
 	args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
+	if t.Muted() {
+		return errMuted
+	}
+
 	if n := fittingEntries(args.Entries); n < len(args.Entries) {
 		args.Entries = args.Entries[:n]
 		args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.Entries[n-1].Index)

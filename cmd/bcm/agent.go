@@ -13,7 +13,6 @@ import (
 
 	"bcm/agent"
 	"bcm/agent/sim"
-	"bcm/agent/storage/disk"
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/usage"
 	"bcm/cmd/bcm/config"
@@ -55,7 +54,7 @@ command for it.`,
 				return errors.Join(err, joinAsService(cmd, c, log))
 			}
 
-			return runAgent(cmd.Context(), c, log)
+			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runAgent(ctx, c, log) })
 		})
 
 	f := cmd.Flags()
@@ -87,7 +86,7 @@ type node struct {
 // runAgent runs a node until ctx ends.
 func runAgent(ctx context.Context, c config.Config, log hclog.Logger) error {
 	return withNode(ctx, c, log, func(n *node, p *endpoint.Ports) error {
-		return n.explainMissingDisk(ctx, n.run(ctx, p))
+		return n.markWriteError(n.explainMissingDisk(ctx, n.run(ctx, p)))
 	})
 }
 
@@ -214,16 +213,13 @@ func (n *node) run(ctx context.Context, ports *endpoint.Ports) (err error) {
 	return n.serve(ctx, a, ports)
 }
 
-// serve runs the agent, its servers and its background work until ctx ends.
+// serve runs the agent, its servers and its background work until ctx ends or one of them fails.
 func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports) error {
 	// Storages keep serving while runs finish, because other nodes' backups use them.
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-
-	var group errgroup.Group
+	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		defer stop()
 		return a.Run(ctx)
@@ -231,6 +227,10 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 
 	group.Go(func() error { return n.searchManagers(ctx) })
 	group.Go(func() error { return n.watchClock(ctx) })
+	group.Go(func() error {
+		newDiskWatcher(n.managers, n.log, n.dirs()...).Run(ctx)
+		return nil
+	})
 	group.Go(func() error {
 		n.cfg.WarnUnused(ctx, n.managers, n.identity, n.log)
 		return nil
@@ -247,15 +247,7 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	}
 
 	if n.components.store != nil {
-		group.Go(func() error {
-			err := n.components.store.Maintain(serving)
-			if errors.Is(err, disk.ErrDirGone) {
-				cancel()
-			}
-
-			return err
-		})
-
+		group.Go(func() error { return n.components.store.Maintain(serving) })
 		group.Go(func() error { return n.components.housekeeper.Run(ctx) })
 	}
 
@@ -264,6 +256,14 @@ func (n *node) serve(ctx context.Context, a *agent.Agent, ports *endpoint.Ports)
 	}
 
 	return group.Wait()
+}
+
+// dirs returns the directories to which the node writes, which may be on different disks.
+func (n *node) dirs() []string {
+	if n.components.store == nil {
+		return []string{n.cfg.DataDir}
+	}
+	return []string{storeDir(n.cfg), n.cfg.DataDir}
 }
 
 // report sends the cluster a command with which a role reports what it has observed.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,11 +43,7 @@ creates the cluster:
 It prints the administrator's password and the commands to let the others join. Later
 starts only need the data directory.`,
 		true, func(cmd *cobra.Command, c config.Config, log hclog.Logger) error {
-			for {
-				if err := runManager(cmd.Context(), c, log); !errors.Is(err, errAddressChanged) {
-					return err
-				}
-			}
+			return keepRunning(cmd.Context(), log, func(ctx context.Context) error { return runManager(ctx, c, log) })
 		})
 
 	cmd.AddCommand(recovery.NewCommand(), recovery.NewRehearseCommand(), recovery.NewResetPasswordCommand())
@@ -105,7 +102,7 @@ func runManager(ctx context.Context, c config.Config, log hclog.Logger) error {
 		return err
 	}
 
-	return m.run(ctx)
+	return m.markWriteError(ctx, m.run(ctx))
 }
 
 // ensureMember ensures that the directory is that of a manager: it creates or joins a cluster if
@@ -144,7 +141,10 @@ func (m *manager) ensureMember(ctx context.Context) (err error) {
 // run serves until ctx ends. The raft node stops only after the API is closed, so that no
 // request reaches a manager that is shutting down.
 func (m *manager) run(ctx context.Context) error {
-	group, serving := errgroup.WithContext(ctx)
+	serving, stopServing := context.WithCancel(ctx)
+	defer stopServing()
+
+	group, serving := errgroup.WithContext(serving)
 	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopRaft()
 
@@ -155,6 +155,10 @@ func (m *manager) run(ctx context.Context) error {
 
 	group.Go(func() error { return m.reconcileDataDir(serving) })
 	group.Go(func() error { return m.watchAddress(serving) })
+	group.Go(func() error {
+		m.watchDisk(serving)
+		return nil
+	})
 	group.Go(func() error { return m.tunnels.Serve(m.node.Listener(transport.ALPNTunnel)) })
 	group.Go(func() error { return m.serveChallenges(serving) })
 	group.Go(func() error { return m.finishStartup(serving) })
@@ -174,6 +178,7 @@ func (m *manager) run(ctx context.Context) error {
 		}
 	}
 
+	stopServing()
 	closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 
@@ -186,12 +191,12 @@ func (m *manager) run(ctx context.Context) error {
 	m.tunnels.Close()
 	stopRaft()
 
-	err = errors.Join(err, <-raftDone, group.Wait(), shutdownErr)
-	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		return nil
+	laterErr := errors.Join(<-raftDone, group.Wait(), shutdownErr)
+	if ctx.Err() != nil && errors.Is(laterErr, context.Canceled) {
+		return err
 	}
 
-	return err
+	return cmp.Or(err, laterErr) // what fails after raft is only a consequence
 }
 
 // startServers starts the HTTP servers for the API, for agents, and for the renewal of expired

@@ -82,7 +82,7 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 }
 
 // readRank returns a smaller number for a storage from which a repository should rather be read. One
-// that nobody reaches comes before an incomplete copy, which may lack the wanted backup.
+// that is degraded comes before an incomplete copy, which may lack the wanted backup.
 func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
 	n, ok := v.Nodes.Get(storage)
 	switch {
@@ -90,7 +90,7 @@ func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
 		return 3
 	case !v.HasCompleteCopy(r, storage):
 		return 2
-	case n.IsUnreachable():
+	case n.IsUnreachable() || n.Sick:
 		return 1
 	}
 

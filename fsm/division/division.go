@@ -135,13 +135,19 @@ type Reader struct {
 	Failures int    `cbor:"failures,omitempty"` // in a row
 	Lost     bool   `cbor:"lost,omitempty"`     // its last order ended because of a fault
 	Refused  bool   `cbor:"refused,omitempty"`  // it gets no more parts
-	Reason   string `cbor:"reason,omitempty"`   // why it was lost or refused
+	Reason   string `cbor:"reason,omitempty"`   // why it was lost or refused, or makes no progress
+
+	// StalledAt is when it reported that its source or target does not respond; 0 while it does.
+	StalledAt table.Time `cbor:"stalled_at,omitempty" since:"9"`
 
 	Parts           int           `cbor:"parts,omitempty"` // that it has done
 	Done            Amount        `cbor:"done,omitzero"`   // in these parts
 	Busy            time.Duration `cbor:"busy,omitempty"`  // time for these parts
 	DoneBeforeOrder Amount        `cbor:"before,omitzero"` // Done when it got its current order
 }
+
+// StallSince is the first version of the stored formats with [Reader.StalledAt].
+const StallSince = 9
 
 // MaxHeld is how many parts a reader holds. It gets the next one in advance, so that it never waits
 // for the managers between two parts.

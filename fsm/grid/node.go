@@ -35,6 +35,9 @@ const (
 // ModeTimeSince is the first version of the stored formats with [Node.ModeChangedAt].
 const ModeTimeSince = 9
 
+// SickSince is the first version of the stored formats with [Node.Sick].
+const SickSince = 9
+
 // Node is a machine or process that belongs to the grid.
 type Node struct {
 	table.Meta
@@ -66,6 +69,9 @@ type Node struct {
 	Bucket bucket.Attachment `cbor:"bucket,omitzero" since:"8"` // of a storage in a bucket
 
 	MissingDisk MissingDisk `cbor:"missing_disk,omitzero" since:"9"` // why a storage has stopped
+
+	// Sick says that the node is degraded because it can't write to a disk. It gets no work.
+	Sick bool `cbor:"sick,omitempty" since:"9"`
 
 	instance.Instances // the processes that act for it, or have tried to
 }
@@ -136,6 +142,9 @@ func (n *Node) WhyUnfit(c *options.Constraint) string { return c.Unmet(n.Site, n
 
 // Up reports whether the node is online.
 func (n *Node) Up() bool { return n.Status == Online || n.Status == Degraded }
+
+// Works reports whether the node is online and can write to its disks.
+func (n *Node) Works() bool { return n.Up() && !n.Sick }
 
 // Address returns the address that people see: the first one that the node has.
 func (n *Node) Address() string {

@@ -89,7 +89,7 @@ func (n *Node) CanActAs(role string) bool {
 }
 
 // Ready reports whether the node can get new work in the role.
-func (n *Node) Ready(role string) bool { return n.Has(role) && n.Mode == Active && n.Up() }
+func (n *Node) Ready(role string) bool { return n.Has(role) && n.Mode == Active && n.Works() }
 
 // WhyUnready returns why the node gets no new work in a role, "" when it can get some.
 func (n *Node) WhyUnready(role string) string {
@@ -102,6 +102,8 @@ func (n *Node) WhyUnready(role string) string {
 		return "it is in maintenance"
 	case !n.Up():
 		return "it is " + string(n.Status)
+	case n.Sick:
+		return n.Reason
 	case role != RoleStorage:
 	case n.WhyBucketUnusable() != "":
 		return n.WhyBucketUnusable()

@@ -198,6 +198,7 @@ func init() {
 		e.finish(4, division.Returned)
 		e.finish(1, division.Complete)
 		e.finish(3, division.OtherFiles)
+		e.mustApply("node:d2", &partcmd.StallReader{ReaderOrder: e.readerOrder("d2"), Cause: "/srv does not respond"})
 		e.mustApply("plan:divide",
 			&partcmd.EndReader{ReaderOrder: e.readerOrder("d2"), Fault: "node d2 is offline"},
 			&partcmd.FailPart{SeenPart: e.seen(3), Reason: "no node can take it"},

@@ -97,7 +97,7 @@ func (c *Chooser) staying(nodes []*grid.Node, w *requirements, leaving map[strin
 // if none can.
 func (c *Chooser) successorAmong(r *catalog.Repository, storages []*grid.Node) string {
 	for _, n := range storages {
-		if n.Serves() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
+		if n.Serves() && !n.Sick && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
 			return n.ID
 		}
 	}

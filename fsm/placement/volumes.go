@@ -200,6 +200,11 @@ func VolumeWait(v *fsm.View, repository string, use volumes.Use) Wait {
 		if w := WhyUnreadable(v, what, sources); w.Text != "" {
 			return w
 		}
+
+		w := sickWait(v, sources[0])
+		if w.Text != "" && use == volumes.Change {
+			return w
+		}
 	}
 
 	return Wait{}

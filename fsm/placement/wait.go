@@ -38,7 +38,7 @@ func BackupWait(v *fsm.View, b *catalog.Backup) Wait {
 	}
 
 	storage := a.Storages[0]
-	if w := unavailability(v, storage, DescribeData(v, b)); w.Text != "" {
+	if w := cmp.Or(unavailability(v, storage, DescribeData(v, b)), sickWait(v, storage)); w.Text != "" {
 		return w
 	}
 	if w := cmp.Or(RefillWait(v, b.Repository), VolumeWait(v, b.Repository, volumes.Change)); w.Text != "" {
@@ -123,6 +123,9 @@ func JobWait(v *fsm.View, j *catalog.Job) Wait {
 		from = []string{j.Storage}
 	case (j.Kind == catalog.ForgetJob || j.Kind == catalog.PruneJob) && len(r.Storages) > 0:
 		from = r.Storages[:1]
+		if w := sickWait(v, from[0]); w.Text != "" {
+			return w
+		}
 	}
 
 	what := "repository " + r.Name
@@ -229,9 +232,21 @@ func unavailability(v *fsm.View, id, data string) Wait {
 		return Wait{Text: name + " is in maintenance", Node: id}
 	case n.Mode == grid.Draining && data == "":
 		return Wait{Text: name + " is draining and gets no new work", Node: id}
+	case data == "":
+		return sickWait(v, id)
 	}
 
 	return Wait{}
+}
+
+// sickWait returns a reason if a node can't write to its disk.
+func sickWait(v *fsm.View, id string) Wait {
+	n, ok := v.Nodes.Get(id)
+	if !ok || !n.Sick {
+		return Wait{}
+	}
+
+	return Wait{Text: n.Name + " can't work: " + n.Reason, Node: id}
 }
 
 func noStorageWait(v *fsm.View, client *catalog.Client) Wait {

@@ -1,18 +1,24 @@
 package readers
 
 import (
+	"strings"
+
 	"bcm/fsm"
 	"bcm/fsm/division"
+	"bcm/fsm/grid"
+	"bcm/fsm/run"
 )
 
 // Reported returns the latest progress that a node has reported under an id, if there is any.
 type Reported func(id string) (fsm.Progress, bool)
 
 // Progress returns the progress of a backup or job. While the run waits for its parts, that
-// includes the work of all readers.
-func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
-	sum, known := reported(run)
-	d, ok := v.Divisions.Get(run)
+// includes the work of all readers, and it waits if all of them do.
+func Progress(v *fsm.View, id string, reported Reported) (fsm.Progress, bool) {
+	sum, known := reported(id)
+	sum = NameNodes(v, sum)
+
+	d, ok := v.Divisions.Get(id)
 	if !ok || !d.Open || d.Parts == 0 {
 		return sum, known
 	}
@@ -21,7 +27,7 @@ func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
 	if !known && d.Pending() > 0 { // a waiting coordinator may be silent for long
 		known = true
 		sum = fsm.Progress{
-			Run:     run,
+			Run:     id,
 			Node:    d.Node,
 			Attempt: d.Attempt,
 			Phase:   division.PhaseParts,
@@ -51,12 +57,53 @@ func Progress(v *fsm.View, run string, reported Reported) (fsm.Progress, bool) {
 	sum.TotalFiles = total(sum.TotalFiles, d.EstimatedFiles, sum.Files)
 	sum.TotalBytes = total(sum.TotalBytes, d.EstimatedBytes, sum.Bytes)
 
+	if p, waits := commonWait(d, reported); waits {
+		p = NameNodes(v, p)
+		sum.Phase, sum.Item = p.Phase, p.Item
+		sum.Stalled = p.Stalled
+		steadySum = 0
+	}
+
 	sum.ETA = 0
 	if steadySum > 0 && sum.TotalBytes > sum.Bytes {
 		sum.ETA = (sum.TotalBytes-sum.Bytes)/steadySum + 1
 	}
 
 	return sum, true
+}
+
+// commonWait returns the progress of the reader that has waited for the shortest time, if all readers
+// with a part wait.
+func commonWait(d *division.Division, reported Reported) (shortest fsm.Progress, waits bool) {
+	for _, r := range d.ActiveReaders() {
+		p, ok := reported(d.ReaderID(r.Node))
+		switch {
+		case len(r.Held) == 0:
+		case !ok || p.Attempt != r.Attempt || p.Phase != run.WaitingPhase:
+			return fsm.Progress{}, false
+		case !waits || p.Stalled < shortest.Stalled:
+			shortest, waits = p, true
+		}
+	}
+
+	return shortest, waits
+}
+
+// NameNodes adds the names of the nodes to the reason why a run waits. Agents know only addresses.
+func NameNodes(v *fsm.View, p fsm.Progress) fsm.Progress {
+	if p.Phase != run.WaitingPhase {
+		return p
+	}
+
+	for n := range v.Nodes.By("role", grid.RoleStorage) {
+		if p.Storage != "" && n.Addresses.Storage == p.Storage {
+			p.Item = strings.Replace(p.Item, "at "+p.Storage, n.Name+" at "+p.Storage, 1)
+			break
+		}
+	}
+
+	p.Item = "on " + v.NodeName(p.Node) + ", " + p.Item
+	return p
 }
 
 // steadyRate returns a working reader's bytes per second in its finished parts, or else its current

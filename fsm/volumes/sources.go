@@ -87,7 +87,7 @@ func Sources(t *fsm.Tables, volume *catalog.Repository, use Use, near string) []
 		return []int{
 			rankOf(IsAvailable(t, id)),
 			rankOf(IsComplete(t, volume, id)),
-			rankOf(!isUnreachable(t, id)),
+			rankOf(!isDegraded(t, id)),
 			rankOf(id == near),
 			rankOf(isSameSite(t, id, near)),
 		}
@@ -105,9 +105,9 @@ func rankOf(preferred bool) int {
 	return 1
 }
 
-func isUnreachable(t *fsm.Tables, storage string) bool {
+func isDegraded(t *fsm.Tables, storage string) bool {
 	n, ok := t.Nodes.Get(storage)
-	return ok && n.IsUnreachable()
+	return ok && (n.IsUnreachable() || n.Sick)
 }
 
 func isSameSite(t *fsm.Tables, a, b string) bool {

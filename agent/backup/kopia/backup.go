@@ -12,6 +12,7 @@ import (
 	"bcm/agent/backup/kopia/provider"
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
+	"bcm/agent/stall"
 	"bcm/agent/storage/blob"
 	"bcm/fsm/result"
 
@@ -140,7 +141,7 @@ func (b *backupRun) run(ctx context.Context) (backup.Snapshot, error) {
 	}
 	defer src.Close()
 
-	src.LimitReads(b.opt.MaxReads, b.engine.opt.Parallel)
+	src.LimitReads(b.opt.MaxReads, b.engine.opt.Parallel, stall.Of(ctx))
 	b.useSource(src)
 
 	var manifest *snapshot.Manifest

@@ -167,7 +167,7 @@ func runAbandonable[T any](ctx context.Context, e *Engine, blocker string, work 
 		case r = <-done:
 		case <-time.After(e.opt.CancelGrace + abortTimeout):
 			e.opt.Log.Warn("a cancelled run was left behind because its " + blocker + " doesn't respond")
-			r.err = fmt.Errorf("%w: the %s doesn't respond", backup.ErrCanceled, blocker)
+			r.err = fmt.Errorf("%w: the %s %w", backup.ErrCanceled, blocker, backup.ErrHung)
 		}
 	}
 

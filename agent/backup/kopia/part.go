@@ -17,6 +17,7 @@ import (
 	"bcm/agent/backup/kopia/source"
 	"bcm/agent/backup/kopia/tree"
 	"bcm/agent/panics"
+	"bcm/agent/stall"
 
 	"github.com/kopia/kopia/fs"
 	"github.com/kopia/kopia/repo"
@@ -97,7 +98,8 @@ func (b *backupRun) readPart(ctx context.Context, part backup.Part) (result back
 	}
 
 	// The source is checked while the repository is opened, because both mostly wait.
-	checked := sync.OnceValues(func() (*source.Source, error) { return panics.Catch(p.openSource) })
+	open := func() (*source.Source, error) { return p.openSource(ctx) }
+	checked := sync.OnceValues(func() (*source.Source, error) { return panics.Catch(open) })
 	go checked() //nolint:errcheck // the later calls return the error
 	defer func() {
 		if src, err := checked(); err == nil {
@@ -132,13 +134,13 @@ func (b *backupRun) readPart(ctx context.Context, part backup.Part) (result back
 }
 
 // openSource opens the source if it is the one that the backup's own node sees.
-func (p *partRun) openSource() (*source.Source, error) {
+func (p *partRun) openSource(ctx context.Context) (*source.Source, error) {
 	src, err := source.OpenPart(p.source, p.spec.Roots)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", backup.ErrOtherFiles, err)
 	}
 
-	src.LimitReads(p.opt.MaxReads, p.engine.opt.Parallel)
+	src.LimitReads(p.opt.MaxReads, p.engine.opt.Parallel, stall.Of(ctx))
 	if err := p.spec.Check(src.View()); err != nil {
 		src.Close()
 		return nil, err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"bcm/agent/stall"
 	"bcm/backoff"
 )
 
@@ -21,13 +22,18 @@ import (
 // unavailable for longer than Options.OutageTimeout. Each attempt uses the next URL.
 func (c *Client) retry(ctx context.Context, operation string, try func(ctx context.Context, base string) error) error {
 	var failed time.Time // time of the first failure
+	endWait := func() {}
+	defer func() { endWait() }()
+
 	for attempt := 0; ; attempt++ {
+		if attempt == 1 {
+			ctx = context.WithValue(ctx, retryKey{}, true)
+		}
+
 		err := try(ctx, c.urls[attempt%len(c.urls)])
 		if err == nil || !isTemporary(err) {
+			stall.Of(ctx).Moved()
 			c.outageLog.available()
-			if attempt > 0 {
-				backoff.Announce(ctx, "")
-			}
 			if err != nil {
 				err = fmt.Errorf("%s: %w", operation, err)
 			}
@@ -39,7 +45,9 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 		}
 
 		c.outageLog.unavailable(operation, err)
-		backoff.Announce(ctx, describeOutage(c.urls[attempt%len(c.urls)], err))
+		endWait()
+		endWait = stall.Of(ctx).Await(describeOutage(c.urls[attempt%len(c.urls)], err))
+
 		if failed.IsZero() {
 			failed = time.Now()
 		} else if time.Since(failed) > c.opt.OutageTimeout {
@@ -54,13 +62,25 @@ func (c *Client) retry(ctx context.Context, operation string, try func(ctx conte
 	}
 }
 
+type retryKey struct{}
+
+// isRetry reports whether a request repeats one that has failed. Its bytes are no progress, because it
+// may fail again.
+func isRetry(ctx context.Context) bool { return ctx.Value(retryKey{}) != nil }
+
 // describeOutage says why a storage can't be used, without the URL of the failed request.
-func describeOutage(base string, err error) string {
+func describeOutage(base string, err error) stall.Cause {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err
 	}
 
-	return fmt.Sprintf("the storage at %s is unavailable: %v", strings.TrimPrefix(base, "https://"), err)
+	address := strings.TrimPrefix(base, "https://")
+
+	return stall.Cause{
+		Text:    fmt.Sprintf("the storage at %s is unavailable: %v", address, err),
+		Storage: address,
+		Known:   true,
+	}
 }
 
 // isTemporary reports whether to retry. Everything except a definite answer of the storage is
@@ -94,7 +114,15 @@ func (c *Client) exchange(req *http.Request, want int, read func(*http.Response)
 		}
 	}()
 
-	onProgress := func() { watchdog.Reset(c.opt.StallTimeout) }
+	monitor, address := stall.Of(ctx), req.URL.Host
+	defer monitor.Await(stall.Cause{Text: "the storage at " + address + " does not answer", Storage: address})()
+
+	onProgress := func() {
+		watchdog.Reset(c.opt.StallTimeout)
+		if !isRetry(ctx) {
+			monitor.Moved()
+		}
+	}
 	if req.Body != nil && req.Body != http.NoBody {
 		req.Body = &progressReader{req.Body, onProgress}
 	}

@@ -20,6 +20,8 @@ type MarkNode struct {
 	To       grid.NodeStatus `cbor:"to"`
 	Reason   string          `cbor:"reason,omitempty"`
 	LastSeen fsm.Time        `cbor:"last_seen"`
+
+	Sick bool `cbor:"sick,omitempty" since:"9"`
 }
 
 // Apply implements [fsm.Command].
@@ -38,7 +40,7 @@ func (c *MarkNode) Apply(tx *fsm.Tx) (string, error) {
 
 	n := *old
 	n.Status = c.To
-	n.Reason = c.Reason
+	n.Reason, n.Sick = c.Reason, c.Sick
 	n.LastSeen = max(c.LastSeen, old.LastSeen)
 	fsm.Put(tx, tx.Nodes, &n)
 	tx.Detail = fmt.Sprintf("%s → %s", c.From, c.To)

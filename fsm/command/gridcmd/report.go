@@ -72,7 +72,7 @@ func (c *LeaveNode) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	n := *old
-	n.Status = grid.Left
+	n.Status, n.Sick = grid.Left, false
 	n.MissingDisk.Dir = check.Truncate(c.MissingDisk.Dir, maxPathBytes)
 	n.MissingDisk.ConfirmFile = check.Truncate(c.MissingDisk.ConfirmFile, maxPathBytes)
 	fsm.Put(tx, tx.Nodes, &n)

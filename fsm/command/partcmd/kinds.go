@@ -16,5 +16,6 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[FailPart]("part.fail", division.Since, "", "plan").WithoutAudit(),
 	fsm.DefineCommand[FinishPart]("part.finish", division.Since, "", "node").WithoutAudit(),
 	fsm.DefineCommand[StartReader]("reader.start", division.Since, "", "node").WithoutAudit(),
+	fsm.DefineCommand[StallReader]("reader.stall", division.StallSince, "", "node").WithoutAudit(),
 	fsm.DefineCommand[EndReader]("reader.end", division.Since, "", "node plan").WithoutAudit(),
 }

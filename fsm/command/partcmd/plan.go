@@ -88,7 +88,7 @@ func (c *change) enlist(node string) *division.Reader {
 	r.Started = false
 	r.ChangedAt = c.tx.At
 	r.Lost = false
-	r.Reason = ""
+	r.Reason, r.StalledAt = "", 0
 	r.DoneBeforeOrder = r.Done
 
 	return r

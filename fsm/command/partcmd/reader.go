@@ -66,6 +66,27 @@ func (c *StartReader) Apply(tx *fsm.Tx) (string, error) {
 	return d.commit()
 }
 
+// StallReader reports that a reader's source or target does not respond.
+type StallReader struct {
+	ReaderOrder `cbor:"order"`
+	Cause       string `cbor:"cause,omitempty"` // "" if it responds again
+}
+
+// Apply implements [fsm.Command].
+func (c *StallReader) Apply(tx *fsm.Tx) (string, error) {
+	d, r, err := c.change(tx)
+	if err != nil {
+		return "", err
+	}
+
+	r.Reason, r.StalledAt = shorten(c.Cause), 0
+	if c.Cause != "" {
+		r.StalledAt = tx.At
+	}
+
+	return d.commit()
+}
+
 // EndReader ends a reader's order. Its parts go to other readers.
 type EndReader struct {
 	ReaderOrder `cbor:"order"`
@@ -94,7 +115,11 @@ func (c *EndReader) Apply(tx *fsm.Tx) (string, error) {
 	d.dismiss(r)
 	r.Lost = true
 	r.Reason = fault
-	d.blame(r, fault)
+	if r.StalledAt != 0 {
+		d.refuse(r, fault) // it would hang in the next part too
+	} else {
+		d.blame(r, fault)
+	}
 
 	return d.commit()
 }

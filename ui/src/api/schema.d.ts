@@ -5456,6 +5456,8 @@ export interface components {
             damaged?: boolean;
             /** @description Its state differs from that of the answering manager at the same log index, so one of the two is damaged */
             differs: boolean;
+            /** @description Why the manager can't write to its disk, which hangs, is read-only or fails */
+            disk_fault?: string;
             /**
              * Format: int64
              * @description Free bytes on the disk of the data directory
@@ -7129,7 +7131,7 @@ export interface components {
             node?: string;
             /**
              * Format: date-time
-             * @description Time at which this node was last online
+             * @description Time at which this node was last online, or of the last progress
              */
             since?: string;
             /**

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"bcm/agent/backup/kopia/inflight"
+	"bcm/agent/stall"
 
 	"golang.org/x/sync/semaphore"
 )
@@ -48,13 +49,16 @@ type lane struct {
 	files, dirs tickets           // for entries that kopia works on; nil if its workers are the limit
 	ahead       int               // most lookups ahead of kopia; 0 in the local lane
 	lookups     atomic.Int32      // unfinished lookups ahead
+	monitor     *stall.Monitor    // each operation is progress, even if it completes no file
 }
 
 // LimitReads sets how much of the source is read at once. maxReads is the most operations at once,
 // and parallel the number of files that are read at once from local disks. Both are automatic if
 // they are 0. Call it before the source is read.
-func (s *Source) LimitReads(maxReads, parallel int) {
-	s.reader.limits = newReadLimits(maxReads, parallel, s.mayBeRemote())
+func (s *Source) LimitReads(maxReads, parallel int, m *stall.Monitor) {
+	limits := newReadLimits(maxReads, parallel, s.mayBeRemote())
+	limits.local.monitor, limits.remote.monitor = m, m
+	s.reader.limits = limits
 }
 
 // Workers returns how many workers kopia needs for the source.
@@ -127,6 +131,7 @@ func (l *lane) enter() {
 }
 
 func (l *lane) leave() {
+	l.monitor.Moved()
 	if l.limiter != nil {
 		l.limiter.Release()
 	}

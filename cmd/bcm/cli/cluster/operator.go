@@ -116,6 +116,8 @@ func peerColumns(c client.ClusterState) []format.Column[client.Member] {
 				switch {
 				case m.Damaged != nil && *m.Damaged:
 					return "damaged state"
+				case format.Value(m.DiskFault) != "":
+					return "disk failing"
 				case m.Full != nil && *m.Full != "":
 					return "disk full"
 				case format.Value(m.OtherCluster):

@@ -144,6 +144,8 @@ func obstacles(c client.ClusterState) string {
 		switch {
 		case format.Value(m.Damaged):
 			all = append(all, m.Name+" has a damaged state")
+		case format.Value(m.DiskFault) != "":
+			all = append(all, m.Name+" can't work: "+*m.DiskFault)
 		case format.Value(m.Full) != "":
 			all = append(all, "the disk of "+m.Name+" is full")
 		case !m.Healthy:

@@ -12,10 +12,10 @@ export function lagText(
 }
 
 /** Returns why a manager can't accept changes, or soon won't. Returns undefined if there is no problem. */
-export function problemText(member: Pick<Member, 'damaged' | 'full' | 'low'>): string | undefined {
+export function problemText(member: Pick<Member, 'damaged' | 'disk_fault' | 'full' | 'low'>): string | undefined {
   if (member.damaged)
     return 'Its state differs from the other managers. Remove it and let it join again with an empty directory.'
-  return member.full || member.low || undefined
+  return member.disk_fault || member.full || member.low || undefined
 }
 
 /** Describes how many managers can fail. */
@@ -32,7 +32,7 @@ export function toleranceText(cluster: Pick<Cluster, 'leader' | 'failure_toleran
       text: 'There is only one voter. If it fails, no changes are possible. With three voters, one can fail.',
     }
   const out = cluster.members
-    .filter((member) => member.voter && (member.damaged || member.full))
+    .filter((member) => member.voter && (member.damaged || member.disk_fault || member.full))
     .map((member) => member.name)
   if (cluster.failure_tolerance === 0 && out.length > 0)
     return {

@@ -1,0 +1,52 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"bcm/agent"
+	"bcm/agent/stall"
+	"bcm/fsm"
+	"bcm/fsm/run"
+)
+
+// ErrHung is wrapped by the error of work that was left behind, because it was blocked in a system call
+// when it should end.
+var ErrHung = errors.New("doesn't respond")
+
+// engineCause returns the cause of a stall if neither a file system nor a storage is to blame. Prunes of
+// large repositories compute for a long time.
+func engineCause(kind fsm.OrderKind) stall.Cause {
+	return stall.Cause{Text: "it is still working on the repository's index", Planned: kind == fsm.PruneOrder}
+}
+
+// sourceCause returns the cause of a stall for which a source is to blame.
+func sourceCause(s *Source) stall.Cause {
+	if len(s.Command) > 0 {
+		return stall.Cause{Text: "the task's command gives no output"}
+	}
+
+	return stall.Cause{Text: "the file system of " + strings.Join(s.Paths, " or ") + " does not respond", Local: true}
+}
+
+// targetCause returns the cause of a stall for which the target of a restore is to blame.
+func targetCause(t Target) stall.Cause {
+	place := t.Dir
+	if t.ToOrigin {
+		place = "the original location"
+	}
+
+	return stall.Cause{Text: "the file system of " + place + " does not respond", Local: true}
+}
+
+// leaveIfSourceHangs returns a context that ends if the source hangs while another node may reach it.
+func leaveIfSourceHangs(ctx context.Context, o fsm.Order) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	if o.Division != nil && o.Division.Readers > 1 && o.Attempt <= run.MaxMoves {
+		go stall.Of(ctx).WatchLocal(ctx, func(cause string) { cancel(fmt.Errorf("%w: %s", agent.ErrStalled, cause)) })
+	}
+
+	return ctx, func() { cancel(nil) }
+}

@@ -1,0 +1,86 @@
+package plan_test
+
+import (
+	"testing"
+	"time"
+
+	"bcm/cluster/plan"
+	"bcm/fsm"
+	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/gridcmd"
+	"bcm/fsm/grid"
+	"bcm/fsm/run"
+)
+
+const readOnly = "the disk of /srv/bcm is read-only"
+
+func (g *testGrid) markSick(id string) {
+	g.t.Helper()
+	g.do("plan:members", &gridcmd.MarkNode{
+		ID:     id,
+		From:   grid.Online,
+		To:     grid.Degraded,
+		Reason: readOnly,
+		Sick:   true,
+	})
+}
+
+func TestCopyTakesOverFromASickStorage(t *testing.T) {
+	g := newGridWithCopyOn(t, nil)
+	g.markSick("s1")
+	g.wait(time.Minute)
+	g.wantStorages("s1", "far") // it may recover before the next backup
+
+	g.backUp()
+	g.wantStorages("far", "s1")
+
+	g.mark("s1", grid.Online)
+	g.settle()
+	g.wantIntact("far", "s1")
+}
+
+func TestBackupWaitsForItsOnlyStorage(t *testing.T) {
+	g := newBucketGrid(t, 1)
+	g.addAt("s1", "here", nil)
+	g.backUp()
+
+	g.markSick("s1")
+	g.wantWaiting(g.backUp(), "s1 can't work: "+readOnly)
+
+	g.mark("s1", grid.Online)
+	g.settle()
+	g.wantIntact("s1")
+}
+
+func TestBackupLeavesANodeThatCannotGoOn(t *testing.T) {
+	for name, fault := range map[string]func(dividedGrid){
+		"its disk is sick": func(g dividedGrid) { g.markSick("b1") },
+		"its reader hangs": func(g dividedGrid) {
+			g.add(6, "")
+			g.stall("no answer", "b1")
+			g.wait(10 * time.Second)
+		},
+		"its mount hangs": func(g dividedGrid) {
+			g.do("node:b1", &catalogcmd.InterruptBackup{ID: "big", Attempt: 1, Reason: run.StalledReason + ": /srv"})
+		},
+	} {
+		g := newDividedGrid(t)
+		a, _ := g.view().Assignments.Get("c1")
+		g.do("plan:assign", &catalogcmd.PutAssignment{
+			Client:   "c1",
+			From:     a.Index,
+			Managers: []string{"b1"},
+			Storages: a.Storages,
+		})
+
+		fault(g)
+		g.apply(plan.Fail)
+		g.now = g.now.Add(time.Minute)
+		g.apply(plan.Place)
+
+		b, _ := g.view().Backups.Get("big")
+		if b.Status != fsm.Assigned || b.Node == "b1" {
+			t.Errorf("%s: the backup is %s on %s, want it assigned to another node", name, b.Status, b.Node)
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"time"
+
+	"bcm/fsm"
+)
+
+// Raft doesn't notice a disk that hangs: a leader keeps sending heartbeats while it commits nothing, and
+// a follower keeps serving a state that no longer changes. So a manager with a sick disk stands aside.
+// It drops all messages of raft, and sends its callers to the other managers.
+
+// RecordDiskFault records what a node reports about its disks; "" means that they work. The manager's
+// own fault must be recorded every second, because whether it stands aside depends on the others.
+func (n *Node) RecordDiskFault(node, fault string) {
+	n.Seen(node)
+	n.heartbeats.RecordDiskFault(node, fault)
+	if node != n.cfg.ID {
+		return
+	}
+
+	aside := fault != "" && n.othersAreMajority()
+	if n.raftTransport.SetMuted(aside) != aside {
+		n.leader.Wake(n.leaderID())
+	}
+}
+
+// standsAside reports whether this manager leaves the work to the others because of its disk.
+func (n *Node) standsAside() bool { return n.raftTransport.Muted() }
+
+// othersAreMajority reports whether the other managers can commit changes without this one.
+func (n *Node) othersAreMajority() bool {
+	voters, able := 0, 0
+	for _, s := range n.servers() {
+		if isNonvoter(s) {
+			continue
+		}
+
+		voters++
+		id := string(s.ID)
+		if id != n.cfg.ID && n.heartbeats.CanWrite(id, time.Now()) {
+			able++
+		}
+	}
+
+	return able > voters/2
+}
+
+// checkAside returns an error while this manager stands aside.
+func (n *Node) checkAside() error {
+	if !n.standsAside() {
+		return nil
+	}
+
+	return fsm.Errorf(fsm.Unavailable, "manager %s takes no part at the moment, because %s; use another manager",
+		n.cfg.Name, n.heartbeats.DiskFault(n.cfg.ID))
+}
+
+// checkCurrent returns an error if this manager's disk keeps it from following the changes of the others.
+func (n *Node) checkCurrent() error {
+	err := n.store.CheckSpace()
+	if err != nil && n.othersAreMajority() {
+		return err
+	}
+
+	return n.checkAside()
+}
