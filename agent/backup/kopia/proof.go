@@ -25,6 +25,7 @@ type evidence struct {
 	index     repo.DirectRepositoryWriter
 	listing   []blob.Info     // from before the index was read; nil once it was used, and in a part
 	wasLost   map[string]bool // at the start; nil in a part
+	intact    contentSet      // some contents that are in the index, and in packs that exist
 	unindexed atomic.Int64    // unchanged files whose data the index no longer has
 	keyIsBack bool            // the backup has put the key file back
 	complete  backup.SnapshotID
@@ -113,6 +114,10 @@ func (b *backupRun) isIntact(ctx context.Context, id object.ID) bool {
 	}
 
 	for i := 0; err == nil && i < len(all); i++ {
+		if b.evidence.intact.has(all[i]) {
+			continue
+		}
+
 		var c content.Info
 		c, err = b.evidence.index.ContentInfo(ctx, all[i])
 		if err == nil && (c.Deleted || b.repairWriter != nil && b.repairWriter.isLost(c)) {

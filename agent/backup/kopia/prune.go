@@ -183,7 +183,7 @@ func extendMargins(s maintenance.SafetyParameters, age time.Duration) maintenanc
 
 // maintain runs kopia's full maintenance.
 func maintain(ctx context.Context, w repo.DirectRepositoryWriter, safety maintenance.SafetyParameters) error {
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
 	if err != nil {
 		return err
 	}

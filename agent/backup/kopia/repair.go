@@ -160,10 +160,18 @@ func (b *backupRun) chooseWriter(ctx context.Context, w repo.DirectRepositoryWri
 		b.evidence.addListing(listing)
 	}
 
-	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, listing...)
-	if err != nil || len(lost) == 0 {
-		return w, err
+	var indexed contentSet
+	lost, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, &indexed, listing...)
+	if err != nil {
+		return nil, err
 	}
+
+	if len(lost) == 0 {
+		b.evidence.intact = indexed
+		return w, nil
+	}
+
+	b.evidence.intact = nil
 
 	b.engine.opt.Log.Warn("the storage has lost packs", "client", b.opt.Client, "task", b.opt.Task, "packs", len(lost))
 	if b.repairWriter, err = newRepairWriter(ctx, w, lost); err != nil {
@@ -197,15 +205,18 @@ func (b *backupRun) reportRepairs() {
 // lostPacks returns the packs in the index that are missing in the storage or truncated. It
 // reads the index first, because a pack is stored before the index refers to it; so new packs
 // are in the listing. If a prune deletes a pack in between, it is wrongly reported as lost.
-// That only costs some space. An earlier listing saves the requests if it has all packs.
+// That only costs some space. An earlier listing saves the requests if it has all packs. The
+// contents are added to indexed, which may be nil.
 func lostPacks(
 	ctx context.Context,
 	w repo.DirectRepositoryWriter,
 	filter content.IterateOptions,
+	indexed *contentSet,
 	listed ...blob.Info,
 ) (map[kopiablob.ID]bool, error) {
 	need := map[kopiablob.ID]int64{} // the minimum size of each pack
 	err := w.ContentReader().IterateContents(ctx, filter, func(c content.Info) error {
+		indexed.add(c)
 		need[c.PackBlobID] = max(need[c.PackBlobID], int64(c.PackOffset)+int64(c.PackedLength))
 		return nil
 	})
@@ -254,7 +265,7 @@ func forgetLost(ctx context.Context, h *handle, w repo.DirectRepositoryWriter) e
 		return provider.ClassifyRead(err)
 	}
 
-	referenced, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true})
+	referenced, err := lostPacks(ctx, w, content.IterateOptions{IncludeDeleted: true}, nil)
 	if err != nil {
 		return err
 	}
