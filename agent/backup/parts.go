@@ -147,6 +147,8 @@ func (w *partWorker) work(ctx context.Context, part division.Work, shares int) d
 
 func (w *partWorker) callEngine(ctx context.Context, p Part, shares int, ev Events) (PartResult, error) {
 	o, engine := w.order, w.role.engine
+	defer stall.Of(ctx).Await(engineCause(o.Kind))()
+
 	switch {
 	case o.Kind == fsm.BackupOrder && o.Source != nil && o.Conduct != nil:
 		opt := w.role.backupOptions(o)

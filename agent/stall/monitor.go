@@ -10,8 +10,12 @@ import (
 	"bcm/backoff"
 )
 
-// After is how long a run may be without movement before it counts as stalled.
-const After = time.Minute
+const (
+	// After is how long a run may be without movement before it counts as stalled.
+	After = time.Minute
+	// hangsAfter is how long a system call must be seen before it counts as hanging.
+	hangsAfter = 10 * time.Second
+)
 
 // Cause is something for which a run may have to wait.
 type Cause struct {
@@ -20,8 +24,11 @@ type Cause struct {
 	Storage string // address of the storage in the text, if there is one
 
 	Known   bool // the run waits already, so it counts at once
-	Local   bool // it lies with this node's mounts, so another node may be able to do the work
 	Planned bool // it may be long in a healthy run, so it raises no alert
+
+	// Local says that it lies with this node's mounts, so another node may be able to do the work. It
+	// counts only while a system call hangs, because the run may just be computing.
+	Local bool
 }
 
 // Wait is the cause of a stall with its length so far. The zero value means that there is none.
@@ -37,13 +44,16 @@ type Monitor struct {
 	mu      sync.Mutex
 	movedAt time.Time
 	causes  []*Cause // the oldest first
+
+	blockedCalls func() []string
+	blockedSince map[string]time.Time // by the description of the call
 }
 
 type monitorKey struct{}
 
 // NewContext returns a context with a new monitor.
 func NewContext(ctx context.Context) context.Context {
-	return context.WithValue(ctx, monitorKey{}, &Monitor{movedAt: time.Now()})
+	return context.WithValue(ctx, monitorKey{}, &Monitor{movedAt: time.Now(), blockedCalls: blockedCalls})
 }
 
 // Of returns the monitor of a context, nil if it has none.
@@ -94,12 +104,39 @@ func (m *Monitor) Wait() Wait {
 		return Wait{*m.causes[i], quiet}
 	}
 
-	last := len(m.causes) - 1
-	if quiet < After || last < 0 || m.causes[last].Text == "" {
+	if quiet < After-2*hangsAfter { // early enough to see a call hang
 		return Wait{}
 	}
 
-	return Wait{*m.causes[last], quiet}
+	for _, c := range slices.Backward(m.causes) {
+		switch {
+		case c.Local && !m.hasHangingCall():
+		case c.Text == "" || quiet < After:
+			return Wait{}
+		default:
+			return Wait{*c, quiet}
+		}
+	}
+
+	return Wait{}
+}
+
+// hasHangingCall reports whether a thread of this process has been in the same system call for a while.
+func (m *Monitor) hasHangingCall() (hangs bool) {
+	before := m.blockedSince
+	m.blockedSince = make(map[string]time.Time)
+
+	for _, call := range m.blockedCalls() {
+		since, seen := before[call]
+		if !seen {
+			since = time.Now()
+		}
+
+		m.blockedSince[call] = since
+		hangs = hangs || time.Since(since) >= hangsAfter
+	}
+
+	return hangs
 }
 
 // WatchLocal calls changed when a stall with a local cause begins, and with "" when it ends. It returns
