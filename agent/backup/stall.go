@@ -19,7 +19,10 @@ var ErrHung = errors.New("doesn't respond")
 // engineCause returns the cause of a stall if neither a file system nor a storage is to blame. Prunes of
 // large repositories compute for a long time.
 func engineCause(kind fsm.OrderKind) stall.Cause {
-	return stall.Cause{Text: "it is still working on the repository's indexes and lists of files", Planned: kind == fsm.PruneOrder}
+	return stall.Cause{
+		Text:    "it is still working on the repository's indexes and lists of files",
+		Planned: kind == fsm.PruneOrder,
+	}
 }
 
 // sourceCause returns the cause of a stall for which a source is to blame.

@@ -86,7 +86,9 @@ func (g *nasGrid) finishWithout(hung *nasClient, path string) shownRun {
 	g.eventually("the node is given up", func() error {
 		var r shownRun
 		g.mustCall(http.MethodGet, path, nil, &r)
-		if d := g.division(path); r.Attempt == 1 && len(d.Refused) == 0 {
+
+		d := g.division(path)
+		if r.Attempt == 1 && len(d.Refused) == 0 {
 			return fmt.Errorf("got %+v", d)
 		}
 		return nil
