@@ -185,28 +185,44 @@ func (g *damageTable) prune() {
 		return
 	}
 
-	query := "/v1/jobs?kind=prune&limit=1000&from=" + url.QueryEscape(time.Now().Format(time.RFC3339Nano))
+	g.awaitZero("deletions, behind which prunes would wait", func() int {
+		var jobs struct{ Total int }
+		g.mustCall(http.MethodGet, "/v1/jobs?kind=forget&status=queued", nil, &jobs)
+		return jobs.Total
+	})
+
+	began := time.Now()
 	g.mustRun("settings", "set", "--prune-every", "1m")
 
 	pending := slices.DeleteFunc(slices.Clone(g.cases), func(c *damageCase) bool { return c.failed })
-	for before := len(pending); before > 0; before = len(pending) {
-		g.eventually("another repository is pruned", func() error {
-			var jobs struct{ Items []shownRun }
-			g.mustCall(http.MethodGet, query, nil, &jobs)
-			for _, j := range jobs.Items {
-				if j.good() || j.Status == "failed" {
-					pending = slices.DeleteFunc(pending, func(c *damageCase) bool { return c.name == j.Repository })
-				}
-			}
+	query := "/v1/jobs?kind=prune&limit=1000&from=" + url.QueryEscape(began.Format(time.RFC3339Nano))
 
-			if len(pending) == before {
-				return fmt.Errorf("%d are left, such as %s", before, pending[0].name)
+	g.awaitZero("repositories without a prune", func() int {
+		var jobs struct{ Items []shownRun }
+		g.mustCall(http.MethodGet, query, nil, &jobs)
+		for _, j := range jobs.Items {
+			if j.good() || j.Status == "failed" {
+				pending = slices.DeleteFunc(pending, func(c *damageCase) bool { return c.name == j.Repository })
+			}
+		}
+
+		return len(pending)
+	})
+
+	g.mustRun("settings", "set", "--prune-every", "0")
+}
+
+// awaitZero waits until a number has fallen to 0. The time limit applies to each step.
+func (g *testGrid) awaitZero(what string, count func() int) {
+	for left := count(); left > 0; {
+		g.eventually("fewer "+what, func() error {
+			before := left
+			if left = count(); left >= before {
+				return fmt.Errorf("there are still %d", left)
 			}
 			return nil
 		})
 	}
-
-	g.mustRun("settings", "set", "--prune-every", "0")
 }
 
 func (g *damageTable) damageWhileStopped() {

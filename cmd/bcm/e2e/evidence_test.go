@@ -63,7 +63,7 @@ func TestStorageWithClosedPort(t *testing.T) {
 	var job shownRun
 	g.mustCall(http.MethodPost, "/v1/backups/"+backup.ID+"/restore",
 		object{"node": "backup-1", "target": t.TempDir()}, &job)
-	g.awaitExit(0, `Waits for +the storage at .* connection refused`, "job", "show", job.ID)
+	g.awaitExit(0, `Waits for +on backup-1, the storage \S+ at .* connection refused`, "job", "show", job.ID)
 	g.mustRun("job", "cancel", job.ID)
 }
 

@@ -80,6 +80,7 @@ export const actionNames: Record<string, string> = {
   'part.stop': 'Parts stopped',
   'password.expire': 'Unsynced password discarded',
   'reader.end': 'Reader ended',
+  'reader.stall': 'Reader without progress reported',
   'reader.start': 'Reader started',
   'receiver.put': 'Receiver saved',
   'receiver.remove': 'Receiver removed',
