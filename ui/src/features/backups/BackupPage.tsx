@@ -20,6 +20,7 @@ import {
   isActive,
   isStored,
   lostText,
+  progressText,
   repeatable,
   runDuration,
   titleOf,
@@ -203,6 +204,7 @@ function Running({ backup }: { backup: Backup }) {
 
 function phaseText({ progress, division }: Backup): string {
   if (!progress?.phase) return 'Starting'
+  if (progress.phase === 'waiting') return progressText(progress)
   return division && progress.phase === 'parts' ? partsText(division) : `Phase: ${progress.phase}`
 }
 
