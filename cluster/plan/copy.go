@@ -322,7 +322,7 @@ func storageUsable(v *fsm.View, id string) bool {
 	return ok && n.Serves()
 }
 
-// storageWritable reports whether runs can write to a storage. One that is sick can still be read.
+// storageWritable reports whether runs can write to a storage. Runs may still read a sick storage.
 func storageWritable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
 	return ok && n.Serves() && !n.Sick

@@ -138,8 +138,8 @@ func nodeUnavailable(v *fsm.View, id, role string) string {
 }
 
 // storageFault returns why a run cannot write to its storages any more, or "" if it can. A
-// storage that is only offline may come back in a moment. One that was removed or is sick does not,
-// and no copy can replace it while a run still writes to it.
+// storage that is only offline may come back in a moment. A removed or sick storage needs a
+// copy to take over, which is impossible while a run still writes to it.
 func storageFault(v *fsm.View, storages []string) string {
 	for _, id := range storages {
 		switch n, ok := v.Nodes.Get(id); {

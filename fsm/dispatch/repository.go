@@ -81,8 +81,8 @@ func StoragesWithData(v *fsm.View, r *catalog.Repository) []string {
 	})
 }
 
-// readRank returns a smaller number for a storage from which a repository should rather be read. One
-// that is degraded comes before an incomplete copy, which may lack the wanted backup.
+// readRank returns a smaller number for a storage from which a repository should rather be read. A
+// degraded storage comes before an incomplete copy, which may lack the wanted backup.
 func readRank(v *fsm.View, r *catalog.Repository, storage string) int {
 	n, ok := v.Nodes.Get(storage)
 	switch {
