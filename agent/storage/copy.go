@@ -129,45 +129,6 @@ func (c *copyRun) checkSameRepository(ctx context.Context) error {
 	return err
 }
 
-var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
-	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
-	"bcm repository snapshots NAME --storage STORAGE")
-
-// checkSameHistory returns an error if this copy has gone on without the source, which has started or
-// compacted epochs of indexes that this one doesn't know. The engine ignores the indexes of such epochs.
-func (c *copyRun) checkSameHistory(theirs []blob.Info) error {
-	if !c.mayHaveDiverged || c.repairOnly {
-		return nil
-	}
-
-	mine, err := c.store.List(c.ns, "x", time.Time{})
-	if err != nil {
-		return err
-	}
-
-	here := make(map[string]bool, len(mine))
-	for _, info := range mine {
-		here[info.Name] = true
-	}
-
-	var theirNewest time.Time
-	lacksEpochs := false
-	for _, info := range theirs {
-		if info.Created.After(theirNewest) && kindOf(info.Name) == "index" {
-			theirNewest = info.Created
-		}
-
-		isEpoch := slices.Contains([]string{"xe", "xs", "xr"}, info.Name[:min(2, len(info.Name))])
-		lacksEpochs = lacksEpochs || isEpoch && !info.Lost && !here[info.Name]
-	}
-
-	if lacksEpochs && slices.ContainsFunc(mine, func(info blob.Info) bool { return info.Created.After(theirNewest) }) {
-		return errDiverged
-	}
-
-	return nil
-}
-
 // compare returns the blobs to fetch, data before indexes, and existing blobs whose size or
 // time differs.
 func (c *copyRun) compare(theirs []blob.Info) (wanted, differing []blob.Info, err error) {

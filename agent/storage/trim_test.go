@@ -1,9 +1,13 @@
 package storage_test
 
 import (
+	"crypto/sha256"
 	"os"
+	"strings"
 	"testing"
+	"time"
 
+	"bcm/agent/storage/backend"
 	"bcm/agent/storage/disk"
 	"bcm/agent/storage/storagetest"
 	"bcm/fsm"
@@ -51,18 +55,40 @@ func TestShortListOfTheSourceTrimsNothing(t *testing.T) {
 }
 
 func TestRefillDoesNotHideNewBackups(t *testing.T) {
-	for _, c := range []struct{ newEpoch, newBackup bool }{{true, false}, {false, true}, {true, true}} {
+	const day = 24 * time.Hour
+	type ages = map[string]time.Duration
+
+	for name, c := range map[string]struct {
+		source, here ages
+		refused      bool
+	}{
+		"only the source went on":      {ages{"xe1": 0}, nil, false},
+		"only this copy went on":       {nil, ages{"xn0_new": 0}, false},
+		"both went on":                 {ages{"xe1": day}, ages{"xn0_new": 0}, true},
+		"the clock here was behind":    {ages{"xe1": day}, ages{"xn0_new": 400 * day}, true},
+		"the source has compacted it":  {ages{"xe2": day, "xs0_a": day}, ages{"xn0_old": 3 * day}, false},
+		"a range covers it":            {ages{"xr0_7_a": day}, ages{"xn3_old": 9 * day}, false},
+		"a range ends before it":       {ages{"xr0_7_a": day}, ages{"xn8_new": 9 * day}, true},
+		"too young for the compaction": {ages{"xs0_a": day, "xr0_7_a": 0}, ages{"xn0_new": day + time.Hour}, true},
+	} {
 		old, primary := twoStorages(t, disk.Options{})
-		if c.newEpoch {
-			put(t, old, "xe1", []byte("marker"))
-		}
-		if c.newBackup {
-			put(t, primary, "xn0_new", []byte("index"))
+		for s, blobs := range map[*storagetest.Storage]ages{old: c.source, primary: c.here} {
+			for blobName, age := range blobs {
+				upload := backend.Upload{
+					Namespace: ns,
+					Name:      blobName,
+					Sum:       sha256.Sum256(nil),
+					Created:   time.Now().Add(-age),
+				}
+				if _, err := s.Backend.Put(upload, strings.NewReader("")); err != nil {
+					t.Fatal(err)
+				}
+			}
 		}
 
 		_, err := primary.Copy(t.Context(), old, ns, func(o *fsm.Order) { o.Doubted = true })
-		if (err != nil) != (c.newEpoch && c.newBackup) {
-			t.Errorf("%+v: %v", c, err)
+		if (err != nil) != c.refused {
+			t.Errorf("%s: got %v, want a refusal: %v", name, err, c.refused)
 		}
 	}
 }

@@ -1,0 +1,87 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"bcm/agent/storage/blob"
+)
+
+// compactionDelay is how much older than the compaction of its epoch an index is at least. kopia waits
+// for a whole day; the other half is left for clocks that differ.
+const compactionDelay = 12 * time.Hour
+
+var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +
+	"the two would hide some of them; nothing was copied. See the backups of the other one with: " +
+	"bcm repository snapshots NAME --storage STORAGE")
+
+// checkSameHistory returns an error if this copy has gone on without the source, which has started or
+// compacted epochs of indexes that this one doesn't know. The engine ignores new indexes of such epochs.
+func (c *copyRun) checkSameHistory(theirs []blob.Info) error {
+	if !c.mayHaveDiverged || c.repairOnly {
+		return nil
+	}
+
+	mine, err := c.store.List(c.ns, "x", time.Time{})
+	if err != nil {
+		return err
+	}
+
+	isEpoch := func(info blob.Info) bool {
+		return !info.Lost && slices.Contains([]string{"xe", "xs", "xr"}, info.Name[:min(2, len(info.Name))])
+	}
+	isNew := func(info blob.Info) bool {
+		epoch, _, ok := epochsOf(info.Name, "xn")
+		return ok && !wasCompacted(epoch, info.Created, theirs)
+	}
+
+	if slices.ContainsFunc(without(theirs, mine), isEpoch) && slices.ContainsFunc(without(mine, theirs), isNew) {
+		return errDiverged
+	}
+
+	return nil
+}
+
+// without returns the blobs whose names are not among the others.
+func without(blobs, others []blob.Info) []blob.Info {
+	names := make(map[string]bool, len(others))
+	for _, info := range others {
+		names[info.Name] = true
+	}
+
+	return slices.DeleteFunc(slices.Clone(blobs), func(info blob.Info) bool { return names[info.Name] })
+}
+
+// wasCompacted reports whether the source may have deleted an index after a compaction. Both the names
+// and the times of its blobs must say so.
+func wasCompacted(epoch int, created time.Time, theirs []blob.Info) (compacted bool) {
+	for _, info := range theirs {
+		first, last, ok := epochsOf(info.Name, "xs", "xr")
+		if !ok || epoch < first || epoch > last {
+			continue
+		}
+		if info.Created.Sub(created) < compactionDelay {
+			return false
+		}
+
+		compacted = true
+	}
+
+	return compacted
+}
+
+// epochsOf returns the epochs that an index covers, if its name has one of the prefixes.
+func epochsOf(name string, prefixes ...string) (first, last int, ok bool) {
+	prefix := name[:min(2, len(name))]
+	numbers := strings.ReplaceAll(name[len(prefix):], "_", " ")
+
+	n, _ := fmt.Sscanf(numbers, "%d %d", &first, &last) // only a range has a second number
+	if prefix != "xr" {
+		last = first
+	}
+
+	return first, last, n > 0 && slices.Contains(prefixes, prefix)
+}
