@@ -208,7 +208,7 @@ func storagesOf(v *fsm.View) (all, online []*grid.Node) {
 		}
 
 		all = append(all, n)
-		if n.Serves() && !n.Sick {
+		if n.TakesData() {
 			online = append(online, n)
 		}
 	}

@@ -146,7 +146,7 @@ func TestOwnerIsNotTakenOver(t *testing.T) {
 	g.wantOwner("A", "k1")
 
 	g.mode("k1", grid.Active)
-	g.settle()
+	g.wait(time.Minute)
 	g.start("k1", "A")
 	g.wantOwner("A", "k2")
 	g.wantIntact("k2")

@@ -252,7 +252,7 @@ func (c *copyPass) promotionCommand(r *catalog.Repository) fsm.Command {
 
 // needsSuccessor reports whether a complete copy should replace the primary storage of a repository.
 func (c *copyPass) needsSuccessor(r *catalog.Repository, primary *grid.Node) bool {
-	since := max(primary.LastSeen, primary.UpdatedAt)
+	since := primary.OfflineSince()
 	if primary.Works() {
 		since = primary.Bucket.Outage.Since
 	}
@@ -322,10 +322,10 @@ func storageUsable(v *fsm.View, id string) bool {
 	return ok && n.Serves()
 }
 
-// storageWritable reports whether runs can write to a storage. Runs may still read a sick storage.
+// storageWritable reports whether runs can write to a storage.
 func storageWritable(v *fsm.View, id string) bool {
 	n, ok := v.Nodes.Get(id)
-	return ok && n.Serves() && !n.Sick
+	return ok && n.TakesData()
 }
 
 // hasOpenCopyJob reports whether there is an unfinished copy job to a storage.

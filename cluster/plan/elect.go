@@ -28,7 +28,7 @@ func Elect(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 				continue
 			}
 
-			if at := max(owner.LastSeen, owner.CreatedAt).Add(takeoverAfter).Time(); at.After(now) {
+			if at := owner.OfflineSince().Add(takeoverAfter).Time(); at.After(now) {
 				next = earlier(next, at)
 				continue
 			}

@@ -39,6 +39,27 @@ func TestCopyTakesOverFromASickStorage(t *testing.T) {
 	g.wantIntact("far", "s1")
 }
 
+// After a weekend without power, a storage starts a little later than the managers.
+func TestDowntimeOfTheManagersMovesNoData(t *testing.T) {
+	g := newGridWithCopyOn(t, nil)
+	g.addAt("spare", "here", nil)
+
+	lastSeen := fsm.At(g.now)
+	g.now = g.now.Add(60 * time.Hour)
+	g.do("plan:members", &gridcmd.MarkNode{
+		ID:       "s1",
+		From:     grid.Online,
+		To:       grid.Offline,
+		LastSeen: lastSeen,
+	})
+
+	g.wait(10 * time.Minute)
+	g.wantStorages("s1", "far")
+
+	g.wait(time.Hour)
+	g.wantStorages("far", "spare")
+}
+
 func TestBackupWaitsForItsOnlyStorage(t *testing.T) {
 	g := newBucketGrid(t, 1)
 	g.addAt("s1", "here", nil)

@@ -18,6 +18,9 @@ func (n *Node) InBucket() bool { return n.Bucket.StoreID != "" || n.Capacity == 
 // repositories, but still serves those that it has.
 func (n *Node) Serves() bool { return n.Up() && n.Mode != Maintenance && n.WhyBucketUnusable() == "" }
 
+// TakesData reports whether runs can write to the node as a storage now. They may still read a sick one.
+func (n *Node) TakesData() bool { return n.Serves() && !n.Sick }
+
 // WhyBucketUnusable returns why a storage can't serve blobs from its bucket, "" if it can or if it
 // has a disk.
 func (n *Node) WhyBucketUnusable() string {

@@ -146,6 +146,10 @@ func (n *Node) Up() bool { return n.Status == Online || n.Status == Degraded }
 // Works reports whether the node is online and can write to its disks.
 func (n *Node) Works() bool { return n.Up() && !n.Sick }
 
+// OfflineSince returns when the managers marked the node as offline, or a later time. Grace periods
+// begin then, and not at LastSeen: the managers themselves may have been off in between.
+func (n *Node) OfflineSince() table.Time { return max(n.LastSeen, n.UpdatedAt) }
+
 // Address returns the address that people see: the first one that the node has.
 func (n *Node) Address() string {
 	for _, a := range []string{n.Addresses.API, n.Addresses.Storage, n.Addresses.Member, n.Addresses.Metrics} {

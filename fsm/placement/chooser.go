@@ -73,7 +73,7 @@ func (c *Chooser) candidates(role string) (pool candidates) {
 			ready:  n.WhyUnready(role) == "",
 		}
 		if n.Status == grid.Offline && n.Mode == grid.Active {
-			one.graceEnd = max(n.LastSeen, n.CreatedAt).Add(offlineGrace)
+			one.graceEnd = n.OfflineSince().Add(offlineGrace)
 		}
 
 		if one.ready || one.graceEnd > c.now {
@@ -113,7 +113,7 @@ func (c *Chooser) NextChange() (next time.Time) {
 	}
 
 	for n := range offlineStorages(c.v) {
-		at := max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace)
+		at := n.OfflineSince().Add(copyOfflineGrace)
 		if at > c.now && (next.IsZero() || at.Time().Before(next)) {
 			next = at.Time()
 		}

@@ -97,7 +97,7 @@ func (c *Chooser) staying(nodes []*grid.Node, w *requirements, leaving map[strin
 // if none can.
 func (c *Chooser) successorAmong(r *catalog.Repository, storages []*grid.Node) string {
 	for _, n := range storages {
-		if n.Serves() && !n.Sick && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
+		if n.TakesData() && n.Mode == grid.Active && c.v.HasCompleteCopy(r, n.ID) {
 			return n.ID
 		}
 	}
@@ -180,5 +180,5 @@ func (c *Chooser) offlineTooLong(n *grid.Node) bool {
 		return false
 	}
 
-	return max(n.LastSeen, n.CreatedAt).Add(copyOfflineGrace) <= c.now
+	return n.OfflineSince().Add(copyOfflineGrace) <= c.now
 }
