@@ -18,6 +18,10 @@ import (
 // a snapshot within that time, the result can be reported again.
 const journalRetention = 90 * 24 * time.Hour
 
+// staleResultAfter is the age from which a backup runs again instead of being reported again. The cluster
+// would take it for a new one, although its snapshot may have expired.
+const staleResultAfter = time.Hour
+
 // attempt is the journal's state of one attempt of a run.
 type attempt struct {
 	ID      string
@@ -47,6 +51,10 @@ func (a *attempt) report() fsm.Command {
 			Status: fsm.Failed,
 			Error:  "the managers can't read the result that the node reports: upgrade them",
 		})
+	}
+
+	if a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged && time.Since(a.At.Time()) > staleResultAfter {
+		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, "the state was restored from a time when it ran")
 	}
 
 	if a.Outcome != nil {

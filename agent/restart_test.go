@@ -72,6 +72,39 @@ func TestCrashDuringRun(t *testing.T) {
 	})
 }
 
+// A restored state may order a backup again. An old result would look like a new backup there.
+func TestRepeatedOrder(t *testing.T) {
+	for pause, wantResult := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
+		dir := t.TempDir()
+		synctest.Test(t, func(t *testing.T) {
+			var w *fakeCluster
+			for range 2 {
+				advance(pause)
+				w = newFakeCluster()
+				w.order(backup("b1", 1))
+
+				_, stop := launch(t, dir, w, &fakeRole{})
+				advance(5 * time.Second)
+				stop()
+			}
+
+			var finished, interrupted bool
+			for _, cmd := range w.reported() {
+				switch cmd.(type) {
+				case *catalogcmd.FinishBackup:
+					finished = true
+				case *catalogcmd.InterruptBackup:
+					interrupted = true
+				}
+			}
+
+			if finished != wantResult || interrupted == wantResult {
+				t.Errorf("after %v: got %v, want the old result: %v", pause, w.reported(), wantResult)
+			}
+		})
+	}
+}
+
 // A result that wasn't delivered is reported by the next process.
 func TestCrashBeforeReport(t *testing.T) {
 	dir, after := t.TempDir(), t.TempDir()

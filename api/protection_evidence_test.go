@@ -12,6 +12,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/command/gridcmd"
 	"bcm/fsm/command/jobcmd"
 	"bcm/fsm/grid"
@@ -23,6 +24,10 @@ type step func(t *testing.T, w *testEnv)
 
 func applies(by string, cmd fsm.Command) step {
 	return func(t *testing.T, w *testEnv) { w.Must(t, by, cmd) }
+}
+
+func restoresState(t *testing.T, w *testEnv) {
+	w.Must(t, "user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
 }
 
 func waits(d time.Duration) step { return func(_ *testing.T, w *testEnv) { w.Tick(d) } }
@@ -171,8 +176,11 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 				applies("user:admin", &catalogcmd.DeleteBackup{ID: "b1", Job: "forget"}),
 			},
 		},
-		"protected 2":               {"two copies": {copiesTo(copied)}},
-		"at_risk 1 proof":           {"only old proofs": {waits(days2), backsUp("b4", 20, false)}},
+		"protected 2": {"two copies": {copiesTo(copied)}},
+		"at_risk 1 proof": {
+			"only old proofs":        {waits(days2), backsUp("b4", 20, false)},
+			"the state was restored": {waits(time.Minute), restoresState},
+		},
 		"at_risk 1 accepted":        {"suspicious": {backsUp("b4", 0, true)}},
 		"at_risk 1 accepted recent": {"suspicious for days": {waits(days2), backsUp("b4", 0, true)}},
 		"overdue 1 accepted recent": {"suspicious and old": {backsUp("b4", 0, true), waits(days2)}},

@@ -28,6 +28,12 @@ func (v *View) IsBackupLost(b *catalog.Backup) bool {
 	return lostIn(r.LostFrom, r.LostTo)
 }
 
+// IsProved reports whether a node has seen all data of a backup on its storage, since the state was
+// last replaced.
+func (t *Tables) IsProved(b *catalog.Backup) bool {
+	return b.ProvedAt != 0 && b.ProvedAt >= t.ReplacedAt()
+}
+
 // MayHaveMore reports whether a storage may have data of a repository that the primary lacks, and has
 // not fetched from it since the last loss.
 func MayHaveMore(r *catalog.Repository, u *usage.Copy) bool {

@@ -50,6 +50,15 @@ func (t *Tables) ReplacedAtIndex() uint64 {
 	return 0
 }
 
+// ReplacedAt returns the time of [Tables.ReplacedAtIndex]. What the state says about storages up to then
+// may be outdated: it doesn't know what was deleted after it was saved.
+func (t *Tables) ReplacedAt() Time {
+	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
+		return s.UpdatedAt
+	}
+	return 0
+}
+
 // prefetch is a snapshot that is decoded while the log goes on, so that replacing the state
 // takes only a moment.
 type prefetch struct {

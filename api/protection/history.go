@@ -59,7 +59,7 @@ func (e *evaluator) consider(h *history, b *catalog.Backup) {
 	}
 
 	keep(&h.Newest)
-	if b.ProvedAt != 0 || !e.needsProof {
+	if e.View.IsProved(b) || !e.needsProof {
 		keep(&h.proved)
 	}
 }

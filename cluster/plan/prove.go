@@ -25,7 +25,8 @@ const (
 )
 
 // Prove creates verifications that read no files. They give a proof to the newest backup of a task if
-// its node has supplied none, and look for the right key of a repository whose key is bad.
+// its node has supplied none or an older state was restored, and look for the right key of a repository
+// whose key is bad.
 func Prove(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 	return provePlan.decideAll(v, now)
 }
@@ -34,7 +35,7 @@ func Prove(v *fsm.View, now time.Time) (cmds []fsm.Command, next time.Time) {
 var provePlan = objectPlan{
 	objectIDs: func(v *fsm.View, _ time.Time) iter.Seq[string] { return filledRepositories(v) },
 	reportChanged: func(old, v *fsm.View, touch func(string)) bool {
-		return v.Version() == old.Version() && proofPeriod(v) == proofPeriod(old) &&
+		return v.Version() == old.Version() && v.Epoch() == old.Epoch() && proofPeriod(v) == proofPeriod(old) &&
 			eachChange(old.Repositories, v.Repositories, func(before, after *catalog.Repository) {
 				touch(cmp.Or(after, before).ID)
 			}) &&
@@ -83,14 +84,15 @@ func (m *maintainPass) proof(r *catalog.Repository) *jobcmd.CreateJob {
 	}
 
 	activation, _ := m.v.Settings.Get(fsm.VersionSetting)
+	neededSince := max(activation.UpdatedAt, m.v.ReplacedAt())
 	for _, b := range newestOfTasks(m.v, r) {
-		if b.ProvedAt != 0 {
+		if m.v.IsProved(b) {
 			continue
 		}
 
-		since := max(b.FinishedAt, activation.UpdatedAt)
+		since := max(b.FinishedAt, neededSince)
 		for j := range m.v.Jobs.By("backup", b.ID) {
-			if j.Kind == catalog.VerifyJob && j.FinishedAt > activation.UpdatedAt {
+			if j.Kind == catalog.VerifyJob && j.FinishedAt > neededSince {
 				since = max(since, j.FinishedAt.Add(proofRetryPause))
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
+	"bcm/fsm/command/clustercmd"
 	"bcm/fsm/command/jobcmd"
 )
 
@@ -41,6 +42,11 @@ func TestProveVerifiesNewestBackupWithoutProof(t *testing.T) {
 	expect("soon after a failure", time.Hour, 0)
 	finish(g, expect("long after a failure", 6*time.Hour, 1)[0], fsm.Succeeded)
 	expect("with a proof", 48*time.Hour, 0)
+
+	g.do("user:admin", &clustercmd.PutSetting{Name: fsm.RecoveryEpoch, Value: []byte("1")})
+	g.now = g.now.Add(time.Second)
+	finish(g, expect("after a restore of the state", time.Minute, 1)[0], fsm.Succeeded)
+	expect("with a new proof", 48*time.Hour, 0)
 }
 
 func TestProveSpreadsItsVerifications(t *testing.T) {
