@@ -37,6 +37,9 @@ func (r *Reconciler) StatusChanges(v *fsm.View, now time.Time) []fsm.Command {
 			seen = leftAt(n, seen)
 			reason = "it was shut down, and is not in maintenance"
 		}
+		if n.Status == grid.Joining && to == grid.Offline {
+			reason = "it has joined, but has not called since"
+		}
 
 		offset, wrong := wrongClocks[n.ID]
 		away := to == grid.Offline || to == grid.Left && n.Mode != grid.Maintenance
@@ -99,6 +102,9 @@ func observedStatus(n *grid.Node, seen, termStart, now time.Time, timeout time.D
 	case grid.Joining, grid.Offline:
 		if heard {
 			return grid.Online
+		}
+		if now.Sub(n.CreatedAt.Time()) >= restartGrace && now.Sub(termStart) >= timeout {
+			return grid.Offline
 		}
 	case grid.Left:
 		if heard && seen.Sub(n.UpdatedAt.Time()) > lateContactWindow {

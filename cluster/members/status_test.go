@@ -19,7 +19,8 @@ func TestObservedStatus(t *testing.T) {
 		changed     time.Time
 		want        grid.NodeStatus
 	}{
-		{"joining, no contact", grid.Joining, time.Time{}, long, long, grid.Joining},
+		{"joining, no contact", grid.Joining, time.Time{}, long, ago(149), grid.Joining},
+		{"joining for too long", grid.Joining, time.Time{}, long, ago(150), grid.Offline},
 		{"joining, contact", grid.Joining, ago(1), long, long, grid.Online},
 		{"online, contact", grid.Online, ago(8), long, long, grid.Online},
 		{"online, silent", grid.Online, ago(9), long, long, grid.Offline},
@@ -40,7 +41,7 @@ func TestObservedStatus(t *testing.T) {
 	}
 
 	for _, tt := range tests {
-		n := &grid.Node{Meta: fsm.Meta{UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
+		n := &grid.Node{Meta: fsm.Meta{CreatedAt: fsm.At(tt.changed), UpdatedAt: fsm.At(tt.changed)}, Status: tt.status}
 		if got := observedStatus(n, tt.seen, tt.began, now, 9*time.Second); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}

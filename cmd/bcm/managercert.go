@@ -32,6 +32,10 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 		return nil, nil, err
 	}
 
+	if len(v.Setting(fsm.CAKey)) == 0 {
+		return r.m.askOthersToSign(ctx, csr)
+	}
+
 	bundle = v.Setting(fsm.CACertificate)
 	cert, err = r.m.signCertificate(bundle, v.Setting(fsm.CAKey), csr)
 	if err != nil || !r.m.identity.Holder.Valid(time.Now()) {
@@ -39,6 +43,11 @@ func (r renewer) Renew(ctx context.Context, csr []byte) (cert, bundle []byte, er
 	}
 
 	return cert, bundle, r.m.recordCertificate(ctx, cert)
+}
+
+// askOthersToSign gets a certificate for a manager that has not received the CA yet.
+func (m *manager) askOthersToSign(ctx context.Context, csr []byte) (cert, bundle []byte, err error) {
+	return client.NewAgentClient(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
 }
 
 // recordCertificate saves a certificate of this manager in the cluster's state.
@@ -97,8 +106,8 @@ func (m *manager) refreshCertificate(ctx context.Context) error {
 		cert, err = m.signCertificate(bundle, m.secrets.CAKey, csr)
 	case expiryErr == nil:
 		return nil // the next renewal adds the names
-	default: // the manager was stopped before it received the CA
-		cert, bundle, err = client.NewAgentClient(m.identity.Holder, m.identity.Managers(), nil).Renew(ctx, csr)
+	default:
+		cert, bundle, err = m.askOthersToSign(ctx, csr)
 	}
 
 	if err != nil && expiryErr == nil {
