@@ -3,7 +3,6 @@ package alerts
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"bcm/api/copies"
 	"bcm/api/naming"
@@ -106,33 +105,32 @@ func (a *collector) reportMissingDisk(n *grid.Node, node naming.Object) {
 
 // reportLostBlobs reports damaged or missing blobs of a storage.
 func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
+	blobs := fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")
+	cause, check := "Its disk has lost or changed them", "Check the disk"
+	if n.InBucket() {
+		cause, check = "Its bucket has lost or changed them", "Find out who may delete objects there"
+	}
+
 	p := problem{
 		severity: critical,
 		kind:     "storage_damaged",
 		impact:   Lost,
 		object:   node,
-		harm: fmt.Sprintf("%s has %s, so some backups may not be restorable",
-			n.Name, fsm.Plural(int(n.Capacity.Lost), "damaged or missing blob")),
-		cause: "Its disk has lost or changed them",
-		nextStep: "Check the disk, and keep all storages with copies online: they repair it automatically. " +
-			"Find the affected backups",
-		command: "bcm repository verify REPOSITORY",
+		harm:     fmt.Sprintf("%s has %s, so some backups may not be restorable", n.Name, blobs),
+		cause:    cause,
 	}
 
-	if n.InBucket() {
-		p.cause = "Its bucket has lost or changed them"
-		p.nextStep = strings.Replace(p.nextStep, "Check the disk", "Find out who may delete objects there", 1)
+	affected, name := a.damagedRepositories(n), "REPOSITORY"
+	if len(affected) == 0 && a.lostInOldCopies(n) >= n.Capacity.Lost {
+		p.severity, p.impact = warning, Other
+		p.harm = fmt.Sprintf("%s has %s, but only in old copies of data that has moved away", n.Name, blobs)
+		p.nextStep = check + ". The alert ends when the old copies are deleted"
+		a.add(p)
+
+		return
 	}
 
-	var affected []*catalog.Repository
-	for replica := range a.View.RepositoryCopies.By("storage", n.ID) {
-		r, ok := a.View.Repositories.Get(replica.Repository)
-		if ok && replica.Lost > 0 && a.Sees(r) {
-			affected = append(affected, r)
-		}
-	}
-
-	if len(affected) > 0 && a.Access.May(access.DataRead) {
+	if len(affected) > 0 {
 		var names []string
 		for _, r := range affected {
 			names = append(names, r.Name)
@@ -142,12 +140,35 @@ func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
 		p.cause += ". They belong to repository " + joinNames(names)
 	}
 
-	if len(affected) == 1 && a.Access.May(access.DataRead) {
-		p.command = "bcm repository verify " + shellQuote(affected[0].Name)
-		p.action = verifyAction(affected[0])
+	if len(affected) == 1 {
+		name, p.action = shellQuote(affected[0].Name), verifyAction(affected[0])
 	}
 
+	p.nextStep = fmt.Sprintf(`%s, and keep all storages with copies online: they repair it automatically. `+
+		`If no copy has the data, accept the loss with "bcm repository scrub %s --give-up". `+
+		"First find the affected backups", check, name)
+	p.command = "bcm repository verify " + name
 	a.add(p)
+}
+
+// damagedRepositories returns the repositories that have lost blobs on a storage, if the user may see them.
+func (a *collector) damagedRepositories(n *grid.Node) (all []*catalog.Repository) {
+	for replica := range a.View.RepositoryCopies.By("storage", n.ID) {
+		r, ok := a.View.Repositories.Get(replica.Repository)
+		if ok && replica.Lost > 0 && a.Sees(r) && a.Access.May(access.DataRead) {
+			all = append(all, r)
+		}
+	}
+
+	return all
+}
+
+func (a *collector) lostInOldCopies(n *grid.Node) (blobs int64) {
+	for u := range a.View.Usages.By("old", n.ID) {
+		blobs += u.Lost
+	}
+
+	return blobs
 }
 
 // verifyAction returns the action that finds the damaged backups of a repository.

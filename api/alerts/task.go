@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -219,6 +220,7 @@ func (a *collector) checkDrills(last stats.Last) {
 	for k, j := range last.Drills {
 		t, ok := v.Tasks.Get(k.ID)
 		if ok && j.Status == fsm.Failed && a.Sees(t) {
+			again := a.backupToDrill(t, j)
 			a.add(problem{
 				severity: critical,
 				kind:     "restore_drill_failed",
@@ -229,9 +231,19 @@ func (a *collector) checkDrills(last stats.Last) {
 				harm:     "The backups of task " + t.Name + " may not be restorable",
 				cause:    withReason("The restore drill at "+a.formatTime(j.FinishedAt)+" failed", j.Error),
 				nextStep: "Fix the cause, then repeat the drill",
-				command:  "bcm backup drill " + j.Backup,
-				action:   postAction("Repeat drill", access.BackupsRun, "/v1/backups/"+j.Backup+"/drill", nil),
+				command:  "bcm backup drill " + again,
+				action:   postAction("Repeat drill", access.BackupsRun, "/v1/backups/"+again+"/drill", nil),
 			})
 		}
 	}
+}
+
+// backupToDrill returns the backup of a failed drill, or the newest of its task if that was deleted.
+func (a *collector) backupToDrill(t *catalog.Task, drill *catalog.Job) string {
+	good := a.View.GoodBackups(t.ID)
+	if len(good) == 0 || slices.ContainsFunc(good, func(b *catalog.Backup) bool { return b.ID == drill.Backup }) {
+		return drill.Backup
+	}
+
+	return good[0].ID
 }
