@@ -290,6 +290,8 @@ func waitText(a *command.App, w *client.Wait) string {
 		return ""
 	case w.Since == nil:
 		return w.Text
+	case w.Node == nil:
+		return fmt.Sprintf("%s (last progress %s)", w.Text, a.Ago(*w.Since))
 	}
 
 	return fmt.Sprintf("%s (last seen %s)", w.Text, a.Ago(*w.Since))
