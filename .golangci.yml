@@ -2,6 +2,8 @@
 # linters (govet, unused) would only repeat the work here. The arrows between packages are
 # checked by a Go test (arrows_test.go), and so is the layout of lines (lines_test.go).
 version: "2"
+run:
+  build-tags: [simulation]
 linters:
   default: none
   enable:

@@ -25,7 +25,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 BUILD = GOGC=400 $(GO) build -ldflags '$(LDFLAGS)'
 
-.PHONY: all build install dist deb run test test-all minio s3-servers check fix ui gen bench bench-proxy clean
+.PHONY: all build install dist deb run test test-all soak minio s3-servers check fix ui gen bench bench-proxy clean
 
 all: build
 
@@ -79,6 +79,11 @@ test: $(STAMPS)/system minio build $(TOOLS)/runner
 test-all: $(STAMPS)/system s3-servers build $(TOOLS)/runner $(TOOLS)/nfpm
 	@CGO_ENABLED=1 $(BUILD) -race -o $(STAMPS)/race/ ./cmd/bcm ./cmd/sesamsim
 	@BCM_TEST_ALL=1 $(RUN_TESTS)
+
+## soak: the simulation, for TIME=30m, for SEED=7 [SEEDS=20], or for STEPS='…'; needs root
+soak:
+	@GOGC=400 $(GO) build -tags simulation -ldflags '-s -w -checklinkname=0' -o $(STAMPS)/simulation/ ./cmd/bcm ./cmd/sesamsim ./testenv/soak
+	@$(STAMPS)/simulation/soak $(if $(TIME),-time $(TIME)) $(if $(SEED),-seed $(SEED)) $(if $(SEEDS),-seeds $(SEEDS)) -steps '$(STEPS)'
 
 $(TOOLS)/runner: $(wildcard testenv/*.go testenv/runner/*.go)
 	@$(BUILD) -o $@ ./testenv/runner

@@ -106,8 +106,11 @@ func TestComponentsAreSeparate(t *testing.T) {
 		}
 
 		member := p.ImportPath
-		if member == "bcm/testenv/s3server" { // gives tests the agent's client for its buckets
+		switch member {
+		case "bcm/testenv/s3server": // gives tests the agent's client for its buckets
 			member = "bcm/agent"
+		case "bcm/testenv/soak/simulation": // uses the API's client
+			member = "bcm/api"
 		}
 
 		others := slices.DeleteFunc(slices.Clone(separate), func(component string) bool {

@@ -41,6 +41,25 @@ var programDir = sync.OnceValues(func() (string, error) {
 	})
 })
 
+// SimulationProgram returns the path of bcm or soak, built for the simulation as by "make soak".
+func SimulationProgram(t testing.TB, name string) string {
+	t.Helper()
+
+	dir, err := simulationDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return filepath.Join(dir, name)
+}
+
+var simulationDir = sync.OnceValues(func() (string, error) {
+	return buildLocked("simulation", func(root, dir string) error {
+		return goBuild(root, "-tags", "simulation", "-ldflags", "-s -w -checklinkname=0", "-o", dir+"/",
+			"./cmd/bcm", "./cmd/sesamsim", "./testenv/soak")
+	})
+})
+
 // ReleasedProgram returns the path of bcm as it was at a commit. It is built once and kept until
 // "make clean". The test is skipped if the clone lacks the commit.
 func ReleasedProgram(t testing.TB, commit string) string {

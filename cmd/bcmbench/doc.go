@@ -6,9 +6,6 @@
 // lowest and highest round, and the machine's load is printed above the table. Missed goals
 // aren't errors. The CPU time per operation, summed over all managers, varies least.
 //
-// The part "chaos" isn't a measurement. It kills members at random while backups run, and returns
-// an error if a guarantee is violated.
-//
 // This package has the measurements; [parts] lists them. The packages below it start
 // grids and other programs, send requests, and print the report.
 package main

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"bcm/cmd/bcmbench/benchgrid"
-	"bcm/cmd/bcmbench/chaos"
 	"bcm/cmd/bcmbench/nas"
 	"bcm/cmd/bcmbench/report"
 )
@@ -34,7 +33,6 @@ type options struct {
 	files          int
 	unchangedFiles int
 	mib            int64
-	slots          int
 	servers        int
 	users          int
 	seed           uint64
@@ -86,7 +84,6 @@ func parts() []part {
 		{"nas-restic", (*bench).measureResticOnNAS},
 		{"nas-busy", onNAS(nas.MeasureBusyServer)},
 		{"nas-uneven", onNAS(nas.MeasureUneven)},
-		{"chaos", (*bench).runChaos},
 	}
 }
 
@@ -141,10 +138,9 @@ func (b *bench) defineFlags(self string) {
 	flag.StringVar(&b.restServer, "rest-server", "rest-server",
 		"rest-server binary for an additional comparison with restic")
 	flag.StringVar(&b.nginx, "nginx", "nginx", "nginx binary to compare the proxy with")
-	flag.IntVar(&b.slots, "slots", 500, "scheduled backups in the part chaos")
 	flag.IntVar(&b.servers, "servers", 50, "simulated SEP sesam servers to synchronise, at least 2")
 	flag.IntVar(&b.users, "users", 1000, "users to synchronise to a new server")
-	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random kills in the part chaos")
+	flag.Uint64Var(&b.seed, "seed", 1, "seed for the random faults of SEP sesam servers")
 	flag.IntVar(&b.nas.Files, "nas-files", 6000, "files of a first backup by several readers in the parts nas-*")
 	flag.DurationVar(&b.nas.Delay, "nas-delay", 15*time.Millisecond, "delay of each operation in the parts nas-*")
 	flag.StringVar(&b.nas.Host, "nas-host", "127.0.0.1", "loopback address of the grids in the parts nas-*")
@@ -162,11 +158,11 @@ func (b *bench) selectParts() ([]part, error) {
 	}
 
 	lowestCount := min(b.rounds, b.trials, b.objects, b.records, b.tasks, b.nodes, b.clients,
-		b.files, b.unchangedFiles, b.slots, b.users, b.nas.Files)
+		b.files, b.unchangedFiles, b.users, b.nas.Files)
 	allPositive := lowestCount > 0 && b.mib > 0 && b.roundLength > 0 && b.nas.Delay > 0
 	if !allPositive || b.servers < 2 {
 		return nil, errors.New("-rounds, -trials, -records, -objects, -tasks, -nodes, -clients, " +
-			"-files, -many, -mib, -slots, -users, -length, -nas-files and -nas-delay must be positive, " +
+			"-files, -many, -mib, -users, -length, -nas-files and -nas-delay must be positive, " +
 			"and -servers at least 2")
 	}
 
@@ -203,15 +199,6 @@ func (b *bench) run(ctx context.Context, chosen []part) (err error) {
 	}
 
 	return nil
-}
-
-// runChaos kills members at random, and returns an error if a guarantee was violated.
-func (b *bench) runChaos(ctx context.Context) error {
-	return chaos.Run(ctx, chaos.Options{
-		Bcm:   b.bcm,
-		Slots: b.slots,
-		Seed:  b.seed,
-	}, &b.report)
 }
 
 // sharedGrid returns the shared grid, starting it if needed.

@@ -9,7 +9,7 @@ import (
 )
 
 // processTests are the packages whose tests drive processes. They mostly wait, so they begin first.
-var processTests = []string{"./cmd/bcm/e2e", "./cmd/bcmbench/chaos", "./deploy"}
+var processTests = []string{"./cmd/bcm/e2e", "./testenv/soak", "./deploy"}
 
 // defaultRacePackages are the packages that the default run also tests with the race detector. Many
 // goroutines share their data, and they need few libraries, which must be compiled a second time.

@@ -30,23 +30,28 @@ func (e *Engine) Create(ctx context.Context, r backup.Repo) error {
 		return backup.ErrNoKey
 	}
 
-	var key keyRecorder
-	if err := repo.Initialize(withLogger(ctx, e.opt.Log), &key, newFormat(), r.Password); err != nil {
+	key, err := newKeyFile(withLogger(ctx, e.opt.Log), r.Password)
+	if err == nil && r.Key.Propose != nil {
+		key, err = r.Key.Propose(ctx, key)
+	}
+	if err != nil {
 		return provider.Classify(err)
 	}
 
-	if r.Key.Propose != nil {
-		if key.file, err = r.Key.Propose(ctx, key.file); err != nil {
-			return provider.Classify(err)
-		}
-	}
-
-	err = found.store.WriteKey(ctx, key.file)
+	err = found.store.WriteKey(ctx, key)
 	if errors.Is(err, blob.ErrExists) {
 		return fmt.Errorf("%w: %s", backup.ErrExists, r.Namespace)
 	}
 
 	return err
+}
+
+// newKeyFile returns the key file of a new repository. The simulation replaces it.
+var newKeyFile = func(ctx context.Context, password string) ([]byte, error) {
+	var key keyRecorder
+	err := repo.Initialize(ctx, &key, newFormat(), password)
+
+	return key.file, err
 }
 
 // keyRecorder is an empty storage that keeps the key file of a new repository. It drops kopia's lock

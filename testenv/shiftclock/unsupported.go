@@ -1,0 +1,5 @@
+//go:build !simulation || !amd64
+
+package shiftclock
+
+func install() bool { return false }

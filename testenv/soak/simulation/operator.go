@@ -1,0 +1,116 @@
+package simulation
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+func (s *Simulation) alerts() ([]shownAlert, error) {
+	var page struct{ Items []shownAlert }
+	err := s.get("alerts?consistent=true", &page)
+
+	return page.Items, err
+}
+
+var (
+	// placeholder matches a word that the reader of a command must replace.
+	placeholder = regexp.MustCompile(`\b[A-Z]{4,}\b`)
+	// lastResort matches a command that an alert suggests if its first advice doesn't help.
+	lastResort = regexp.MustCompile(`"(bcm [^"]+)"`)
+)
+
+// followAdvice does what the alerts say. Bad advice is a fault of the product.
+func (s *Simulation) followAdvice(lastResorts bool) error {
+	alerts, err := s.alerts()
+	for _, a := range alerts {
+		if slices.Contains(lastingAlerts, a.Kind) {
+			continue
+		}
+
+		s.note("alert %s: %s", a.Kind, a.Text)
+		switch {
+		case slices.Contains([]string{"backups_lost", "backups_damaged", "backup_unreadable"}, a.Kind):
+			err = errors.Join(err, s.giveUpDestroyed())
+		case a.Kind == "sync_passwords":
+			err = errors.Join(err, s.resendPasswords())
+		case a.Kind == "bucket_tampered":
+			s.show("bucket", "acknowledge", a.Object.ID)
+		default:
+			s.obey(a.Command)
+		}
+
+		match := lastResort.FindStringSubmatch(a.Text)
+		if lastResorts && match != nil && !strings.Contains(match[1], "--new-repository") { // see startAfresh
+			s.obey(match[1])
+		}
+	}
+
+	return errors.Join(err, s.addMissingTasks(), s.startAfresh())
+}
+
+// obey runs a command line if it is a complete one of bcm.
+func (s *Simulation) obey(line string) {
+	args, isOurs := strings.CutPrefix(line, "bcm ")
+	if isOurs && !placeholder.MatchString(args) {
+		s.show(strings.Fields(args)...)
+	}
+}
+
+// giveUpDestroyed verifies all repositories, and deletes the backups that faults have destroyed.
+func (s *Simulation) giveUpDestroyed() error {
+	if len(s.faults) > 0 {
+		return errUnhealthy
+	}
+
+	repositories, err := list[shownRepository](s, "repositories")
+
+	var damaged []string
+	for _, r := range repositories {
+		job, _ := s.run("jobs", "repositories/"+r.ID+"/verify", object{"percent": 100}) // fails if it finds damage
+		damaged = append(damaged, job.DamagedBackups...)
+	}
+
+	shown, failure := list[shownRun](s, "backups")
+	if err = errors.Join(err, failure, s.observe()); err != nil {
+		return err
+	}
+
+	for _, r := range shown {
+		b := s.backups[r.ID]
+		if b != nil && r.good() && (r.Lost || slices.Contains(damaged, r.ID)) && (b.excused || b.deleted) {
+			b.protection, b.deleted = protection{}, true
+			err = errors.Join(err, s.patch("backups/"+r.ID, object{"pinned": false, "hold": object{}}),
+				s.remove("backups/"+r.ID))
+		}
+	}
+
+	return err
+}
+
+func (s *Simulation) addMissingTasks() error {
+	tasks, err := list[named](s, "tasks")
+	for name, src := range s.sources {
+		if err == nil && !slices.ContainsFunc(tasks, func(t named) bool { return firstName(t.Name) == name }) {
+			err = s.addTask(src)
+		}
+	}
+
+	return err
+}
+
+// startAfresh gives a client a new repository if its last backup has failed with that advice.
+func (s *Simulation) startAfresh() error {
+	all, err := list[shownRun](s, "backups")
+
+	seen := map[string]bool{}
+	for _, r := range all { // newest first
+		if !seen[r.Client] && r.Status == "failed" && strings.Contains(r.Error, "--new-repository") {
+			err = errors.Join(err, s.patch("clients/"+r.Client, object{"new_repository": true}))
+		}
+		seen[r.Client] = true
+	}
+
+	return err
+}

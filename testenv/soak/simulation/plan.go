@@ -1,0 +1,113 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Step is an operation, a fault or a judgement, with the seed of its choices.
+type Step struct {
+	Name string
+	Seed uint64
+}
+
+// action is what a step does. An error that is no [Finding] means that it was not possible now.
+type action func(*Simulation, *rand.Rand) error
+
+// routine has the steps that all plans use, with their weights.
+var routine = []struct {
+	name   string
+	weight int
+	do     action
+}{
+	{"change", 3, changeFiles},
+	{"backup", 3, backUp},
+	{"days", 5, passDays},
+	{"wait", 1, waitMinutes},
+	{"repair", 4, repairOneFault},
+	{"look", 3, judgeStatus},
+	{"heal", 0, judgeHealing},
+	{"free", 0, judgeSpace},
+}
+
+func actionOf(name string) action {
+	for _, r := range routine {
+		if r.name == name {
+			return r.do
+		}
+	}
+
+	if cause, ok := faults[name]; ok {
+		return cause.strike
+	}
+
+	return operations[name]
+}
+
+const (
+	stepsPerRound   = 40
+	kindsPerPlan    = 6 // of operations, and of faults
+	operationWeight = 2
+	faultWeight     = 2
+)
+
+// Plan returns the steps of a seed. It uses a few kinds of operations and faults often, which finds more
+// than all kinds at once. After each round, all faults end and the grid must heal.
+func Plan(seed uint64, rounds int) (steps []Step) {
+	r := rand.New(rand.NewPCG(seed, 0))
+
+	var urn []string
+	for _, step := range routine {
+		urn = append(urn, slices.Repeat([]string{step.name}, step.weight)...)
+	}
+
+	urn = append(urn, slices.Repeat(someNames(r, operations), operationWeight)...)
+	urn = append(urn, slices.Repeat(someNames(r, faults), faultWeight)...)
+
+	for range rounds {
+		for range stepsPerRound {
+			steps = append(steps, Step{pick(r, urn), r.Uint64N(10_000)})
+		}
+		steps = append(steps, Step{Name: "heal"})
+	}
+
+	return append(steps, Step{Name: "free"})
+}
+
+func someNames[T any](r *rand.Rand, all map[string]T) []string {
+	names := slices.Sorted(maps.Keys(all))
+	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+
+	return names[:kindsPerPlan]
+}
+
+func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
+
+// FormatSteps returns steps as words such as "backup:17".
+func FormatSteps(steps []Step) string {
+	words := make([]string, len(steps))
+	for i, step := range steps {
+		words[i] = fmt.Sprint(step.Name, ":", step.Seed)
+	}
+
+	return strings.Join(words, " ")
+}
+
+// ParseSteps reads the result of [FormatSteps].
+func ParseSteps(text string) (steps []Step, err error) {
+	for word := range strings.FieldsSeq(text) {
+		name, number, _ := strings.Cut(word, ":")
+		seed, err := strconv.ParseUint(number, 10, 64)
+		if err != nil || actionOf(name) == nil {
+			return nil, fmt.Errorf("%q is not a step; one looks like backup:17", word)
+		}
+
+		steps = append(steps, Step{name, seed})
+	}
+
+	return steps, nil
+}

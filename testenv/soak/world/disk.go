@@ -1,0 +1,94 @@
+package world
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// diskSize is large, because nodes keep a reserve free.
+const diskSize = "size=20g"
+
+func mountMemory(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+
+	return syscall.Mount("tmpfs", dir, "tmpfs", 0, diskSize+",mode=700")
+}
+
+// Fill leaves no space on the disk of a directory, until repair is called.
+func Fill(dir string) (repair func() error, err error) {
+	resize := func(size string) error { return syscall.Mount("", dir, "", syscall.MS_REMOUNT, size) }
+
+	for range 100 { // its files may grow meanwhile
+		var disk syscall.Statfs_t
+		if err = syscall.Statfs(dir, &disk); err != nil {
+			break
+		}
+		if err = resize(fmt.Sprint("nr_blocks=", max(1, disk.Blocks-disk.Bfree))); err == nil {
+			break
+		}
+	}
+
+	return func() error { return resize(diskSize) }, err
+}
+
+// MakeReadOnly refuses to open files below a directory for writing, until repair is called.
+func MakeReadOnly(dir string) (repair func() error, err error) {
+	return unmounter(dir), errors.Join(
+		syscall.Mount(dir, dir, "", syscall.MS_BIND, ""),
+		syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+}
+
+// Unmount shows an empty directory instead of a disk, until repair is called.
+func Unmount(dir string) (repair func() error, err error) { return unmounter(dir), mountMemory(dir) }
+
+func unmounter(dir string) func() error {
+	return func() error { return syscall.Unmount(dir, syscall.MNT_DETACH) }
+}
+
+// Hang makes everybody wait who opens or reads a file on the disk of a directory, until repair is called.
+// The kernel asks this process for permission, and gets no answer.
+func Hang(dir string) (repair func() error, err error) {
+	gate, err := unix.FanotifyInit(unix.FAN_CLASS_CONTENT|unix.FAN_CLOEXEC, unix.O_RDONLY)
+	if err != nil {
+		return nil, err
+	}
+
+	return func() error { return unix.Close(gate) }, unix.FanotifyMark(gate, unix.FAN_MARK_ADD|unix.FAN_MARK_MOUNT,
+		unix.FAN_OPEN_PERM|unix.FAN_ACCESS_PERM, unix.AT_FDCWD, dir)
+}
+
+// NewShare returns a directory that all machines can read, and another mount of it in which the
+// faults of the first have no effect.
+func (w *World) NewShare(name string) (shared, direct string, err error) {
+	shared, direct = filepath.Join(w.Root, "shares", name), filepath.Join(w.Root, "exports", name)
+	err = errors.Join(mountMemory(direct), os.MkdirAll(shared, 0o700))
+
+	return shared, direct, errors.Join(err, syscall.Mount(direct, shared, "", syscall.MS_BIND, ""))
+}
+
+// SaveImage copies the disks of a machine, which must be off.
+func (m *Machine) SaveImage() error {
+	return run("", "sh", "-ec", `cd "$0"; rm -rf image; mkdir image; cp -a data storage image`, filepath.Dir(m.DataDir))
+}
+
+// PutBack replaces some disks of a machine, which must be off, by their last image.
+func (m *Machine) PutBack(dirs ...string) (err error) {
+	for _, dir := range dirs {
+		image := filepath.Join(filepath.Dir(dir), "image", filepath.Base(dir))
+		err = errors.Join(err, Erase(dir), run("", "cp", "-aT", image, dir))
+	}
+
+	return err
+}
+
+// Erase removes all that is in some directories.
+func Erase(dirs ...string) error {
+	return run("", "find", append(dirs, "-mindepth", "1", "-delete")...)
+}
