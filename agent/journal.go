@@ -53,12 +53,16 @@ func (a *attempt) report() fsm.Command {
 		})
 	}
 
-	if a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged && time.Since(a.At.Time()) > staleResultAfter {
+	repeated := a.Kind == fsm.BackupOrder && a.Event == eventAcknowledged
+	if repeated && time.Since(a.At.Time()) > staleResultAfter {
 		return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, "the state was restored from a time when it ran")
 	}
 
 	if a.Outcome != nil {
-		return reportCommandsFor(a.Kind).finish(a.ID, a.Number, *a.Outcome)
+		outcome := *a.Outcome
+		outcome.Proved = outcome.Proved && !repeated // the backup may have been deleted since
+
+		return reportCommandsFor(a.Kind).finish(a.ID, a.Number, outcome)
 	}
 
 	return reportCommandsFor(a.Kind).interrupt(a.ID, a.Number, a.Reason)
