@@ -10,6 +10,7 @@ import (
 	"bcm/fsm/catalog"
 	"bcm/fsm/command/catalogcmd"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/options"
 )
 
 func TestConductChecks(t *testing.T) {
@@ -281,4 +282,20 @@ func TestOutputOfRuns(t *testing.T) {
 	}
 
 	checkInvariants(l)
+}
+
+// An empty list must not stay in a row, or its digest would change on the way through a snapshot.
+func TestEmptiedListsSurviveASnapshot(t *testing.T) {
+	noLabels := options.ConstraintChange{Labels: &map[string]string{}}
+	for name, cmd := range map[string]fsm.Command{
+		"placement": &catalogcmd.UpdateClient{ID: "c1", Placement: fsm.PlacementChange{Storages: noLabels}},
+		"options":   &catalogcmd.UpdateTask{ID: "t1", TaskOptionsChange: fsm.TaskOptionsChange{Pre: &[]string{}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := populatedEnv(t)
+			l.upgrade()
+			l.mustApply("user:adm", cmd)
+			checkInvariants(l)
+		})
+	}
 }

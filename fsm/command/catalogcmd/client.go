@@ -137,6 +137,7 @@ func (c *UpdateClient) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&n.Labels, c.Labels)
 	fsm.SetIfGiven(&n.Copies, c.Copies)
 	n.Placement = c.Placement.Of(n.Placement)
+	fsm.Normalise(tx, &n.Placement)
 	fsm.SetIfGiven(&n.Parallel, c.Parallel)
 
 	if c.Detach {

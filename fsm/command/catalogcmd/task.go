@@ -153,6 +153,7 @@ func (c *UpdateTask) Apply(tx *fsm.Tx) (string, error) {
 	fsm.SetIfGiven(&t.Schedule, c.Schedule)
 	fsm.SetIfGiven(&t.Enabled, c.Enabled)
 	c.TaskOptionsChange.Apply(&t.TaskOptions)
+	fsm.Normalise(tx, &t.TaskOptions)
 
 	if c.Nodes != nil { // otherwise the task keeps its nodes, even removed ones
 		nodes, err := backupManagers(tx, *c.Nodes)
