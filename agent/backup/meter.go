@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +17,7 @@ const meterPeriod = 500 * time.Millisecond
 type Meter struct {
 	files, bytes, cached, uploaded atomic.Int64
 	totalFiles, totalBytes         atomic.Int64
-	errors                         atomic.Int64
+	errors, paced                  atomic.Int64
 	phase, item                    atomic.Pointer[string]
 
 	events   Events
@@ -61,6 +62,19 @@ func (m *Meter) Done() (files, bytes int64) { return m.files.Load(), m.bytes.Loa
 
 // AddUploaded adds bytes sent to the storage.
 func (m *Meter) AddUploaded(bytes int64) { m.uploaded.Add(bytes) }
+
+// Pace returns the [Throttle.Take] of a throttle, and counts what it lets through. Otherwise a pack would
+// count as uploaded at once, and the run would then seem to stand still.
+func (m *Meter) Pace(t *Throttle) func(ctx context.Context, limit int) (int, error) {
+	return func(ctx context.Context, limit int) (int, error) {
+		n, err := t.Take(ctx, limit)
+		if t != nil {
+			m.paced.Add(int64(n))
+		}
+
+		return n, err
+	}
+}
 
 // CountError counts a file that couldn't be processed.
 func (m *Meter) CountError() { m.errors.Add(1) }
@@ -122,6 +136,9 @@ func (m *Meter) event() Event {
 		Cached:     m.cached.Load(),
 		Uploaded:   m.uploaded.Load(),
 		Errors:     int(m.errors.Load()),
+	}
+	if paced := m.paced.Load(); paced > 0 {
+		e.Uploaded = min(e.Uploaded, paced)
 	}
 	if e.TotalFiles > 0 { // the total may be estimated too low
 		e.TotalFiles = max(e.TotalFiles, e.Files)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"bcm/fsm"
 )
 
 func TestMeterReportsRegularly(t *testing.T) {
@@ -68,5 +70,23 @@ func TestMeterWithLowEstimate(t *testing.T) {
 	e := m.event()
 	if e.TotalFiles != 12 || e.TotalBytes != 300 {
 		t.Errorf("%+v", e)
+	}
+}
+
+func TestMeterShowsALimitedUploadAsItGoes(t *testing.T) {
+	throttle, err := NewThrottle([]fsm.Bandwidth{{Rate: 1 << 20}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	m := NewMeter("upload", nil)
+	defer m.Stop()
+
+	m.AddUploaded(20 << 20) // kopia announces a whole pack
+	if _, err := m.Pace(throttle)(t.Context(), 1000); err != nil {
+		t.Fatal(err)
+	}
+	if got := m.event().Uploaded; got != 1000 {
+		t.Errorf("got %d uploaded bytes, want 1000", got)
 	}
 }

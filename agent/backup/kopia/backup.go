@@ -101,7 +101,7 @@ func (b *backupRun) withWriter(
 	defer end()
 
 	b.op = op
-	inner = withLogger(blob.WithPacer(inner, b.opt.Throttle.Take), e.opt.Log)
+	inner = withLogger(blob.WithPacer(inner, b.meter.Pace(b.opt.Throttle)), e.opt.Log)
 	inner = provider.WithObserver(inner, b.evidence.addBlob)
 	h, err := b.open(inner)
 	if err != nil {
