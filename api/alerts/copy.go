@@ -142,7 +142,7 @@ func (a *collector) checkCopy(r *catalog.Repository, replica *catalog.Repository
 		p.nextStep = fmt.Sprintf(`If backups are damaged, fetch it back with "bcm repository copy %s --from %s". `+
 			`If none is, and it was deleted on purpose, delete it there too with "bcm repository copy %s --to %s `+
 			`--trim". Find out`, name, other, name, other)
-		p.command, p.action = "bcm repository verify "+name, verifyAction(r)
+		p.command, p.action = a.verification(r)
 		a.add(p)
 	}
 }

@@ -129,7 +129,7 @@ func (a *collector) adviseRepair(p *problem, r *catalog.Repository) {
 	}
 
 	p.nextStep += "; if they fail, " + a.newRepositoryAdvice(r) + ". Then see which backups are still affected"
-	p.command, p.action = "bcm repository verify "+shellQuote(r.Name), verifyAction(r)
+	p.command, p.action = a.verification(r)
 }
 
 // newRepositoryAdvice names the way out when a repository can't be repaired.

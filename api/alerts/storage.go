@@ -140,14 +140,15 @@ func (a *collector) reportLostBlobs(n *grid.Node, node naming.Object) {
 		p.cause += ". They belong to repository " + joinNames(names)
 	}
 
+	p.command = "bcm repository verify " + name
 	if len(affected) == 1 {
-		name, p.action = shellQuote(affected[0].Name), verifyAction(affected[0])
+		name = shellQuote(affected[0].Name)
+		p.command, p.action = a.verification(affected[0])
 	}
 
 	p.nextStep = fmt.Sprintf(`%s, and keep all storages with copies online: they repair it automatically. `+
 		`If no copy has the data, accept the loss with "bcm repository scrub %s --give-up". `+
 		"First find the affected backups", check, name)
-	p.command = "bcm repository verify " + name
 	a.add(p)
 }
 
@@ -169,6 +170,15 @@ func (a *collector) lostInOldCopies(n *grid.Node) (blobs int64) {
 	}
 
 	return blobs
+}
+
+// verification returns the command and the action that verify a repository, or the one of a volume.
+func (a *collector) verification(r *catalog.Repository) (string, *Action) {
+	if whole, ok := a.View.Repositories.Get(r.Parent); ok {
+		r = whole
+	}
+
+	return "bcm repository verify " + shellQuote(r.Name), verifyAction(r)
 }
 
 // verifyAction returns the action that finds the damaged backups of a repository.
