@@ -39,17 +39,18 @@ type exposedStorage struct {
 // neither versions nor locks, which would keep the damage away from the storage.
 func newExposedStorage(g *testGrid, name, place string) *exposedStorage {
 	dir := filepath.Join(g.t.TempDir(), name)
-	config := fmt.Sprintf("labels: {place: %s}\n", place)
+	config := "storage:\n"
 	s := &exposedStorage{blobPlace: diskPlace(filepath.Join(dir, "storage", "blobs"))}
 
 	if place == "bucket" {
 		p := &bucketPlace{bucket: s3server.NewBucket(g.t, s3server.Plain)}
 		proxy := p.bucket.Proxy(g.t)
 		proxy.Intercept(p.answerHidden)
-		config += proxy.Bucket.YAML("prefix: "+bucketPrefix, "region: "+s3server.Region)
+		config = proxy.Bucket.YAML("prefix: "+bucketPrefix, "region: "+s3server.Region)
 		s.blobPlace = p
 	}
 
+	config += fmt.Sprintf("  min_age: 1s\nlabels: {place: %s}\n", place)
 	args := []string{
 		"--config", bcmtest.WriteFile(g.t, dir+".yaml", config), "--name", name, "--data-dir", dir,
 		"--roles", grid.RoleStorage, "--listen-storage", g.host + ":0",

@@ -35,6 +35,12 @@ var blobKinds = []blobKind{
 	{"data", "p", false},
 }
 
+// epochKinds are the kinds of blobs that a repository gets after days, when kopia compacts its indexes.
+var epochKinds = []blobKind{
+	{"marker", "xe", false},
+	{"compacted", "xs", false},
+}
+
 // The ways in which a blob is damaged.
 const (
 	blobMissing = "missing"
@@ -62,8 +68,8 @@ type damageCase struct {
 
 // damageCases returns the table. The quick run has a part of it, in which each kind of blob meets
 // each value of the other columns.
-func damageCases() (all []*damageCase) {
-	for k, kind := range blobKinds {
+func damageCases(kinds []blobKind) (all []*damageCase) {
+	for k, kind := range kinds {
 		for d, damage := range []string{blobMissing, blobEmpty, blobChanged, blobHidden} {
 			for setting := range 8 {
 				quick := setting == (k+[]int{0, 3, 5, 6}[d])%8 && kind.name != "maintenance" // only prunes write that
@@ -102,11 +108,44 @@ type damageTable struct {
 func TestDamagedBlobs(t *testing.T) {
 	t.Parallel()
 
-	g := &damageTable{
-		testGrid: newTestGrid(t, "--demo=false", "--managers=1", "--backup-managers=1", "--storages=0"),
-		storages: make(map[string]*exposedStorage),
+	g := newDamageTable(plannedGrid(t), blobKinds)
+	g.prune()
+	g.damageAndJudge()
+}
+
+// The same for the blobs of epochs. In this build of bcm, each prune after a backup begins a new epoch.
+func TestDamagedEpochs(t *testing.T) {
+	testenv.Long(t, "needs five prunes, and one is due only once a minute")
+	t.Parallel()
+
+	planned := plannedGrid(t)
+	planned.bin = testenv.SimulationProgram(t, "bcm")
+	planned.variables = append(planned.variables, "BCM_SIMULATED_QUICK_EPOCHS=1")
+
+	g := newDamageTable(planned, epochKinds)
+	for range 3 { // two further epochs, the compaction of the first, and the deletion of its indexes
+		g.prune()
+		g.each("backup for a new epoch", func(in *testGrid, c *damageCase) { c.mustBackUp(in) })
 	}
-	for _, c := range damageCases() {
+
+	g.prune()
+	g.each("only the compacted index is left", func(in *testGrid, c *damageCase) {
+		for name := range c.storage.blobs(in.t, c.namespace) {
+			if strings.HasPrefix(name, "xn0_") && c.place == "disk" { // buckets keep deleted blobs in place
+				in.t.Errorf("got %s, want no index of the first epoch", name)
+			}
+		}
+	})
+
+	g.damageAndJudge()
+}
+
+// newDamageTable starts the grid, and makes the first backup of each case.
+func newDamageTable(planned *testGrid, kinds []blobKind) *damageTable {
+	planned.startForTest("--demo=false", "--managers=1", "--backup-managers=1", "--storages=0")
+
+	g := &damageTable{testGrid: planned, storages: make(map[string]*exposedStorage)}
+	for _, c := range damageCases(kinds) {
 		if strings.Contains(c.name, os.Getenv("BCM_TEST_CASE")) {
 			g.cases = append(g.cases, c)
 		}
@@ -118,7 +157,11 @@ func TestDamagedBlobs(t *testing.T) {
 
 	g.mustRun("settings", "set", "--prune-every", "0", "--verify-every", "0", "--drill-every", "0")
 	g.each("first backup", g.prepare)
-	g.prune()
+
+	return g
+}
+
+func (g *damageTable) damageAndJudge() {
 	g.secrets = g.repositoryPasswords()
 
 	g.each("second backup", func(g *testGrid, c *damageCase) {
@@ -260,7 +303,8 @@ func (c *damageCase) chooseBlob(g *testGrid) {
 
 	all := c.storage.blobs(g.t, c.namespace)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if strings.HasPrefix(name, c.kind.prefix) && (c.blob == "" || older[name] == nil) {
+		preferred := older[name] == nil || c.kind.name == "marker" // prunes delete all but the last markers
+		if strings.HasPrefix(name, c.kind.prefix) && (c.blob == "" || preferred) {
 			c.blob, c.content = name, all[name]
 		}
 	}
@@ -286,7 +330,12 @@ func (c *damageCase) inflict(t *testing.T, password string) {
 	}
 
 	if !c.heals() {
-		readable := readableSnapshots(t, c.storage.blobs(t, c.namespace), password)
+		remaining := c.storage.blobs(t, c.namespace)
+		maps.DeleteFunc(remaining, func(name string, _ []byte) bool { // deleted, but a bucket keeps them in place
+			return c.kind.name == "compacted" && strings.HasPrefix(name, "xn0_")
+		})
+
+		readable := readableSnapshots(t, remaining, password)
 		for _, b := range c.backups {
 			b.mustRestore = slices.Contains(readable, b.Snapshot)
 		}
