@@ -35,6 +35,18 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+// These steps have found faults.
+func TestFindings(t *testing.T) {
+	testenv.Long(t, "each needs a grid, and the faults have quicker tests of their own")
+
+	for name, steps := range map[string]string{
+		"an emptied placement":   "copies:6279 state-copies:1 heal:0",
+		"damage in an only copy": "blob-changed:2573 days:1 heal:0",
+	} {
+		t.Run(name, func(t *testing.T) { soak(t, "-steps", steps) })
+	}
+}
+
 func TestShrink(t *testing.T) {
 	steps := simulation.Plan(1, 3)
 	needed := []simulation.Step{steps[3], steps[40], steps[41], steps[len(steps)-1]}

@@ -233,7 +233,7 @@ func replaceMachine(s *Simulation, r *rand.Rand) (fault, error) {
 	err = errors.Join(world.Erase(m.DataDir, m.StorageDir),
 		await(time.Minute, func() error { return s.remove("nodes/" + m.Name + "?force=true") }))
 	if err == nil {
-		err = await(time.Minute, func() error { return s.join(m) })
+		err = s.replace(m)
 	}
 	if err != nil {
 		return fault{}, Healed.broken("%s can't be replaced: %v", m.Name, err)

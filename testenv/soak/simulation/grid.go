@@ -133,6 +133,16 @@ func (s *Simulation) join(m *world.Machine) error {
 		out.Token, strings.Join(others, ", "), m.Name, fmt.Sprint(m == s.judge)))
 }
 
+// replace lets an empty machine join in place of a node that was removed.
+func (s *Simulation) replace(m *world.Machine) error {
+	if err := await(2*time.Minute, func() error { return s.join(m) }); err != nil {
+		return err
+	}
+
+	// Its token would not last for the days that may come next.
+	return await(2*time.Minute, func() error { return s.get("nodes/"+m.Name+"?consistent=true", nil) })
+}
+
 // checkNodes returns an error unless all nodes are online, and all managers vote.
 func (s *Simulation) checkNodes() error {
 	online, err := list[named](s, "nodes", "status=online")

@@ -18,15 +18,11 @@ const noticeTime = 170 * time.Second
 
 // judgeStatus lets the faults last, and then checks that the grid speaks about them and tells the truth.
 func judgeStatus(s *Simulation, _ *rand.Rand) error {
-	before, err := s.unfinished()
-	if err != nil {
-		return err
-	}
-
+	var before []shownRun
 	if len(s.faults) > 0 {
-		time.Sleep(noticeTime)
-	} else {
-		before = nil
+		time.Sleep(noticeTime / 5) // runs get as far as they can
+		before, _ = s.unfinished() // without a leader, nothing is promised
+		time.Sleep(noticeTime * 4 / 5)
 	}
 
 	return errors.Join(s.judgeWaiting(before), s.judgeAlerts(), s.judgeProtection(), s.judgeServer())

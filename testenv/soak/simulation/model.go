@@ -74,8 +74,8 @@ func (s *Simulation) observe() error {
 		case s.mayExpire(b):
 			b.deleted = true
 		default:
-			return Kept.broken("backup %s of %s, good since %v and with %+v, is now %q",
-				b.ID, b.Task, b.goodAt.UTC(), b.protection, now.Status)
+			return Kept.broken("backup %s of %s is now %q; it was good since %v, pinned: %v, held until %v",
+				b.ID, b.Task, now.Status, b.goodAt.UTC(), b.pinned, b.heldUntil.UTC())
 		}
 	}
 

@@ -17,8 +17,8 @@ func (s *Simulation) alerts() ([]shownAlert, error) {
 var (
 	// placeholder matches a word that the reader of a command must replace.
 	placeholder = regexp.MustCompile(`\b[A-Z]{4,}\b`)
-	// lastResort matches a command that an alert suggests if its first advice doesn't help.
-	lastResort = regexp.MustCompile(`"(bcm [^"]+)"`)
+	// lastResort matches the last command that an alert suggests if its first advice doesn't help.
+	lastResort = regexp.MustCompile(`.*"(bcm [^"]+)"`)
 )
 
 // followAdvice does what the alerts say. Bad advice is a fault of the product.

@@ -124,7 +124,7 @@ func (s *Simulation) recoverFirstManager(args ...string) error {
 	first.Start()
 
 	for _, m := range managers[1:] {
-		err = errors.Join(err, await(2*time.Minute, func() error { return s.join(m) }))
+		err = errors.Join(err, s.replace(m))
 	}
 	if err != nil {
 		return Healed.broken("the recovery of the managers fails: %v", err)
