@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"maps"
 	"sync"
 	"time"
@@ -26,13 +27,21 @@ type Prober struct {
 	nextAt map[fsm.Peer]time.Time // earliest time of the next probe; only pollOrders uses it
 }
 
-// DialStorage connects to a storage, and checks that it has the certificate of that node.
+// DialStorage connects to a storage, and checks that each side accepts the other's certificate.
 func DialStorage(ctx context.Context, identity *pki.Holder, storage fsm.Peer) error {
 	dialer := tls.Dialer{Config: identity.ClientTLS("http/1.1", storage.ID)}
 	conn, err := dialer.DialContext(ctx, "tcp", storage.Address)
-	if err == nil {
-		_ = conn.Close() // the handshake was all that mattered
+	if err != nil {
+		return err
 	}
+	defer conn.Close()
+
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
+	defer stop()
+
+	// In TLS 1.3, a client learns only by reading whether the server has refused its certificate.
+	_ = conn.(*tls.Conn).CloseWrite() // the read says why it fails
+	_, err = io.Copy(io.Discard, conn)
 
 	return err
 }
