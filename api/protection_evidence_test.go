@@ -236,6 +236,24 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	}
 }
 
+func TestEmptyRepositoryIsDamagedOnlyIfItHasBackups(t *testing.T) {
+	w := newProvedEnv(t)
+	reads(catalog.VerifyJob, "", "no repository in the namespace: r1")(t, w)
+
+	for _, hasBackups := range []bool{true, false} {
+		if !hasBackups {
+			for b := range w.view().BackupsIn("r1") {
+				w.want(t, 204, "DELETE", "/v1/backups/"+b.ID, "")
+			}
+		}
+
+		alerts := w.ask(t, "GET", "/v1/alerts", "").Body.String()
+		if strings.Contains(alerts, "backup_unreadable") != hasBackups {
+			t.Errorf("with backups: %v; got %s", hasBackups, alerts)
+		}
+	}
+}
+
 // expectProtection compares the status of the only client, its copies and the missing evidence.
 func (w *testEnv) expectProtection(t *testing.T, want string) {
 	t.Helper()

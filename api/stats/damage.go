@@ -79,7 +79,7 @@ func (l *Last) Damage(v *fsm.View) Damage {
 	}
 
 	for repository, j := range l.Verified {
-		if len(j.DamagedSnapshots) == 0 && j.FoundDamage() {
+		if len(j.DamagedSnapshots) == 0 && j.FoundDamage() && !isRightlyEmpty(v, j) {
 			d.Repositories[repository] = j
 		}
 		for _, b := range DamagedBackups(v, j) {
@@ -88,4 +88,14 @@ func (l *Last) Damage(v *fsm.View) Damage {
 	}
 
 	return d
+}
+
+// isRightlyEmpty reports whether a verification has found no data in a repository without backups, such as
+// one whose first backup has stored only the key file.
+func isRightlyEmpty(v *fsm.View, j *catalog.Job) bool {
+	for range v.BackupsIn(j.Repository) {
+		return false
+	}
+
+	return strings.Contains(j.Error, "no repository in the namespace")
 }
