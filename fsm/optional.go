@@ -21,9 +21,8 @@ func SetIfGiven[T any](to *T, from Opt[T]) {
 // normalSince is the first version of the stored formats in which [Normalise] has an effect.
 const normalSince = 9
 
-// Normalise gives a value the form in which a snapshot would return it. A struct with an empty list is
-// stored, but comes back without the list and is then left out. So its row would have another digest on
-// a manager that has restarted.
+// Normalise encodes and decodes a value, so that its row has the same digest before and after a
+// snapshot. Without that, an empty list would become nil in the snapshot and change the digest.
 func Normalise[T any](tx *Tx, value *T) {
 	var normal T
 	if tx.Version() >= normalSince && table.Decode(table.MustEncode(value), &normal) == nil {

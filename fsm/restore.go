@@ -50,8 +50,8 @@ func (t *Tables) ReplacedAtIndex() uint64 {
 	return 0
 }
 
-// ReplacedAt returns the time of [Tables.ReplacedAtIndex]. What the state says about storages up to then
-// may be outdated: it doesn't know what was deleted after it was saved.
+// ReplacedAt returns the time of [Tables.ReplacedAtIndex]. Proofs from before that time don't count: a
+// restored state doesn't know what was deleted after it was saved.
 func (t *Tables) ReplacedAt() Time {
 	if s, ok := t.Settings.Get(RecoveryEpoch); ok {
 		return s.UpdatedAt

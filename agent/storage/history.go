@@ -10,8 +10,8 @@ import (
 	"bcm/agent/storage/blob"
 )
 
-// compactionDelay is how much older than the compaction of its epoch an index is at least. kopia waits
-// for a whole day; the other half is left for clocks that differ.
+// compactionDelay is the least time between the writing of an index and the compaction of its epoch.
+// kopia waits a whole day. Half of that is assumed here, because clocks differ.
 const compactionDelay = 12 * time.Hour
 
 var errDiverged = errors.New("backups were written here since the other storage had the repository, and mixing " +

@@ -44,6 +44,7 @@ func (a *collector) checkFailedReads(last stats.Last) {
 			what = "A restore"
 		}
 
+		command, action := a.verification(r)
 		a.add(problem{
 			severity: critical,
 			kind:     "backup_unreadable",
@@ -53,8 +54,8 @@ func (a *collector) checkFailedReads(last stats.Last) {
 			harm:     fmt.Sprintf("Backups of %s may not be restorable", joinNames(a.clientsOf(r))),
 			cause:    withReason(what+" failed at "+a.formatTime(j.FinishedAt), j.Error),
 			nextStep: "Data that another storage has is repaired automatically. See what is still damaged",
-			command:  "bcm repository verify " + shellQuote(r.Name),
-			action:   verifyAction(r),
+			command:  command,
+			action:   action,
 		})
 	}
 }

@@ -178,10 +178,7 @@ func (a *collector) verification(r *catalog.Repository) (string, *Action) {
 		r = whole
 	}
 
-	return "bcm repository verify " + shellQuote(r.Name), verifyAction(r)
-}
+	action := postAction("Find affected backups", access.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
 
-// verifyAction returns the action that finds the damaged backups of a repository.
-func verifyAction(r *catalog.Repository) *Action {
-	return postAction("Find affected backups", access.BackupsRun, "/v1/repositories/"+r.ID+"/verify", nil)
+	return "bcm repository verify " + shellQuote(r.Name), action
 }

@@ -60,6 +60,8 @@ func (o options) run(ctx context.Context) error {
 		return err
 	case os.Getenv(insideVariable) != "":
 		return o.simulate(steps)
+	case min(o.seeds, o.rounds, o.workers) < 1:
+		return errors.New("-seeds, -rounds and -parallel must be at least 1")
 	case os.Geteuid() != 0:
 		return errors.New("the simulation needs root, for its networks and disks")
 	}
@@ -109,7 +111,10 @@ const runLimit = 30 * time.Minute
 // take takes steps in a new world. It keeps the logs, unless a seed went well.
 func (o options) take(ctx context.Context, name string, steps []simulation.Step) (r simulation.Result, err error) {
 	dir, err := filepath.Abs(filepath.Join(o.logs, name))
-	if err = errors.Join(err, os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
+	if err != nil {
+		return r, err
+	}
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 		return r, err
 	}
 

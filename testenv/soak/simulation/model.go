@@ -109,8 +109,8 @@ func (s *Simulation) record(r shownRun) {
 	}
 }
 
-// mayExpire reports whether the retention may delete a backup: it is old enough, nothing protects it,
-// and there are enough newer ones.
+// mayExpire reports whether the retention may delete a backup: nothing protects it, and there are
+// enough newer ones.
 func (s *Simulation) mayExpire(b *backup) bool {
 	newer := 0
 	for _, other := range s.backups {
@@ -121,5 +121,5 @@ func (s *Simulation) mayExpire(b *backup) bool {
 		}
 	}
 
-	return !b.protects() && newer >= b.source.keeps && time.Since(b.seenAt)+leap > day
+	return !b.protects() && newer >= b.source.keeps
 }
